@@ -55,7 +55,7 @@ async function main(argv: readonly string[]): Promise<number> {
       tookSeconds: (performance.now() - startMs) / 1000,
       rows: rows.map((row) => ({ ...row, verdict: verdictOf(row) })),
     });
-    // Written after each benchmark, so that results are kept if a later one is interrupted.
+    // Write the JSON file after each benchmark, so that the results survive if a later benchmark is interrupted.
     if (wanted.json !== undefined)
       await writeFile(
         wanted.json,
@@ -65,7 +65,7 @@ async function main(argv: readonly string[]): Promise<number> {
   return report.some(({ rows }) => rows.some((row) => verdictOf(row) === 'failed')) ? 1 : 0;
 }
 
-/** A failure is reported in the benchmark's row, and the other benchmarks still run. */
+/** Runs one benchmark. If it throws, returns a row with the error, so that the other benchmarks still run. */
 async function runMeasure(measure: Measure, context: Parameters<Measure['run']>[0]): Promise<readonly Row[]> {
   try {
     return await measure.run(context);

@@ -9,7 +9,7 @@ import { run, tryRun } from '../packages/lab/src/run.ts';
 import { copyMachineFiles, LOCK_FILE } from './copied-base.ts';
 import { writeDebianBase } from './debian-base.ts';
 
-/** The timeout for the first output of a pull. Once the download has started, it may take any time. */
+/** How long to wait for the first output of an image pull. Once the download has started, there is no timeout. */
 const PULL_ANSWER_MS = 120_000;
 const PATH = 'ENV PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 
@@ -85,7 +85,10 @@ function pull(image: string): Promise<void> {
   });
 }
 
-/** `write` creates a tar archive of the root file system. It may use `folder` for temporary files. */
+/**
+ * Creates a base image with `docker import`. `write` creates the tar archive of the root file system, and may use `folder` for temporary
+ * files.
+ */
 async function importBase(
   image: string,
   write: (archive: string, folder: string) => Promise<void>,
@@ -100,7 +103,7 @@ async function importBase(
   }
 }
 
-/** The hash changes with the lock file and the Node.js version. */
+/** Returns a hash of the lock file, package.json, copied-base.ts and the Node.js version. */
 function copiedFilesHash(): string {
   const hash = createHash('sha256');
   const files = [LOCK_FILE, join(LOCK_FILE, '../package.json'), join(LOCK_FILE, '../images/copied-base.ts')];

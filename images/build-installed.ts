@@ -8,8 +8,8 @@ import { baseImage } from './base.ts';
 import { buildImage } from './docker-build.ts';
 
 /**
- * Builds kubelab's container image from an installed package, which has neither sources nor a lock file. The image gets the files that npm
- * has installed. In the package, this runs as `dist/build-image.js NAME`.
+ * Builds kubelab's container image from an installed package, which has neither sources nor a lock file. The files that npm installed are
+ * copied into the image. In the package, this script runs as `dist/build-image.js NAME`.
  */
 const ROOT = resolve(import.meta.dirname, '..');
 const [image = 'kubelab:latest'] = process.argv.slice(2);
@@ -64,7 +64,7 @@ async function stage(target: string): Promise<void> {
   await cp(join(ROOT, 'images/Dockerfile.package'), join(target, 'Dockerfile'));
 }
 
-/** Resolves a package as Node.js does, by searching each `node_modules` from here upwards. */
+/** Resolves a package as Node.js does, by searching `node_modules` in `from` and in each parent directory. */
 function find(from: string, name: string): string | undefined {
   for (let folder = from; ; folder = dirname(folder)) {
     const path = join(folder, 'node_modules', name);

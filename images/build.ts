@@ -50,7 +50,7 @@ async function chooseBase(): Promise<string> {
 
 /** Removes outdated base images, and untagged images older than a day. The engine keeps those that are still in use. */
 async function removeSuperseded(base: string): Promise<void> {
-  // Newer untagged images are the classic builder's cache.
+  // Keep untagged images for a day, because the classic builder uses them as its cache.
   const filters = ['--filter', 'label=kubelab.image', '--filter', 'until=24h'];
   await tryRun(['docker', 'image', 'prune', '--force', ...filters]);
   const bases = await tryRun(['docker', 'images', '--format', '{{.Repository}}:{{.Tag}}', 'kubelab-base']);

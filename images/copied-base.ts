@@ -101,7 +101,7 @@ async function librariesOf(program: string): Promise<string[]> {
 }
 
 async function copyLibrary(path: string, folder: string): Promise<void> {
-  // The library keeps its path, because that is where the dynamic loader looks for it.
+  // Copy the library to the same path in the image, because that is where the dynamic loader looks for it.
   const target = join(folder, path);
   await mkdir(dirname(target), { recursive: true });
   await cp(path, target, { dereference: true });

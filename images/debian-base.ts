@@ -14,7 +14,7 @@ const NPM_MS = 120_000;
 
 /** The settings of a base image for another architecture. The machine must be able to run that architecture's programs. */
 export interface ForeignBase {
-  /** Debian's name, such as `arm64`. */
+  /** The Debian architecture name, such as `arm64`. */
   readonly architecture: string;
   readonly node: string;
 }
@@ -22,7 +22,7 @@ export interface ForeignBase {
 export async function writeDebianBase(archive: string, folder: string, foreign?: ForeignBase): Promise<void> {
   const own = join(folder, 'own');
   await addNode(join(own, 'usr/local'), folder, foreign?.node ?? process.execPath);
-  // Packages must not start their services while the image is built.
+  // Install a `policy-rc.d` script, so that packages do not start their services during the image build.
   await mkdir(join(own, 'usr/sbin'));
   await writeFile(join(own, 'usr/sbin/policy-rc.d'), '#!/bin/sh\nexit 101\n', { mode: 0o755 });
   await run([
@@ -31,7 +31,7 @@ export async function writeDebianBase(archive: string, folder: string, foreign?:
     '--variant=minbase',
     ...(foreign === undefined ? [] : [`--architectures=${foreign.architecture}`, '--skip=check/qemu']),
     `--keyring=${KEYRING}`,
-    // As in Debian's own slim image.
+    // Use the same dpkg options as Debian's slim image.
     '--dpkgopt=force-unsafe-io',
     ...['doc', 'man', 'info', 'locale'].map((name) => `--dpkgopt=path-exclude=/usr/share/${name}/*`),
     '--dpkgopt=path-include=/usr/share/doc/*/copyright',
@@ -60,7 +60,10 @@ export async function addNode(prefix: string, folder: string, node: string): Pro
   await copyFile(node, join(prefix, 'bin/node'));
 }
 
-/** If mmdebstrap is not installed, its package is unpacked into the folder, so that the machine is not changed. */
+/**
+ * Returns the mmdebstrap command. If it is not installed, downloads its package and unpacks it into `folder`, so that the machine is not
+ * changed.
+ */
 async function findMmdebstrap(folder: string): Promise<string> {
   if (!existsSync(KEYRING)) throw new Error('mmdebstrap and debian-archive-keyring are not installed');
   if ((await tryRun(['mmdebstrap', '--version'])) !== undefined) return 'mmdebstrap';
@@ -71,7 +74,7 @@ async function findMmdebstrap(folder: string): Promise<string> {
   return join(folder, 'tool/usr/bin/mmdebstrap');
 }
 
-/** The mirrors that this machine's apt uses. If there are none, mmdebstrap uses Debian's default. */
+/** Returns apt source lines for the mirrors that this machine uses. If there are none, mmdebstrap uses Debian's default mirror. */
 async function sources(): Promise<string[]> {
   const [main, security] = await Promise.all(
     ['Debian', 'Debian-Security'].map(async (label) => {

@@ -36,7 +36,10 @@ export async function buildImage(context: string, build: ImageBuild): Promise<bo
   });
 }
 
-/** Proxies are passed in environment variables, because their passwords would be visible on the command line. Pure. */
+/**
+ * Returns the `docker build` command and its environment, without side effects. Proxies are passed in environment variables, because their
+ * passwords would be visible on the command line.
+ */
 export function buildCommand(
   { dockerfile, image, base, npmUrls = [] }: ImageBuild,
   hasBuildKit: boolean,
@@ -44,7 +47,7 @@ export function buildCommand(
   isInVm = false,
 ): { readonly words: string[]; readonly env: Record<string, string> } {
   const proxies = proxiesOf(shell);
-  // apt only reads the lowercase variables.
+  // Also set the proxy variables in lowercase, because apt only reads those.
   const variables = Object.entries(proxyVariables(proxies)).flatMap(([name, value]) =>
     [name, name.toLowerCase()].map((each) => [each, isInVm ? seenFromVm(value) : value] as const),
   );

@@ -23,7 +23,7 @@ suite('the base image', () => {
   };
   const chosen = (sources: Partial<BaseSources>) => baseImage(() => undefined, { ...offline, ...sources });
 
-  test('the base image is the public Node.js image, or else is built from Debian packages, or else from host binaries', async () => {
+  test('the public Node.js image is preferred, then a build from Debian packages, then from host binaries', async () => {
     assert.equal(await chosen({ pull: works, bootstrap: works }), PUBLIC_BASE);
     assert.match(await chosen({ bootstrap: works, copy: works }), /^kubelab-base:debian13-/);
     assert.match(await chosen({ copy: works }), /^kubelab-base:[0-9a-f]{12}$/);
@@ -40,7 +40,7 @@ suite('the base image', () => {
     await assert.rejects(chosen({ platform: 'darwin', copy: works }), /pull rate limit.*\n.*docker login/);
   });
 
-  test('both Dockerfiles name the public image', () => {
+  test('both Dockerfiles set NODE_BASE to the public image', () => {
     for (const file of ['Dockerfile', 'Dockerfile.package'])
       assert.ok(
         readFileSync(join(ROOT, 'images', file), 'utf8').includes(`NODE_BASE=${PUBLIC_BASE}\n`),
@@ -66,7 +66,7 @@ suite("the machine's settings in the build", () => {
     assert.equal(isOnMachine('https://npm.example/', { https_proxy: '127.0.0.1:3128' }), true);
   });
 
-  test('reaches a proxy or mirror on loopback by name if the engine is in a virtual machine', () => {
+  test('uses a host name to reach a loopback proxy or mirror if the container engine runs in a VM', () => {
     const shell = {
       HTTP_PROXY: 'http://localhost:pw@127.0.0.1:3128',
       https_proxy: '[::1]:3128',

@@ -6,10 +6,10 @@ import { engineKind } from '../packages/lab/src/drivers/docker/probe.ts';
 import { privateAuthorities } from '../packages/lab/src/folder/authorities.ts';
 import { tryRun } from '../packages/lab/src/run.ts';
 
-/** What npm needs inside the image's build in order to reach the same registry as on this machine. */
+/** The settings that npm needs during the image build to reach the same registry as on this machine. */
 export interface NpmSettings {
   readonly npmrc: string;
-  /** The certificate authorities of the settings `ca` and `cafile`, in PEM format. */
+  /** The CA certificates from npm's `ca` and `cafile` settings, in PEM format. */
   readonly authorities: string;
 }
 
@@ -34,7 +34,7 @@ export async function readNpmSettings(): Promise<NpmSettings> {
   };
 }
 
-/** Returns the registry and proxy settings, with the credentials of these registries only. Pure. */
+/** Returns an npmrc with the registry and proxy settings, and credentials for only those registries. Has no side effects. */
 export function npmrcForBuild(
   config: Readonly<Record<string, unknown>>,
   files: readonly string[],

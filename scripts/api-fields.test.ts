@@ -10,7 +10,7 @@ import { listedFields } from './generated-tables.ts';
 
 const COMPONENTS = ['controller-manager', 'scheduler', 'kubelet', 'kube-proxy', 'dns', 'ingress'];
 const NOT_PLACES = new Set(['stored-for-others', 'unused-upstream']);
-/** Common to all kinds, or written by components instead of users. */
+/** Top-level fields that are not settings, because they are common to all kinds or are written by components rather than users. */
 const NOT_SETTINGS = new Set(['apiVersion', 'kind', 'metadata', 'status']);
 const SHARED_TYPES = ['ObjectMeta', 'DeleteOptions'];
 
@@ -65,7 +65,7 @@ const settable = settableFields();
 
 const words = new Map<string, ReadonlySet<string>>();
 
-/** The words in the code of a package or folder, without tests, comments and generated files. */
+/** Returns the words that occur in a package's or folder's code, excluding tests, comments and generated files. */
 function wordsOf(place: string): ReadonlySet<string> {
   const [pkg = '', ...folders] = place.split('/');
   const found =
@@ -80,7 +80,7 @@ function wordsOf(place: string): ReadonlySet<string> {
   return found;
 }
 
-test('each field is either a known gap or listed with the component that implements it', () => {
+test('every API field is listed either in GAPS or with the component that implements it', () => {
   const missing = settable.filter(({ type, name, id, isSpec }) => {
     if (isSpec || places.has(id)) return false;
     // If a field has only two possible values and one is listed as a known gap, the other is the default and needs no implementation.
@@ -94,7 +94,7 @@ test('each field is either a known gap or listed with the component that impleme
   );
 });
 
-test('each gap and each listed field exists, and no field is listed twice', () => {
+test("every field in GAPS or in a component's list exists, and no field is listed twice", () => {
   const ids = new Set(settable.map(({ id }) => id));
   const gaps = GAPS.flatMap(({ types, fields }) =>
     types.flatMap((type) => fields.map((name) => `${type}.${name}`)),

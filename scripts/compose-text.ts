@@ -16,7 +16,7 @@ const overlayHeader = (family: string, what: string) => `# The same lab with ${w
 
 const yaml = (content: unknown) => stringify(content, { lineWidth: 0, aliasDuplicateObjects: false });
 
-/** The Compose files in the repository's root, by name. */
+/** Generates the Compose files for the repository root, keyed by file name. */
 export function composeTexts(): Readonly<Record<string, string>> {
   return {
     'docker-compose.yml': `${HEADER}${yaml(composeFile())}`,

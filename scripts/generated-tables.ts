@@ -12,7 +12,7 @@ type Rows = readonly (readonly string[])[];
 
 const codes = (names: readonly string[]): string => names.map((name) => `\`${name}\``).join(', ');
 
-/** Space-separated field names, keyed by component or class and then by type. */
+/** Reads `api-fields.yaml`, which contains space-separated field names, keyed by component or class and then by type. */
 export function listedFields(): Record<string, Record<string, string>> {
   return parse(read('scripts/api-fields.yaml')) as Record<string, Record<string, string>>;
 }
@@ -83,7 +83,7 @@ function toMarkdown([header = [], ...rows]: Rows): string {
   return [header, header.map(() => '---'), ...rows].map((cells) => `| ${cells.join(' | ')} |`).join('\n');
 }
 
-/** Returns the document with the current rows in each of its generated tables. */
+/** Returns the document with each generated table brought up to date. */
 export function withTables(document: string): string {
   return document.replaceAll(/<!-- table: (\S+) -->\n[\s\S]*?<!-- \/table -->/g, (_, name: string) => {
     const table = TABLES[name]?.();

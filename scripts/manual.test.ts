@@ -10,7 +10,7 @@ const NOT_TASK_PAGES = ['docs/how-kubernetes-works.md', 'docs/ARCHITECTURE.md', 
 
 const withoutCodeBlocks = (page: string): string => read(page).replaceAll(/^ *```[\s\S]*?^ *```$/gm, '');
 
-/** The anchors that GitHub generates for a page's headings. */
+/** Returns the anchors that GitHub generates for a page's headings. */
 function anchorsOf(page: string): string[] {
   return [...withoutCodeBlocks(page).matchAll(/^#+ (.+)$/gm)].map(([, heading = '']) =>
     heading

@@ -60,7 +60,7 @@ function report(lane: Lane, files: readonly string[]): Readable {
   return runProcess(files, summary, { limitMs, isBatch: lane === 'unit', isThorough, pattern: flags.case });
 }
 
-/** Prints the results while the tests run. */
+/** Runs the files one at a time, and prints results as the tests run. */
 async function runInOrder(lane: Lane, files: readonly string[]): Promise<void> {
   for (const file of files) await pipeline(report(lane, [file]), process.stdout, { end: false });
 }
@@ -121,13 +121,13 @@ async function runDefault(): Promise<void> {
 const isLane = (name: string): name is Lane => name in FILE_MINUTES_MAX;
 if (wanted !== undefined && !isLane(wanted)) throw new Error(`unknown lane "${wanted}"`);
 
-// Each process would otherwise strip the types of all its imports again.
+// Share a compile cache, so that each process does not have to strip the types from all its imports again.
 process.env.NODE_COMPILE_CACHE ??= join(ROOT, 'node_modules/.cache/kubelab');
 // The node image is built once for all files that start a Docker engine (tests/support/engine.ts).
 const images = mkdtempSync(join(tmpdir(), 'kubelab-images-'));
 process.env.KUBELAB_TEST_IMAGES = images;
 process.once('exit', () => rmSync(images, { recursive: true, force: true }));
-// Each call of `run` adds its own listeners to the process and its output.
+// Remove the listener limit, because each call to `run` adds listeners to the process and its stdout.
 for (const emitter of [process, process.stdout]) emitter.setMaxListeners(0);
 
 await (wanted === undefined ? runDefault() : runLane(wanted));

@@ -74,7 +74,7 @@ suite('tidy', () => {
     }
   });
 
-  test('imports between packages go down only', () => {
+  test('packages import only from lower layers', () => {
     const wrong = sources.flatMap((file) =>
       importsOf(file).flatMap((specifier) => {
         const target = packageOf(specifier);
@@ -96,7 +96,7 @@ suite('tidy', () => {
     assert.deepEqual(wrong, []);
   });
 
-  test('packages name each of their entry points', () => {
+  test('package.json exports contain no wildcards', () => {
     const wrong = readdirSync(PACKAGES).filter((pkg) => {
       const { exports } = JSON.parse(readFileSync(join(PACKAGES, pkg, 'package.json'), 'utf8')) as {
         exports: object;
@@ -122,7 +122,7 @@ suite('tidy', () => {
     assert.deepEqual(unexplainedModuleState(everything), []);
   });
 
-  test(`at most ${MODE_TESTS_MAX} lines test a lab's driver or mode`, () => {
+  test(`at most ${MODE_TESTS_MAX} lines of code branch on a lab's driver or mode`, () => {
     const lines = modeTests(everything);
     assert.ok(
       lines.length <= MODE_TESTS_MAX,
@@ -163,7 +163,7 @@ suite('tidy', () => {
   test('core folders do no I/O and read no clock', () => {
     const banned =
       /from 'node:(fs|net|http|https|http2|tls|dgram|child_process|dns|worker_threads)|Date\.now\(|Math\.random\(|performance\.now\(|setTimeout\(|setInterval\(|process\.(env|argv)/;
-    // `kinds/core` is the API group of that name.
+    // Exclude `kinds/core`, which is the core API group rather than a pure core.
     const wrong = sources
       .filter(({ path, text }) => /(?<!kinds)\/core\//.test(path) && banned.test(text))
       .map(({ path }) => path);
@@ -244,9 +244,9 @@ suite('tidy', () => {
     assert.deepEqual(wrong, []);
   });
 
-  test('exactly the feature gates that are documented as having an effect are checked in the code', () => {
-    // Code checks a gate with a call, with a `feature` field, with a table key in a file that uses the type `Feature`, or with a key in the
-    // `gatedFields` of a kind.
+  test('the code checks a feature gate if and only if the gate is documented as having an effect', () => {
+    // A gate counts as used if it appears in an `enabled()` call, in a `feature` field, as a table key in a file that uses the `Feature`
+    // type, or as a key in a kind's `gatedFields`.
     const asked = sources
       .filter(({ pkg }) => pkg !== 'component-base')
       .flatMap(({ text }) => [

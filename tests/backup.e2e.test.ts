@@ -63,7 +63,7 @@ suite('export and backup', {
   });
   const established = ['wait', '--for=condition=Established', 'crd', '--all', '--timeout=20s'];
 
-  /** The users' objects, without those that every cluster has. */
+  /** Returns the user-created objects, excluding those that every cluster has. */
   const contents = async (lab: TestLab) => {
     const kinds = 'deployments,services,configmaps,tabs';
     const { items } = await lab.json<{ items: Item[] }>(['get', kinds, '--namespace=shop']);
@@ -75,7 +75,7 @@ suite('export and backup', {
       });
   };
 
-  test('an export applied to an empty lab gives the same objects', async () => {
+  test('applying an export to an empty lab recreates the same objects', async () => {
     await first.ok(['up', ...SMALL]);
     await first.kubectlOk(['apply', '-f', '-'], { input: DEFINITION });
     await first.kubectlOk(established);

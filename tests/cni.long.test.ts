@@ -108,7 +108,7 @@ suite("a lab with the user's CNI plugin", { skip: unavailable(), timeout: 900_00
     await eventually('the pods reach each other', check, WAIT_MS, 500);
   }
 
-  test('up succeeds with NotReady nodes, and explains the next step', async () => {
+  test('up --cni none succeeds with NotReady nodes, and explains the next step', async () => {
     const size = ['--etcd', '1', '--apiservers', '1', '--nodes', '2', '--timings', 'light'];
     const said = await lab.ok(['up', '--driver', 'netns', '--yes', '--cni', 'none', ...size], {
       timeoutMs: 240_000,

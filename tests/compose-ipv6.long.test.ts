@@ -10,7 +10,7 @@ import { folderForLogs } from './support/kept-logs.ts';
 import { execute, installedKubectls, must, ownName, ROOT } from './support/lab.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
 
-/** Compose labs with the files that add IPv6 or a smaller MTU to `docker-compose.yml`. */
+/** Tests Compose labs that use the override files for IPv6 or a smaller MTU on top of `docker-compose.yml`. */
 const kubectlPath = [...installedKubectls(['1.30', '1.31', '1.32', '1.33']).values()].at(-1);
 const busybox = findBusybox();
 const [program = '', ...words] = process.env.COMPOSE?.split(' ') ?? ['docker-compose'];

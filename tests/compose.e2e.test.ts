@@ -173,7 +173,7 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
   });
 
   let balancerIp = '';
-  /** The response of the pod at this address, or undefined. */
+  /** Sends a request to the address, and returns the pod's response, or undefined on failure. */
   const answer = (address: string, host = address) =>
     new Promise<string | undefined>((done) => {
       const asked = get(`http://${address}/cgi-bin/who`, { headers: { host }, timeout: 2000 }, (response) => {
@@ -222,7 +222,7 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
       );
       const clusterIp = await kubectl(...service, 'jsonpath={.spec.clusterIP}');
       const [pod] = await list<Pod>('pods');
-      // Another lab on this machine may use the same subnets, in which case the routes lead to the first lab.
+      // Another lab on this machine may use the same subnets. If the routes lead to that lab, skip the check.
       if (!(await run('ip', ['route', 'get', clusterIp])).includes(bridge))
         return t.diagnostic('ClusterIPs lead to another lab of this machine');
       assert.match((await answer(clusterIp)) ?? '', /^web-/);

@@ -6,7 +6,7 @@ import { eventually } from '@kubelab/component-base/testing';
 import { installedKubectls, TestLab } from './support/lab.ts';
 import type { Node, Pod } from './support/objects.ts';
 
-/** A control plane of static pods on three nodes, one of which is lost. */
+/** Tests the loss of one node in a three-node control plane that runs as static pods. */
 const kubectl = [...installedKubectls(['1.30', '1.31', '1.32', '1.33']).values()].at(-1);
 
 function unavailable(): string | false {
@@ -70,7 +70,7 @@ suite('control-plane nodes', { skip: unavailable(), timeout: 900_000 }, () => {
     );
   });
 
-  test('a lab that an earlier version stored runs from JSON manifests', async () => {
+  test('a lab created by an earlier kubelab version runs from JSON manifests', async () => {
     await lab.ok(['stop'], { timeoutMs: 120_000 });
     const file = join(lab.folder, 'lab.json');
     await writeFile(

@@ -46,12 +46,12 @@ suite('CRI-O', { timeout: 900_000, skip: programs === undefined && 'KUBELAB_TEST
   });
   after(() => lab.remove());
 
-  test("the pod's status names CRI-O and the image", async () => {
+  test('the container status reports a cri-o:// container ID and the image name', async () => {
     assert.match(await field('.status.containerStatuses[0].containerID'), /^cri-o:\/\/[0-9a-f]{64}$/);
     assert.equal(await field('.status.containerStatuses[0].image'), `docker.io/${TEST_IMAGE}`);
   });
 
-  test('exec passes input, both outputs and the exit code, and the image volume is mounted', async () => {
+  test('exec forwards stdin, stdout, stderr and the exit code, and the image volume is mounted', async () => {
     const words = [
       'exec',
       '-i',
@@ -86,12 +86,12 @@ suite('CRI-O', { timeout: 900_000, skip: programs === undefined && 'KUBELAB_TEST
     };
   }
 
-  test('exec can have a terminal', async () => {
+  test('exec -it allocates a TTY', async () => {
     await using terminal = session(['exec', '-it', 'web', '--', 'sh'], { input: 'tty\n', hasTerminal: true });
     await terminal.prints(/\/dev\/pts\/\d/);
   });
 
-  test("attach reaches the container's input and output", async () => {
+  test("attach writes to the container's stdin and reads its output", async () => {
     await using attached = session(['attach', '-i', 'web'], { input: 'ping\n' });
     await attached.prints(/got ping/);
     assert.match(await lab.kubectlOk(['logs', 'web']), /^started\ngot ping\n/);
@@ -106,7 +106,7 @@ suite('CRI-O', { timeout: 900_000, skip: programs === undefined && 'KUBELAB_TEST
     await forward.prints(/failed to connect to localhost:81/);
   });
 
-  test("the summary has the pod's CPU and memory", async () => {
+  test("/stats/summary reports the pod's CPU and memory usage", async () => {
     const figures = [/"usageCoreNanoSeconds":\s*[1-9]/, /"workingSetBytes":\s*[1-9]/];
     const isMeasured = async () => {
       const summary = await lab.kubectlOk(['get', '--raw', '/api/v1/nodes/node-1/proxy/stats/summary']);
@@ -116,7 +116,7 @@ suite('CRI-O', { timeout: 900_000, skip: programs === undefined && 'KUBELAB_TEST
     await eventually('the figures', isMeasured, WAIT_MS, 2000);
   });
 
-  test('crictl shows the pod, and the kubelet replaces a container that it removes', async () => {
+  test('crictl lists the pod, and the kubelet replaces a container removed with crictl rm', async () => {
     assert.match(await crictl('pods'), /Ready +web +default/);
     const id = (await crictl('ps', '--quiet', '--name=web')).trim();
     assert.match(await crictl('logs', id), /^started\n/);

@@ -53,7 +53,7 @@ suite('the dashboard', {
     await lab.remove();
   });
 
-  test('the editor appears although its requests fail at first', async (t) => {
+  test('the editor opens even if its first API requests fail', async (t) => {
     t.after(async () => {
       await page.unrouteAll();
       await page.evaluate(`location.hash = '#/board'`);
@@ -114,7 +114,7 @@ suite('the dashboard', {
       const { items } = await lab.json<{ items: unknown[] }>(['get', 'replicasets']);
       return items.length === 3;
     });
-    // The dashboard sees the new revision when it reloads the Deployment.
+    // Wait for the dashboard to reload the Deployment and see the new revision.
     await delay(3000);
     await page.click('text=Roll back');
     await page.click('text=Roll back to');
@@ -265,7 +265,7 @@ const FRAMES = `new Promise((done) => {
 
 const TICK_MS = 10;
 
-/** The CPU time of all threads of the process, in user and system mode. */
+/** Returns the total user and system CPU time of all the process's threads. */
 function cpuMs(pid: number): number {
   const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]?.split(' ') ?? [];
   return (Number(fields[11]) + Number(fields[12])) * TICK_MS;

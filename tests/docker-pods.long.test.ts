@@ -7,7 +7,7 @@ import { reserveEngine, startEngine } from './support/engine.ts';
 import { installedKubectls, TestLab } from './support/lab.ts';
 import type { Pod } from './support/objects.ts';
 
-/** Labs of containers whose control plane runs as pods, and their backups. */
+/** Tests container labs whose control plane runs as pods, including their backups. */
 const kubectl = [...installedKubectls(['1.30', '1.31', '1.32', '1.33']).values()].at(-1);
 /** etcdctl is copied to the node, so the host's binary can only be used on Linux. */
 const etcdctl = process.platform === 'linux' ? await findProgram('etcdctl') : undefined;
@@ -53,7 +53,7 @@ suite('a static-pod control plane on the docker driver', {
   const apiIsReady = () =>
     eventually('the API is ready', () => lab.kubectlOk(['get', '--raw', '/readyz']), 120_000, 1000);
 
-  test('the log of an API server with a wrong flag is on the node, and fixing the manifest repairs it', async () => {
+  test('an API server with an unknown flag logs the error on the node, and starts once its manifest is fixed', async () => {
     const manifest = '/etc/kubernetes/manifests/kube-apiserver.yaml';
     await onNode(`sed -i '/- kube-apiserver$/a\\    - --wrong' ${manifest}`);
     const grep = 'grep -h "unknown flag" /var/log/containers/kube-apiserver-*.log';

@@ -6,7 +6,7 @@ import { reserveEngine, startEngine } from './support/engine.ts';
 import { installedKubectls, TestLab } from './support/lab.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
 
-/** Labs whose pods, Services and nodes have IPv6 addresses, with real containers. */
+/** Tests labs whose pods, Services and nodes have IPv6 addresses, using real containers. */
 const kubectl = [...installedKubectls(['1.33', '1.32', '1.31', '1.30']).values()][0];
 const busybox = findBusybox();
 

@@ -39,7 +39,10 @@ const assetsFor = async (...words: string[]) =>
   must('kubelab envtest', await kubelabEnvtest(...words)).trimEnd();
 const plain = await assetsFor();
 
-/** Rejects everything at `/refuse`, and redirects other paths like Go's server. Returns the configuration that envtest would write. */
+/**
+ * Starts a webhook that denies all requests at `/refuse`, and redirects other paths as Go's server does. Returns the webhook configuration
+ * that envtest would write.
+ */
 async function refusingWebhook(t: TestContext) {
   const { cert, key } = await servingCertificate();
   const server = createServer({ cert, key }, (request, response) => {
@@ -82,7 +85,7 @@ const Shop: ResourceType = {
   namespaced: false,
 };
 
-/** Installs a definition after the start and waits until discovery shows it, as envtest does. */
+/** Installs a CRD after startup and waits until it appears in discovery, as envtest does. */
 async function defineAndMakeShop(admin: KubeClient) {
   const versions = [
     { name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object' } } },
@@ -127,7 +130,7 @@ suite('kubelab envtest', { concurrency: true, timeout: 240_000 }, () => {
     const token = { token: status.token };
     await assert.rejects(one.clientWith(token).list(Pod), refusedAs('Forbidden'));
     await assert.rejects(other.clientWith(token).list(Pod), refusedAs('Unauthorized'));
-    // As on Kubernetes, the role "view" is empty without the controller that aggregates it, and nothing serves metrics.
+    // As in Kubernetes, the "view" ClusterRole is empty without the aggregation controller, and the metrics API is not served.
     await one.admin.raw('create', '/apis/rbac.authorization.k8s.io/v1/clusterrolebindings', {
       metadata: { name: 'reader' },
       roleRef: { kind: 'ClusterRole', name: 'view' },

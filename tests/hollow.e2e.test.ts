@@ -146,20 +146,24 @@ suite(isThorough ? 'a light lab with several nodes' : 'a hollow lab', { timeout:
   );
 
   labTest(
-    'why explains a problem, and its next step fixes it',
+    'kubelab why explains a problem, and the step that it suggests fixes the problem',
     { skip: kubectl === undefined ? 'no kubectl is installed' : false },
     () => checkWhy(lab),
   );
 
-  labTest('cp copies hidden and oddly named files to a node, and shell runs in its folder', {}, async () => {
-    const names = ['.env', '-n', 'a b'];
-    for (const name of names) {
-      await writeFile(join(lab.home, name), name);
-      await lab.ok(['cp', join(lab.home, name), 'node-1:/copies/']);
-    }
-    const files = names.map((name) => `copies/${name}`);
-    assert.equal(await lab.ok(['shell', 'node-1', '--', 'cat', ...files]), names.join(''));
-  });
+  labTest(
+    "kubelab cp copies hidden and oddly named files to a node, and kubelab shell runs in the node's folder",
+    {},
+    async () => {
+      const names = ['.env', '-n', 'a b'];
+      for (const name of names) {
+        await writeFile(join(lab.home, name), name);
+        await lab.ok(['cp', join(lab.home, name), 'node-1:/copies/']);
+      }
+      const files = names.map((name) => `copies/${name}`);
+      assert.equal(await lab.ok(['shell', 'node-1', '--', 'cat', ...files]), names.join(''));
+    },
+  );
 
   async function runEverydayCommands(versions: readonly (readonly [string, string])[]): Promise<void> {
     const [session] = sessionsOf('every-day.txt');
@@ -276,7 +280,7 @@ suite(isThorough ? 'a light lab with several nodes' : 'a hollow lab', { timeout:
   );
 
   longTest(
-    'a mirror pod and a Node that kubectl deletes are both recreated as they were',
+    'a mirror pod and a Node are recreated unchanged after kubectl deletes them',
     {
       skip: kubectl === undefined ? 'no kubectl is installed' : false,
     },

@@ -38,7 +38,7 @@ suite('the node image', { skip, timeout: 1_800_000 }, () => {
     await rm(folder, { recursive: true, force: true });
   });
 
-  test('it is Debian 13 with a current Docker, kubectl and the public CAs, and contains no npm settings', async () => {
+  test('the image is Debian 13 with a current Docker, kubectl and the public CAs, and no npm settings', async () => {
     assert.match(await inImage('cat /etc/debian_version'), /^13\./);
     assert.match(await inImage('dockerd --version'), /version (2[6-9]|[3-9]\d)\./);
     assert.match(await inImage('containerd --version; kubectl version --client'), /Client Version: v1\./);

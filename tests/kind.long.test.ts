@@ -44,7 +44,7 @@ async function checkAddons(caller: KindCaller, control: string, lab: string): Pr
   await system('k scale deploy/coredns --replicas 1; k rollout status --timeout 2m deploy/coredns');
   await reach('all');
 
-  // As in Kubernetes, the existing rules stay in the kernel.
+  // Delete kube-proxy. As in Kubernetes, its existing rules stay in the kernel, so only the new Service is unreachable.
   await system(
     `k delete ds/kube-proxy; ${gone('kube-proxy')}; kubectl expose pod all --port 8080 --name later`,
   );
@@ -55,7 +55,7 @@ async function checkAddons(caller: KindCaller, control: string, lab: string): Pr
   );
 }
 
-/** Nodes and pods reach a container on the network `kind` by its name, unless their node is cut off. */
+/** Checks that nodes and pods can reach a container on the `kind` network by name, unless their node is cut off. */
 async function checkKindNetwork(caller: KindCaller, cluster: string, lab: string): Promise<void> {
   const [server, worker] = [ownName('kind-server'), `${cluster}-worker`];
   const serve = `require('http').createServer((_, response) => response.end('hello')).listen(5000)`;

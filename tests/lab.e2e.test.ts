@@ -263,7 +263,7 @@ spec:
       return new Set(answers.split('\n').map((line) => line.split(' ')[0])).size === 1;
     });
     await lab.kubectlOk(['create', 'service', 'clusterip', 'nobody', '--tcp=80']);
-    // The two seconds are measured in the pod, so that the start of kubectl does not count.
+    // Apply the two-second timeout inside the pod, so that it does not include kubectl's startup time.
     await eventually('the empty Service refuses', async () => {
       const { stderr } = await lab.kubectl([
         'exec',

@@ -142,7 +142,7 @@ suite('lessons in a lab with containers', { skip: await lessonsUnavailable(), ti
     assert.equal((await inside(`k exec look -- ${list('/node')}`)).stdout, '/node/usr/bin/env\n');
   });
 
-  test('"check" restarts a killed controlplane node, but leaves killed components down', async () => {
+  test('"check" restarts a killed controlplane node, but does not restart killed components', async () => {
     await lab.ok(['kill', 'scheduler-1', 'controlplane']);
     assert.match(await ok('check'), /^Done/);
     assert.match(must('status', await inside('kubelab status')), /scheduler-1 +down/);

@@ -89,7 +89,7 @@ test('on a terminal, the user is asked once for consent before each third-party 
   assert.equal(await outcome('n\n', 'again'), 'silent 0');
   await lab.ok(['learn', 'next']);
   assert.equal(await outcome('n\n', 'next'), 'asked 1');
-  // A warning is not consent.
+  // Printing a warning does not count as consent, so the next commands must still ask for confirmation.
   assert.match((await lab.kubelab(['learn', 'next'])).stderr, /^Warning: .*\n.*"Lesson b"/);
   assert.equal(await outcome('n\n', second), 'asked 1');
   assert.equal(await outcome('n\n', 'check'), 'asked 1');

@@ -33,7 +33,7 @@ suite('a light lab', { timeout: 540_000, skip: kubectl === undefined && 'no kube
     assert.ok(page.status < 400, `status ${page.status}`);
   });
 
-  test('the pod of a killed node comes back on the other one', async () => {
+  test('the pod of a killed node is replaced on the remaining node', async () => {
     await lab.ok(['kill', 'node-1']);
     await eventually('it runs there', async () => (await placeOfPod(lab)).includes('node-2'), 90_000);
   });

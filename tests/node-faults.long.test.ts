@@ -54,7 +54,7 @@ for (const { runtime, engineWords } of RUNTIMES) {
          line=$(tr '\\0' ' ' < "$p/cmdline" 2>/dev/null)
          case "$line" in *"$1"*) [ "\${p#/proc/}" = $$ ] || { kill -9 "\${p#/proc/}"; exit 0; } ;; esac
        done; exit 1`,
-        // The words are passed as an argument, so that this shell's own command line does not contain the whole text.
+        // Pass the words as an argument, so that the shell's command line does not contain the full search text and match itself.
         'sh',
         words,
       ]);
@@ -76,7 +76,7 @@ for (const { runtime, engineWords } of RUNTIMES) {
         LONG_MS,
         500,
       );
-    /** Each pod has exactly one sandbox container and one container of its own. */
+    /** Asserts that each pod has exactly one sandbox container and one application container. */
     const assertNothingTwice = (deployment: string, count: number) =>
       eventually(
         `${deployment} has two containers a pod`,
@@ -151,7 +151,7 @@ for (const { runtime, engineWords } of RUNTIMES) {
       ] as const) {
         const image = `localhost:${port}/${name}:1`;
         const archive = join(lab.home, 'big.tar');
-        // Big enough for a pull that can be interrupted.
+        // Make the image large enough that its pull can be interrupted.
         await writeTestImage(archive, busybox ?? '', { name: image, fillBytes: 200 * 1024 * 1024 });
         await engine('load', '--input', archive);
         await engine('push', image);

@@ -102,7 +102,7 @@ suite('node features that tutorials use', { skip: unavailable(), timeout: 1_800_
     assert.match(stderr, /nods/);
   });
 
-  test('kubelets use the flags from the configuration file: pods, labels, taints, and manifests from a URL', async () => {
+  test('kubelets apply the configured pod limit, labels, taints and static pod URL', async () => {
     const path = '{.status.allocatable.pods} {.metadata.labels.disk} {.spec.taints[0].key}';
     assert.equal(await lab.kubectlOk(['get', 'node', 'node-2', '-o', `jsonpath=${path}`]), '6 ssd dedicated');
     const onNode = { nodeName: 'node-2', tolerations: [{ operator: 'Exists' }] };
@@ -161,7 +161,7 @@ suite('node features that tutorials use', { skip: unavailable(), timeout: 1_800_
       await lab.kubectlOk(['debug', 'web', `--copy-to=${name}`, ...look]);
       await isReady(name);
       assert.equal((await read('{.spec.containers[*].name}', name)).split(' ').length, 2);
-      // The node's own files are below /host.
+      // The node's file system is mounted at /host.
       await lab.kubectlOk(['debug', 'node/node-1', '--image', TEST_IMAGE, '--', 'cat', '/host/lesson/page']);
       const debuggers = async () =>
         (await lab.kubectlOk(['get', 'pods', '-o', 'name']))
@@ -228,7 +228,7 @@ suite('node features that tutorials use', { skip: unavailable(), timeout: 1_800_
     await isReady('pushed');
   });
 
-  test('all logs are written into a folder', async () => {
+  test('export-logs writes all logs to a folder', async () => {
     const folder = join(lab.home, 'all');
     await lab.ok(['export-logs', folder], { timeoutMs: WAIT_MS });
     const files = readdirSync(folder, { recursive: true }).map(String);

@@ -137,7 +137,7 @@ suite('pods on containerd', { skip: unavailable(), timeout: 600_000 }, () => {
     assert.match(await lab.kubectlOk(['get', 'nodes', '-o', `jsonpath=${version}`]), /^containerd:\/\//);
   });
 
-  test('commands run with input, output and exit code', async () => {
+  test('kubectl exec forwards stdin, stdout and the exit code', async () => {
     const { code, stdout } = await lab.kubectl(['exec', '-i', 'web', '--', 'sh', '-c', 'cat; exit 7'], {
       input: 'in',
     });
@@ -186,7 +186,7 @@ suite('pods on containerd', { skip: unavailable(), timeout: 600_000 }, () => {
     assert.match(events, /Warning .*pod\/capable .*: SYS_TIME$/m);
   });
 
-  test('an attached container sees the end of its input', async () => {
+  test('an attached container receives EOF on stdin', async () => {
     const words = ['run', 'reader', '-i', '--rm', '--restart=Never', '--quiet', `--image=${TEST_IMAGE}`];
     const { stdout } = await lab.kubectl([...words, '--', 'sh', '-c', 'sleep 2; cat; echo end'], {
       input: 'in\n',

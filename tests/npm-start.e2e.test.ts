@@ -5,7 +5,7 @@ import { longTest, test } from '@kubelab/component-base/testing';
 import { installNodeAndNpm, MACHINE_PATH, writeFreshClone } from './support/clone.ts';
 import { execute, must, TestLab } from './support/lab.ts';
 
-/** Each Node.js version, with the npm version that it or its distribution package ships with. */
+/** Pairs each Node.js version with the npm version that ships with it or with its distribution package. */
 const VERSIONS = [
   ['18.20.8', '10.8.2', test],
   ['18.19.0', '9.2.0', longTest],
@@ -36,7 +36,7 @@ for (const [node, npm, declare] of VERSIONS)
     assert.match(must('npm start', started), new RegExp(`Lab "${lab.name}" is ready`));
     assert.doesNotMatch(started.stderr, /EBADENGINE|error|from source/i);
     assert.ok(existsSync(join(clone, '.cache/members/current/kubelet.js')), 'the members were bundled');
-    // npm's other scripts get the same Node as the lab.
+    // Other npm scripts must run with the same Node.js version as the lab.
     const version = await inClone('npm', 'exec', '--call', 'node --version');
     assert.match(must('npm exec', version), /^v24\./);
     must('down', await inClone('./kubelab', 'down', '--name', lab.name));

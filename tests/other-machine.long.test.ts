@@ -10,7 +10,7 @@ import type { Pod } from './support/objects.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
 import { labTraces } from './support/traces.ts';
 
-/** A node with containers joins from another machine, which is simulated by a network namespace with one veth link to the host. */
+/** Tests joining a node with containers from another machine, which is simulated by a network namespace with one veth link to the host. */
 const kubectl = [...installedKubectls(['1.30', '1.31', '1.32', '1.33']).values()].at(-1);
 const busybox = findBusybox();
 const MACHINE = ownName('kubelab-test-machine');
@@ -149,7 +149,7 @@ suite('a node with containers on another machine', { skip: unavailable(), timeou
     await eventually('it reaches both', async () => (await reaches(...neighbour)).every(Boolean), 60_000);
   });
 
-  test('it is removed from the lab, and leaves nothing on its machine', async () => {
+  test('removing the remote node deletes its Node and VXLAN link, and down leaves nothing on its machine', async () => {
     await lab.ok(['remove', FAR]);
     assert.equal((await lab.kubectl(['get', 'node', FAR])).code, 1);
     await eventually('the lab has removed the link', async () => {

@@ -43,7 +43,7 @@ suite('the installed package', { timeout: 600_000 }, () => {
     assert.equal((await run('node', ['--input-type=module', '-e', script])).trim(), 'function');
   });
 
-  test('its envtest programs run a cluster', async (t) => {
+  test("the installed package's envtest binaries run a cluster", async (t) => {
     const words = [`XDG_CACHE_HOME=${folder}/cache`, join('node_modules', '.bin', 'kubelab'), 'envtest'];
     const { admin } = await startEnvtest(t, (await run('env', [...words, '--controllers'])).trimEnd());
     assert.equal((await admin.list(Node)).items.length, 1);

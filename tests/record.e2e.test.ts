@@ -143,7 +143,7 @@ suite('a recording', { timeout: 900_000 }, () => {
     await lab.remove();
   });
 
-  test('the file contains no Secret values, tokens or keys, and only its owner can read it', async () => {
+  test('the recording contains no Secret values, tokens or keys, and only its owner can read it', async () => {
     const html = await readFile(file, 'utf8');
     const text = html + unpackedText(html);
     for (const value of planted) assert.ok(!text.includes(value) && !text.includes(base64(value)), value);
@@ -230,7 +230,7 @@ suite('a recording', { timeout: 900_000 }, () => {
       assert.equal(await page.evaluate('globalThis.ran'), undefined);
     });
 
-    test('REC-2 it matches the exact lists of all kinds at 50 random revisions', async () => {
+    test("REC-2 the recording matches the API server's lists of all kinds at 50 random revisions", async () => {
       const { resources } = await discover(client);
       const paths = resources
         .filter(({ verbs, group }) => verbs.has('watch') && group !== 'events.k8s.io')

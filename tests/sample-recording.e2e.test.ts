@@ -26,7 +26,7 @@ test('the sample recording shows its dead node, with the installed libraries', {
   const problems: string[] = [];
   page.on('pageerror', (error) => problems.push(error.message));
   page.on('console', (message) => problems.push(message.text()));
-  // The installed packages stand in for their public mirror.
+  // Serve CDN requests from the locally installed packages.
   await page.route(/^https:/, (route) => {
     const path = new URL(route.request().url()).pathname.replace(/^\/npm\/([^@]+)@[^/]+/, 'node_modules/$1');
     return route.fulfill({

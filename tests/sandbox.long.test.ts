@@ -1,4 +1,4 @@
-/** Labs in restricted sandboxes. `support/sandbox.sh` creates each condition in private namespaces. */
+/** Tests labs in restricted sandboxes. `support/sandbox.sh` sets up each restriction in private namespaces. */
 import assert from 'node:assert/strict';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -25,7 +25,7 @@ let labCount = 0;
 
 /** Returns a function that reads one section of the output of `sandbox-lab.sh`. */
 async function inSandbox(t: TestContext, conditions: string, command: 'up' | 'kind') {
-  // An overlay of the root does not show other file systems, and /tmp often is one.
+  // Prefer /var/tmp, because /tmp is often a separate file system, which an overlay of the root would not include.
   const folder = mkdtempSync(join(existsSync('/var/tmp') ? '/var/tmp' : tmpdir(), 'kubelab-test-'));
   t.after(() => rmSync(folder, { recursive: true }));
   await writeTestImage(join(folder, 'web.tar'), String(busybox));

@@ -35,7 +35,7 @@ function unavailable(): string | false {
   return false;
 }
 
-/** An action that takes a moment on an idle machine may take a minute on a busy one. */
+/** The timeout is long, because an action that is quick on an idle machine may take a minute on a busy one. */
 const WAIT_MS = 60_000;
 const soon = <T>(what: string, check: () => Promise<T>) => eventually(what, check, WAIT_MS, 100);
 
@@ -84,26 +84,22 @@ suite('a lab with kubectl and the dashboard', { skip: unavailable(), timeout: 60
     await lab.remove();
   });
 
-  test(
-    'kubectl exec reaches a container, from which the Service answers by name',
-    needsContainers,
-    async () => {
-      const names = new Set((await pods()).map(({ metadata }) => metadata.name));
-      const request = [
-        'exec',
-        'deployment/web',
-        '--',
-        'timeout',
-        '3',
-        'wget',
-        '-qO-',
-        'http://web/cgi-bin/who',
-      ];
-      await soon('a pod of the Service answers', async () =>
-        names.has((await lab.kubectl(request)).stdout.split(' ')[0] ?? ''),
-      );
-    },
-  );
+  test('a command run with kubectl exec can reach the Service by name', needsContainers, async () => {
+    const names = new Set((await pods()).map(({ metadata }) => metadata.name));
+    const request = [
+      'exec',
+      'deployment/web',
+      '--',
+      'timeout',
+      '3',
+      'wget',
+      '-qO-',
+      'http://web/cgi-bin/who',
+    ];
+    await soon('a pod of the Service answers', async () =>
+      names.has((await lab.kubectl(request)).stdout.split(' ')[0] ?? ''),
+    );
+  });
 
   test("the Deployment's trace is shown as a waterfall, with the source file of each step", async () => {
     await go('#/objects/apps/v1/deployments/default/web?tab=trace');
@@ -207,7 +203,7 @@ suite('a lab with kubectl and the dashboard', { skip: unavailable(), timeout: 60
       await lab.kubectlOk(['run', name, `--image=${TEST_IMAGE}`, `--overrides=${JSON.stringify(overrides)}`]);
       await go(`#/objects/-/v1/pods/default/${name}?tab=terminal`);
       await page.waitForSelector('text=The shell opens once the container is running');
-      // Keys that are pressed before the shell's prompt are lost.
+      // Wait for the shell's prompt, because keys that are pressed before it appears are lost.
       await soon('the shell is there', async () =>
         /[#$]/.test(await page.locator('.xterm-rows').innerText()),
       );

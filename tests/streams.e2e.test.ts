@@ -97,7 +97,7 @@ suite('streams to real containers', { skip: unavailable(), timeout: 600_000 }, (
   const execInWeb = (script: string, input: string) =>
     lab.kubectl(['exec', '-i', 'web', '-c', 'web', '--', 'sh', '-c', script], { input });
 
-  test('exec returns with an empty, a large or an unread input, and if a background process remains', async () => {
+  test('exec finishes with empty, large or unread stdin, and when a background process keeps running', async () => {
     const large = 'a'.repeat(8_000_000);
     const cases = [
       ['cat; exit 3', '', 3, ''],

@@ -5,7 +5,7 @@ import { eventually } from '@kubelab/component-base/testing';
 import { reserveEngine, startEngine } from './support/engine.ts';
 import { execute, TestLab } from './support/lab.ts';
 
-/** Nodes with systemd. All cases share one lab, whose `node-1` runs the control plane. */
+/** The flags for a lab whose nodes run systemd. All tests share this lab, in which `node-1` runs the control plane. */
 const SIZE = ['--control-plane', 'pods', '--etcd', '1', '--apiservers', '1', '--nodes', '1'];
 const SLOW = { timeoutMs: 900_000 };
 /** Settings of the host that systemd or Debian's units would change. */
@@ -121,7 +121,7 @@ suite('nodes with systemd', { skip: await reserveEngine(), timeout: 1_500_000 },
     assert.match(await lab.ok(['logs', 'node-2']), /unknown flag: --fast/);
   });
 
-  test('start fails for a stopped kubelet, although its Node is still Ready', async () => {
+  test('kubelab start reports a stopped kubelet, even if its Node is still Ready', async () => {
     await ssh('node-2', 'systemctl stop kubelet');
     assert.match((await lab.kubelab(['start'])).stderr, /The kubelet on node node-2 is stopped\./);
     await ssh('node-2', 'systemctl start kubelet');

@@ -214,7 +214,7 @@ suite('a reset loses nothing', { timeout: 900_000, skip: process.platform !== 'l
       await assertState(stage);
     });
 
-  test('RESET-5 an undo that is killed can be repeated, and then undone', async () => {
+  test('RESET-5 an undo that is killed midway can be rerun, and then undone itself', async () => {
     await work('first');
     await lab.ok(['reset', 'shop']);
     await work('second');

@@ -9,7 +9,9 @@ import { reserveEngine, startEngine } from './support/engine.ts';
 import { execute, must, ownName, ROOT, TestLab } from './support/lab.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
 
-/** Labs of containers created by a released version, whose image has Debian 12's Docker, keep working with the current image. */
+/**
+ * Tests that container labs created by a released version, whose image contains Debian 12's Docker, keep working with the current image.
+ */
 const RELEASED = 'f39ed481';
 const BUILD_MS = 900_000;
 const busybox = findBusybox();
@@ -131,7 +133,7 @@ suite(`a lab created by ${RELEASED}`, { skip: await unavailable(), timeout: 3_00
   test('using Compose keeps its objects, claims and loaded images', async (t) => {
     const socket = process.env.DOCKER_HOST?.replace('unix://', '') ?? '/var/run/docker.sock';
     const env: Record<string, string> = { DOCKER_SOCKET: socket };
-    // Another lab of this machine may have the usual ports.
+    // Use free ports, because another lab on this machine may be using the default ports.
     for (const name of ['PORT', 'DASHBOARD_PORT', 'WEB_PORT', 'WEB_TLS_PORT', 'REGISTRY_PORT'])
       env[`KUBELAB_${name}`] = String(await freePort());
     const compose = (...words: string[]) =>

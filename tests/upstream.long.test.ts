@@ -38,7 +38,7 @@ async function refuses(lab: TestLab, words: readonly string[], sentence: RegExp)
   assert.match(stderr, sentence);
 }
 
-/** UP-1: the addresses on which the lab's upstream programs listen. */
+/** UP-1: returns the addresses on which the lab's upstream programs listen. */
 async function listeners(lab: TestLab): Promise<Set<string>> {
   const { members } = await lab.status();
   const lines = must('ss', await execute('ss', ['-ltnpH'])).split('\n');
@@ -94,7 +94,7 @@ suite("a hollow lab with upstream's programs", { skip: withoutUpstream }, () => 
     await becomes(lab, ['get', 'pv'], /^$/);
   });
 
-  test("commands that need kubelab's own components say so, and an invalid flag changes nothing", async () => {
+  test("commands that need kubelab's own components fail with an explanation, and invalid flags change nothing", async () => {
     const pod = await lab.kubectlOk(['get', 'pods', '-o', 'jsonpath={.items[0].metadata.name}']);
     assert.match((await lab.kubelab(['why', pod])).stderr, /only kubelab's own scheduler keeps a table/);
     await refuses(lab, ['trace', 'deployment/web'], /only kubelab's own API server keeps traces/);

@@ -83,7 +83,7 @@ interface Part {
   readonly extra?: string;
 }
 
-/** A Deployment that runs one script, and a Service with the same name. */
+/** Returns the manifest for a Deployment that runs one script, and a Service with the same name. */
 const deployment = ({ name, script, port, replicas = 1, extra = '' }: Part) => `
 apiVersion: apps/v1
 kind: Deployment
@@ -449,7 +449,7 @@ spec:
           '--rm',
           '-i',
           `--labels=${label}`,
-          // Waits a moment, because nodes only learn a pod's address when it runs.
+          // Sleep briefly first, because nodes only learn a pod's address once the pod is running.
           '--command',
           '--',
           'sh',

@@ -14,7 +14,7 @@ import { CASES, CLUSTER_CASES, failingConversion } from './why/cases.ts';
 import { checkArguments, checkWhy } from './why/command.ts';
 import { pod, podSpec, recreate, service, workload } from './why/objects.ts';
 
-/** Causes real problems, asks why, applies the suggested next step, and checks that it fixes the problem. */
+/** Causes real problems, runs `kubelab why`, applies the suggested next step, and checks that the step fixes the problem. */
 const withoutKubectl = installedKubectls([]).size === 0 && 'no kubectl is installed';
 
 suite('kubelab why in a hollow lab', { skip: withoutKubectl, timeout: 900_000 }, () => {
@@ -32,7 +32,7 @@ suite('kubelab why in a hollow lab', { skip: withoutKubectl, timeout: 900_000 },
   test('the command distinguishes the three outcomes', () => checkWhy(lab));
   test('why and trace take arguments as kubectl does', () => checkArguments(lab));
 
-  test('WHY-1 an object is not called healthy if any of the reads fails', async () => {
+  test('WHY-1 an object is not reported as healthy if any read fails', async () => {
     await asker.run([workload('Deployment'), service(), ['svc/x', /^healthy/], ['deploy/x', /^healthy/]]);
     for (const question of ['deploy/x', 'svc/x', 'node/node-1', 'ns/default']) {
       const subject = await asker.subject(question, 'default');
@@ -170,7 +170,7 @@ suite('kubelab why with real containers', { skip, timeout: 600_000 }, () => {
     await lab.remove();
   });
 
-  test('an image is missing until it is loaded', () => {
+  test('kubelab why reports an image as missing until it is loaded', () => {
     const answer =
       /^problem: Deployment x is waiting for a pod\. Container c of pod x-\S+ cannot get its image[^]*ErrImageNeverPull.*\nNext: .*`kubelab load IMAGE`/;
     const given = [workload('Deployment', podSpec({ imagePullPolicy: 'Never' }))];

@@ -29,7 +29,10 @@ const KUBELAB_ENVIRONMENT = {
 /** By default, upstream's scheduler and controllers are limited to 50 and 20 requests per second. */
 const UNLIMITED = { 'kube-api-qps': 10_000, 'kube-api-burst': 10_000 };
 
-/** etcd and an API server on loopback, from kubelab or upstream. Both sides use the same flags, and TLS as in a lab. */
+/**
+ * Runs etcd and an API server on the loopback interface, using either kubelab's or upstream's implementation. Both get the same flags, and
+ * use TLS as a lab does.
+ */
 export class Plane {
   readonly wire: Wire;
   readonly #side: Side;
@@ -95,7 +98,7 @@ export class Plane {
       'service-account-key-file': this.#file('publicKey'),
       'service-account-signing-key-file': this.#file('privateKey'),
       'authorization-mode': 'Node,RBAC',
-      // There is no controller to remove the taint from a new node.
+      // Do not taint new nodes, because no controller is running to remove the taint.
       'disable-admission-plugins': 'TaintNodesByCondition',
       ...(this.#side === 'ours'
         ? { 'grpc-port': grpc }
@@ -136,7 +139,7 @@ export class Plane {
     throw new Error(`${ended} (${this.#side}) has exited: ${log.trim().slice(-LOG_CHARACTERS_MAX)}`);
   }
 
-  /** kubelab's components are stopped gracefully, so that they can write their profiles under `NODE_OPTIONS=--cpu-prof`. */
+  /** Stops all components. kubelab's components get SIGTERM, so that they can write their profiles under `NODE_OPTIONS=--cpu-prof`. */
   async stop(): Promise<void> {
     this.wire.close();
     for (const child of [...this.#children.values()].reverse()) {

@@ -72,7 +72,10 @@ async function listMs(plane: Plane, format: Format): Promise<number> {
   return (await costMs(plane, work)) / LISTS;
 }
 
-/** Waits until every watcher has received a change before making the next one, so that servers cannot batch events. */
+/**
+ * Measures the CPU time per watched change. Waits until every watcher has received a change before making the next change, so that servers
+ * cannot batch events.
+ */
 async function changeMs(plane: Plane, format: Format, count: keyof typeof CHANGES): Promise<number> {
   const { wire } = plane;
   const written = Buffer.concat(await patch(wire, 'p-0', `${format}-${count}`)).toString();

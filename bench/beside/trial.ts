@@ -22,7 +22,7 @@ export interface Figure {
 /** A workload that runs on a fresh control plane. `figures` describes its result rows, keyed by the names that `--rows` accepts. */
 export interface Trial {
   readonly figures: Readonly<Record<string, Figure>>;
-  /** May omit rows that were not requested. */
+  /** Runs the workload and returns the value of each row. Rows that were not requested may be omitted. */
   run(plane: Plane, size: Size, isWanted: (row: string) => boolean): Promise<Record<string, number>>;
 }
 
@@ -48,7 +48,7 @@ export async function settledCpuMs(plane: Plane, parts: readonly Part[]): Promis
   return usedMs;
 }
 
-/** Resident memory. PSS would favour kubelab, whose components share the Node.js binary with the benchmark. */
+/** Returns the components' total RSS in MB. PSS would favour kubelab, whose components share the Node.js binary with the benchmark. */
 export async function megabytes(plane: Plane, parts: readonly Part[]): Promise<number> {
   return sum(await Promise.all(plane.pidsOf(parts).map(rssMegabytes)));
 }

@@ -19,7 +19,10 @@ export const FORMATS = { json: 'application/json', protobuf: 'application/vnd.ku
 export type Format = keyof typeof FORMATS;
 
 const WATCHES_PER_CONNECTION = 50;
-/** The flow-control windows of client-go. With Node's defaults, the server would spend its time waiting for window updates. */
+/**
+ * Use the same HTTP/2 flow-control window sizes as client-go. With Node's defaults, the server would spend its time waiting for window
+ * updates.
+ */
 const STREAM_WINDOW_BYTES = 4 * 1024 * 1024;
 const CONNECTION_WINDOW_BYTES = 1024 * 1024 * 1024;
 const SILENCE_MS = 120_000;
@@ -141,7 +144,7 @@ export class Watches {
         this.#eventCount += countEvents(piece);
         this.#wake();
       });
-      // An error closes the stream.
+      // Ignore errors, because they also close the stream, which is handled below.
       stream.on('error', () => undefined);
       stream.once('close', () => {
         this.#hasEnded = true;

@@ -47,7 +47,7 @@ export interface Measure {
 
 export type Verdict = 'met' | 'missed' | 'skipped' | 'failed' | '';
 
-/** The verdict is empty for a row without a target. */
+/** Compares a row's value with its target. Returns an empty string if the row has no target. */
 export function verdictOf({ value, atMost, failed }: Row): Verdict {
   if (failed !== undefined) return 'failed';
   if (value === undefined) return 'skipped';

@@ -1,4 +1,4 @@
-/** The middle value, or the mean of the two middle ones. */
+/** Returns the middle value, or the mean of the two middle values. */
 export function median(values: readonly number[]): number {
   if (values.length === 0) throw new Error('cannot take the median of an empty list');
   const sorted = values.toSorted((a, b) => a - b);
@@ -11,7 +11,7 @@ export function sum(values: readonly number[]): number {
   return values.reduce((total, value) => total + value, 0);
 }
 
-/** Rows for the median and the maximum of some runs. The maximum is compared with the target. */
+/** Returns two rows: the median and the maximum of `samples`. Only the maximum is compared with the target. */
 export function spread(
   what: string,
   samples: readonly number[],

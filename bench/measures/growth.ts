@@ -76,7 +76,7 @@ async function forgotten(client: KubeClient): Promise<void> {
   await delay(2 * KEPT_S * 1000);
 }
 
-/** The memory of each process in MB, keyed by its name and pid. */
+/** Returns the memory usage of each kubelab process in MB, keyed by process name and pid. */
 async function heapsOf({ lab }: BenchLab, folder: string): Promise<Heaps> {
   const heaps = new Map<string, number>();
   for (const { pid, component, isOurs } of await labProcesses(lab)) {

@@ -17,7 +17,7 @@ import { services } from './services.ts';
 import { thousand } from './thousand.ts';
 import { trace } from './trace.ts';
 
-/** In the order of execution. */
+/** All benchmarks, in the order in which they run. */
 export const measures: readonly Measure[] = [
   ready,
   idle,

@@ -23,7 +23,7 @@ export const lesson: Measure = {
       samples.push((performance.now() - startMs) / 1000);
       context.tell(`${name}: ${samples.at(-1)?.toFixed(2)} s`);
     }
-    // The first sample includes starting the lab.
+    // Drop the first sample, because it includes the lab's startup time.
     return spread(`the next lesson (${driver})`, samples.slice(1), FIGURE_S);
   },
 };

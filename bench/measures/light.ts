@@ -47,7 +47,7 @@ export const light: Measure = {
 
 async function sideBySide(context: BenchContext): Promise<Row[]> {
   context.tell(`starting ${SIDE_BY_SIDE} at once, then measuring them for ${WINDOW_S} s`);
-  // Each lab adds an exit listener that removes its logs.
+  // Disable the listener limit, because each lab adds an exit listener that removes its logs.
   process.setMaxListeners(0);
   const [labs, seconds] = await timed(() =>
     Promise.all(Array.from({ length: SIDE_BY_SIDE }, (_, i) => up(context, `many${i}`))),
@@ -72,7 +72,7 @@ async function up(context: BenchContext, purpose: string): Promise<TestLab> {
   return lab;
 }
 
-/** Upstream's startup time excludes creating certificates, whereas a lab's includes it. */
+/** Returns the startup time of upstream's control plane in seconds. Unlike a lab's startup time, it excludes creating certificates. */
 async function startOfUpstream(): Promise<number> {
   const plane = await Plane.prepare('theirs');
   try {
@@ -82,7 +82,7 @@ async function startOfUpstream(): Promise<number> {
   }
 }
 
-/** All components run in the supervisor's process. */
+/** Returns the pids of a light lab: the supervisor, in which all components run, and its descendants. */
 async function pidsOf(lab: TestLab): Promise<number[]> {
   const own = (await lab.status()).members.flatMap(({ pid }) => pid ?? []);
   return (await descendants(own)).map(({ pid }) => pid);

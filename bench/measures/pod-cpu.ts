@@ -54,7 +54,7 @@ export const podCpu: Measure = {
     };
     const atOnce = kubeletFlags['max-parallel-starts'].default;
     const direct = await perPod(() => Promise.all(Array.from({ length: atOnce }, copyAll)));
-    // The cost of a pod grows with the number of pods, so both sides start with the same number.
+    // Remove the copies, so that both measurements start with the same number of pods. The cost per pod grows with that number.
     await copier.removeAll();
     const ours = await perPod(async () => {
       const { running, tookMs } = await startPods(bench.client, pods, names('pod'), image);
@@ -125,7 +125,7 @@ async function cpuWhenQuiet(processes: Processes) {
 }
 
 async function cpuMs({ containerd, kubelet, helpers, controlPlane }: Processes) {
-  // utime, stime, cutime and cstime of proc(5), in hundredths of a second.
+  // Read the utime, stime, cutime and cstime fields (see proc(5)), which are in hundredths of a second.
   const [user = 0, system = 0, ...children] = (await readFile(`/proc/${containerd}/stat`, 'utf8'))
     .split(' ')
     .slice(13, 17)

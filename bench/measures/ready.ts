@@ -48,7 +48,9 @@ function lastLine(text: string): string {
   return text.trim().split('\n').at(-1) ?? '';
 }
 
-/** The reason why this driver cannot be measured. If no engine is running for `docker`, one is started. */
+/**
+ * Returns the reason why the driver cannot be measured, or undefined if it can. For `docker`, starts a container engine if none is running.
+ */
 async function reasonAgainst(context: BenchContext, driver: DriverName): Promise<string | undefined> {
   if (driver !== 'docker') return context.drivers.get(driver);
   const why = await engineUnavailable();
@@ -77,8 +79,8 @@ async function rounds(
 }
 
 /**
- * The total CPU time of all cores so far. The whole machine is measured, because starting a lab also uses CPU in container engines, in the
- * kernel and in processes that have since exited.
+ * Returns the total CPU time of all cores so far, in seconds. The whole machine is measured, because starting a lab also uses CPU in
+ * container engines, in the kernel and in processes that have since exited.
  */
 function busySeconds(): number {
   return sum(cpus().map(({ times }) => times.user + times.nice + times.sys + times.irq)) / 1000;

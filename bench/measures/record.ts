@@ -28,7 +28,7 @@ export const record: Measure = {
     const file = join(lab.home, 'run.html');
     const measure = async () => {
       const startMs = performance.now();
-      // With the default limit, `record` would drop data to fit, and the benchmark would not measure the full size.
+      // Raise `--max-size`. With the default limit, `record` would drop data to fit, and the benchmark would not measure the full size.
       await lab.ok(['record', file, '--max-size=200M'], { timeoutMs: 900_000 });
       return {
         startMs,

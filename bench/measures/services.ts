@@ -140,7 +140,7 @@ async function measure(
   ];
 }
 
-/** The host pid of the process that runs the node's kube-proxy. */
+/** Returns the host pid of the process that runs the node's kube-proxy. */
 async function proxyOf(lab: BenchLab['lab'], node: string): Promise<number> {
   const pid = (await lab.status()).members.find(({ name }) => name === node)?.pid;
   const found = (await descendants(pid === undefined ? [] : [pid])).find(({ words }) =>
@@ -153,7 +153,7 @@ async function proxyOf(lab: BenchLab['lab'], node: string): Promise<number> {
 async function createService({ client }: BenchLab, i: number): Promise<void> {
   const metadata = { name: `s-${i}`, namespace: NAMESPACE };
   const ports = [{ name: 'http', port: 80, protocol: 'TCP' }];
-  // Without a selector, the benchmark can set the endpoints itself.
+  // The Service has no selector, so that the benchmark can set the endpoints itself.
   await client.create(Service, { metadata, spec: { ports } });
   await client.create(EndpointSlice, {
     metadata: { ...metadata, labels: { 'kubernetes.io/service-name': metadata.name } },

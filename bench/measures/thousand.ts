@@ -73,7 +73,7 @@ export const thousand: Measure = {
   },
 };
 
-/** The total memory and CPU time of the supervisor and all components. */
+/** Returns the total memory (PSS) and CPU time of the supervisor and all components. */
 async function usage(lab: TestLab): Promise<{ readonly megabytes: number; readonly cpu: number }> {
   const reply = await askSupervisor(new LabFolder(lab.name, lab.home).socket, { op: 'status' });
   if (reply?.ok !== true) throw new Error("the lab's supervisor is not responding");

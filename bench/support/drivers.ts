@@ -13,12 +13,14 @@ export async function driversHere(): Promise<Map<DriverName, string | undefined>
   ]);
 }
 
-/** The driver for benchmarks that work in any lab. Prefers one with real containers. */
+/** Picks the driver for benchmarks that work in any lab, preferring a driver that runs real containers. */
 export function bestDriver(drivers: ReadonlyMap<DriverName, string | undefined>): DriverName {
   return realDriver(drivers) ?? 'hollow';
 }
 
-/** A driver that runs real containers. Undefined if there is none, or if this machine has no busybox for the test image. */
+/**
+ * Returns a working driver that runs real containers, or undefined if there is none or if this machine has no busybox for the test image.
+ */
 export function realDriver(drivers: ReadonlyMap<DriverName, string | undefined>): DriverName | undefined {
   if (findBusybox() === undefined) return undefined;
   return (['netns', 'docker'] as const).find((name) => drivers.has(name) && drivers.get(name) === undefined);

@@ -8,7 +8,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
  * space.
  */
 async function report(folder: string): Promise<void> {
-  // Buffers are only freed after the collection that finds them unreachable.
+  // Collect garbage several times, because Buffers are only freed after the collection that finds them unreachable.
   for (let round = 0; round < 3; round++) await nextTurn(gc?.());
   const { heapUsed, external } = process.memoryUsage();
   const path = join(folder, String(process.pid));

@@ -9,7 +9,7 @@ export interface LabProcess {
   readonly isOurs: boolean;
 }
 
-/** The components, the processes that supervise them, and all their descendants. */
+/** Lists the lab's components, the processes that supervise them, and all their descendants. */
 export async function labProcesses(lab: TestLab): Promise<LabProcess[]> {
   const pids = (await lab.status()).members.flatMap(({ pid }) => (pid === undefined ? [] : [pid]));
   const members = await descendants(pids);

@@ -21,7 +21,9 @@ export class PodCopier {
     this.#container = container;
   }
 
-  /** Reads the configurations of a running pod with one container from the containerd that has this pid. */
+  /**
+   * Creates a copier for a running single-container pod. Reads the sandbox and container configurations from the containerd process `pid`.
+   */
   static async of(pid: number, podName: string): Promise<PodCopier> {
     const cri = new CriClient(`unix:///proc/${pid}/root/run/containerd/containerd.sock`);
     const { containers } = await cri.call<{ containers: { id: string; podSandboxId: string }[] }>(
@@ -69,7 +71,10 @@ export class PodCopier {
   }
 }
 
-/** containerd reports a configuration with the field names of the .proto file, but the client expects camel case. */
+/**
+ * A `JSON.parse` reviver that converts keys to camel case. containerd reports a configuration with the .proto field names, but the CRI
+ * client expects camel case.
+ */
 function withCamelCase(_key: string, value: unknown): unknown {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;
   const camel = (name: string) => name.replace(/_([a-z])/g, (_, letter: string) => letter.toUpperCase());

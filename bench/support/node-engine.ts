@@ -3,7 +3,7 @@ import Docker from 'dockerode';
 import type { TestLab } from '../../tests/support/lab.ts';
 import { descendants } from '@kubelab/component-base/processes';
 
-/** A client of the engine inside a node, which is reached through the node's file system. */
+/** Returns a Docker client for the container engine inside a node. It connects to the socket through the node's file system. */
 export async function nodeEngine(lab: TestLab, node: string): Promise<Docker> {
   const member = (await lab.status()).members.find(({ name }) => name === node);
   const pids = member?.pid === undefined ? [] : await descendants([member.pid]);
@@ -33,7 +33,10 @@ export async function recipeOf(engine: Docker, podName: string): Promise<PodReci
   return { sandboxId: sandbox.Id, sandbox: optionsOf(sandbox), app: optionsOf(app) };
 }
 
-/** Omits the host name, the domain name, and the labels that would make the kubelet treat the containers as its own. */
+/**
+ * Returns the options for creating a copy of a container. Omits the host name, domain name and exposed ports, and the labels that would
+ * make the kubelet manage the copy.
+ */
 function optionsOf({ Config, HostConfig }: Docker.ContainerInspectInfo): Docker.ContainerCreateOptions {
   const { Hostname: _hostname, Domainname: _domain, Labels: _labels, ExposedPorts: _ports, ...rest } = Config;
   return { ...rest, HostConfig };

@@ -47,7 +47,7 @@ export function mergeReports(reports: readonly string[]): CaseResult[] {
   return [...cases.values()].toSorted((a, b) => a.name.localeCompare(b.name));
 }
 
-/** One table with the counts of each run, and one with the reason for each failure. */
+/** Renders two tables: the result counts for each run, and the reason for each failure. */
 export function resultTables(
   runs: ReadonlyMap<string, readonly CaseResult[]>,
   known: readonly KnownReason[],

@@ -14,7 +14,7 @@ const STRUCT = /^type (\w+) struct \{\n(.*?)^\}/gms;
 const FIELD = /^\t(?:\w+ +)?(?:\*|\[\]|map\[[\w.]+\])?([\w.]+) +`json:"(\w*)/gm;
 const IMPORT = /^\t(\w+ )?"k8s\.io\/api\/([a-z]+)\/(\w+)"/gm;
 
-/** The OpenAPI description has no enums, so they are read from the Go types in a checkout of upstream's `api` repository. */
+/** Reads enum values from the Go types in a checkout of upstream's `api` repository, because the OpenAPI spec has no enums. */
 export async function readEnums(folder: string, ids: Iterable<string>): Promise<EnumTable> {
   const values = new Map<string, Set<string>>();
   const constants = new Map<string, string>();

@@ -87,7 +87,7 @@ function mustHave(ids: ReadonlyMap<string, string>, resource: Resource): string 
   return id;
 }
 
-/** JSON with one entry per line, which is compact and gives readable diffs. */
+/** Formats JSON with one entry per line, which is compact and produces readable diffs. */
 function jsonLines(value: Readonly<Record<string, unknown>> | readonly unknown[]): string {
   if (Array.isArray(value)) return `[\n${value.map((item) => JSON.stringify(item)).join(',\n')}\n]\n`;
   const lines = Object.entries(value).map(([key, item]) => `${JSON.stringify(key)}:${JSON.stringify(item)}`);

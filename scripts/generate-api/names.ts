@@ -13,7 +13,10 @@ export function shortNames(definitions: readonly string[], kinds: ReadonlySet<st
   return names;
 }
 
-/** Stable versions come before alpha and beta versions, and of two versions the higher one comes first. */
+/**
+ * Returns a definition's priority for a short name; lower wins. Stable versions rank before alpha and beta versions, and higher stable
+ * versions before lower ones.
+ */
 function rank(id: string, kinds: ReadonlySet<string>): number {
   const [, major = '0', stage] = /\.v(\d+)(alpha|beta)?\d*\./.exec(id) ?? [];
   if (stage !== undefined) return stage === 'beta' ? 10 : 11;

@@ -67,9 +67,9 @@ export function protobufTable(
 }
 
 /**
- * The JSON name of a protobuf field. Mostly it is the same, sometimes it differs in case or special characters (`uID`, `Webhooks`, `$ref`),
- * and the fields of some messages are inlined (`volumeSource`). Returns undefined for a scalar field that was renamed in or
- * removed from the OpenAPI schema.
+ * Returns the JSON name of a protobuf field. It is usually the same, but can differ in case or special characters (`uID`, `Webhooks`,
+ * `$ref`), and some message fields are inlined (`volumeSource`). Returns undefined for a scalar field that was renamed in or removed from
+ * the OpenAPI schema.
  */
 function jsonName(
   field: string,

@@ -35,7 +35,7 @@ export interface Subresource {
 const PATH = /^\/(?:api\/(?<core>v1)|apis\/(?<group>[^/]+)\/(?<version>[^/]+))\/(?<rest>.+)$/;
 const NAMESPACED = 'namespaces/{namespace}/';
 
-/** Method or action in the description → verb of discovery and RBAC. */
+/** Maps an HTTP method or action in the OpenAPI spec to the verb used in discovery and RBAC. */
 const VERBS: Readonly<Record<string, string>> = {
   delete: 'delete',
   deletecollection: 'deletecollection',

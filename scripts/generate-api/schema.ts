@@ -48,7 +48,7 @@ export function isScalar(id: string): boolean {
   return Object.hasOwn(SCALARS, id) || SCHEMA_OR_ANY.test(id);
 }
 
-/** The compact table: short name → definition. */
+/** Builds the compact schema table, which maps short names to definitions. */
 export function schemaTable(
   swagger: Swagger,
   names: ReadonlyMap<string, string>,

@@ -1,6 +1,6 @@
 /**
- * Information about resources that the published description lacks: whether kubelab serves them, their short names, and their categories
- * (`kubectl get all`). The names are upstream's.
+ * Resource information that the OpenAPI spec lacks: whether kubelab serves a resource, its short names, and its categories
+ * (`kubectl get all`). The names match upstream.
  */
 
 /** Short names by `group/plural` (core: plural alone). */

@@ -39,7 +39,7 @@ export function refTarget(property: Property): string | undefined {
   return property.$ref?.slice('#/definitions/'.length);
 }
 
-/** All definitions to which a property refers directly. */
+/** Returns all definitions that a property references directly. */
 export function targetsOf(property: Property): string[] {
   const own = refTarget(property);
   return [
@@ -49,7 +49,7 @@ export function targetsOf(property: Property): string[] {
   ];
 }
 
-/** The definitions reachable from `roots`, sorted by name. */
+/** Returns the definitions reachable from `roots`, sorted by name. */
 export function reachable(swagger: Swagger, roots: Iterable<string>): string[] {
   const seen = new Set<string>();
   const queue = [...roots];

@@ -45,7 +45,7 @@ export function typesSource(
   return `${HEADER}${imports}\n${TIME_ALIASES}\n${interfaces.join('\n')}`;
 }
 
-/** Makes `generated/kinds.ts`: a type and a constant of the same name for each served kind, and re-exports of the other types. */
+/** Generates `generated/kinds.ts`: a type and a constant of the same name for each served kind, and re-exports of the other types. */
 export function kindsSource(
   table: Readonly<Record<string, DefinitionRow>>,
   resources: readonly Resource[],
@@ -67,7 +67,7 @@ export function kindsSource(
   );
 }
 
-/** `PodList` and similar kinds are written `KubeList<Pod>` in TypeScript. */
+/** Reports whether a definition is a list kind such as `PodList`, which is written `KubeList<Pod>` in TypeScript. */
 function isList(name: string, row: DefinitionRow): boolean {
   return row.gvk !== undefined && name.endsWith('List') && 'items' in row.fields;
 }
@@ -91,7 +91,7 @@ function fieldType(field: FieldRow, isKind: boolean): string {
   if (row.type === 'array') return `${arrayItem(row.items ?? 'any')}[]`;
   if (row.type === 'map') return `Record<string, ${fieldType(row.items ?? 'any', false)}>`;
   if (row.type !== 'object') return TS_TYPES[row.type] ?? 'unknown';
-  // The metadata in a template belongs to an object that does not exist yet.
+  // Templates use `NewMeta`, because their metadata describes an object that does not exist yet.
   if (row.ref === 'ObjectMeta' && !isKind) return 'NewMeta';
   return row.ref ?? 'Record<string, unknown>';
 }

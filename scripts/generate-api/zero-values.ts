@@ -1,7 +1,7 @@
 /**
- * Scalar fields whose zero value (0, false, "") has a meaning of its own: `replicas: 0`, `storageClassName: ""`. Upstream stores them as
- * pointers, or always writes them. All other optional scalars are dropped if they are zero, as upstream does. The description does not
- * contain this distinction, so the list was made from the fields of the published Go types.
+ * Scalar fields whose zero value (0, false, "") differs from being unset, such as `replicas: 0` and `storageClassName: ""`. Upstream stores
+ * them as pointers, or always serializes them. All other optional scalars are omitted when zero, as upstream does. The OpenAPI spec does
+ * not make this distinction, so the list was derived from the published Go types.
  */
 export const ZERO_IS_A_VALUE: Readonly<Record<string, readonly string[]>> = {
   AllocatedDeviceStatus: ['shareID'],

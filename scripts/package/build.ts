@@ -13,11 +13,11 @@ import { bundle } from './bundle.ts';
  */
 const ROOT = resolve(import.meta.dirname, '../..');
 
-// Node does not strip types from files below `node_modules`.
+// Bundle to JavaScript, because Node does not strip types from files under `node_modules`.
 await bundle(join(ROOT, 'dist'), { command: 'kubelab', siblings: '.', withPackages: false });
 // The file only contains types, so it can be used as a declaration file without changes.
 await copyFile(join(ROOT, 'packages/cli/src/library/types.ts'), join(ROOT, 'dist/index.d.ts'));
-// The dashboard shows the source files that lessons link to.
+// Include the source files that lessons link to, because the dashboard displays them.
 for (const lesson of lessonFolders().map(readLesson)) {
   const texts = lesson.pages
     .map((each) => readPageText(lesson, each))

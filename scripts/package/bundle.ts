@@ -40,7 +40,8 @@ export async function bundle(target: string, options: BundleOptions): Promise<vo
         : !OWN.test(id) && !id.startsWith('.') && !id.startsWith('entry:') && !isAbsolute(id),
     plugins: [entryFiles(options), places(target), tablesAsFiles, builtinsOnDemand],
     treeshake: TREESHAKE,
-    // Otherwise an entry that other modules import is moved to a shared chunk, where it cannot detect that it is the main module.
+    // Without this option, an entry that other modules import is moved to a shared chunk, where it cannot detect that it is the main
+    // module.
     preserveEntrySignatures: 'allow-extension',
     onLog: (level, log) => {
       if (level === 'warn') throw new Error(log.message);

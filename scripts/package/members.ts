@@ -15,7 +15,7 @@ await mkdir(BUNDLES, { recursive: true });
 const target = join(BUNDLES, name);
 const own = `${target}.${process.pid}`;
 await bundle(own, { command: './kubelab', siblings: '../current', withPackages: true });
-// The name is a hash of the sources, so they must not have changed during bundling.
+// The bundle's name is a hash of the sources, so fail if they changed during bundling.
 if (sourcesHash() !== name) {
   await rm(own, { recursive: true });
   throw new Error('the sources were changed while they were bundled');

@@ -8,21 +8,27 @@ import type { OutputOptions, Plugin, TreeshakingOptions } from 'rolldown';
  */
 const isOwn = (id: string) => !id.includes('/node_modules/');
 
-/** Our modules have no side effects on import, so a process gets only the modules that it uses instead of a whole `index.ts`. */
+/**
+ * Marks our modules as free of side effects, so that a process includes only the modules it uses instead of everything that an `index.ts`
+ * exports.
+ */
 export const TREESHAKE: TreeshakingOptions = {
   moduleSideEffects: (id, isExternal) =>
     isExternal ? !id.startsWith('node:') : isOwn(id) ? false : undefined,
 };
 
 /**
- * V8 keeps the source text of every file in memory, and uses two bytes per character for the whole file if any character needs two bytes.
+ * Emits ASCII-only output without comments. V8 keeps every file's source text in memory, and a single two-byte character makes it use two
+ * bytes per character for the whole file.
  */
 export const SMALL_TEXT: OutputOptions = {
   comments: false,
   minify: { compress: false, mangle: false, codegen: { removeWhitespace: false, asciiOnly: true } },
 };
 
-/** Tables stay JSON files, which are parsed faster than JavaScript and whose text is not kept. */
+/**
+ * Emits JSON tables as separate files instead of inlining them. JSON parses faster than JavaScript, and its text is not retained in memory.
+ */
 export const tablesAsFiles: Plugin = {
   name: 'tables-as-files',
   load(id) {

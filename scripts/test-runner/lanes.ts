@@ -1,4 +1,4 @@
-/** Which test files belong to which lane, and which of them may run at the same time. */
+/** Assigns test files to lanes, and determines which files may run concurrently. */
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
@@ -7,7 +7,7 @@ export type Lane = 'unit' | 'smoke' | 'e2e' | 'long' | 'beside' | 'guest';
 
 const read = (file: string) => readFileSync(join(ROOT, file), 'utf8');
 
-/** Whether a file of another lane also has tests for the `long` lane. */
+/** Reports whether a file in another lane also contains tests for the `long` lane. */
 export function hasLongTests(file: string): boolean {
   return /^import \{[^}]*\blongTest\b/m.test(read(file));
 }
@@ -20,7 +20,7 @@ function laneOf(file: string): Lane {
   return file.endsWith('.e2e.test.ts') || /^tests\/(?!sim\/)/.test(file) ? 'e2e' : 'unit';
 }
 
-/** The files of a lane whose paths contain one of the words. Those in `tests/` take longest, so they come first. */
+/** Returns the lane's test files whose paths contain any of `words`. Files in `tests/` come first, because they take the longest. */
 export function filesOf(lane: Lane, words: readonly string[]): string[] {
   return ['tests', 'packages/*/src', 'scripts', 'images', 'bench']
     .flatMap((folder) => globSync(`${folder}/**/*.test.ts`, { cwd: ROOT }).toSorted())
@@ -28,7 +28,7 @@ export function filesOf(lane: Lane, words: readonly string[]): string[] {
     .filter((file) => words.length === 0 || words.some((word) => file.includes(word)));
 }
 
-/** These files measure times, or load the whole machine on purpose. */
+/** Test files that must run alone, because they measure timing or deliberately load the whole machine. */
 const RUN_ALONE = /\/(flood\.e2e|many-nodes\.long|dashboard\.long)\.test\.ts$/;
 
 export function runsAlone(file: string): boolean {
@@ -40,13 +40,15 @@ export function occupiesCore(file: string): boolean {
   return read(file).includes('starvedLab(');
 }
 
-/** Whether a file waits for the machine's only Docker engine. */
+/** Reports whether a test file reserves the machine's only Docker engine. */
 export function usesEngine(file: string): boolean {
   return read(file).includes('reserveEngine(');
 }
 
 const BATCH_FILES_MAX = 16;
-/** Hooks and top-level `await` would affect the other files in a process, and so would changes to the process itself. */
+/**
+ * Matches test files that need their own process, because hooks, top-level `await` and changes to process state would affect other files.
+ */
 const NEEDS_OWN_PROCESS =
   /^(before|after)(Each)?\(|^(\S.* )?await |process\.(env|chdir|argv)|\bmock\.|memoryUsage/m;
 

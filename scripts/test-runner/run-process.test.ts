@@ -7,7 +7,7 @@ import { describe, type TestContext, test } from 'node:test';
 import { runProcess } from './run-process.ts';
 import { Summary } from './summary.ts';
 
-// With this variable, Node refuses to run test files from a test.
+// Unset this variable, because it makes Node refuse to run test files from within a test.
 delete process.env['NODE_TEST_CONTEXT'];
 
 async function runFile(t: TestContext, source: string, limitMs = 60_000) {

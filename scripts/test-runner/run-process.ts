@@ -8,7 +8,7 @@ import type { Summary } from './summary.ts';
 export interface ProcessOptions {
   /** The timeout after which the process is stopped and reported as failed. */
   readonly limitMs: number;
-  /** Whether the files are loaded by `batch.ts`. Otherwise there is only one. */
+  /** Whether the files are loaded by `batch.ts`. If false, there must be exactly one file. */
   readonly isBatch: boolean;
   /** If true, a file that has both quick and long tests runs its long tests instead of its quick ones. */
   readonly isThorough?: boolean;
@@ -36,7 +36,7 @@ async function* eventsOf(files: readonly string[], options: ProcessOptions) {
   const stopping = new AbortController();
   const running = new Set<string>();
   let hasReported = false;
-  // The `timeout` option of `run` limits each test, but not the process.
+  // Enforce the process timeout with a timer, because the `timeout` option of `run` only applies to individual tests.
   let timer = setTimeout(() => {
     const doing = running.size === 0 ? 'no test was running' : `running: ${[...running].join(' > ')}`;
     stopping.abort(new Error(`the process was stopped after ${limitMs / 1000} s (${doing})`));
@@ -77,7 +77,7 @@ async function* count(name: string, summary: Summary, events: AsyncIterable<Test
       summary.fail(file, `${data.name}: ${abbreviate(data.details.error.message)}`);
     if (type === 'test:pass' && data.skip !== undefined)
       summary.skip(file, data.name, data.skip === true ? 'no reason given' : String(data.skip));
-    // Node reports a file in which no test was selected as a test that has passed.
+    // Do not count files as tests. Node reports a file with no selected tests as a passing test.
     else if (type === 'test:pass' && data.details.type !== 'suite' && !isFile(data.name)) summary.pass();
     yield event;
   }

@@ -18,12 +18,12 @@ test('a skipped test is listed with its reason', () => {
   assert.ok(summary.hasPassed);
 });
 
-test('with CI=true, only expected skips pass', () => {
+test('with CI=true, an unexpected skip fails the run', () => {
   assert.ok(!afterSkip({ CI: 'true' }, 'docker is not installed').hasPassed);
   assert.ok(afterSkip({ CI: 'true' }, 'etcd 3.4 misses it').hasPassed);
   assert.ok(afterSkip({ CI: 'true', KUBELAB_TEST_MAY_SKIP: '1' }, 'docker is not installed').hasPassed);
 });
 
-test('a run in which no test passed has failed', () => {
+test('a run fails if no test passed', () => {
   assert.ok(!new Summary({}).hasPassed);
 });

@@ -27,7 +27,7 @@ const MODE_TESTS = [
   /\bis(Hollow|Light|Joined|(Of)?Compose|Netns|Docker)\b(?!:)/,
 ];
 
-/** The lines that test a lab's driver or mode instead of reading its description, each as `path:line: text`. */
+/** Returns the lines that check a lab's driver or mode instead of reading its description, each as `path:line: text`. */
 export function modeTests(files: readonly SourceFile[]): string[] {
   return files
     .filter(({ pkg, path, isTest }) => LAB_PACKAGES.includes(pkg) && path.startsWith('packages/') && !isTest)

@@ -15,7 +15,7 @@ export function sourceFile(path: string, text: string): SourceFile {
   return { pkg, path, text, isTest: /\.test\.ts$|(^|\/)testing\//.test(path) };
 }
 
-/** All TypeScript of the repository that is not generated. */
+/** Reads all TypeScript files in the repository, except generated files. */
 export function readSourceFiles(root: string): SourceFile[] {
   const patterns = ['packages/*/{src,page/src}/**/*.{ts,tsx}', '{tests,scripts,images,bench}/**/*.ts'];
   return globSync(patterns, { cwd: root })
@@ -24,7 +24,7 @@ export function readSourceFiles(root: string): SourceFile[] {
     .map((path) => sourceFile(path, readFileSync(join(root, path), 'utf8')));
 }
 
-/** The import specifiers of a file, including type-only and dynamic imports. */
+/** Returns a file's import specifiers, including type-only and dynamic imports. */
 export function importsOf({ text }: SourceFile): string[] {
   const statements = text.matchAll(
     /^(?:import|export)\s[^;']*?from '([^']+)'|^import '([^']+)'|\bimport\(\s*'([^']+)'\s*\)/gm,

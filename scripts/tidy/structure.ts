@@ -9,7 +9,7 @@ function importedPaths(file: SourceFile): string[] {
     .map((specifier) => join(dirname(file.path), specifier));
 }
 
-/** The shortest import cycle through each file, unless the file is part of a cycle that is already listed. */
+/** Returns the shortest import cycle through each file, skipping files that are part of an already listed cycle. */
 export function circles(files: readonly SourceFile[]): string[] {
   const imports = new Map(files.map((file) => [file.path, importedPaths(file)]));
   const listed = new Set<string>();
@@ -88,7 +88,8 @@ export function mainsThatDoMore(files: readonly SourceFile[]): string[] {
 }
 
 /**
- * All members in a process share a module-level `let`, so the comment above it must explain why the state is global to the process or page.
+ * Finds module-level `let` variables whose comment does not explain why the state is global to the process or page. Such state is shared by
+ * all members in a process.
  */
 export function unexplainedModuleState(files: readonly SourceFile[]): string[] {
   return files

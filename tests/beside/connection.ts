@@ -34,7 +34,7 @@ export const PATCHES = {
 
 const ANSWER_MS = 60_000;
 
-/** Plain HTTPS to an API server, so that codes, warnings and JSON arrive as they were sent. */
+/** A raw HTTPS connection to an API server, so that status codes, warnings and JSON are seen exactly as sent. */
 export class Connection {
   readonly #server: string;
   readonly #agent: Agent;
@@ -47,7 +47,7 @@ export class Connection {
     this.#agent = new Agent({ keepAlive: true, ...identity });
   }
 
-  /** Resolves when the headers of the response have arrived. */
+  /** Sends a request, and resolves when the response headers arrive. */
   send({ method, path, body, headers }: Call, signal: AbortSignal): Promise<IncomingMessage> {
     const sent = body === undefined ? '' : JSON.stringify(body);
     const all = { 'content-type': 'application/json', 'content-length': Buffer.byteLength(sent), ...headers };

@@ -34,13 +34,13 @@ function* leaves(value: unknown, path: string): Generator<[string, string]> {
     yield [path, typeof value === 'string' ? withoutChance(value) : JSON.stringify(value)];
     return;
   }
-  // Which controller wrote a field, and in how many steps, varies from run to run.
+  // Ignore `managedFields`, because which controller wrote a field, and in how many steps, varies from run to run.
   const entries = Object.entries(value).filter(
     ([key, inner]) => key !== 'managedFields' && inner !== undefined,
   );
   if (entries.length === 0) yield [path, Array.isArray(value) ? '[]' : '{}'];
   for (const [key, inner] of entries) {
-    // The order of conditions has no meaning.
+    // Key conditions by type, because their order is not significant.
     const name = path.endsWith('conditions') ? (inner as { type: string }).type : key;
     const at = path === '' ? name : `${path}.${name}`;
     if (PRESENT.test(key) && inner !== '') yield [at, '<present>'];

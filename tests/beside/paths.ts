@@ -23,7 +23,10 @@ const GROUPS: Readonly<Record<string, string>> = {
   '/apis/example.com/v1': 'gadgets widgets ranges',
 };
 
-/** The path of a target such as `pods`, `pods?labelSelector=a`, `pods/web` or `pods/web/status`. A full path is returned unchanged. */
+/**
+ * Returns the API path for a target such as `pods`, `pods?labelSelector=a`, `pods/web` or `pods/web/status`. A full path is returned
+ * unchanged.
+ */
 export function pathOf(target: string, namespace: string): string {
   if (target.startsWith('/')) return target;
   const [resource = ''] = target.split(/[/?]/);

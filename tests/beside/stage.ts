@@ -9,7 +9,7 @@ import { pathOf } from './paths.ts';
 export type Scenarios = Readonly<Record<string, (stage: Stage) => Promise<void>>>;
 
 const REACH_MS = 120_000;
-/** Controllers get this long to finish their work before a difference counts. */
+/** How long controllers have to converge before a difference is reported. */
 const SETTLE_MS = 20_000;
 const POLL_MS = 1000;
 
@@ -79,7 +79,9 @@ export class Stage {
     );
   }
 
-  /** For a successful change, only the code and the warnings are compared, because controllers write to the object concurrently. */
+  /**
+   * Patches an object. On success, only the status code and warnings are compared, because controllers write to the object concurrently.
+   */
   patch(target: string, body: object, type: keyof typeof PATCHES = 'strategic'): Promise<void> {
     return this.#compareAnswers(
       { method: 'PATCH', path: target, body, headers: { 'content-type': PATCHES[type] } },
@@ -113,7 +115,7 @@ export class Stage {
     this.#note('evict', ...facts);
   }
 
-  /** Compares the exit code and the lines of the output, without ages. */
+  /** Runs kubectl on both clusters, and compares the exit code and output lines, ignoring ages. */
   kubectl(line: string): Promise<void> {
     return this.#settle(
       `kubectl ${line}`,
@@ -204,7 +206,7 @@ export class Stage {
   }
 }
 
-/** For a rejected request, the reason and the reported fields are compared. */
+/** Converts a response to facts. For a rejected request, they include the reason and the fields listed in its causes. */
 function answerFacts({ code, warnings, body }: Answer, withObject: boolean): Facts {
   if (code < 300) return factsOf({ code, warnings, object: withObject ? body : undefined });
   const { causes = [] } = (body.details ?? {}) as { causes?: readonly { field?: string; reason?: string }[] };

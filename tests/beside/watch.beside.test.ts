@@ -1,4 +1,4 @@
-/** Compares each object's watch events on two API servers that run without controllers, so that only the server decides them. */
+/** Compares each object's watch events on two API servers. No controllers run, so the events depend only on the API server. */
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import { startEnvtest } from '../support/envtest.ts';

@@ -12,7 +12,7 @@ export interface Review {
 /** Webhook handlers, keyed by path. Each takes the `request` of a review and returns its `response`. */
 export type Hooks = Readonly<Record<string, (request: Review) => object>>;
 
-/** Serves webhooks on loopback to both clusters. Any other path is answered with 500. */
+/** Serves webhooks on loopback for both clusters. Unknown paths return 500. */
 export async function serveHooks(hooks: Hooks) {
   const ca = await createAuthority('hooks', Date.now());
   const subject = { commonName: 'hooks', usages: ['server'], ipAddresses: ['127.0.0.1'] } as const;

@@ -85,7 +85,7 @@ async function replay(t: TestContext, [bug, workload, fault]: (typeof CASES)[num
   return crashtest(folder, '--replay', join(folder, 'replay.json'), '--attempts=2', ...words);
 }
 
-/** Waits until stderr matches. */
+/** Waits until the child's stderr matches `pattern`. */
 function outputOf(child: ChildProcess, pattern: RegExp): Promise<void> {
   let output = '';
   return new Promise((resolve, reject) => {
@@ -184,7 +184,7 @@ suite('crashtest', { concurrency: 3, skip: withoutKubectl }, () => {
     assert.equal(invalid.code, 2);
   });
 
-  test('a replay without a verdict gives exit code 2', async (t) => {
+  test('a replay that reaches no verdict exits with code 2', async (t) => {
     const { code, stdout, stderr } = await replay(t, CASES[0], '--workload', create());
     assert.match(
       stdout,
@@ -213,7 +213,7 @@ suite('crashtest', { concurrency: 3, skip: withoutKubectl }, () => {
       check: 'rm "$TMPDIR/running"',
       fault: { type: 'crash', at: moment('create', 'secrets', 'Secret db-tls') },
     };
-    // Saved by a Windows editor: UTF-16 with a byte order mark and CRLF.
+    // Write the file as a Windows editor would: UTF-16 with a byte order mark and CRLF.
     await writeFile(join(folder, 'replay.json'), `\ufeff${JSON.stringify(file)}\r\n`, 'utf16le');
     const { stdout, stderr } = await crashtest(
       folder,

@@ -78,7 +78,7 @@ suite('crashtest --manifests', { concurrency: true, skip: withoutKubectl }, () =
     assert.equal(code, 0, stdout + stderr);
   });
 
-  test('without namespaces, an operator that would write to the host does not start', async (t) => {
+  test('if unshare fails, an operator that would write to the host is not started', async (t) => {
     const folder = await scratch(t);
     await writeFile(join(folder, 'unshare'), '#!/bin/sh\necho not permitted >&2; exit 1', { mode: 0o755 });
     const { code, stderr } = await crashtest(

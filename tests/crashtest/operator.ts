@@ -44,7 +44,7 @@ function send(method: string, path: string, body?: object): Promise<IncomingMess
   });
 }
 
-/** Undefined for 404. */
+/** Sends an API request and returns the response body, or undefined on 404. */
 async function api<T = Item>(method: string, path: string, body?: object): Promise<T | undefined> {
   const response = await send(method, path, body);
   const answer = (await json(response)) as T;

@@ -42,7 +42,7 @@ assert.equal(readFileSync('/kubelab-test.conf', 'utf8'), 'hello');
 assert.equal((await api('GET', `${account('namespace')}/pods/${POD_NAME}`)).code, 200);
 assert.equal((await api('GET', 'default/secrets')).code, 403);
 assert.throws(() => writeFileSync('/kubelab-test.conf', ''), { code: 'EROFS' });
-// Each start of the container gets a new writable layer.
+// `wx` fails if the file exists, which checks that each container start gets a new writable layer.
 writeFileSync('/tmp/kubelab-test-ready', '', { flag: 'wx' });
 writeFileSync('/etc/kubelab-test/state', '');
 
@@ -53,7 +53,7 @@ if (isFirstStart)
     process.exit(1),
   );
 while (!existsSync('/own/key')) await delay(20);
-// Like cert-controller with RestartOnSecretRefresh.
+// Exit after the Secret is first written, like cert-controller with RestartOnSecretRefresh.
 if (isFirstStart) process.exit(0);
 
 const pem = (name: string) => readFileSync(`/tmp/k8s-webhook-server/serving-certs/tls.${name}`);

@@ -6,7 +6,7 @@ import { execute, installedKubectls, ROOT } from '../support/lab.ts';
 
 export const withoutKubectl = installedKubectls([]).size === 0 && 'no kubectl is installed';
 
-/** The command of the operator beside this file, with or without a planted bug. */
+/** Returns the command that runs `operator.ts`, optionally with a planted bug. */
 export function operator(bug = ''): string[] {
   return [process.execPath, join(import.meta.dirname, 'operator.ts'), bug];
 }

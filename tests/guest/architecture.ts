@@ -12,7 +12,7 @@ const QEMU_RULE = '/usr/lib/binfmt.d/qemu-aarch64.conf';
 /** A CPU without pointer authentication and SVE, which are very slow to emulate. */
 export const ARM64_CPU = 'cortex-a72';
 
-/** Lets this machine run arm64 programs through qemu-user, in a chroot or a container too, until the job is done. */
+/** Runs `job` with qemu-user registered, so that this machine can run arm64 programs, including in a chroot or container. */
 export async function withArm64Programs<T>(job: () => Promise<T>): Promise<T> {
   const name = `kubelab-guest-${process.pid}`;
   if (!existsSync(`${BINFMT}/register`)) await host('mount', '-t', 'binfmt_misc', 'binfmt_misc', BINFMT);

@@ -24,7 +24,7 @@ export function arm64Part(guest: Guest): void {
   const inPod = ({ metadata }: Pod, ...words: readonly string[]) =>
     cluster.kubectl(['exec', DEMO, metadata.name, '--', ...words]);
 
-  /** The demo's counter, and a frontend pod on the other node. */
+  /** Returns the demo's counter pod, and a frontend pod on a different node. */
   async function demoPods(): Promise<{ readonly counter: Pod; readonly front: Pod }> {
     const [counter] = await cluster.readyPods(1, DEMO, '--selector=app=counter');
     const fronts = await cluster.readyPods(3, DEMO, '--selector=app=front');

@@ -21,7 +21,7 @@ export async function cached(
   if (existsSync(folder)) return folder;
   await mkdir(CACHE, { recursive: true });
   for (const older of await readdir(CACHE)) {
-    // An interrupted mmdebstrap may have left /dev and /proc mounted in there.
+    // Use `--one-file-system`, because an interrupted mmdebstrap may have left /dev and /proc mounted in the folder.
     if (older.startsWith(`${kind}-`)) await host('rm', '-rf', '--one-file-system', join(CACHE, older));
   }
   await mkdir(`${folder}.unfinished`);
@@ -35,7 +35,7 @@ export interface DebianRecipe {
   readonly packages: readonly string[];
 }
 
-/** Puts Debian's packages into a folder, from the mirror that this machine's apt uses, or else from Debian's own. */
+/** Installs Debian packages into a folder, using this machine's apt mirror, or the default Debian mirror if there is none. */
 export async function installDebian(
   { suite, packages }: DebianRecipe,
   tree: string,
@@ -46,7 +46,7 @@ export async function installDebian(
   await host('mmdebstrap', ...flags, `--include=${packages.join()}`, suite, tree, ...mirror);
 }
 
-/** Runs a program on this machine and returns what it prints. It throws if the program fails. */
+/** Runs a program on the host and returns its output. Throws if the program fails. */
 export async function host(program: string, ...words: readonly string[]): Promise<string> {
   const env = { PATH: `${process.env.PATH}:/usr/sbin:/sbin` };
   return must([program, ...words].join(' '), await execute(program, words, { env, timeoutMs: 3_600_000 }));

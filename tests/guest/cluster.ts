@@ -43,7 +43,7 @@ export class Cluster {
 
   async create(...items: readonly object[]): Promise<void> {
     const list = JSON.stringify({ apiVersion: 'v1', kind: 'List', items });
-    // Client-side validation would make the lab render its whole OpenAPI document.
+    // Skip client-side validation, because it would make the lab render its whole OpenAPI document.
     await this.kubectl(['create', '--validate=false', '--filename=-'], list);
   }
 
@@ -56,7 +56,7 @@ export class Cluster {
     return this.kubectl(['exec', pod.metadata.name, '--', 'sh', '-c', line]);
   }
 
-  /** Waits until this many of the selected pods are Ready, apart from those that are being deleted, and returns them. */
+  /** Waits until exactly `count` of the selected pods are Ready, ignoring terminating pods, and returns them. */
   readyPods(count: number, ...selection: readonly string[]): Promise<Pod[]> {
     return soon(`${count} pods of ${selection.join(' ')} are Ready`, async () => {
       const pods = await this.list<Pod>('pods', ...selection);

@@ -11,7 +11,7 @@ import { KEEPER } from './workloads.ts';
 
 const PASSWORD = 'guest-password-4711';
 
-/** `trace`, `why`, `save`, `reset` and `record` on the `docker` driver, run by a user who is not root. */
+/** Tests `trace`, `why`, `save`, `reset` and `record` with the `docker` driver, as a non-root user. */
 export function commandsPart(guest: Guest): void {
   const lab = labOf(guest, 'docker', USER.name);
   const { cluster } = lab;

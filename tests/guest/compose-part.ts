@@ -42,7 +42,7 @@ function patientOverride(): string {
 
 const DEMO = '--namespace=kubelab-demo';
 
-/** The tests of the lab in `docker-compose.yml`, with all its members. */
+/** Defines the tests for the full lab in `docker-compose.yml`. */
 export function composePart(guest: Guest): void {
   const cluster = new Cluster(guest);
   const lab: GuestLab = {

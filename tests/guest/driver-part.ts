@@ -8,7 +8,7 @@ import { step } from './steps.ts';
  */
 const SIZE = '--nodes 2 --node-memory 2Gi --etcd 1 --apiservers 1 --timings kubernetes --wait 15m';
 
-/** A lab that `kubelab up` creates. */
+/** Returns a `GuestLab` for a lab that is created with `kubelab up`. */
 export function labOf(guest: Guest, driver: 'netns' | 'docker', login: Login): GuestLab {
   return {
     guest,

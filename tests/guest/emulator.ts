@@ -26,9 +26,9 @@ export const MACHINES = {
     cacheName: 'arm64-qemu',
     package: 'qemu-system-arm',
     program: 'qemu-system-aarch64',
-    // The package has no ROM for booting from the network.
+    // Disable the network boot ROM, because the QEMU package does not include it.
     hardware: ['-machine', 'virt', '-cpu', ARM64_CPU, '-global', 'virtio-net-pci.romfile='],
-    // Like Docker Desktop's virtual machine, it has no AppArmor.
+    // Disable AppArmor, to match Docker Desktop's virtual machine.
     kernelWords: 'console=ttyAMA0 apparmor=0 nokaslr systemd.mount-extra=/dev/vdd:/var/lib/docker:ext4',
     disks: [...DISKS, ENGINE_DISK],
   },
@@ -45,7 +45,10 @@ const IDLE_UNITS = [
   'timers.target',
 ];
 
-/** The command that runs the guest from a folder with its disks, with software emulation and no outside network. */
+/**
+ * Returns the QEMU command that runs the guest with software emulation and no external network. Run it in the folder that contains the
+ * disks.
+ */
 export async function emulatorCommand(
   { architecture, kernel, initrd }: System,
   sshPort: number,
@@ -64,11 +67,11 @@ export async function emulatorCommand(
   const loader = [join(libraries, 'ld-linux-x86-64.so.2'), '--library-path', libraries];
   const firmware = ['-L', join(tree, 'usr/share/qemu'), '-L', join(tree, 'usr/share/seabios')];
   const hardware = ['-accel', 'tcg', ...machine.hardware, '-m', '8G'];
-  // The guest's clock counts a nanosecond for each instruction, so time-outs in it do not depend on how fast or busy this machine is.
+  // Advance the guest's clock by one nanosecond per instruction, so that timeouts in the guest do not depend on the host's speed or load.
   const clock = ['-icount', 'shift=0'];
   const devices = ['-nodefaults', '-display', 'none', '-serial', 'stdio', '-device', 'virtio-rng-pci'];
   const boot = ['-kernel', kernel, '-initrd', initrd, '-append', kernelWords.join(' ')];
-  // A write in the host's page cache survives when QEMU is killed, so QEMU does not need to wait for the host's disk.
+  // Use `cache=unsafe`, so that QEMU does not wait for the host's disk. Writes in the host's page cache survive when QEMU is killed.
   const disks = machine.disks.flatMap((disk) => ['-drive', `file=${disk},format=raw,if=virtio,cache=unsafe`]);
   const network = ['-nic', `user,model=virtio-net-pci,restrict=on,hostfwd=tcp:127.0.0.1:${sshPort}-:22`];
   const qemu = join(tree, 'usr/bin', machine.program);

@@ -11,9 +11,9 @@ interface Row {
   readonly mend?: string;
 }
 
-/** The tests of `kubelab doctor`, and of unsupported container engines. */
+/** Defines the tests for `kubelab doctor` and for unsupported container engines. */
 export function enginesPart(guest: Guest): void {
-  /** `prefix` is put before the command. */
+  /** Runs `kubelab doctor --json` in the guest, with `prefix` prepended to the command line. */
   async function doctor(prefix = '') {
     const { code, stdout } = await guest.run(USER.name, `${prefix} ./kubelab doctor --json`);
     const { rows } = JSON.parse(stdout) as { rows: Row[] };

@@ -35,7 +35,7 @@ export class Guest {
     rmSync(this.folder, { recursive: true, force: true });
   }
 
-  /** Makes and boots a new guest, unless one is running. */
+  /** Creates and boots a new guest, unless one is already running. */
   async ensure(): Promise<void> {
     if (this.#qemu !== undefined) return;
     const { disk } = await ensureSystem(this.#architecture);

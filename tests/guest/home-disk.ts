@@ -32,15 +32,15 @@ export interface HomeImages {
   readonly hasSystemdImage?: boolean;
 }
 
-/** Where the arm64 guest has Node and npm. */
+/** The directory where Node and npm are installed in the arm64 guest. */
 export const NODE_PREFIX = `${HOME}/local`;
 
 /** Local files of this checkout that a fresh clone in the guest would not have. */
 const LEFT_OUT = new Set(['.git', '.env', 'lab', 'labs', 'dist']);
 
 /**
- * Makes the disk with the user's home. The guest has no network and a slow CPU, so the checkout comes with its dependencies, bundles and
- * dashboard, and the node image is built here.
+ * Creates the disk for the user's home directory. The guest has no network and a slow CPU, so the checkout includes its dependencies,
+ * bundles and dashboard, and the node image is built on the host.
  */
 export async function makeHomeDisk(
   disk: string,

@@ -12,7 +12,10 @@ const SERVICE_IP = '10.96.0.80';
 const SERVICE_IP6 = 'fd00:10:96::80';
 const NODE_PORT = 30_080;
 
-/** A pod on the given node with a web server for IPv4 and IPv6. The server responds with the pod's name and the client's address. */
+/**
+ * Builds a pod for the given node that runs a web server on IPv4 and IPv6. The server responds with the pod's name and the client's
+ * address.
+ */
 function pod(name: string, nodeName: string): object {
   const command = ['httpd', '-f', '-p', '8080', '-h', '/www'];
   const spec = { nodeName, containers: [{ name: 'main', image: ARCHIVES.web.name, command }] };
@@ -41,7 +44,10 @@ const POLICY = {
   spec: { podSelector: { matchLabels: { name: 'a' } }, policyTypes: ['Egress'] },
 };
 
-/** A shell command that makes four requests. Each output line has a pod's name and the client's address, or `nobody`. */
+/**
+ * Returns a shell command that makes four requests. Each output line contains the responding pod's name and the client's address, or
+ * `nobody` if the request failed.
+ */
 const fourTimes = (get: string, host: string) =>
   `for i in 1 2 3 4; do timeout 5 ${get} "http://${host}/cgi-bin/who" 2>/dev/null || echo nobody; done`;
 
@@ -53,7 +59,7 @@ const linesOf = (text: string) =>
     .toSorted();
 const namesOf = (answers: readonly string[]) => answers.map((answer) => answer.split(' ')[0]).join(' ');
 
-/** The tests of kube-proxy's `ipvs` mode, which the guest's kernel supports. */
+/** Defines the tests for kube-proxy's `ipvs` mode, which the guest's kernel supports. */
 export function ipvsPart(guest: Guest): void {
   const cluster = new Cluster(guest);
   let a: Pod;

@@ -34,7 +34,7 @@ async function connect({ guest, cluster, login, printKubeconfig, nodes }: GuestL
   await cluster.readyNodes(nodes);
 }
 
-/** The web server is reachable from a pod by its Service name, and from the guest through its Ingress. */
+/** Checks that the web server is reachable from a pod by its Service name, and from the guest through its Ingress. */
 export async function webAnswers(lab: GuestLab): Promise<void> {
   const isWeb = async (answer: string) => answer.startsWith(`${(await onlyPod(lab, 'web')).metadata.name} `);
   await soon('the Service answers', async () =>
@@ -47,7 +47,7 @@ export async function webAnswers(lab: GuestLab): Promise<void> {
   );
 }
 
-/** The memory in MiB that `kubectl top` shows in each row. */
+/** Returns the memory usage in MiB from each row of `kubectl top`. */
 async function topMi({ cluster }: GuestLab, ...words: readonly string[]): Promise<number[]> {
   const table = await soon('top shows the usage', () => cluster.kubectl(['top', ...words, '--no-headers']));
   return [...table.matchAll(/ (\d+)Mi\b/g)].map(([, mi]) => Number(mi));

@@ -11,7 +11,7 @@ export function lessonPart(guest: Guest): void {
   checkLesson(guest);
 }
 
-/** The first step of the lesson `pods` on the `docker` driver, taken by a user who is not root. */
+/** Tests the first step of the `pods` lesson on the `docker` driver, as a non-root user. */
 export function checkLesson(guest: Guest): void {
   const learn = (words: string) => guest.ok(USER.name, `./kubelab learn ${words}`);
   const check = () => guest.run(USER.name, './kubelab learn check');

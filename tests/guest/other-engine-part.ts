@@ -26,7 +26,7 @@ const ENGINES = {
   },
   'rootless-docker': {
     login: USER.name,
-    // The script expects the command `docker` in its own folder.
+    // The rootless setup script expects to find the `docker` binary in the same folder as the script.
     start: [
       'mkdir ~/rootless',
       'ln -s /usr/share/docker.io/contrib/dockerd-rootless* /usr/bin/docker ~/rootless',

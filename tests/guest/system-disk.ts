@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { type Architecture, MINIMAL_ARM64, withArm64Programs } from './architecture.ts';
 import { cached, type DebianRecipe, host, installDebian } from './cache.ts';
 
-/** The guest's user, who is in the group `docker` and has no other rights. */
+/** The guest's regular user, who is in the `docker` group and has no other privileges. */
 export const USER = { name: 'dev', id: 1000 } as const;
 
 /** Debian 13 as on a desktop: systemd with cgroup v2 and its resolver, AppArmor, swap, and a firewall that is not turned on. */
@@ -26,7 +26,8 @@ const RECIPE = {
     'docker-buildx',
     'docker-compose',
     'podman',
-    // podman only recommends these: its usual runtime, DNS between containers, and its rootless network.
+    // podman's default runtime, container DNS and rootless networking. They are listed explicitly because the podman package only
+    // recommends them.
     'crun',
     'aardvark-dns',
     'passt',
@@ -45,7 +46,7 @@ const RECIPE = {
       `/dev/vdb /home/${USER.name} ext4 defaults 0 2`,
       '/dev/vdc none swap x-systemd.makefs 0 0',
     ],
-    // The addresses that QEMU's own network always has.
+    // Configure the fixed addresses of QEMU's built-in network.
     'etc/systemd/network/50-qemu.network': [
       '[Match]',
       'Driver=virtio_net',
@@ -137,9 +138,9 @@ async function build(recipe: SystemRecipe, folder: string): Promise<void> {
   await makeDisk(tree, system.disk);
 }
 
-/** Turns a folder into a sparse file with an ext4 file system, and removes the folder. */
+/** Converts a folder into a sparse ext4 disk image, and removes the folder. */
 export async function makeDisk(tree: string, disk: string, ...options: readonly string[]): Promise<void> {
-  // The guest would otherwise spend its first minutes initializing the inode tables.
+  // Initialize the inode tables now, because the guest would otherwise spend its first minutes doing so.
   const extended = ['lazy_itable_init=0', ...options].join();
   await host('mke2fs', '-t', 'ext4', '-E', extended, '-d', tree, disk, '20G');
   await rm(tree, { recursive: true });

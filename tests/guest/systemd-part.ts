@@ -11,7 +11,7 @@ import { USER } from './system-disk.ts';
 const HOST_STATE =
   'sysctl fs.file-max fs.nr_open kernel.pid_max kernel.core_pattern; systemctl --failed --plain --no-legend';
 
-/** Nodes with systemd on cgroup v2, for a user who is not root. */
+/** Tests nodes that run systemd on cgroup v2, as a non-root user. */
 export function systemdPart(guest: Guest): void {
   const usual = labOf(guest, 'docker', USER.name);
   const lab = { ...usual, up: `${usual.up} --init systemd` };

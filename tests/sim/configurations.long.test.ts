@@ -13,7 +13,7 @@ import type { NodeSettings, Running, SimNode } from './world/sim-node.ts';
 
 const STREAMS = 20;
 const REQUESTS = 60;
-/** Longer than any stream of requests takes. */
+/** The lease TTL. It is long enough that no lease expires during a run. */
 const LEASE_SECONDS = 100_000;
 
 const CONFIGURATIONS: readonly Partial<NodeSettings>[] = [

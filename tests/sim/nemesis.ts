@@ -183,7 +183,7 @@ export class Nemesis {
     onFault(leader, `transfers leadership to ${target.name}`);
     timeline.at(0, leader.run, { event: 'move-leader' }, () => {
       const targetID = Number.parseInt(target.raftId, 16);
-      // The transfer may fail, for example because the other member is down.
+      // Ignore errors, because the leadership transfer may fail, for example if the target member is down.
       leader.running?.maintenance.moveLeader({ targetID }).catch(() => undefined);
     });
   }
@@ -228,7 +228,7 @@ export class Nemesis {
     onFault(leader, `cut off, paused until ${leader.run.pausedUntilMs.toFixed(3)}`);
   }
 
-  /** Each direction is blocked separately. */
+  /** Partitions the network. Each direction of a link is blocked separately. */
   #partition(): void {
     const { nodes, random, timeline, network, onFault } = this.#world;
     const { blocked } = network.behaviour;

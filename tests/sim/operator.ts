@@ -44,7 +44,7 @@ export class Operator {
     return this.#known;
   }
 
-  /** The machines that belong to the cluster. */
+  /** Returns the machines that belong to the cluster. */
   machines(): SimNode[] {
     const urls = new Set(this.members().flatMap(({ peerUrls }) => peerUrls));
     return this.#world.nodes.filter((node) => node.urls.some((url) => urls.has(url)));
@@ -59,7 +59,7 @@ export class Operator {
     return voters.length > 2 && 2 * left.length > voters.length && whole.length === voters.length;
   }
 
-  /** Whether all voters are running and know the same members. */
+  /** Reports whether all voters are running and agree on the member list. */
   #isAgreed(): boolean {
     const { whole } = this.#voters();
     const views = whole.map(({ running }) =>
@@ -71,7 +71,7 @@ export class Operator {
     return new Set(views).size === 1 && views[0] !== undefined;
   }
 
-  /** Whether the voters that have their data are a quorum. */
+  /** Reports whether the voters with intact data form a quorum. */
   hasQuorum(): boolean {
     const { whole, voters } = this.#voters();
     return 2 * whole.length > voters.length;
@@ -246,14 +246,14 @@ export class Operator {
     timeline.at(delayMs, undefined, { event: 'restart', note: machine.name }, () => this.start(machine));
   }
 
-  /** Does nothing if the machine is running or must stay down. */
+  /** Starts a machine, unless it is already running or must stay down. */
   start(machine: SimNode): void {
     if (machine.isUp || machine.isOut || machine.isRetired) return;
     if (!machine.hasData && (this.#hasMoved || !machine.isFounding)) this.#joinRequests(machine);
     machine.start();
   }
 
-  /** Sets flags that name the current members and the machine itself. */
+  /** Sets the machine's join flags, which list the current members and the machine itself. */
   #joinRequests(machine: SimNode): void {
     const cluster = this.members().flatMap((member) => {
       const { name = member.raftId } = this.#machineOf(member) ?? {};

@@ -12,7 +12,7 @@ describe('planted bugs are found', () => {
   const nursery = new SourceCopy();
   after(() => nursery[Symbol.dispose]());
 
-  test('a copy without bugs passes all checks', () => {
+  test('a copy of the code without planted bugs passes all checks', () => {
     assert.equal(nursery.find(undefined, 3, TIMEOUT_MS), undefined);
   });
 

@@ -26,9 +26,9 @@ describe('the store under simulated faults', () => {
     assert.notEqual(one.digest, other.digest);
   });
 
-  test(`${SEEDS} seeds keep every invariant, and the cluster recovers`, () => runSeeds(FIRST_SEED, SEEDS));
+  test(`all invariants hold for ${SEEDS} seeds, and the cluster recovers`, () => runSeeds(FIRST_SEED, SEEDS));
 
-  longTest('20 more seeds keep every invariant, and the cluster recovers', () =>
+  longTest('all invariants hold for 20 more seeds, and the cluster recovers', () =>
     runSeeds(FIRST_SEED + SEEDS, 20),
   );
 

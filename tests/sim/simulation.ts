@@ -125,7 +125,7 @@ class Simulation {
     this.#changeWatches();
   }
 
-  /** An unhandled rejection ends a process, as in Node. */
+  /** Handles an unhandled rejection. As in Node.js, it terminates the process. */
   unhandled(reason: unknown): void {
     const node = this.#nodes.find(({ run }) => run === this.timeline.current);
     if (node !== undefined && isDiskError(reason)) this.#nemesis.crash(node, `gave up: ${textOf(reason)}`);
@@ -321,7 +321,7 @@ class Simulation {
     };
   }
 
-  /** The machine may only restart with an empty disk. */
+  /** Retires a machine, so that it can only restart with an empty disk. */
   #retire(node: SimNode, error: unknown): void {
     node.isRetired = true;
     node.isDamaged = true;

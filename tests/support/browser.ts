@@ -4,7 +4,7 @@ import type { Browser, Page } from 'playwright-core';
 
 const NAMES = ['chromium', 'chromium-browser', 'google-chrome', 'google-chrome-stable'];
 
-/** Path of a Chromium-based browser: `$KUBELAB_BROWSER`, or the first one on PATH; undefined if there is none. */
+/** Returns the path of a Chromium-based browser: `$KUBELAB_BROWSER`, or the first one on PATH. Returns undefined if there is none. */
 export function findBrowser(): string | undefined {
   const given = process.env.KUBELAB_BROWSER;
   if (given !== undefined) return existsSync(given) ? given : undefined;
@@ -12,7 +12,7 @@ export function findBrowser(): string | undefined {
   return NAMES.flatMap((name) => folders.map((folder) => join(folder, name))).find(existsSync);
 }
 
-/** Chromium's sandbox is disabled for root, which cannot use it. The browser only opens the lab's dashboard. */
+/** Launches Chromium. Its sandbox is disabled when running as root, which cannot use it. The browser only opens the lab's dashboard. */
 export async function launchBrowser(executablePath: string): Promise<Browser> {
   const { chromium } = await import('playwright-core');
   return chromium.launch({ executablePath, args: process.getuid?.() === 0 ? ['--no-sandbox'] : [] });

@@ -39,7 +39,7 @@ const SITES = {
   },
 };
 
-/** Debian's Python, which has Debian's packages. */
+/** Use Debian's Python interpreter, which can import the modules installed from Debian packages. */
 const PYTHON_PATH = '/usr/bin/python3';
 const PYTHON = `
 from kubernetes import client, config, watch
@@ -214,10 +214,10 @@ export class Operator {
     }
   }
 
-  /** Changes the custom resource, and waits until the operator has done its work. */
+  /** Changes the custom resource, and waits until the operator has reconciled it. */
   async reconciles(text: string): Promise<void> {
     const site = { apiVersion: 'example.com/v1', kind: 'Site', metadata: { name: 'one' }, spec: { text } };
-    // A server that was just started may not answer yet.
+    // Retry, because an API server that has just started may not respond yet.
     await eventually(
       `the site is ${text}`,
       async () => (await this.#lab.kubectl(['apply', '-f', '-'], { input: JSON.stringify(site) })).code === 0,

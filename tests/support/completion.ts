@@ -1,4 +1,4 @@
-/** Presses Tab in a real shell at a terminal, and checks which arguments the command then gets. */
+/** Tests tab completion in a real shell on a terminal, by checking which arguments the command receives. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -48,7 +48,7 @@ async function prepareHome(): Promise<string> {
   return home;
 }
 
-/** `load` is the line that loads the completion script. */
+/** Tests tab completion in `shell`. `load` is the command that loads the completion script. */
 export async function checkCompletion(t: TestContext, shell: string, load: string): Promise<void> {
   const home = await prepareHome();
   const child = spawn(

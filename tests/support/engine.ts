@@ -9,7 +9,7 @@ import { execute } from './lab.ts';
 
 const IP_FORWARD = '/proc/sys/net/ipv4/ip_forward';
 
-/** The reason why tests cannot have a Docker engine, or false. Does not start one. */
+/** Returns the reason why no Docker engine is available for tests, or false. It does not start an engine. */
 export async function engineUnavailable(): Promise<string | false> {
   if (!(await runs('docker', ['--version']))) return 'docker is not installed';
   if (await runs('docker', ['version'])) return false;
@@ -53,7 +53,7 @@ export async function startEngine(): Promise<() => Promise<void>> {
     await rm(folder, { recursive: true, force: true });
     if (!hadBridge) await execute('ip', ['link', 'delete', 'docker0']).catch(() => undefined);
     await restoreFirewall(firewall);
-    // The labs of a concurrent test run may still need IP forwarding.
+    // Restore the IP forwarding setting only if no lab of a concurrent test run still needs forwarding.
     if ((await otherClaims('')).every(({ subnet }) => subnet === 0)) writeFileSync(IP_FORWARD, forward);
   };
   try {
@@ -67,8 +67,8 @@ export async function startEngine(): Promise<() => Promise<void>> {
 }
 
 /**
- * The engine manages its firewall rules, as it does for users. All engines of one test run share their images and build cache in the folder
- * `KUBELAB_TEST_IMAGES`.
+ * Returns the dockerd flags. The engine manages its own firewall rules, as it does for users. All engines of one test run share their
+ * images and build cache in the folder `KUBELAB_TEST_IMAGES`.
  */
 function daemonFlags(folder: string): string[] {
   return [

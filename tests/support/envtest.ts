@@ -17,7 +17,7 @@ const START_MS = 90_000;
 /** The programs must be able to find Node.js without PATH. */
 const env = { PATH: '/nowhere' };
 
-/** A serving certificate like those of envtest. Only the test knows its CA. */
+/** Issues a serving certificate like the ones that envtest creates. Only the test knows its CA. */
 export async function servingCertificate(): Promise<KeyPair & { readonly ca: string }> {
   const authority = await createAuthority('envtest-environment', Date.now());
   const names = { commonName: 'localhost', dnsNames: ['localhost'], ipAddresses: ['127.0.0.1'] };
@@ -126,7 +126,7 @@ export async function startEnvtest(
   };
 }
 
-/** Sends a request without credentials, and accepts any certificate. */
+/** Sends an unauthenticated GET request without verifying the server's certificate, and returns the status code. */
 function statusOf(url: string): Promise<number | undefined> {
   const get = url.startsWith('https:') ? getHttps : getHttp;
   return new Promise((resolve, reject) => {

@@ -4,7 +4,7 @@ import { availableParallelism } from 'node:os';
 /** The lab under test and the busy-looping processes share this core, so that the rest of the machine stays usable. */
 const CORE = String(availableParallelism() - 1);
 
-/** The beginning of a command line that keeps a command and its children on one core; empty if the system does not support that. */
+/** A command prefix that pins a command and its children to one core. Empty if the system does not support pinning. */
 export const onOneCore: readonly string[] = process.platform === 'linux' ? ['taskset', '-c', CORE] : [];
 
 const BUSY = 'const until = Date.now() + Number(process.argv[1]); while (Date.now() < until);';

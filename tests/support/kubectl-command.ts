@@ -33,7 +33,7 @@ export async function onBareMachine(lab: TestLab, programs: readonly string[], m
   };
 }
 
-/** Checks that an installed kubectl gets its files and standard input, and that its exit code is passed on. */
+/** Checks that an installed kubectl receives its files and standard input, and that its exit code is propagated. */
 export async function checkInstalledKubectl(lab: TestLab): Promise<void> {
   const map = (name: string) => JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name } });
   const file = join(lab.home, 'a map.json');

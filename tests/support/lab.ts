@@ -42,7 +42,10 @@ export function execute(
   });
 }
 
-/** A name that only this process uses. Namespaces, cgroups and containers are named after their lab, and other tests may run meanwhile. */
+/**
+ * Returns a lab name that is unique to this process. Namespaces, cgroups and containers are named after their lab, and other tests may run
+ * concurrently.
+ */
 export function ownName(name: string): string {
   return `${name}-${process.pid.toString(36).padStart(5, '0')}`;
 }
@@ -152,5 +155,8 @@ export function installedKubectls(versions: readonly string[]): Map<string, stri
   return found;
 }
 
-/** Generous, because a lab extends its nodes' grace period while the machine is busy. The benchmark measures the actual speed. */
+/**
+ * The timeout for a node to become NotReady. It is generous, because a lab extends its nodes' grace period while the machine is busy. The
+ * benchmark measures the actual speed.
+ */
 export const NOT_READY_MS_MAX = 60_000;

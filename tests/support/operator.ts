@@ -36,7 +36,7 @@ const custom = config.makeApiClient(CustomObjectsApi);
 const say = (text: string) => process.stdout.write(`${identity}: ${text}\n`);
 const codeOf = (error: unknown) => (error as { code?: number }).code;
 
-/** True while this instance holds the Lease. */
+/** Tries to acquire or renew the Lease, and returns whether this instance holds it. */
 async function lead(): Promise<boolean> {
   const now = new V1MicroTime();
   const spec = {
@@ -104,7 +104,7 @@ const informer = makeInformer<Site>(
   `/apis/${SITES.group}/${SITES.version}/namespaces/${SITES.namespace}/${SITES.plural}`,
   async () => (await custom.listNamespacedCustomObject(SITES)) as { items: Site[] },
 );
-/** Lists again whenever the watch fails or cannot be started. */
+/** Starts the informer, and restarts it whenever the watch fails or cannot be started. */
 function follow(): void {
   informer.start().catch(() => setTimeout(follow, RETRY_MS));
 }

@@ -6,7 +6,7 @@ import { execute, must, ROOT } from './lab.ts';
 
 const TIMEOUT_MS = 900_000;
 
-/** Returns the path of the archive. */
+/** Runs `npm pack` on the checkout, and returns the path of the archive. */
 export async function pack(destination: string): Promise<string> {
   // PATH includes the checkout's `node_modules/.bin`, as it does in npm scripts.
   const packed = await execute('npm', ['pack', ROOT, '--pack-destination', destination, '--json'], {
@@ -18,8 +18,8 @@ export async function pack(destination: string): Promise<string> {
 }
 
 /**
- * Runs a program in a project's folder, and returns its output. Throws if it fails. `PATH` has the project's `programs/bin`, if any, and
- * none of the checkout's programs.
+ * Runs a program in a project's folder and returns its output. Throws if the program fails. `PATH` includes the project's `programs/bin`,
+ * if any, and none of the checkout's programs.
  */
 export async function runIn(folder: string, words: readonly string[]): Promise<string> {
   const outcome = await execute('sh', ['-c', 'cd "$0" && exec "$@"', folder, ...words], {
@@ -29,7 +29,7 @@ export async function runIn(folder: string, words: readonly string[]): Promise<s
   return must(words.join(' '), outcome);
 }
 
-/** Makes the folder a project that depends on kubelab. `source` is the path of an archive, or a git URL. */
+/** Creates an npm project in `folder` and installs kubelab into it. `source` is the path of an archive, or a git URL. */
 export async function install(folder: string, source: string): Promise<void> {
   await mkdir(folder, { recursive: true });
   await writeFile(join(folder, 'package.json'), '{"private": true, "type": "module"}');

@@ -9,7 +9,7 @@ import { configOf, layerOf, sha256 } from './test-image.ts';
 
 /** Test servers that imitate a corporate network, with certificates from a private CA, a required login, and a proxy. */
 
-/** The machine's address on the engine's own network, which containers reach. */
+/** Returns this machine's address on the `docker0` bridge, which containers can reach. */
 export async function addressForContainers(): Promise<string> {
   const shown = must('ip', await execute('ip', ['-4', '-o', 'address', 'show', 'docker0']));
   return /inet ([\d.]+)/.exec(shown)?.[1] ?? '';
@@ -75,7 +75,7 @@ export async function serveImages({ server }: PrivateServer, busybox: string, lo
   });
 }
 
-/** A proxy that opens tunnels to this one host, and refuses all else. `tunnels` counts them. */
+/** Starts an HTTP proxy that allows CONNECT requests to `host` and rejects all other requests. `tunnels` counts the opened tunnels. */
 export async function startProxyTo(host: string): Promise<{ readonly url: string; tunnels: number }> {
   const [address = '', port] = host.split(':');
   const server = createProxy((_, response) => response.writeHead(403).end());

@@ -81,7 +81,7 @@ export class SavedLab extends TestLab {
     await super.remove();
   }
 
-  /** Throws unless the API accepts the request. */
+  /** Sends an API request and returns the response. Throws if the request is rejected. */
   async ask<T = Item>(method: string, path: string, body?: object): Promise<T> {
     const { server, agent } = (this.#access ??= await this.#open());
     const headers = {
@@ -146,7 +146,7 @@ export class SavedLab extends TestLab {
     );
   }
 
-  /** Every object that the API lists, by path, without the fields that running processes update after a reset. */
+  /** Returns every object that the API lists, keyed by path, without the fields that running processes update after a reset. */
   async contents(): Promise<Record<string, object>> {
     const { groups } = await this.ask<{ groups: { preferredVersion: { groupVersion: string } }[] }>(
       'GET',
@@ -171,7 +171,10 @@ export class SavedLab extends TestLab {
     return Object.fromEntries(found.flat(2));
   }
 
-  /** Names and UIDs must match immediately, and statuses as soon as the controllers have seen the pods. */
+  /**
+   * Asserts that the lab's objects match `saved`. Names and UIDs must match immediately, and statuses must match once the controllers have
+   * seen the pods.
+   */
   async assertContents(saved: Record<string, object>, what: string): Promise<void> {
     const uids = (contents: Record<string, object>) =>
       Object.entries(contents).map(([path, item]) => `${path} ${(item as Item).metadata.uid}`);

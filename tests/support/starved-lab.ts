@@ -19,13 +19,13 @@ export interface StarvedLabOptions {
 }
 
 const PODS_PER_NODE = 2;
-/** Time limit for noticing the dead node while the machine is slow. */
+/** The time limit for detecting the dead node while the machine is overloaded. */
 const HEAL_MS_MAX = 120_000;
 
 // Run one such lab at a time, because two on the same core would double the load.
 await waitForTurn('starved core');
 
-/** A lab that shares one core with busy-looping processes. No pod may be evicted, except from the dead node. */
+/** Declares tests for a lab that shares one core with busy-looping processes. No pod may be evicted, except from the dead node. */
 export function starvedLab({ name, driver, nodes, hogs, busyMs }: StarvedLabOptions): void {
   suite(`an overloaded lab with ${nodes} ${driver} nodes`, { timeout: busyMs + 10 * 60_000 }, () => {
     const lab = new TestLab(name);

@@ -28,7 +28,7 @@ function withPrerequisites(declare: typeof lanes.test): (...args: Arguments) => 
 export const test = withPrerequisites(lanes.test);
 export const longTest = withPrerequisites(lanes.longTest);
 
-/** A test that sets up something that later tests need. */
+/** Declares a test that sets up state that later tests depend on. */
 export function prerequisite(...args: Arguments): void {
   const [title, options, body] = normalize(args);
   let result: unknown;

@@ -6,8 +6,8 @@ import { buffer } from 'node:stream/consumers';
 import { pack } from 'tar-stream';
 
 /**
- * An image made of this machine's static busybox, written as a `docker save` archive without an engine. It contains a web server on port
- * 8080 that answers with its pod's name and the client's address.
+ * The name of a test image that is built from this machine's static BusyBox and written as a `docker save` archive without an engine. It
+ * contains a web server on port 8080 that responds with its pod's name and the client's address.
  */
 export const TEST_IMAGE = 'kubelab-test/web:1';
 
@@ -27,7 +27,7 @@ function isStatic(path: string): boolean {
   }
 }
 
-/** As process 1, the shell only ends on SIGTERM if it has a handler for it. */
+/** The shell runs as PID 1, so it only exits on SIGTERM if it installs a handler. */
 const SERVE = 'trap "exit 0" TERM; httpd -f -p 0.0.0.0:8080 -h /www & wait';
 const WHO = '#!/bin/sh\nprintf "Content-Type: text/plain\\r\\n\\r\\n%s %s\\n" "$(hostname)" "$REMOTE_ADDR"\n';
 

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { execute, must } from './lab.ts';
 
-/** Everything that a lab has left on this machine: processes, namespaces, interfaces, rules, cgroups, mounts. */
+/** Lists everything that a lab has left behind on this machine: processes, namespaces, interfaces, rules, cgroups and mounts. */
 export async function labTraces(name: string): Promise<string[]> {
   const traces: string[] = [];
   const find = async (what: string, command: string, args: readonly string[], pattern: RegExp) => {
@@ -27,7 +27,10 @@ export async function labTraces(name: string): Promise<string[]> {
   return traces;
 }
 
-/** The id and the command line of every process. macOS has no /proc, and a minimal Linux has no ps. */
+/**
+ * Returns the PID and command line of every process. It uses /proc on Linux, where ps may not be installed, and ps on macOS, which has no
+ * /proc.
+ */
 async function processes(): Promise<(readonly [pid: string, words: string])[]> {
   if (process.platform === 'linux')
     return readdirSync('/proc').flatMap((pid) => (/^\d+$/.test(pid) ? [[pid, commandOf(pid)] as const] : []));
@@ -35,7 +38,7 @@ async function processes(): Promise<(readonly [pid: string, words: string])[]> {
   return [...lines.matchAll(/^ *(\d+) +(.*)$/gm)].map(([, pid = '', words = '']) => [pid, words] as const);
 }
 
-/** The command line of a process, or an empty string if it has just exited. */
+/** Returns the command line of a process, or an empty string if the process has just exited. */
 export function commandOf(pid: string): string {
   try {
     return readFileSync(`/proc/${pid}/cmdline`, 'utf8').replaceAll('\0', ' ');

@@ -30,7 +30,7 @@ interface Step {
   readonly expected: readonly string[];
 }
 
-/** The sessions of a file in `tests/kubectl`. */
+/** Parses the sessions from a file in `tests/kubectl`. */
 export function sessionsOf(file: string): Session[] {
   return parseSessions(readFileSync(join(ROOT, 'tests/kubectl', file), 'utf8'));
 }

@@ -48,7 +48,7 @@ export class TestUser {
     if (folder.startsWith(join(tmpdir(), 'kubelab-engine-'))) await chmod(folder, 0o711);
   }
 
-  /** Runs a shell command in the checkout, on a terminal. `stdout` contains both output streams, and `input` is typed. */
+  /** Runs a shell command in the checkout, on a terminal. `stdout` contains both output streams, and `input` is sent as keyboard input. */
   async type(line: string, options: RunOptions = {}): Promise<Outcome> {
     const ids = [
       `--reuid=${this.uid}`,
@@ -85,7 +85,7 @@ export class TestUser {
   }
 }
 
-/** The reason why such a user cannot be simulated here, or false. */
+/** Returns the reason why a `TestUser` cannot be simulated on this machine, or false. */
 export async function userUnavailable(): Promise<string | false> {
   const found = await execute('sh', ['-c', 'script --version && setpriv --version']);
   return found.code !== 0 && 'script and setpriv of util-linux are not installed';

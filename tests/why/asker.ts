@@ -42,7 +42,7 @@ interface Seen {
 const holds = (type: string) => (object: Seen) => isConditionTrue(object.status?.conditions, type);
 const isAvailable = ({ spec, status }: Seen) => status?.['availableReplicas'] === spec?.['replicas'];
 const hasAddress = ({ status }: Seen) => JSON.stringify(status).includes('"ingress"');
-/** What the cluster itself must show after the fix, so that `why` is not the only judge of its own advice. */
+/** Checks for each kind that the object really works after the fix, so that the test does not rely on `why` to verify its own advice. */
 const WORKS: Readonly<Record<string, (object: Seen) => boolean>> = {
   Pod: (pod) => holds('Ready')(pod) || pod.status?.['phase'] === 'Succeeded',
   Deployment: isAvailable,
@@ -152,7 +152,7 @@ export class Asker {
     );
   }
 
-  /** `k` is kubectl for the namespace of the case. */
+  /** Runs a shell script, in which `k` runs kubectl in the test case's namespace. */
   async #shell(script: string, namespace: string): Promise<void> {
     const lab = this.#lab;
     if (script.startsWith('kubelab ')) return void (await lab.ok(script.split(' ').slice(1)));

@@ -733,7 +733,7 @@ const apiService = (group: string) =>
     },
   });
 
-/** These affect the whole cluster, so they run one at a time. */
+/** These cases affect the whole cluster, so they run one at a time. */
 export const CLUSTER_CASES: Record<string, Case> = {
   'ns-conversion': {
     given: [

@@ -1,11 +1,11 @@
-// Changes the house, and then makes 4,200 changes to ConfigMaps of another namespace.
+// Changes two ConfigMaps in the `house` namespace, and then makes 4,200 changes to ConfigMaps in the `default` namespace.
 import { execSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 
 execSync('kubectl delete configmap window -n house --ignore-not-found');
 execSync(`kubectl patch configmap lamp -n house -p '{"data": {"state": "on"}}'`);
 
-// One kubectl for each change would take minutes.
+// Send the requests through `kubectl proxy`, because running kubectl for each change would take minutes.
 const proxy = spawn('kubectl', ['proxy', '--port=0']);
 const [address] = /127\.0\.0\.1:\d+/.exec(await once(proxy.stdout, 'data'));
 

@@ -48,7 +48,7 @@ test("each error has upstream's code, reason and message", () => {
   }
 });
 
-test('an Invalid error names the kind and has one cause per field', () => {
+test('an Invalid error includes the kind in its message and has one cause per field', () => {
   const error = errors.invalid(deployments, 'web', [
     field.invalid('spec.replicas', -1, 'must be greater than or equal to 0'),
     field.required('spec.template.spec.containers'),

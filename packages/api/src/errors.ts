@@ -113,10 +113,7 @@ export function hasCause(err: unknown, causeReason: string): boolean {
   return err instanceof ApiError && (err.status.details?.causes ?? []).some((c) => c.reason === causeReason);
 }
 
-/**
- * Makes an error from a response. A body that is not a complete Status is converted too, so that callers only have to handle one type of
- * error.
- */
+/** Converts a response to an ApiError, even if the body is not a complete Status, so that callers only have to handle one error type. */
 export function apiErrorFrom(status: Partial<Status> & { code?: number | undefined }): ApiError {
   const code = status.code ?? 500;
   const reasons: Readonly<Record<number, StatusReason>> = REASON_OF_CODE;
@@ -143,17 +140,17 @@ function failure(code: number, reason: StatusReason, message: string, details?: 
   });
 }
 
-/** The name of a resource in messages: `pods`, `deployments.apps`. */
+/** Formats a resource name for messages, such as `pods` or `deployments.apps`. */
 export function qualifiedResource(rt: NamedResource): string {
   return rt.group === '' ? rt.resource : `${rt.resource}.${rt.group}`;
 }
 
-/** The name of a kind in `Invalid` errors: `Pod`, `Deployment.apps`. */
+/** Formats a kind for `Invalid` errors, such as `Pod` or `Deployment.apps`. */
 export function qualifiedKind(rt: NamedKind): string {
   return rt.group === '' ? rt.kind : `${rt.kind}.${rt.group}`;
 }
 
-/** Empty fields are left out, like with Go's `omitempty`. */
+/** Builds the details of a Status, omitting empty fields as Go's `omitempty` does. */
 function detailsOf(name: string, group: string, kind: string, rest: StatusDetails = {}): StatusDetails {
   return { ...(name && { name }), ...(group && { group }), ...(kind && { kind }), ...rest };
 }
@@ -169,7 +166,7 @@ export const errors = {
     return failure(404, 'NotFound', message, detailsOf(name, rt.group, rt.resource));
   },
 
-  /** For a path that does not belong to any resource. */
+  /** Returns a 404 error for a path that does not belong to any resource. */
   noSuchPath(): ApiError {
     return failure(404, 'NotFound', 'the server could not find the requested resource', {});
   },
@@ -191,7 +188,7 @@ export const errors = {
     return failure(409, 'Conflict', message, detailsOf(name, rt.group, rt.resource));
   },
 
-  /** For a server-side apply that changes fields of other managers. */
+  /** Returns a 409 error for a server-side apply that would change fields owned by other managers. */
   applyConflict(causes: StatusCause[], message: string): ApiError {
     return failure(409, 'Conflict', message, { causes });
   },
@@ -204,7 +201,7 @@ export const errors = {
     return failure(422, 'Invalid', message, details);
   },
 
-  /** `rt` is undefined for paths without a resource, and `name` is empty for collections. */
+  /** Returns a 403 error. `rt` is undefined for non-resource paths, and `name` is empty for collections. */
   forbidden(rt: NamedResource | undefined, name: string, why: string, causes?: StatusCause[]): ApiError {
     const subject = rt === undefined || rt.resource === '' ? '' : qualifiedResource(rt);
     const named = name === '' ? `${subject} is forbidden` : `${subject} "${name}" is forbidden`;
@@ -222,7 +219,8 @@ export const errors = {
   },
 
   /**
-   * For a resourceVersion or continue token that has expired. `metadata.continue` may hold a token to continue with an inconsistent list.
+   * Returns a 410 error for an expired resourceVersion or continue token. If `inconsistentContinue` is set, the client receives it in
+   * `metadata.continue` and can continue with an inconsistent list.
    */
   expired(message: string, inconsistentContinue?: string): ApiError {
     const error = failure(410, 'Expired', message);
@@ -242,7 +240,7 @@ export const errors = {
     return failure(429, 'TooManyRequests', message, details);
   },
 
-  /** For a path that exists, but not with this method. */
+  /** Returns a 405 error for a path that exists but does not support the request's method. */
   methodNotAllowed(): ApiError {
     const message = 'the server does not allow this method on the requested resource';
     return failure(405, 'MethodNotAllowed', message, {});
@@ -288,7 +286,7 @@ export const errors = {
     return failure(504, 'Timeout', `Timeout: ${why}`, retryAfter(retryAfterSeconds) ?? {});
   },
 
-  /** The client asked for a newer resourceVersion than this server has seen. */
+  /** Returns the timeout error for a request whose resourceVersion is newer than any that this server has seen. */
   tooLargeResourceVersion(asked: number | string, current: number | string): ApiError {
     const error = errors.timeout(`Too large resource version: ${asked}, current: ${current}`, 1);
     const causes = [{ reason: 'ResourceVersionTooLarge', message: 'Too large resource version' }];
@@ -297,7 +295,7 @@ export const errors = {
   },
 };
 
-/** The body of a successful response without an object: eviction, binding, immediate deletion. */
+/** Builds the Status for a successful request that returns no object, such as an eviction, a binding or an immediate deletion. */
 export function successStatus(details?: StatusDetails, code = 200): Status {
   return { ...STATUS, metadata: {}, status: 'Success', code, ...(details && { details }) };
 }

@@ -105,7 +105,7 @@ export function* validateEach<T, Finding>(
   for (const [item, at] of withPaths(list, path)) yield* validate(item, at);
 }
 
-/** Reports a duplicate if the value is already in `seen`, and then adds it. */
+/** Yields a Duplicate error if `value` is already in `seen`, and then adds it to `seen`. */
 export function* unique<T>(field: string, value: T, seen: Set<T>): Iterable<FieldError> {
   if (seen.has(value)) yield duplicate(field, value);
   seen.add(value);
@@ -114,7 +114,7 @@ export function* unique<T>(field: string, value: T, seen: Set<T>): Iterable<Fiel
 /** Used as `badValue` if the value is too long to be repeated in the message. */
 export const OMITTED = Symbol('omitted');
 
-/** The message without the path, as in the causes of a Status. */
+/** Formats an error without its field path, as used in the causes of a Status. */
 export function fieldErrorBody(error: FieldError): string {
   const title = TITLES[error.type];
   const isShort = WITHOUT_VALUE.has(error.type) || error.badValue === OMITTED;
@@ -122,12 +122,12 @@ export function fieldErrorBody(error: FieldError): string {
   return error.detail ? `${head}: ${error.detail}` : head;
 }
 
-/** `spec.replicas: Invalid value: -1: must be greater than or equal to 0`. */
+/** Formats an error with its field path, such as `spec.replicas: Invalid value: -1: must be greater than or equal to 0`. */
 export function fieldErrorMessage(error: FieldError): string {
   return `${error.field}: ${fieldErrorBody(error)}`;
 }
 
-/** A single message as it is, several as `[a, b]` without duplicates. */
+/** Formats a list of errors. A single message is returned unchanged; several are deduplicated and joined as `[a, b]`. */
 export function fieldErrorsMessage(list: readonly FieldError[]): string {
   return aggregateMessages(list.map(fieldErrorMessage));
 }

@@ -10,7 +10,7 @@ import type { KubeObject } from './meta.ts';
 
 export type IndexFunctions<T> = Readonly<Record<string, (object: T) => readonly string[]>>;
 
-/** Index value → key → object, in insertion order. */
+/** Maps each index value to the matching objects, keyed by object key and in insertion order. */
 type Index<T> = Map<string, Map<string, T>>;
 
 const NAMESPACE = 'kubelab:namespace';
@@ -69,7 +69,7 @@ export class Indexer<T extends KubeObject> {
     return old;
   }
 
-  /** Replaces the whole content by `objects`, as after a new list. */
+  /** Replaces all stored objects with `objects`, for example after a relist. */
   replace(objects: Iterable<T>): void {
     this.#objects.clear();
     for (const index of this.#indexes.values()) index.clear();
@@ -96,14 +96,14 @@ export class Indexer<T extends KubeObject> {
     return this.byIndex(NAMESPACE, namespace);
   }
 
-  /** Throws for an unknown index name, because that is a bug in the caller. */
+  /** Returns the objects that are indexed under `value`. Throws if the index does not exist, because that is a bug in the caller. */
   byIndex(name: string, value: string): T[] {
     const index = this.#indexes.get(name);
     if (index === undefined) throw new Error(`no index named ${name}`);
     return [...(index.get(value)?.values() ?? [])];
   }
 
-  /** All objects whose controller has this uid. */
+  /** Returns all objects whose controller owner reference has this uid. */
   byOwner(uid: string): T[] {
     return this.byIndex(OWNER, uid);
   }

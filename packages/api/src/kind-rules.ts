@@ -14,7 +14,10 @@ import type { DeepReadonly } from './helpers/deep-readonly.ts';
 import type { TablePrinter } from './kinds/shared/table.ts';
 import type { KubeObject } from './meta.ts';
 
-/** Functions that return nothing change the object in place. `old` is the stored object that it replaces, and is never changed. */
+/**
+ * The hooks and settings of one kind. Hooks that return nothing modify the object in place. `old` is the stored object that is being
+ * replaced, and is never modified.
+ */
 export interface KindRules<T extends KubeObject = KubeObject> {
   /** Whether the kind comes from a CustomResourceDefinition. */
   readonly isCustom?: boolean;
@@ -37,12 +40,12 @@ export interface KindRules<T extends KubeObject = KubeObject> {
   applyDefaults?(object: T): void;
   /** Returns the part of the object whose changes increment `metadata.generation`. Without this rule, the kind has no generation. */
   desiredState?(object: T): unknown;
-  /** The initial status of a new object. It replaces any status that the client sent. Default: `{}`. */
+  /** Returns the initial status of a new object, which replaces any status that the client sent. Default: `{}`. */
   firstStatus?(object: T): unknown;
-  /** Sets the time of taints that have none. */
+  /** Sets `timeAdded` on taints that lack it. */
   stampTaints?(object: T, now: string, old: T | undefined): void;
   prepareForCreate?(object: T): void;
-  /** Prepares an update of the object itself. */
+  /** Prepares the object for an update of the main resource, as opposed to a subresource. */
   prepareForUpdate?(object: T, old: T): void;
   /** Metadata fields that a write to `status` cannot change or take ownership of. */
   readonly statusIgnores?: readonly ClientMetadata[];
@@ -52,7 +55,7 @@ export interface KindRules<T extends KubeObject = KubeObject> {
    */
   readonly subresources?: Readonly<Record<string, Method<[object: T, old: T], void>>>;
 
-  /** Default: names are DNS subdomains. */
+  /** Validates the object's name. By default, it must be a DNS subdomain. */
   nameErrors?(name: string, options: ValidationOptions): readonly string[];
   /** Whether a finalizer may have a name without a domain. */
   readonly acceptsAnyFinalizer?: boolean;
@@ -90,7 +93,7 @@ export interface ValidationOptions {
   readonly allowsScaleToZero?: boolean;
   /** Service names must begin with a letter. */
   readonly strictServiceNames?: boolean;
-  /** Compiles a CEL device selector, and returns its error if it has one. */
+  /** Compiles a CEL device selector. Returns the error, or undefined if the selector is valid. */
   readonly deviceSelectorProblem?: (
     expression: string,
   ) => { readonly invalid: string } | { readonly forbidden: string } | undefined;
@@ -116,13 +119,13 @@ export interface DeletionOptions {
 }
 
 export interface DeletionRules<T extends KubeObject = KubeObject> {
-  /** Returns the reason if the object with this name must not be deleted. */
+  /** Returns the reason why the named object must not be deleted, or undefined if it may be deleted. */
   refusal?(name: string): string | undefined;
   /** `orphaned`: dependents are orphaned by default. `none`: the kind never has dependents, so it gets no garbage collection finalizer. */
   readonly dependents?: 'orphaned' | 'none';
   /** The warning for a DELETE that specifies no propagation policy. */
   readonly warningWithoutPolicy?: string;
-  /** The object's termination grace period in seconds. Without this rule, there is no grace period. */
+  /** Returns the object's termination grace period in seconds. Without this rule, there is no grace period. */
   gracePeriod?(object: T, askedSeconds: number | undefined): number;
   /**
    * Marks the object as terminating, for kinds whose contents must be deleted first. The first DELETE only stores the marked object. Later
@@ -161,7 +164,7 @@ export interface QuotaRules<T extends KubeObject = KubeObject> {
   readonly isCounted?: boolean;
   /** Whether objects are also counted under the plain resource name, such as `services` in addition to `count/services`. */
   readonly hasPlainName?: boolean;
-  /** The subresource whose updates can increase the usage; empty for the object itself. */
+  /** The subresource whose updates can increase quota usage. An empty string means the main resource. */
   readonly growsThrough?: string;
   usage?(object: DeepReadonly<T>, nowMs: number, related?: RelatedObjects): Record<string, string>;
   /** Whether `usage` can return an amount for this quota resource name. */

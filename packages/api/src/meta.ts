@@ -1,6 +1,6 @@
 import type { ObjectMeta } from './generated/types.ts';
 
-/** The fields of every stored object. */
+/** The fields common to all stored objects. */
 export interface KubeObject {
   apiVersion?: string | undefined;
   kind?: string | undefined;
@@ -33,7 +33,7 @@ export interface ResourceType<T extends KubeObject = KubeObject> {
   readonly version: string;
   /** `v1`, `apps/v1`. */
   readonly apiVersion: string;
-  /** The plural, as it is used in paths. */
+  /** The plural resource name, as used in URL paths. */
   readonly resource: string;
   readonly kind: string;
   readonly namespaced: boolean;
@@ -51,7 +51,7 @@ export function resourceType<T extends KubeObject>(
   return { group, version, apiVersion: groupVersion(group, version), resource, kind, namespaced };
 }
 
-/** `('', 'v1')` → `v1`; `('apps', 'v1')` → `apps/v1`. */
+/** Joins a group and a version into an `apiVersion`, such as `apps/v1`, or just `v1` for the core group. */
 export function groupVersion(group: string, version: string): string {
   return group === '' ? version : `${group}/${version}`;
 }

@@ -28,7 +28,7 @@ function tooLong(max: number): string {
   return `must be no more than ${max} ${max === 1 ? 'byte' : 'bytes'}`;
 }
 
-/** `RegexError`: a sentence, examples, and the regular expression. */
+/** Builds an error message from a description, examples and the regular expression, like upstream's `RegexError`. */
 export function regexError(sentence: string, source: string, ...examples: string[]): string {
   if (examples.length === 0) return `${sentence} (regex used for validation is '${source}')`;
   const quoted = examples.map((example) => `'${example}'`).join(',  or ');
@@ -70,7 +70,7 @@ export function dns1035LabelErrors(text: string): string[] {
   return formatErrors(text, LABEL_CHARACTERS_MAX, RE_1035, wrongForm);
 }
 
-/** `IsValidPathSegmentName`: RBAC names may contain colons, but no characters that are impossible in a path. */
+/** Checks that a name can be used as a URL path segment, like upstream's `IsValidPathSegmentName`. This allows the colons in RBAC names. */
 export function pathSegmentErrors(text: string): string[] {
   const found: string[] = [];
   if (text === '.' || text === '..') found.push(`may not be '${text}'`);
@@ -78,7 +78,7 @@ export function pathSegmentErrors(text: string): string[] {
   return found;
 }
 
-/** `[prefix/]name`: keys of labels, annotations, resources, taints and conditions. */
+/** Validates a qualified name, `[prefix/]name`. Label, annotation and taint keys, resource names and condition types use this format. */
 export function qualifiedNameErrors(text: string): string[] {
   const parts = text.split('/');
   const sentence =
@@ -114,7 +114,7 @@ export function labelValueErrors(text: string): string[] {
   return formatErrors(text, LABEL_CHARACTERS_MAX, RE_LABEL_VALUE, wrongForm);
 }
 
-/** `IsEnvVarName` without the relaxed rules, for keys that become shell variables. */
+/** Validates a key that becomes a shell variable, using the strict rules of upstream's `IsEnvVarName`. */
 export function envNameErrors(text: string): string[] {
   const sentence =
     "a valid environment variable name must consist of alphabetic characters, digits, '_', '-', or '.', " +
@@ -124,14 +124,17 @@ export function envNameErrors(text: string): string[] {
   return hasChDirPrefix(text);
 }
 
-/** Names of environment variables since 1.30 (`RelaxedEnvironmentVariableValidation`): printable ASCII except `=`. */
+/**
+ * Validates an environment variable name using the rules introduced in 1.30 (`RelaxedEnvironmentVariableValidation`): any printable ASCII
+ * character except `=`.
+ */
 export function relaxedEnvNameErrors(text: string): string[] {
   if (text === '') return ['environment variable name must be non-empty'];
   if (RE_RELAXED_ENV_NAME.test(text)) return [];
   return ["a valid environment variable name must consist only of printable ASCII characters other than '='"];
 }
 
-/** Keys of ConfigMaps and Secrets, which become file names. */
+/** Validates a ConfigMap or Secret key, which must be usable as a file name. */
 export function configMapKeyErrors(text: string): string[] {
   const sentence = "a valid config key must consist of alphanumeric characters, '-', '_' or '.'";
   const wrongForm = () => regexError(sentence, CONFIG_KEY, 'key.name', 'KEY_NAME', 'key-name');
@@ -144,7 +147,7 @@ function hasChDirPrefix(text: string): string[] {
   return text.startsWith('..') ? ["must not start with '..'"] : [];
 }
 
-/** Names of container and service ports: `http`, `grpc-web`. */
+/** Validates a container or Service port name, such as `http` or `grpc-web`. */
 export function portNameErrors(text: string): string[] {
   const found: string[] = [];
   if (text.length > 15) found.push('must be no more than 15 characters');

@@ -14,7 +14,7 @@ export interface ParsedQuantity {
   readonly format: QuantityFormat;
 }
 
-/** The text is not a quantity; the message is upstream's. */
+/** Thrown for a string that is not a valid quantity. The message matches upstream's. */
 export class QuantityError extends Error {
   override readonly name = 'QuantityError';
 }
@@ -27,7 +27,7 @@ const EXPONENT_MAX = 60;
 
 const NANOS = 1_000_000_000n;
 const NANOS_PER_MILLI = 1_000_000n;
-/** Binary amounts are limited to 2⁶³-1 units without an error, as in upstream. */
+/** Larger amounts with a binary suffix are silently capped at 2⁶³-1 units, as in upstream. */
 const BINARY_NANOS_MAX = ((1n << 63n) - 1n) * NANOS;
 
 const DECIMAL_EXPONENTS: Readonly<Record<string, number>> = {
@@ -99,7 +99,9 @@ function interpretSuffix(suffix: string): { exponent: number; format: QuantityFo
     : undefined;
 }
 
-/** Fractions of a nano-unit are rounded away from zero, so that a small request never becomes zero. */
+/**
+ * Multiplies `digits` by a power of ten. Fractions of a nano-unit are rounded away from zero, so that a small request never becomes zero.
+ */
 function timesPowerOfTen(digits: bigint, exponent: number): bigint {
   if (exponent >= 0) return digits * 10n ** BigInt(exponent);
   return divideAwayFromZero(digits, 10n ** BigInt(-exponent));
@@ -159,7 +161,7 @@ export function compareQuantities(a: string | number, b: string | number): numbe
   return difference < 0n ? -1 : difference > 0n ? 1 : 0;
 }
 
-/** The sum in the format of the first quantity, or of the second if the first is zero. */
+/** Returns the sum, in the format of `a`, or in the format of `b` if `a` is zero. */
 export function addQuantities(a: string | number, b: string | number): string {
   return combine(a, b, 1n);
 }
@@ -175,12 +177,12 @@ function combine(a: string | number, b: string | number, sign: bigint): string {
   return formatQuantity({ nanos: left.nanos + sign * right.nanos, format });
 }
 
-/** Thousandths, rounded up: the unit of CPU (`250m` → 250). */
+/** Converts a CPU quantity to millicores, rounding up (`250m` → 250). */
 export function cpuMillis(value: string | number): number {
   return Number(divideUp(parseQuantity(value).nanos, NANOS_PER_MILLI));
 }
 
-/** Whole units, rounded up: bytes of memory or storage, counts of pods (`1.5Gi` → 1610612736). */
+/** Converts a quantity to whole units, such as bytes or a number of pods, rounding up (`1.5Gi` → 1610612736). */
 export function bytesOf(value: string | number): number {
   return Number(divideUp(parseQuantity(value).nanos, NANOS));
 }
@@ -192,12 +194,12 @@ export function quantityValue(text: string): number | undefined {
   return Number(nanos / NANOS) + Number(nanos % NANOS) / Number(NANOS);
 }
 
-/** Thousandths back to text: 1500 → `1500m`, 2000 → `2`. */
+/** Formats a number of milli-units as a quantity (1500 → `1500m`, 2000 → `2`). */
 export function quantityOfMillis(millis: number): string {
   return formatQuantity({ nanos: BigInt(Math.round(millis)) * NANOS_PER_MILLI, format: 'DecimalSI' });
 }
 
-/** Whole bytes back to text with binary suffixes: 1073741824 → `1Gi`. */
+/** Formats a number of bytes as a quantity with a binary suffix (1073741824 → `1Gi`). */
 export function quantityOfBytes(bytes: number): string {
   return formatQuantity({ nanos: BigInt(Math.round(bytes)) * NANOS, format: 'BinarySI' });
 }

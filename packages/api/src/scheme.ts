@@ -9,16 +9,18 @@ import { rulesOf } from './kinds/index.ts';
 import { groupVersion, type KubeObject, type ResourceType } from './meta.ts';
 
 export interface ServedResource extends ResourceType {
-  /** `pod`: kubectl accepts this name too. */
+  /** The singular name, such as `pod`, which kubectl also accepts. */
   readonly singular: string;
   /** The name of the definition in the schema table, used for decoding, patches and OpenAPI. */
   readonly schema: string;
   readonly verbs: readonly string[];
   readonly shortNames: readonly string[];
-  /** `all` contains the resources of `kubectl get all`. */
+  /** The resource's categories. For example, `kubectl get all` lists the resources in the category `all`. */
   readonly categories: readonly string[];
   readonly subresources: readonly ServedSubresource[];
-  /** `/registry/pods`. Keys are `<prefix>/<namespace>/<name>`, or `<prefix>/<name>` for cluster-scoped objects. */
+  /**
+   * The etcd key prefix, such as `/registry/pods`. Keys are `<prefix>/<namespace>/<name>`, or `<prefix>/<name>` for cluster-scoped objects.
+   */
   readonly storagePrefix: string;
   /** False for virtual resources such as reviews and bindings, which are never stored. */
   readonly isStored: boolean;
@@ -31,7 +33,7 @@ export interface ServedResource extends ResourceType {
   readonly conversion?: VersionConversion | undefined;
 }
 
-/** Converts between the served version and the stored ones. */
+/** Converts between the served version and the stored versions. */
 export interface VersionConversion {
   /** Converts stored objects to this version. */
   fromStored(objects: readonly KubeObject[]): readonly KubeObject[] | Promise<readonly KubeObject[]>;
@@ -46,11 +48,13 @@ export interface VersionConversion {
 
 export interface ServedSubresource {
   readonly name: string;
-  /** The group of the body: the `scale` of a Deployment is an `autoscaling/v1 Scale`. */
+  /** The API group of the subresource's body, which may differ from the parent's: a Deployment's `scale` is an `autoscaling/v1 Scale`. */
   readonly group: string;
   readonly version: string;
   readonly kind: string;
-  /** Absent if there is no object in the body: the options of `exec` and `proxy` are query parameters. */
+  /**
+   * The body's schema definition. Undefined for subresources such as `exec` and `proxy`, which take query parameters instead of an object.
+   */
   readonly schema: string | undefined;
   readonly verbs: readonly string[];
 }
@@ -112,13 +116,13 @@ export function kindFor(apiVersion: string, kind: string): ServedResource | unde
   return byKind.get(`${apiVersion}/${kind}`);
 }
 
-/** The key of an object in the store. */
+/** Returns an object's etcd key. */
 export function storageKey(resource: ServedResource, namespace: string | undefined, name: string): string {
   if (!resource.namespaced) return `${resource.storagePrefix}/${name}`;
   return `${resource.storagePrefix}/${namespace ?? ''}/${name}`;
 }
 
-/** The common prefix of all keys of a resource, or of those in one namespace. It ends with `/`. */
+/** Returns the etcd key prefix for all objects of a resource, optionally limited to one namespace. The prefix ends with `/`. */
 export function storageRange(resource: ServedResource, namespace?: string): string {
   return namespace === undefined ? `${resource.storagePrefix}/` : `${resource.storagePrefix}/${namespace}/`;
 }

@@ -31,7 +31,7 @@ export interface Work {
 }
 
 export interface TraceNote {
-  /** The name that the controller or component gives itself. */
+  /** The self-reported name of the controller or component. */
   readonly by: string;
   readonly causes: readonly Cause[];
   readonly work?: readonly Work[] | undefined;

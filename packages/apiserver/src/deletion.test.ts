@@ -39,7 +39,7 @@ test('DEL-2 an object is not removed until its last finalizer is gone', async ()
   assert.equal((await api.ask(`GET ${CM}/b`)).code, 404);
 });
 
-test('a scheduled pod is marked with its grace period, and removed by a second delete with a grace period of zero', async () => {
+test('deleting a scheduled pod starts its grace period, and a delete with grace period 0 removes it', async () => {
   const path = '/api/v1/namespaces/default/pods';
   const made = await api.make(path, pod('p', { nodeName: 'node-1' }));
   const marked = await api.ask(`DELETE ${path}/p`, {
@@ -108,7 +108,7 @@ test('deletecollection deletes the objects that match the selectors', async () =
   assert.equal((await api.ask(`GET ${CM}/r1`)).code, 404);
 });
 
-test('evictions use up the disruption budget, and then get 429', async () => {
+test('evictions are rejected with 429 once the PodDisruptionBudget is exhausted', async () => {
   const pods = '/api/v1/namespaces/default/pods';
   const budgets = '/apis/policy/v1/namespaces/default/poddisruptionbudgets';
   const labels = { app: 'guarded' };

@@ -57,6 +57,6 @@ export function followFile(
       }
     }
   };
-  // Ends when the server stops.
+  // Ignore the rejection that ends the loop when the server stops.
   follow().catch(() => undefined);
 }

@@ -5,8 +5,8 @@ import { reviewVersionFlag } from './core/review-version.ts';
 import { PARTS } from './optional/parts.ts';
 
 /**
- * The names are upstream's. Only `--grpc-port`, `--envtest`, `--tracing`, `--built-in-metrics-api`, `--etcd-startup-timeout` and
- * `--member-logs-endpoint` are kubelab's own.
+ * Flag names match upstream's. Only `--grpc-port`, `--envtest`, `--tracing`, `--built-in-metrics-api`, `--etcd-startup-timeout` and
+ * `--member-logs-endpoint` are specific to kubelab.
  */
 const OWN_FLAGS = {
   // Serving

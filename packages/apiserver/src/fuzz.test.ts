@@ -233,7 +233,7 @@ const SOUND = [
   { metadata: { generateName: 'n-' }, spec: { finalizers: ['x'] } },
 ];
 
-/** A valid object with one or two values replaced, so that it passes decoding and reaches validation. */
+/** Returns a valid object with one or two values replaced, so that it passes decoding and reaches validation. */
 function damaged(random: Random): unknown {
   const object = structuredClone(pick(random, SOUND));
   for (let i = 0; i <= random.int(2); i++) {
@@ -305,7 +305,7 @@ test(`A3 random requests get a prompt response, and never a 500 (seed ${SEED}, F
         0,
         300,
       )} (${asked.type}) → ${response.code} ${response.kind === 'body' ? Buffer.from(wholeBody(response.body)).toString().slice(0, 500) : ''}`;
-    // Kubernetes rejects a new object that has a resourceVersion with a 500.
+    // Kubernetes responds with 500 if a new object has a resourceVersion.
     const isExpected =
       [503, 504].includes(response.code) || told.includes('resourceVersion should not be set');
     assert.ok(response.code < 500 || isExpected, told);

@@ -15,7 +15,7 @@ const names = (answer: Answer) =>
   answer.json.items.map((item: { metadata: { name: string } }) => item.metadata.name);
 const versionOf = (answer: Answer): string => answer.json.metadata.resourceVersion;
 
-test('a list at an exact version shows that version, from the cache or from the store', async () => {
+test('a list with resourceVersionMatch=Exact returns that version, from the cache or from etcd', async () => {
   await api.make(CM, { metadata: { name: 'a1' } });
   await api.make(CM, { metadata: { name: 'a2' } });
   const then = versionOf(await api.ask(`GET ${CM}`));
@@ -44,7 +44,7 @@ test('after a compaction, a paginated list can resume with the continue token fr
   for (const name of ['b1', 'b2', 'b3']) await api.make(CM, { metadata: { name } });
   const page = await api.ask(`GET ${CM}?limit=1&fieldSelector=metadata.name!%3Da2`);
   await api.make(CM, { metadata: { name: 'b4' } });
-  // A linearizable read, after which the cache has the change.
+  // Do a linearizable read, so that the cache catches up with the last write.
   await api.ask(`GET ${CM}`);
   api.store.compactedRevision = api.store.revision;
   const expired = await api.ask(`GET ${CM}?limit=2&continue=${page.json.metadata.continue}`);

@@ -68,7 +68,7 @@ test('managed fields record the manager and subresource of every write', async (
   assert.deepEqual(fieldsOf(labeled, 'labeler'), { 'f:metadata': { 'f:labels': { '.': {}, 'f:x': {} } } });
 });
 
-test('a no-op write changes neither the managers, their times, nor the resourceVersion', async () => {
+test('a no-op write does not change managedFields or the resourceVersion', async () => {
   const made = await api.ask(`POST ${DEPLOYMENTS}`, { body: deployment('same', 1), ...by('one') });
   const put = await api.ask(`PUT ${DEPLOYMENTS}/same`, { body: made.json, ...by('two') });
   assert.deepEqual(put.json, made.json);

@@ -74,7 +74,7 @@ export async function startApiServer(context: ComponentContext<typeof FLAGS>, gu
   await server.bootstrap(() => guests?.start(`grpcs://127.0.0.1:${grpcPort}`));
 }
 
-/** The paths of the serving certificate and its key. */
+/** Returns the paths of the serving certificate and its key. */
 export function servingFiles(flags: ApiServerFlags): { readonly cert: string; readonly key: string } {
   const { 'tls-cert-file': cert, 'tls-private-key-file': key, 'cert-dir': folder } = flags;
   if (cert !== undefined && key !== undefined) return { cert, key };

@@ -51,7 +51,7 @@ export class RequestMetrics {
     this.#gauges.set(name, { help, read });
   }
 
-  /** Adds the metrics of other parts, in the same text format. */
+  /** Adds another metrics source, whose output must be in the Prometheus text format. */
   append(source: { text(): string }): void {
     this.#others.push(source);
   }

@@ -6,8 +6,8 @@ import { OTHER_FLAGS } from './other-flags.ts';
 
 const parse = (argv: readonly string[]) => parseFlags(OTHER_FLAGS, { argv });
 
-test('kube-apiserver flags are accepted if they change nothing, and otherwise rejected with a reason', () => {
-  // As kubeadm writes them.
+test('unsupported kube-apiserver flags are rejected with a reason, unless they would have no effect', () => {
+  // Pass the flags exactly as kubeadm writes them.
   parse(['--allow-privileged=true', '--kubelet-preferred-address-types=InternalIP,ExternalIP,Hostname']);
   assert.throws(() => parse(['--tracing-config-file=t.yaml']), /not supported: traces are not recorded/);
   assert.throws(

@@ -95,7 +95,7 @@ export class Pipeline {
       response = await this.#handle(request, info, warnings, trace);
     } catch (error) {
       response = refusalFor(request, errorBody(this.refusal(error, request), [...warnings]));
-      // An unauthenticated request only gets this one audit event.
+      // For an unauthenticated request, this is the only audit event.
       if (response.code === 401 && trace.record === undefined && info !== undefined)
         this.#recordOf(request, info, UNKNOWN_USER, trace)?.stage('ResponseStarted', response);
     }
@@ -128,7 +128,7 @@ export class Pipeline {
     });
   }
 
-  /** Completes the audit record of an upgrade: when it is rejected, or when the connection ends. */
+  /** Runs an upgrade, and completes its audit record when the upgrade is rejected or the connection ends. */
   async #recorded<T>(request: ApiRequest, run: (trace: Trace) => Promise<T>): Promise<T> {
     const trace = this.#traceOf(request);
     try {
@@ -192,7 +192,7 @@ export class Pipeline {
     return await respond(outcome, projection, [...warnings]);
   }
 
-  /** The audit log records both the authenticated user and the impersonated one. */
+  /** Authenticates the request and applies impersonation. The audit log records both the authenticated and the impersonated user. */
   async #identify(
     request: ApiRequest,
     info: RequestInfo,
@@ -285,10 +285,13 @@ export class Pipeline {
   }
 }
 
-/** The user of a request with invalid credentials. */
+/** The user that the audit log records for a request with invalid credentials. */
 const UNKNOWN_USER: User = { name: '', groups: [] };
 
-/** A watch, a log or an upgraded connection is recorded when it begins, and completed when the client disconnects. */
+/**
+ * Logs the ResponseComplete audit stage. For a watch, a log or an upgraded connection, logs ResponseStarted first, and ResponseComplete
+ * when the client disconnects.
+ */
 function finishRecord(
   record: AuditRecord | undefined,
   { signal }: ApiRequest,
@@ -318,7 +321,7 @@ function checkTimeout(text: string): void {
 }
 
 function outputFor({ request, info, resource }: Call): Negotiated {
-  // A log is text, and a proxied response has its own format, whatever the client accepts.
+  // Ignore the `Accept` header for logs, which are always text, and for proxied responses, whose format the backend determines.
   const isOwnForm = info.subresource === 'log' || info.subresource === 'proxy';
   // Watches over WebSocket are for browsers, and use JSON text for each event.
   const hasMessages = request.isUpgrade !== true && hasProtobuf(resource.schema);
@@ -328,7 +331,7 @@ function outputFor({ request, info, resource }: Call): Negotiated {
   return output;
 }
 
-/** A client that prefers protobuf gets errors in that format too. */
+/** Converts an error response to protobuf if the client prefers that format. */
 function refusalFor(request: ApiRequest, response: BodyResponse): BodyResponse {
   const output = request.isUpgrade === true ? undefined : negotiate(request.headers['accept']);
   return output?.format === 'protobuf' ? asProtobuf(response) : response;

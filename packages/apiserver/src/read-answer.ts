@@ -12,7 +12,7 @@ export function readAnswer(send: () => ClientRequest, limits: Limits): Promise<[
   return new Promise((resolve, reject) => {
     const request = send();
     request.once('error', (error: NodeJS.ErrnoException) => {
-      // The server closed a keep-alive connection just as it was reused.
+      // Retry if the server closed a keep-alive connection just as it was being reused.
       const wasClosed = request.reusedSocket && error.code === 'ECONNRESET' && !limits.signal.aborted;
       if (wasClosed) resolve(readAnswer(send, limits));
       else reject(error);

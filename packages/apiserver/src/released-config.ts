@@ -76,9 +76,9 @@ export interface ReleasedConfig {
   readonly flags?: Readonly<Record<string, string>>;
 }
 
-/** The settings that no flag can express. The parts of the server take them from their context. */
+/** Settings that have no equivalent flag. The server's parts read them from their context. */
 export interface ReleasedSettings extends Pick<ReleasedConfig, 'security' | 'admissionConfiguration'> {
-  /** The JWT issuers in use. The part `oidc` sets `useIssuers` when it has loaded. */
+  /** The JWT issuers in use. The optional `oidc` part sets `useIssuers` once it has loaded. */
   jwtIssuers: readonly object[];
   useIssuers?: (issuers: readonly object[]) => void;
 }

@@ -6,7 +6,10 @@ import { parseFlags } from '@kubelab/component-base';
 import { type ApiServerFlags, FLAGS } from './flags.ts';
 import type { Pem, ReleasedConfig } from './released-config.ts';
 
-/** Flags take file paths, so keys and certificates are written to a private folder. Call `removeFiles` once the server has read them. */
+/**
+ * Converts the configuration object to flags. Flags take file paths, so keys and certificates are written to a private folder. Call
+ * `removeFiles` once the server has read the files.
+ */
 export function flagsOf(config: ReleasedConfig): {
   readonly flags: ApiServerFlags;
   readonly removeFiles: () => void;

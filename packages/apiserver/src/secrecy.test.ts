@@ -25,7 +25,7 @@ test('S6 secrets never appear in logs, metrics, events or errors', async (t) => 
   const canary = Buffer.from(CANARY).toString('base64');
   await api.make(secrets, { metadata: { name: 's' }, stringData: { password: CANARY } });
 
-  // Errors of all kinds, for requests that contain the secret.
+  // Trigger various errors with requests that contain the secret.
   await ask(`POST ${secrets}`, { body: { metadata: { name: 's' }, stringData: { password: CANARY } } });
   await ask(`POST ${secrets}`, {
     body: { metadata: { name: 'BAD NAME' }, stringData: { password: CANARY } },

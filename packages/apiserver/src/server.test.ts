@@ -31,7 +31,7 @@ test('a new cluster has its namespaces, priority classes, roles and the kubernet
   assert.deepEqual(endpoints.json.subsets[0].addresses, [{ ip: '10.0.0.1' }]);
 });
 
-test('a second server on the same store changes nothing', async () => {
+test('starting a second server on the same etcd writes nothing except its own Lease', async () => {
   const before = api.store.revision;
   const second = await Harness.start({ store: api.store });
   // Only the server's own lease is written.
@@ -250,7 +250,7 @@ test('all pages of a list have the same resourceVersion', async () => {
     second.json.items.map((o: { metadata: { name: string } }) => o.metadata.name),
     ['c', 'd'],
   );
-  // A linearizable read, after which the cache has the changes.
+  // Do a linearizable read, so that the cache catches up with the writes.
   await api.ask(`GET ${path}`);
   api.store.compactedRevision = api.store.revision;
   const third = await api.ask(`GET ${path}?limit=2&continue=${second.json.metadata.continue}`);

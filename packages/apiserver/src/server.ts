@@ -195,7 +195,7 @@ export class ApiServer {
   readonly #joined: Promise<void>;
   readonly #stopper = new AbortController();
 
-  /** Takes a configuration object, as earlier releases did. With flags, use `create`, which also sets up encryption. */
+  /** Takes a configuration object, as earlier releases did. To create a server from flags, use `create`, which also sets up encryption. */
   constructor(config: ReleasedConfig | ApiServerFlags, given: ApiServerDeps) {
     const deps = { ...given, signal: given.signal ?? this.#stopper.signal };
     const isFlags = 'secure-port' in config;
@@ -220,7 +220,10 @@ export class ApiServer {
     } = this.#parts);
   }
 
-  /** Reads the files that the flags name, and loads the optional parts that they ask for. Rejects if a flag or a file is invalid. */
+  /**
+   * Creates a server from flags: reads the files that they reference, and loads the optional parts that they enable. Rejects if a flag or a
+   * file is invalid.
+   */
   static async create(flags: ApiServerFlags, given: Required<ApiServerDeps>): Promise<ApiServer> {
     const features = new FeatureGates(flags['feature-gates']);
     const deps = { ...given, store: await wrapStore(given.store, { ...given, flags, features }) };
@@ -241,7 +244,7 @@ export class ApiServer {
     return this.#parts.state.isStopping;
   }
 
-  /** @deprecated A server with flags reloads `--authentication-config` by itself. */
+  /** @deprecated A server created from flags reloads `--authentication-config` automatically. */
   readonly useAuthentication = ({ jwtIssuers, anonymous }: ReleasedAuthentication): void => {
     const { released, authenticator } = this.#parts;
     if (released === undefined)
@@ -250,11 +253,11 @@ export class ApiServer {
     released.jwtIssuers = jwtIssuers;
     authenticator.anonymous = anonymous;
   };
-  /** @deprecated A server with flags reloads `--authorization-config` by itself. */
+  /** @deprecated A server created from flags reloads `--authorization-config` automatically. */
   readonly useAuthorizers = (entries: readonly AuthorizerEntry[]): void =>
     this.#parts.useAuthorizers(entries);
 
-  /** Loads the cache. After that, requests are answered. */
+  /** Loads the cache, after which the server can serve requests. */
   async load(): Promise<void> {
     await this.#joined;
     await this.objects.cache.start();

@@ -28,7 +28,7 @@ function protobuf(apiVersion: string, kind: string, name: string, fields: object
   return must(protobufOf({ apiVersion, kind, metadata, ...fields }));
 }
 
-test('after etcd is restored, its state is served and watches from the lost revisions expire', async (t) => {
+test('after an etcd restore, the restored state is served and watches from lost revisions expire', async (t) => {
   const api = await start(t);
   await api.make(CM, { metadata: { name: 'one' } });
   const snapshot = api.store.revision;
@@ -97,7 +97,7 @@ test('stored JSON with a trailing newline is sent as one line in a watch', async
   assert.match(frames.join(''), /^[^\n]+"namespace":"default"\}\}\}\n$/);
 });
 
-test('an encrypted value causes an error instead of being omitted from the list', async (t) => {
+test('a list fails if it contains an undecryptable value, instead of omitting that value', async (t) => {
   const api = await start(t, { 'secrets/default/s': Buffer.from('k8s:enc:aescbc:v1:key1:…') });
   const { code, json } = await api.ask('GET /api/v1/secrets');
   assert.equal(code, 500);

@@ -31,7 +31,7 @@ function expect(answer: Answer, line: string, ...codes: number[]): Answer {
   return answer;
 }
 
-/** The object after the server's own controllers have updated it. */
+/** Polls the object until the server's own controllers have stopped updating it, and returns it. */
 async function settled(path: string): Promise<Answer['json']> {
   for (;;) {
     const { json } = await api.ask(`GET ${path}`);

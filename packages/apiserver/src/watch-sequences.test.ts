@@ -85,7 +85,7 @@ test('two concurrent deletes of a pod cause each event only once', async () => {
   assert.deepEqual(await eventsOf(PODS, both), ['MODIFIED 0', 'DELETED 0']);
 });
 
-test('a dry run responds with the deletionTimestamp, and causes no event', async () => {
+test('a dry-run delete returns the pod with a deletionTimestamp, and emits no watch event', async () => {
   await api.make(PODS, pod('dry'));
   const dryRun = async () =>
     assert.ok((await api.ask(`DELETE ${PODS}/dry?dryRun=All`)).json.metadata.deletionTimestamp);
@@ -120,7 +120,7 @@ test('the first delete of a namespace only marks it as terminating, and later de
   ]);
 });
 
-test('AlreadyExists says when the object is being deleted', async () => {
+test('the AlreadyExists message mentions that the existing object is being deleted', async () => {
   const body = { metadata: { name: 'taken', finalizers: ['a.b/c'] } };
   await api.make(MAPS, body);
   const message = async (query = '') => (await api.ask(`POST ${MAPS}${query}`, { body })).json.message;
@@ -167,7 +167,7 @@ test('the metadata that a status write can change depends on the kind', async ()
   }
 });
 
-test('a Service loses its load balancer status when its type changes', async () => {
+test("a Service's load balancer status is cleared when its type changes", async () => {
   const services = '/api/v1/namespaces/default/services';
   await api.make(services, {
     metadata: { name: 'lb' },

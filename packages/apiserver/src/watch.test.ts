@@ -35,7 +35,7 @@ async function watch(line: string, headers: Record<string, string> = {}) {
   return { seen, objects, stop: () => (response.watcher.close('stopped'), done) };
 }
 
-test('A2 list, then watch from its resourceVersion, misses nothing', async () => {
+test("A2 a watch that starts at a list's resourceVersion misses no events", async () => {
   const list = await api.ask(`GET ${CM}`);
   await api.make(CM, { metadata: { name: 'w1' } });
   const events = await watch(`GET ${CM}?watch=true&resourceVersion=${list.json.metadata.resourceVersion}`);

@@ -34,7 +34,7 @@ const pattern: Formula = ([text = 0, regex = 0]) => ({
   cost: traversal(text + 1) * Math.ceil(regex * PER_PATTERN_CHARACTER),
 });
 
-/** Formulas by overload or by function. Any other call costs one. */
+/** Cost formulas, keyed by overload or by function. Any other call has a cost of 1. */
 const BY_OVERLOAD: Readonly<Record<string, Formula>> = {
   add_bytes: joined,
   add_list: ([a = 0, b = 0]) => ({ cost: 1, size: a + b }),
@@ -87,12 +87,15 @@ const BY_FUNCTION: Readonly<Record<string, Formula>> = {
   validate: ([, text = 0]) => ({ cost: traversal(text + 1) * 32 }),
 };
 
-/** `sizes` has the sizes of the target and the arguments, in this order. Numbers and booleans have size one. */
+/**
+ * Returns the cost of a call. `sizes` contains the size of the target, followed by the sizes of the arguments. Numbers and booleans have
+ * size 1.
+ */
 export function callCost(name: string, overload: string, sizes: readonly number[]): CallCost {
   return formulaOf(name, overload)?.(sizes) ?? ONE;
 }
 
-/** Returns undefined if every call costs one. */
+/** Returns the cost formula for an overload or function, or undefined if its calls always cost 1. */
 export function formulaOf(name: string, overload: string): Formula | undefined {
   return ownValue(BY_OVERLOAD, overload) ?? ownValue(BY_FUNCTION, name);
 }
@@ -104,15 +107,15 @@ interface Estimate {
   readonly cost: number;
   /** The size of the value, if it can be derived from the expression. */
   readonly size?: number;
-  /** The size of each item or value inside. */
+  /** The size of each list item or map value. */
   readonly itemSize?: number;
   /** The type that the schema declares, if the value comes directly from a variable. This type specifies the value's maximum size. */
   readonly declared?: CelType | undefined;
 }
 
 /**
- * The highest possible cost of a checked expression, with variables as large as their types allow. For a schema's validation rule, `self`
- * is the type of the value being validated.
+ * Returns the worst-case cost of a checked expression, assuming that variables are as large as their types allow. For a schema's validation
+ * rule, `self` is the type of the value being validated.
  */
 export function estimateCost(root: Expression, self?: CelType): number {
   return estimate(root, new Map(self === undefined ? [] : [[SELF, { cost: 0, declared: self }]])).cost;
@@ -224,8 +227,9 @@ function estimateFold(node: ComprehensionNode, locals: Locals): Estimate {
 }
 
 /**
- * Whether a list or map is computed, and not just a field of a variable. Upstream looks up item sizes by their path from `self`. For a
- * computed value that path is empty, so items count as being as large as `self`, which is zero for an object. Published CRDs rely on this.
+ * Reports whether a list or map is computed rather than read from a variable's field. Upstream looks up item sizes by their path from
+ * `self`. A computed value has an empty path, so its items are assumed to be as large as `self`, whose size is zero if it is an object.
+ * Published CRDs rely on this.
  */
 function isComputed(range: Expression): boolean {
   if (range.kind === 'call') return range.name !== '_[_]';

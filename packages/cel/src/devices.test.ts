@@ -16,7 +16,7 @@ const GPU: SelectableDevice = {
 const selectors = new DeviceSelectors();
 const mine = `device.attributes["${DRIVER}"]`;
 
-/** Costs are upstream's for expressions of the same form. */
+/** The expected costs match upstream's for expressions of the same form. */
 const MATCHES: [expression: string, isMatch: boolean, cost: number][] = [
   ['true', true, 0],
   [`"other.example.com" in device.attributes`, false, 3],

@@ -35,7 +35,7 @@ const plain = new Environment({ variables: { text: DYN } });
 const toQuantity = plain.compile('quantity(text)');
 const toVersion = plain.compile('semver(text)');
 
-/** Throws a CompileError, or a TypeError if the result cannot be a boolean. */
+/** Compiles a device selector. Throws a CompileError if it is invalid, or a TypeError if its result cannot be a boolean. */
 function compile(expression: string): Program {
   const program = environment.compile(expression);
   if (program.type.kind !== 'bool' && !isDynamic(program.type))
@@ -43,7 +43,7 @@ function compile(expression: string): Program {
   return program;
 }
 
-/** The highest possible cost for any device that a ResourceSlice may contain. */
+/** Returns the expression's worst-case cost for any device that a ResourceSlice may contain. */
 export function highestCostOf(expression: string): number {
   return compile(expression).costMax;
 }
@@ -65,7 +65,7 @@ export function deviceSelectorProblem(expression: string): SelectorProblem | und
 
 const EXPRESSIONS_MAX = 1_000;
 
-/** Compiles each expression once. */
+/** Evaluates device selectors, compiling each expression only once. */
 export class DeviceSelectors {
   readonly #programs = new Map<string, Program | Error>();
   /**

@@ -10,7 +10,7 @@ import { parse } from './syntax/parser.ts';
 import { type CelType, DYN } from './types.ts';
 import type { CelValue } from './values.ts';
 
-/** Upstream's limits in units of cost. */
+/** Upstream's CEL cost limits. */
 export const COST_PER_CALL_MAX = 1_000_000;
 export const COST_PER_OBJECT_MAX = 10_000_000;
 export const COST_OF_MATCH_CONDITIONS_MAX = 2_500_000;
@@ -19,7 +19,7 @@ export interface EnvironmentOptions {
   /** The variables that expressions may use, with their types. */
   readonly variables: Readonly<Record<string, CelType>>;
   readonly functions?: readonly Overload[];
-  /** Returns the type that a literal such as `Object.spec{…}` names. */
+  /** Returns the type of a struct literal such as `Object.spec{…}`. */
   readonly structType?: (name: string) => CelType | undefined;
 }
 
@@ -43,7 +43,10 @@ export class Environment {
     this.#scope = { variables: new Map(Object.entries(variables)), functions: all, structType };
   }
 
-  /** Throws a CompileError, whose message is the text that upstream prints after `compilation failed: `. */
+  /**
+   * Compiles an expression. If it is invalid, throws a CompileError whose message is the text that upstream prints after
+   * `compilation failed: `.
+   */
   compile(source: string): Program {
     let root: Expression;
     try {
@@ -73,7 +76,7 @@ export class Program {
     this.#step = toSteps(root);
   }
 
-  /** Throws EvaluationError, or CostLimitError if the limit is exceeded. */
+  /** Evaluates the expression. Throws EvaluationError if evaluation fails, or CostLimitError if the cost exceeds `costMax`. */
   evaluate(variables: Variables, costMax = COST_PER_CALL_MAX): Evaluation {
     const run = new Run(variables, costMax);
     return { value: this.#step(run), cost: run.cost };

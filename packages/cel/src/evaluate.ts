@@ -47,7 +47,7 @@ export class Run {
     if (this.cost > this.#costMax) throw new CostLimitError();
   }
 
-  /** A variable may be given as a function, which is only called if the expression uses the variable. */
+  /** Returns a variable's value. A variable given as a function is evaluated lazily, only if the expression uses it. */
   variable(name: string): CelValue {
     const value = Object.hasOwn(this.#variables, name) ? this.#variables[name] : undefined;
     if (value === undefined) throw new EvaluationError(`no such attribute(s): ${name}`);
@@ -177,7 +177,7 @@ const fits = ({ args }: Overload, values: readonly CelValue[]): boolean =>
 const isAccumulator = (node: Expression | undefined): boolean =>
   node?.kind === 'identifier' && node.name.startsWith('@');
 
-/** Only the comprehension refers to its accumulator, so items are added in place instead of to a copy. */
+/** Appends items to a comprehension's accumulator in place. No copy is needed, because nothing else references the accumulator. */
 function append(accumulated: Step, more: Step): Step {
   return (run) => {
     const list = accumulated(run) as CelValue[];
@@ -223,7 +223,7 @@ function notStrictlyFalse(condition: Step): Step {
   };
 }
 
-/** An item of a list, map or struct. Its step returns undefined if it is optional and has no value. */
+/** Compiles an item of a list, map or struct. The step returns undefined for an optional item that has no value. */
 function itemStep(node: Item, places: Places): (run: Run) => CelValue | undefined {
   const step = toSteps(node.value, places);
   if (!node.isOptional) return step;
@@ -272,7 +272,7 @@ function makeStruct({ fields, type }: StructNode, places: Places): Step {
 function fold(node: ComprehensionNode, places: Places): Step {
   const range = toSteps(node.range, places);
   const start = toSteps(node.start, places);
-  // A variable that shadows another one gets an index of its own, so that the outer one is unchanged afterwards.
+  // Allocate new indexes, so that a variable that shadows an outer variable does not overwrite it.
   const next = Math.max(-1, ...places.values()) + 1;
   const withAccumulator = new Map(places).set(node.accumulator, next);
   const withVariables = new Map(withAccumulator);

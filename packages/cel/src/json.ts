@@ -98,7 +98,7 @@ class JsonStruct extends CelStruct {
 
   override find(field: string): CelValue | undefined {
     const name = unescapeField(field);
-    // A nullable field with a null counts as absent, as in Kubernetes.
+    // A nullable field that is set to null is treated as absent, as in Kubernetes.
     if (!Object.hasOwn(this.#json, name) || (this.#json[name] ?? null) === null) return undefined;
     const known = this.#known.get(field);
     if (known !== undefined) return known;

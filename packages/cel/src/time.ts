@@ -33,7 +33,7 @@ export function parseTimestamp(text: string): Timestamp {
   );
 }
 
-/** Throws for times outside of the years 1 to 9999. */
+/** Creates a Timestamp. Throws if the time is outside the years 1 to 9999. */
 export function timestampOf(nanos: bigint): Timestamp {
   const seconds = nanos / NANOS_PER_SECOND;
   if (seconds < TIMESTAMP_SECONDS_MIN || seconds > TIMESTAMP_SECONDS_MAX)

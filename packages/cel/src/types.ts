@@ -1,7 +1,7 @@
 /** CEL's types. Each simple type is a singleton. Types derived from a schema also carry size limits for their values. */
 export interface CelType {
   readonly kind: TypeKind;
-  /** For a struct, an opaque type or a type parameter. */
+  /** The name of a struct, an opaque type or a type parameter. */
   readonly name: string;
   readonly params: readonly CelType[];
   /** For a struct: returns the type of a field, or undefined if there is no such field. */

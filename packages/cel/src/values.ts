@@ -91,7 +91,7 @@ export abstract class CelMap {
   }
 }
 
-/** A map that the expression has created. Equal ints, uints and whole doubles are the same key. */
+/** A map that is created by an expression. An int, a uint and a double with the same integer value are the same key. */
 export class LiteralMap extends CelMap {
   readonly #entries = new Map<unknown, { key: CelValue; value: CelValue }>();
 
@@ -260,7 +260,7 @@ function compareNumbers(a: bigint | number, b: bigint | number): number {
   return a == b ? 0 : Number.NaN;
 }
 
-/** Returns -1, 0 or 1. Throws for values without an order. */
+/** Compares two values and returns -1, 0 or 1. Throws if the values cannot be ordered. */
 export function compareValues(a: CelValue, b: CelValue): number {
   const numbers = asNumbers(a, b);
   if (numbers !== undefined) return compareNumbers(...numbers);
@@ -283,7 +283,7 @@ export function compareValues(a: CelValue, b: CelValue): number {
 // oxlint-disable-next-line no-control-regex -- the ASCII range begins with control characters
 const isAscii = (text: string): boolean => /^[\0-\x7f]*$/.test(text);
 
-/** The result of `size()`; undefined for values without a size. */
+/** Implements `size()`. Returns undefined if the value has no size. */
 export function sizeOf(value: CelValue): number | undefined {
   if (typeof value === 'string') return characterCount(value);
   if (value === null || typeof value !== 'object') return undefined;
@@ -291,7 +291,7 @@ export function sizeOf(value: CelValue): number | undefined {
   return value instanceof CelMap ? value.size : undefined;
 }
 
-/** The length of a string in code points. */
+/** Returns the length of a string in code points. */
 export function characterCount(text: string): number {
   let count = text.length;
   for (let i = 0; i < text.length; i++) if ((text.charCodeAt(i) & 0xfc00) === 0xdc00) count -= 1;

@@ -28,7 +28,7 @@ export async function withArchiveFile<T>(path: string, use: (file: string) => Pr
       yield part;
     }
   }
-  // /dev/stdin cannot be opened if the caller passes a socket.
+  // Use process.stdin for /dev/stdin, because that path cannot be opened if stdin is a socket.
   const source = path === '/dev/stdin' ? process.stdin : createReadStream(path);
   await pipeline(limited(source), createWriteStream(copy));
   return await use(copy).catch((error: unknown) => {

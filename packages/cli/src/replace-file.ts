@@ -36,7 +36,8 @@ export async function replaceFile(
 }
 
 /**
- * The open stream of this process that a path such as `/dev/stdout` refers to. It must not be replaced, even if it is redirected to a file.
+ * Returns the stream of this process that a path such as `/dev/stdout` refers to, if any. Such a path must not be replaced, even if the
+ * stream is redirected to a file.
  */
 export function ownStream(path: string): 'stdout' | 'stderr' | 'other' | undefined {
   const name = /^\/(?:dev|dev\/fd|proc\/self\/fd)\/(stdout|stderr|stdin|\d+)$/.exec(resolve(path))?.[1];
@@ -45,7 +46,7 @@ export function ownStream(path: string): 'stdout' | 'stderr' | 'other' | undefin
   return name === undefined ? undefined : 'other';
 }
 
-/** Unlike `existsSync`, this is also true for a link whose target is missing. */
+/** Reports whether the path exists. Unlike `existsSync`, it also returns true for a dangling symlink. */
 export function isTaken(path: string): boolean {
   return lstatSync(path, { throwIfNoEntry: false }) !== undefined;
 }

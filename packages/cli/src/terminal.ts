@@ -1,4 +1,4 @@
-/** How commands talk to the user: messages, questions and the progress of operations. */
+/** Terminal interaction for commands: messages, prompts and progress output. */
 import { realpathSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { createInterface } from 'node:readline/promises';
@@ -13,7 +13,7 @@ import type { Reporter, Step } from './operations/reporter.ts';
 /** 128 plus the number of SIGINT, as shells report it. */
 const INTERRUPTED = 130;
 
-/** The command that starts kubelab from the current folder. `./kubelab` only works inside the checkout. */
+/** Returns the command that starts kubelab from the current folder. `./kubelab` only works inside the checkout. */
 export function kubelabHere(): string {
   // The main file and its bundle are both three folders below the checkout.
   const launcher = attempt(() => realpathSync(resolve(dirname(process.argv[1] ?? ''), '../../..', KUBELAB)));
@@ -23,7 +23,7 @@ export function kubelabHere(): string {
 
 /** Rewrites the commands in a message to match how kubelab was started: `./kubelab up` in a checkout, `npx kubelab up` under npx. */
 export function asCalled(message: string): string {
-  // This variable is set for commands that are typed in a lesson's terminal inside the lab.
+  // Leave the message unchanged in a lesson's terminal inside the lab, where this variable is set.
   if (process.env.KUBELAB_WITHIN_LESSON !== undefined) return message;
   return message.replaceAll(/"kubelab (?=[a-z])/g, () => `"${kubelabHere()} `);
 }

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { temporaryLabFolder } from './user-folders.ts';
 
-test('a temporary lab is below the home folder if the engine may run in a virtual machine', async () => {
+test('a temporary lab is created under the home folder if the container engine may run in a VM', async () => {
   await using home = await mkdtempDisposable(join(tmpdir(), 'kubelab-home-'));
   const parentOn = async (platform: NodeJS.Platform, TMPDIR: string) => {
     Object.assign(process.env, { HOME: home.path, XDG_CACHE_HOME: '', TMPDIR });

@@ -1,4 +1,4 @@
-/** Where kubelab keeps files outside a lab's home. The library imports this module, so it has to load on Node 18. */
+/** Locates the folders that kubelab uses outside a lab's home. The library imports this module, so it must load on Node 18. */
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp } from 'node:fs/promises';
 import { homedir, tmpdir } from 'node:os';
@@ -10,7 +10,7 @@ import { join, resolve } from 'node:path';
 const VM_FOLDERS = ['.docker/desktop', '.colima'];
 const SYSTEM_TEMPORARY = /^(\/private)?(\/tmp$|\/var\/folders\/)/;
 
-/** kubelab's folder in the user's cache. */
+/** Returns the path of kubelab's folder in the user's cache directory. */
 export function userCache(): string {
   return resolve(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'kubelab');
 }
@@ -24,7 +24,7 @@ export async function temporaryLabFolder(prefix: string, platform = process.plat
   if (mayUseVm && SYSTEM_TEMPORARY.test(tmpdir())) {
     const inCache = await mkdir(userCache(), { recursive: true })
       .then(() => mkdtemp(join(userCache(), prefix)))
-      // Labs without containers also work with a read-only home.
+      // On failure, fall back to the system's temporary folder, so that labs without containers work with a read-only home folder.
       .catch(() => undefined);
     if (inCache !== undefined) return inCache;
   }

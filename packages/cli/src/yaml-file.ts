@@ -20,7 +20,7 @@ export function yamlDocuments(text: string, file: string): Document.Parsed[] {
     uniqueKeys: false,
     logLevel: 'silent',
   });
-  // A lone CR is a line break in YAML, but not for this parser.
+  // Convert each lone CR to LF. YAML treats a lone CR as a line break, but this parser does not.
   const documents = [
     ...composer.compose(tokensOf(text.replace(/\r(?!\n)/g, '\n'), file, lines), true, text.length),
   ];
@@ -30,7 +30,7 @@ export function yamlDocuments(text: string, file: string): Document.Parsed[] {
   throw new UsageError(`${file}: ${error.message} at line ${line}, column ${col}`);
 }
 
-/** The values of the documents that are not empty. Duplicate keys are an error. */
+/** Parses YAML and returns the values of the non-empty documents. Throws on duplicate keys. */
 export function yamlValues(text: string, file: string): unknown[] {
   return yamlDocuments(text, file)
     .map((document) => {
@@ -40,7 +40,7 @@ export function yamlValues(text: string, file: string): unknown[] {
     .filter((value) => value !== null);
 }
 
-/** The value of a text with one document. `---` before and after it is accepted. */
+/** Parses YAML that contains a single document and returns its value. A leading or trailing `---` is accepted. */
 export function yamlValue(text: string, file: string): unknown {
   const values = yamlValues(text, file);
   if (values.length > 1) throw new UsageError(`${file} contains ${values.length} documents; expected one`);

@@ -16,7 +16,10 @@ export interface ConfigKind {
   readonly check?: (config: Fields) => void;
 }
 
-/** In a file without a `kind`, the keys are flag names. In a file with a `kind`, only the fields that correspond to flags are read. */
+/**
+ * Returns a parser for a component's configuration file. In a file without a `kind`, the keys are flag names. In a file with a `kind`, only
+ * the fields that correspond to flags are read.
+ */
 export function configReader({
   kind,
   flags,
@@ -56,7 +59,7 @@ function parsed(text: string): Fields {
   return config;
 }
 
-/** kubeadm writes a zero value for each field that should keep its default. */
+/** Reports whether a field holds a zero value, which kubeadm writes for each field that should keep its default. */
 function isUnset(value: unknown): boolean {
   return value === '' || value === 0 || value === '0s';
 }

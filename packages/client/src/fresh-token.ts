@@ -1,10 +1,13 @@
-/** Tokens that change while a process runs: from a file that is rewritten, or from a program (`users[].user.exec` of a kubeconfig). */
+/**
+ * Provides tokens that change while a process runs, from a token file that is rewritten or from an exec plugin (`users[].user.exec` in a
+ * kubeconfig).
+ */
 import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type Clock, errorMessage } from '@kubelab/component-base';
 
-/** The time for which client-go caches a token file. */
+/** How long a token file is cached, as in client-go. */
 const FILE_TTL_MS = 60_000;
 /** A credential is renewed this long before it expires, so that it does not expire during a request. */
 const EARLY_MS = 10_000;
@@ -28,7 +31,10 @@ export interface ExecCredential {
   readonly expirationTimestamp?: string;
 }
 
-/** Reads the token again every minute. If the file is gone, the last token is used. */
+/**
+ * Returns a function that reads the token from `file` and caches it for a minute. If the file can no longer be read, the last token is
+ * used.
+ */
 export function tokenOfFile(file: string, clock: Clock): () => Promise<string | undefined> {
   let token: string | undefined;
   let untilMs = -Infinity;

@@ -20,12 +20,12 @@ import type {
 
 const CALL_TIMEOUT_MS = 10_000;
 const LIST_TIMEOUT_MS = 30_000;
-/** A server whose readiness check takes longer than this is too busy for more clients. */
+/** The timeout for `/readyz`. A server that takes longer is too busy to accept more clients. */
 const READY_TIMEOUT_MS = 2_000;
 const CLOSED = 'the client was closed';
 const NO_BODY = new Uint8Array(0);
 const FIELD_MANAGER_MAX = 128;
-/** API servers do not trace writes of Events and Leases, or token requests, which are not stored. */
+/** Matches the paths that API servers do not trace: writes of Events and Leases, and token requests, which are not stored. */
 const UNTRACED =
   /^\/api\/v1\/namespaces\/[^/]+\/(events|serviceaccounts\/[^/]+\/token)\b|^\/apis\/coordination\./;
 
@@ -65,7 +65,7 @@ export function createClient(config: ClientConfig, deps: RuntimeDeps): KubeClien
         query: listQuery(options),
         timeoutMs: LIST_TIMEOUT_MS,
       });
-      // The items of a list do not contain their kind, but this client's objects always have one.
+      // Set the kind on each item. List items do not include it, but every object that this client returns does.
       for (const item of (list.items ??= [])) nameKind(type, item);
       return list;
     },
@@ -178,7 +178,7 @@ export function createClient(config: ClientConfig, deps: RuntimeDeps): KubeClien
     try {
       return (await (await transportTo(server)).call(request, READY_TIMEOUT_MS)).code === 200;
     } catch {
-      // Whatever the error was, the client stays with its current server.
+      // Treat any error as not ready, so that the client keeps using its current server.
       return false;
     }
   }
@@ -218,7 +218,7 @@ interface CallOptions {
   readonly timeoutMs?: number | undefined;
 }
 
-/** Only the transport in use is loaded, because gRPC and HTTPS each take a few megabytes. */
+/** Imports only the transport that the URL needs, because gRPC and HTTPS each use a few megabytes of memory. */
 async function openTransport(url: string, config: ClientConfig): Promise<Transport> {
   if (/^grpcs?:/.test(url)) return (await import('./transport/grpc.ts')).grpcTransport(url, config);
   return (await import('./transport/rest.ts')).restTransport(url, config);

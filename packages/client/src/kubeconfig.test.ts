@@ -78,7 +78,7 @@ test('"as" is converted to impersonation headers', async () => {
     await assert.rejects(load(yaml(`server: "${server}"`, user)), /requires an https:\/\/ server/);
 });
 
-test("the oidc provider's ID token is used, and other providers are rejected by name", async () => {
+test("the oidc auth provider's ID token is used, and other providers fail with an error that names them", async () => {
   const oidc = (config: string) => `auth-provider: {name: oidc, config: ${config}}`;
   assert.equal((await load(yaml('server: "https://x"', oidc('{id-token: t}')))).token, 't');
   await assert.rejects(load(yaml('server: "https://x"', oidc('{}'))), /has no id-token/);

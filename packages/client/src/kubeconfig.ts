@@ -34,7 +34,7 @@ interface Kubeconfig {
 }
 
 export interface KubeconfigOptions {
-  /** Replaces the server in the file: `--master`. */
+  /** Overrides the server in the kubeconfig, like `--master`. */
   readonly servers?: readonly string[] | undefined;
   readonly userAgent: string;
 }
@@ -107,7 +107,7 @@ export async function loadKubeconfig(file: string, options: KubeconfigOptions): 
   };
 }
 
-/** The headers for `as` and the related fields, as kubectl sends them. */
+/** Returns the `Impersonate-*` headers for the kubeconfig's `as` and related fields, as kubectl sends them. */
 function impersonation(user: User): Record<string, string | string[]> | undefined {
   const { as, 'as-uid': uid, 'as-groups': groups = [], 'as-user-extra': extra = {} } = user;
   if (as === undefined) return undefined;

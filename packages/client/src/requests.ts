@@ -22,7 +22,7 @@ export function resourcePath(type: ResourceType, parts: PathParts): string {
 
 export type QueryValues = Readonly<Record<string, string | number | boolean | undefined>>;
 
-/** The query string without the question mark. Undefined, false and empty values are left out. */
+/** Builds a query string without the leading `?`. Undefined, false and empty values are omitted. */
 export function queryString(values: QueryValues): string {
   const query = new URLSearchParams();
   for (const [name, value] of Object.entries(values)) {

@@ -8,7 +8,10 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { type Cause, TRACE_LIMITS, type TraceNote, type Work } from '@kubelab/api/trace';
 import { type Clock, errorMessage } from '@kubelab/component-base';
 
-/** Node propagates the value to callbacks and promises, so components that share a process do not interfere with each other. */
+/**
+ * Holds the current origin. AsyncLocalStorage propagates it to callbacks and promises, so components that share a process do not interfere
+ * with each other.
+ */
 const running = new AsyncLocalStorage<Origin>();
 
 export const NO_CAUSES: readonly Cause[] = [];
@@ -28,13 +31,15 @@ export class Origin {
     this.#path = path;
   }
 
-  /** The origin of the running code, if that code belongs to a component. */
+  /** Returns the origin of the running code, or undefined if that code does not belong to a component. */
   static current(): Origin | undefined {
     const origin = running.getStore();
     return origin === undefined || origin.#by === '' ? undefined : origin;
   }
 
-  /** Runs the handlers of an informer for a version of an object. `seenMs` is absent if the object comes from a list. */
+  /**
+   * Runs an informer's handlers with the write at `resourceVersion` as their cause. `seenMs` is undefined if the object comes from a list.
+   */
   static handling(resourceVersion: string, seenMs: number | undefined, handle: () => void): void {
     const origin = new Origin('', [{ revision: Number(resourceVersion), seenMs }]);
     origin.run(handle);
@@ -60,7 +65,7 @@ export class Origin {
     this.#work = [...kept, { ...work, detail: short(work.detail), error: short(work.error) }];
   }
 
-  /** Calls `write` with the header for a write to this path. */
+  /** Calls `write` with the trace header to send with a write to `path`. */
   async sign<T>(path: string, write: (header: string) => Promise<T>): Promise<T> {
     const isAbout = this.#work.length > 0 && `${path}/`.startsWith(`${this.#path}/`);
     const work = isAbout ? this.#work : undefined;
@@ -70,7 +75,7 @@ export class Origin {
   }
 }
 
-/** In an informer's handler, this is the write that triggered the handler. */
+/** Returns the writes that triggered the running code. In an informer's handler, that is the write whose event is being handled. */
 export function currentCauses(): readonly Cause[] {
   return running.getStore()?.causes ?? NO_CAUSES;
 }
@@ -104,7 +109,10 @@ export async function traced<T>(
   }
 }
 
-/** A header must be ASCII, and a server ignores one that is too long. */
+/**
+ * Encodes a trace note as a header value. Non-ASCII characters are escaped, and the oldest work entries are dropped if the value is too
+ * long, because servers ignore an oversized header.
+ */
 function headerOf(note: TraceNote): string {
   const text = JSON.stringify(note).replace(
     /[^ -~]/g,

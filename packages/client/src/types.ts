@@ -33,7 +33,7 @@ export type WatchEvent<T> =
 
 export interface GetOptions {
   readonly subresource?: string | undefined;
-  /** `0` allows an answer from the server's cache, without a request to the store. Absent means the newest state. */
+  /** `0` lets the server respond from its cache without querying etcd. If absent, the server returns the latest state. */
   readonly resourceVersion?: string | undefined;
   readonly timeoutMs?: number | undefined;
 }
@@ -44,7 +44,7 @@ export interface WriteOptions {
   readonly dryRun?: boolean | undefined;
   /** Default: 10 s. */
   readonly timeoutMs?: number | undefined;
-  /** The manager of the written fields. The default is the client itself. */
+  /** The field manager for the write. The default is the client itself. */
   readonly fieldManager?: string | undefined;
 }
 
@@ -64,8 +64,8 @@ export interface ObjectRef {
 }
 
 /**
- * A client of the Kubernetes API, over REST or gRPC. Errors from the server are `ApiError`s (see `isStatus`). After a lost connection,
- * reads are repeated on the next server, and writes only if nothing can have been sent.
+ * A Kubernetes API client that uses REST or gRPC. Error responses are thrown as `ApiError`s (see `isStatus`). After a lost connection,
+ * reads are retried on the next server, and writes are only retried if the request was definitely not sent.
  */
 export interface KubeClient {
   get<T extends KubeObject>(type: ResourceType<T>, ref: ObjectRef, options?: GetOptions): Promise<T>;
@@ -93,9 +93,9 @@ export interface KubeClient {
   deleteCollection<T extends KubeObject>(type: ResourceType<T>, options?: ListOptions): Promise<void>;
   /** Sends a POST to a subresource whose body is of another kind: binding, eviction, token. Returns the response as it is. */
   createSubresource<R>(type: ResourceType, ref: ObjectRef, subresource: string, body: unknown): Promise<R>;
-  /** The iteration ends when the server ends the watch. Throws an `ApiError` with the reason Expired if the history is gone. */
+  /** Watches a resource until the server ends the watch. Throws an `ApiError` with the reason Expired if the resourceVersion is too old. */
   watch<T extends KubeObject>(type: ResourceType<T>, options?: WatchOptions): AsyncIterable<WatchEvent<T>>;
-  /** Any other request: `GET /version`, `POST …/tokenreviews`. */
+  /** Sends a request to an arbitrary path, such as `GET /version` or `POST …/tokenreviews`. */
   raw<R>(verb: 'get' | 'create', path: string, body?: unknown): Promise<R>;
   /** Closes the connections and ends pending calls. A later call connects again, unless `isFinal` is set. */
   close(options?: { readonly isFinal?: boolean }): void;
@@ -114,13 +114,13 @@ export interface Lister<T extends KubeObject> {
   list(): DeepReadonly<T>[];
   byNamespace(namespace: string): DeepReadonly<T>[];
   byIndex(index: string, value: string): DeepReadonly<T>[];
-  /** Objects whose controller ownerReference has this uid. */
+  /** Returns the objects whose controller ownerReference has this UID. */
   ownedBy(uid: string): DeepReadonly<T>[];
 }
 
 export interface Informer<T extends KubeObject> extends Lister<T> {
   addHandler(handlers: Handlers<T>): void;
-  /** Must be called before the start. `values` returns the index values of an object. */
+  /** Adds an index to the cache. It must be called before the informer starts. `values` returns an object's index values. */
   addIndex(name: string, values: (object: DeepReadonly<T>) => readonly string[]): void;
   hasSynced(): boolean;
 }
@@ -128,7 +128,10 @@ export interface Informer<T extends KubeObject> extends Lister<T> {
 /** Provides one informer for each resource, shared by all callers. */
 export interface InformerFactory {
   of<T extends KubeObject>(type: ResourceType<T>): Informer<T>;
-  /** A separate informer for a part of a resource (e.g. the pods of one node), shared by callers with the same arguments. */
+  /**
+   * Returns a separate informer for a subset of a resource, such as the pods on one node. Callers that pass the same arguments share the
+   * informer.
+   */
   filtered<T extends KubeObject>(
     type: ResourceType<T>,
     options: { namespace?: string; labelSelector?: string; fieldSelector?: string },
@@ -142,8 +145,8 @@ export type EventType = 'Normal' | 'Warning';
 
 export interface EventRecorder {
   /**
-   * Returns immediately, without reporting errors. A repeated event increases the count of an existing object (`count`, `lastTimestamp`)
-   * instead of creating another.
+   * Records an event in the background, without reporting errors. A repeated event updates `count` and `lastTimestamp` of the existing
+   * Event instead of creating a new one.
    */
   event(
     about: {
@@ -202,7 +205,7 @@ export interface ControllerSpec {
 /** A running loop: get → reconcile → forget or requeue → done. */
 export interface Controller {
   readonly name: string;
-  /** Metrics of the work queue. */
+  /** Returns the work queue's metrics. */
   metrics(): MetricFamily[];
   run(signal: AbortSignal): Promise<void>;
 }
@@ -229,7 +232,7 @@ export interface LeaderElectionOptions extends RuntimeDeps {
   readonly leaseDurationMs: number;
   readonly renewDeadlineMs: number;
   readonly retryPeriodMs: number;
-  /** Records events about changes of the leader on the lease, as upstream does. */
+  /** Records an event on the Lease when the leader changes, as upstream does. */
   readonly events?: EventRecorder;
   onStartedLeading(signal: AbortSignal): void;
   /** Called when the lease was lost or given up. The process should then exit. */
@@ -249,7 +252,7 @@ export interface ClientConfig {
   readonly cert?: string | Uint8Array | undefined;
   readonly key?: string | Uint8Array | undefined;
   readonly token?: string | undefined;
-  /** Returns the token for a request if it changes with time. It is used instead of `token`. */
+  /** Returns the current token for each request, for tokens that are rotated. It takes precedence over `token`. */
   readonly freshToken?: (() => Promise<string | undefined>) | undefined;
   /** Extra headers such as `Impersonate-User`. REST only. */
   readonly headers?: Readonly<Record<string, string | string[]>> | undefined;

@@ -15,7 +15,7 @@ export function assert(condition: boolean, invariant: string, message?: string):
   if (!condition) throw new AssertionError(invariant, message);
 }
 
-/** For the `default` of an exhaustive switch. */
+/** Throws an assertion error. Call it in the `default` case of an exhaustive switch. */
 export function unreachable(value: never): never {
   throw new AssertionError('EXHAUSTIVE', `unexpected ${JSON.stringify(value)}`);
 }

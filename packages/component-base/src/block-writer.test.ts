@@ -10,7 +10,7 @@ const SIZE = 64 * 1024;
 const folder = mkdtempSync(join(tmpdir(), 'kubelab-blocks-'));
 test.after(() => rmSync(folder, { recursive: true }));
 
-/** A file full of 7s, and a copy in memory of what it should contain. */
+/** Creates a file in which every byte is 7, and an in-memory model of its expected content. */
 function fileOf(t: TestContext, name: string) {
   const path = join(folder, name);
   const model = Buffer.alloc(SIZE, 7);
@@ -24,7 +24,7 @@ function fileOf(t: TestContext, name: string) {
   return { path, file, writer, model, content: () => readFileSync(path) };
 }
 
-/** A generator that gives the same numbers for the same seed. */
+/** Returns a deterministic random number generator for the seed. */
 function numbers(seed: number): (below: number) => number {
   let state = seed;
   return (below) => {

@@ -30,7 +30,7 @@ export class BlockWriter {
     this.#memory = memory;
   }
 
-  /** Returns undefined if this file system or machine has no direct writes. */
+  /** Opens the file for direct writes. Returns undefined if the file system or machine does not support them. */
   static open(path: string): BlockWriter | undefined {
     if (constants.O_DIRECT === undefined) return undefined;
     try {
@@ -49,8 +49,8 @@ export class BlockWriter {
   }
 
   /**
-   * Returns false if the write failed or was incomplete, in which case the caller must write the data another way. Writes that would extend
-   * the file always return false.
+   * Writes `data` at `position` synchronously. Returns false if the write failed or was incomplete, in which case the caller must write the
+   * data another way. Writes that would extend the file always return false.
    */
   writeNow(position: number, data: Uint8Array): boolean {
     const from = position - (position % BLOCK_BYTES);
@@ -77,7 +77,7 @@ export class BlockWriter {
     closeSync(this.#fd);
   }
 
-  /** Returns false if the file has fewer than `bytes` bytes there. */
+  /** Fills the in-memory copy from the file, starting at `from`. Returns false if fewer than `bytes` bytes are available. */
   #read(from: number, bytes: number): boolean {
     this.forget();
     const read = readSync(this.#fd, this.#memory, 0, Math.max(bytes, READ_BYTES), from);
@@ -89,7 +89,10 @@ export class BlockWriter {
 
 const wholeBlocks = (bytes: number): number => Math.ceil(bytes / BLOCK_BYTES) * BLOCK_BYTES;
 
-/** Some file systems only reject direct I/O at the first write, or need larger blocks. */
+/**
+ * Reports whether the error is EINVAL, which means that direct I/O was rejected. Some file systems only reject it at the first write, or
+ * need larger blocks.
+ */
 function isRefusal(error: unknown): boolean {
   return error instanceof Error && 'code' in error && error.code === 'EINVAL';
 }

@@ -20,7 +20,7 @@ export class ChurnMap<K, V> {
     return this.#map.get(key);
   }
 
-  /** An iteration that is in progress may miss the new entry. */
+  /** Adds or updates an entry. An iteration that is in progress may miss the new entry. */
   set(key: K, value: V): this {
     if (++this.#added > ADDED_MIN + this.#map.size) {
       this.#map = new Map(this.#map);
@@ -38,7 +38,7 @@ export class ChurnMap<K, V> {
     this.#map.clear();
   }
 
-  /** In insertion order. */
+  /** Returns the values in insertion order. */
   values(): MapIterator<V> {
     return this.#map.values();
   }

@@ -14,12 +14,12 @@ export interface Timer {
   cancel(): void;
 }
 
-/** RFC 3339 in whole seconds UTC, as `metav1.Time` is written: `2026-01-31T09:00:00Z`. */
+/** Formats a time like `metav1.Time`, as RFC 3339 in UTC with whole seconds: `2026-01-31T09:00:00Z`. */
 export function rfc3339(ms: number): string {
   return `${new Date(ms).toISOString().slice(0, 19)}Z`;
 }
 
-/** RFC 3339 with microseconds, as `metav1.MicroTime` is written. */
+/** Formats a time like `metav1.MicroTime`, as RFC 3339 with microseconds. */
 export function rfc3339Micro(ms: number): string {
   return `${new Date(ms).toISOString().slice(0, 23)}000Z`;
 }
@@ -28,8 +28,8 @@ export function rfc3339Micro(ms: number): string {
 const BEAT_MS_MAX = 1000;
 
 /**
- * The time until the next multiple of the period on the wall clock. Components that renew their leases at the same moment share etcd's
- * messages and disk writes, and wake the servers only once. A timer may fire slightly early, so a very close multiple is skipped.
+ * Returns the time until the next multiple of the period on the wall clock. Components that renew their leases at the same moment share
+ * etcd's messages and disk writes, and wake the servers only once. A timer may fire slightly early, so a very close multiple is skipped.
  */
 export function msToBeat(nowMs: number, periodMs: number): number {
   if (periodMs > BEAT_MS_MAX) return periodMs;

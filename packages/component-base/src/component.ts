@@ -33,7 +33,8 @@ export async function runComponent<const S extends FlagSpecs>(
   followCutFile(env['KUBELAB_CUT_FILE'], log);
   try {
     await member.start({ ...prepared.context, stop, hasOwnProcess: true });
-    // Node would only save its compile cache on a clean exit, which is too late for other instances of this component.
+    // Flush the compile cache now. Node would otherwise only save it on a clean exit, which is too late for other instances of this
+    // component.
     flushCompileCache();
     // This must come after startup, because V8 does not use cached code that was compiled with other flags.
     if (isTuned) freeCompilationsEarly();
@@ -48,7 +49,10 @@ export async function runComponent<const S extends FlagSpecs>(
   }
 }
 
-/** Detects flag values that only turn out to be invalid at startup: the error starts with the flag's name or concerns the flag's file. */
+/**
+ * Returns the error to report as a usage error if a startup failure was caused by a flag value: the message starts with a flag name, or a
+ * flag's file could not be opened.
+ */
 function wrongFlag(error: unknown, flags: Readonly<Record<string, unknown>>): Error | undefined {
   if (!(error instanceof Error)) return undefined;
   if (error instanceof UsageError || /^--[a-z]/.test(error.message)) return error;

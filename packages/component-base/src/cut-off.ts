@@ -32,7 +32,7 @@ export function tellCut(log: Logger, isCut: boolean): void {
 }
 
 function openConnections(): Socket[] {
-  // An undocumented function of Node, but the only way to reach the sockets that libraries have opened.
+  // This Node function is undocumented, but it is the only way to find the sockets that libraries have opened.
   const { _getActiveHandles: list } = process as unknown as { _getActiveHandles?: () => unknown[] };
   const handles = list?.call(process) ?? [];
   return handles.filter(
@@ -44,7 +44,7 @@ function openConnections(): Socket[] {
 export interface SocketGuard {
   /** If this returns false, the connection fails as if there were no route. */
   mayConnect(socket: Socket): boolean;
-  /** The server learns of the connection when `serve` is called. */
+  /** Called for each incoming connection. The server does not see the connection until the guard calls `serve`. */
   accept(socket: Socket, serve: () => void): void;
   listening?(server: Server): void;
 }
@@ -75,7 +75,10 @@ export function guardSockets(guardNow: () => SocketGuard | undefined): void {
   };
 }
 
-/** `connect('/run/x.sock')` or `connect({ path })`. Node's own callers pass the normalized arguments as one array. */
+/**
+ * Reports whether `connect` was called with a Unix socket path: `connect('/run/x.sock')` or `connect({ path })`. Node's internal callers
+ * pass the normalized arguments as one array.
+ */
 function isPath(args: readonly unknown[]): boolean {
   const first: unknown = Array.isArray(args[0]) ? args[0][0] : args[0];
   if (typeof first === 'string') return !/^\d+$/.test(first);

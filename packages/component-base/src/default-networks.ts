@@ -2,7 +2,7 @@
 
 export const DEFAULT_POD_CIDRS = { IPv4: '10.244.0.0/16', IPv6: 'fd00:10:244::/56' } as const;
 export const DEFAULT_SERVICE_CIDRS = { IPv4: '10.96.0.0/16', IPv6: 'fd00:10:96::/112' } as const;
-/** The ClusterIP of `kube-dns`: the tenth address of the Services' network. */
+/** The ClusterIP of `kube-dns`, which is the tenth address in the Service CIDR. */
 export const DEFAULT_CLUSTER_DNS = '10.96.0.10';
 export const DEFAULT_CLUSTER_DOMAIN = 'cluster.local';
 

@@ -24,9 +24,9 @@ export interface OpenOptions {
 
 export interface DiskFile {
   size(): Promise<number>;
-  /** Up to `length` bytes from `position`; shorter at the end of the file. */
+  /** Reads up to `length` bytes starting at `position`. Returns fewer at the end of the file. */
   read(position: number, length: number): Promise<Uint8Array>;
-  /** Writes all of `data` at `position`; not durable before `sync`. */
+  /** Writes all of `data` at `position`. The data is not durable until `sync` is called. */
   write(position: number, data: Uint8Array): Promise<void>;
   /**
    * Writes all of `data` at `position` and makes it durable. Earlier unsynced writes may remain unsynced. With `mayBlock`, a fast disk may

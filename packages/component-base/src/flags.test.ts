@@ -88,7 +88,7 @@ suite('flags', () => {
     ['', undefined],
   ];
   for (const [text, ms] of durations)
-    test(`duration "${text}" is ${ms}`, () => assert.equal(parseDuration(text), ms));
+    test(`duration "${text}" is parsed as ${ms}`, () => assert.equal(parseDuration(text), ms));
 
   test('help lists every flag with its default', () => {
     const text = helpText('kubelab x [flags]', 'Does x.', specs);

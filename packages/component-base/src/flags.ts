@@ -15,13 +15,13 @@ export interface FlagSpec {
   readonly default?: FlagValue | undefined;
   /** The process does not start without this flag. */
   readonly required?: boolean;
-  /** For a list whose items may contain commas. Each occurrence of the flag adds one item. */
+  /** If true, list values are not split at commas. Each occurrence of the flag adds one item. */
   readonly keepsCommas?: boolean;
-  /** Left out of `--help`. */
+  /** Whether the flag is omitted from `--help`. */
   readonly isHidden?: boolean;
   /** Returns why the value or the list items are invalid, or undefined if they are valid. */
   check?(words: readonly string[]): string | undefined;
-  /** Warnings about list items that passed `check`. The component logs them when it starts. */
+  /** Returns warnings about list items that passed `check`. The component logs them at startup. */
   warnings?(words: readonly string[]): readonly string[];
 }
 
@@ -57,7 +57,7 @@ export class UsageError extends Error {
 export interface ParseInput {
   readonly argv: readonly string[];
   readonly env?: Readonly<Record<string, string | undefined>>;
-  /** Prefix of environment names, e.g. `KUBELAB_APISERVER`. */
+  /** The prefix of the environment variable names, such as `KUBELAB_APISERVER`. */
   readonly envPrefix?: string;
   readonly file?: Readonly<Record<string, unknown>>;
 }
@@ -121,7 +121,7 @@ function longFlag(word: string): FlagWord {
   return { name, value, typed: `--${name}` };
 }
 
-/** The flags in a word such as `-qA`, `-ndev` or `-n=dev`. */
+/** Yields the shorthand flags in an argument such as `-qA`, `-ndev` or `-n=dev`. */
 function* pflagShorthands(specs: FlagSpecs, word: string): Generator<FlagWord> {
   for (let at = 1; at < word.length; at++) {
     const typed = `'${word[at]}' in -${word.slice(at)}`;
@@ -195,7 +195,7 @@ function convert(name: string, spec: FlagSpec, texts: readonly string[]): FlagVa
       if (text !== 'true' && text !== 'false') throw invalid('must be true or false');
       return text === 'true';
     case 'number': {
-      // Decimal only: "0x2" and " 7" are more likely typing errors than numbers.
+      // Accept only decimal numbers, because "0x2" and " 7" are probably typos.
       if (!/^[+-]?(\d+\.?\d*|\.\d+)(e[+-]?\d+)?$/i.test(text)) throw invalid('must be a number');
       return Number(text);
     }
@@ -207,7 +207,7 @@ function convert(name: string, spec: FlagSpec, texts: readonly string[]): FlagVa
   }
 }
 
-/** The closest of the known names within two edits, for "did you mean". */
+/** Returns the closest known name within an edit distance of 2, for "did you mean" hints. */
 export function nearest(name: string, known: readonly string[]): string | undefined {
   let best: string | undefined;
   let bestDistance = 3;
@@ -218,7 +218,10 @@ export function nearest(name: string, known: readonly string[]): string | undefi
   return best;
 }
 
-/** Swapping two letters counts as one edit, so `stauts` is closer to `status` than to `start`. */
+/**
+ * Returns the edit distance between two strings. Swapping two letters counts as one edit, so `stauts` is closer to `status` than to
+ * `start`.
+ */
 function editDistance(a: string, b: string): number {
   let before: number[] = [];
   let row = Array.from({ length: b.length + 1 }, (_, j) => j);
@@ -235,7 +238,7 @@ function editDistance(a: string, b: string): number {
   return row[b.length] ?? 0;
 }
 
-/** The `--help` text: a usage line, followed by the sorted flags. */
+/** Returns the `--help` text: a usage line, followed by the sorted flags. */
 export function helpText(usage: string, summary: string, specs: FlagSpecs): string {
   const rows = Object.entries(specs)
     .filter(([, { isHidden }]) => isHidden !== true)

@@ -21,7 +21,10 @@ export class HealthMetrics {
   }
 }
 
-/** `/readyz/ping` runs one check, `?verbose` lists all of them, and `?exclude=` leaves some out, with upstream's output. */
+/**
+ * Runs the health checks that `url` selects, and responds in upstream's format. `/readyz/ping` runs one check, `?verbose` lists all checks,
+ * and `?exclude=` skips a check.
+ */
 export function runHealthChecks(
   checks: Readonly<Record<string, () => boolean>>,
   url: URL,
@@ -37,7 +40,7 @@ export function runHealthChecks(
   return healthReport(path, results, url.searchParams.has('verbose'));
 }
 
-/** The response of the endpoint `path`. It lists the checks if one has failed, or if `isVerbose` is set. */
+/** Builds the response for the health endpoint `path`. The response lists the checks if any check failed or `isVerbose` is set. */
 export function healthReport(
   path: string,
   results: readonly { readonly name: string; readonly isOk: boolean }[],

@@ -17,7 +17,7 @@ export interface IpNetwork {
 
 const BITS: Readonly<Record<IpFamily, number>> = { IPv4: 32, IPv6: 128 };
 
-/** `10.0.0.1`, `fd00::1`, `::ffff:10.0.0.1`; undefined for anything else. */
+/** Parses an IP address such as `10.0.0.1`, `fd00::1` or `::ffff:10.0.0.1`. Returns undefined if the text is invalid. */
 export function parseIp(text: string): IpAddress | undefined {
   const family = ipFamilyOf(text);
   // ipaddr.js accepts more than Kubernetes does: zones, long groups, and octets that are octal, hexadecimal or missing.
@@ -32,7 +32,7 @@ export function parseIp(text: string): IpAddress | undefined {
   return { family, value: bytes.reduce((sum, byte) => (sum << 8n) | BigInt(byte), 0n) };
 }
 
-/** The canonical form of an address (RFC 5952): lower case, with the longest run of zeros as `::`. */
+/** Formats an address in canonical form (RFC 5952): lower case, with the longest run of zeros written as `::`. */
 export function formatIp({ family, value }: IpAddress): string {
   const bytes = Array.from({ length: BITS[family] / 8 }, (_, index) =>
     Number((value >> BigInt(8 * index)) & 0xffn),
@@ -41,7 +41,7 @@ export function formatIp({ family, value }: IpAddress): string {
   return address instanceof ipaddr.IPv6 ? address.toRFC5952String() : address.toString();
 }
 
-/** `10.244.0.0/16` or `fd00:10:244::/56`; undefined for anything else. */
+/** Parses a CIDR such as `10.244.0.0/16` or `fd00:10:244::/56`. Returns undefined if the text is invalid. */
 export function parseNetwork(text: string): IpNetwork | undefined {
   const [address = '', prefix = '', more] = text.split('/');
   const ip = parseIp(address);
@@ -56,12 +56,12 @@ export function formatNetwork({ family, first, prefixBits }: IpNetwork): string 
   return `${formatIp({ family, value: first })}/${prefixBits}`;
 }
 
-/** The number of addresses in a network. */
+/** Returns the number of addresses in a network. */
 export function networkSize({ family, prefixBits }: IpNetwork): bigint {
   return 1n << BigInt(BITS[family] - prefixBits);
 }
 
-/** The address at this zero-based index in the network. */
+/** Returns the address at a zero-based index in the network. */
 export function addressAt({ family, first }: IpNetwork, index: bigint | number): string {
   return formatIp({ family, value: first + BigInt(index) });
 }
@@ -70,7 +70,7 @@ export function isInNetwork(network: IpNetwork, { family, value }: IpAddress): b
   return family === network.family && value >= network.first && value < network.first + networkSize(network);
 }
 
-/** The family of an address or a network. The text is not validated. */
+/** Returns the IP family of an address or a CIDR, without validating the text. */
 export function ipFamilyOf(text: string): IpFamily {
   return text.includes(':') ? 'IPv6' : 'IPv4';
 }

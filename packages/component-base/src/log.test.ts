@@ -15,7 +15,7 @@ function logged(fields: LogFields): LogFields {
   ) as LogFields;
 }
 
-test('a line starts with its level, time and component, and goes to each matching output', (t) => {
+test('a log line starts with its level, time and component, and is written to each matching output', (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-log-'));
   t.after(() => rmSync(folder, { recursive: true }));
   const file = join(folder, 'new/log');
@@ -55,7 +55,7 @@ test('values that JSON cannot represent are logged, and secrets are masked', () 
   assert.partialDeepStrictEqual(line['err'], { cause: '[Circular]' });
 });
 
-test('no line is lost in a pipe that is full', async () => {
+test('no log line is lost when the stderr pipe is full', async () => {
   // The first use of `process.stderr` makes the pipe non-blocking.
   const program = `const { createLogger } = await import(${JSON.stringify(new URL('log.ts', import.meta.url))});
     process.stderr.write('');

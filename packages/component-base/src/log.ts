@@ -13,7 +13,7 @@ export interface Logger {
 }
 
 export type LogLevel = 'error' | 'warn' | 'info' | 'debug';
-/** `err` may hold an Error: its message and stack are written. */
+/** The structured fields of a log entry. If `err` is an Error, its message and stack are logged. */
 export type LogFields = Readonly<Record<string, unknown>>;
 
 /** A log destination: a file path, a file descriptor (2 for stderr), or an object that accepts lines. */
@@ -24,7 +24,7 @@ interface Sink {
   isDropping?(): boolean;
 }
 
-/** Lines that could not be written are kept up to this size; later ones are dropped. */
+/** The maximum size of the buffer for lines that could not be written. Further lines are dropped. */
 const UNWRITTEN_BYTES_MAX = 1 << 20;
 /** The pause before the next attempt to write to a pipe that is full. */
 const FULL_PIPE_MS = 10;
@@ -107,7 +107,7 @@ function sinkOf(output: string | number): Sink {
   };
 }
 
-/** For tests, and for libraries that were given no logger. */
+/** A logger that discards everything, for tests and for libraries that were not given a logger. */
 export const silentLogger: Logger = {
   error: () => undefined,
   warn: () => undefined,

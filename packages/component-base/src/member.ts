@@ -32,7 +32,7 @@ export interface ComponentContext<S extends FlagSpecs> extends Surroundings {
   readonly beforeStop: (prepare: () => Promise<void>) => void;
   /** Starts a graceful shutdown, as SIGTERM does. */
   readonly stop: () => void;
-  /** False if other components may share the process. The component must then leave the process's priority and V8's flags alone. */
+  /** False if other components may share the process. The component must then not change the process priority or V8's flags. */
   readonly hasOwnProcess: boolean;
 }
 
@@ -42,9 +42,9 @@ export interface ComponentOptions<S extends FlagSpecs> {
   readonly name: string;
   readonly summary: string;
   readonly flags: S;
-  /** The member's logger; default: JSON lines to stderr, with debug lines from `--v=4` on. */
+  /** Creates the component's logger. The default writes JSON lines to stderr, including debug lines at `--v=4` and higher. */
   logger?(flags: Flags<S>): Logger;
-  /** Reads the text of `--config`; default: JSON with the flags' names as keys. */
+  /** Parses the contents of the `--config` file. The default parses JSON with flag names as keys. */
   readonly readConfig?: (text: string) => ConfigFile;
   /** A custom parser for components such as etcd whose flag syntax differs from Kubernetes'. Returning undefined selects the default. */
   readArguments?(argv: readonly string[], env: Surroundings['env']): Promise<Arguments | undefined>;
@@ -70,7 +70,7 @@ export interface RunningMember {
 export interface ConfigFile {
   /** Values by flag name. */
   readonly values: Readonly<Record<string, unknown>>;
-  /** The fields of an upstream configuration that have no effect here. */
+  /** The fields of an upstream configuration file that kubelab ignores. */
   readonly ignored: readonly string[];
 }
 
@@ -112,7 +112,10 @@ export interface PreparedMember<S extends FlagSpecs> {
   readonly stopParts: (reason: unknown) => Promise<void>;
 }
 
-/** Parses the flags and builds the context for a component's `start`, unless the arguments ask for a text such as the help. */
+/**
+ * Parses the flags and builds the context for a component's `start`. Returns a string to print instead if the arguments request one, as
+ * `--help` does.
+ */
 export async function prepareMember<S extends FlagSpecs>(
   member: ComponentOptions<S>,
   argv: readonly string[],

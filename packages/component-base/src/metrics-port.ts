@@ -24,7 +24,7 @@ export const metricsPortFlags = {
 
 export interface MetricsPortOptions {
   readonly flags: Flags<typeof metricsPortFlags>;
-  /** The paths of the API servers' CA, and of the port's certificate with its key. */
+  /** The file paths of the API servers' CA certificate, and of the port's serving certificate and key. */
   readonly ca: string;
   readonly cert: string;
   readonly key: string;

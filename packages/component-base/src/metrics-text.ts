@@ -11,7 +11,7 @@ export interface MetricFamily {
 export interface MetricSample {
   readonly labels?: Readonly<Record<string, string>>;
   readonly value: number;
-  /** The time of the measurement, if that is not the time of the scrape. */
+  /** The time of the measurement, if it differs from the scrape time. */
   readonly atMs?: number;
 }
 
@@ -65,10 +65,10 @@ export class Tally {
   }
 }
 
-/** More series than this indicate badly chosen labels. Further series are not counted. */
+/** The maximum number of series. Exceeding it indicates badly chosen labels, and further series are dropped. */
 const SERIES_MAX = 5000;
 
-/** The metrics that every process has, under the names that Prometheus' client libraries agree on. */
+/** Returns the standard process metrics, with the same names as in the Prometheus client libraries. */
 export function processMetrics(): MetricFamily[] {
   const { user, system } = process.cpuUsage();
   const one = (name: string, help: string, type: MetricFamily['type'], value: number): MetricFamily => ({

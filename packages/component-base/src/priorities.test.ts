@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
 
-/** The priorities of all threads of a process after it has run `acts`. */
+/** Calls the functions named in `acts` in a child process, and returns the priority of each of its threads. */
 function prioritiesAfter(...acts: string[]): (readonly [name: string, priority: number])[] {
   const program = `
     import { readdirSync, readFileSync } from 'node:fs';

@@ -1,6 +1,6 @@
 import { readdir, readFile } from 'node:fs/promises';
 
-/** A process of this machine as described in /proc. */
+/** A local process, as reported by /proc. */
 export interface ProcessEntry {
   readonly pid: number;
   readonly parent: number;
@@ -24,7 +24,7 @@ async function readProcess(pid: number): Promise<ProcessEntry | undefined> {
   return { pid, parent: Number(fields[1]), words: command.split('\0').filter(Boolean) };
 }
 
-/** These processes and all their descendants. */
+/** Returns the processes in `roots` and all their descendants. */
 export async function descendants(roots: readonly number[]): Promise<ProcessEntry[]> {
   const all = await allProcesses();
   const wanted = new Set(roots);
@@ -35,7 +35,7 @@ export async function descendants(roots: readonly number[]): Promise<ProcessEntr
   return all.filter(({ pid }) => wanted.has(pid));
 }
 
-/** The CPU seconds used by the process and its exited children. Undefined if the process has exited. */
+/** Returns the CPU seconds used by the process and its exited children, or undefined if the process has exited. */
 export async function cpuSeconds(pid: number): Promise<number | undefined> {
   const fields = await statOf(pid);
   // utime, stime, cutime, cstime: fields 14 to 17 of proc(5).
@@ -43,7 +43,7 @@ export async function cpuSeconds(pid: number): Promise<number | undefined> {
   return ticks === undefined ? undefined : ticks / TICKS_PER_SECOND;
 }
 
-/** The CPU time of the process's threads, in nanoseconds. */
+/** Returns the total CPU time of the process's threads, in nanoseconds. */
 export async function cpuNanoseconds(pid: number): Promise<number> {
   let total = 0;
   for (const thread of await readdir(`/proc/${pid}/task`)) {
@@ -53,21 +53,23 @@ export async function cpuNanoseconds(pid: number): Promise<number> {
   return total;
 }
 
-/** Resident memory in bytes, including shared pages and mapped files. Undefined if the process has exited. */
+/** Returns the resident set size (RSS) in bytes, including shared pages and mapped files, or undefined if the process has exited. */
 export async function residentBytes(pid: number): Promise<number | undefined> {
   const text = await readFile(`/proc/${pid}/status`, 'utf8').catch(() => '');
   const kilobytes = /^VmRSS:\s+(\d+) kB$/m.exec(text)?.[1];
   return kilobytes === undefined ? undefined : Number(kilobytes) * 1024;
 }
 
-/** Proportional set size in MB: shared pages are divided among the processes that share them. */
+/** Returns the proportional set size (PSS) in MB, which divides shared pages among the processes that share them. */
 export async function pssMegabytes(pid: number): Promise<number | undefined> {
   const text = await readFile(`/proc/${pid}/smaps_rollup`, 'utf8').catch(() => '');
   const kilobytes = /^Pss:\s+(\d+) kB$/m.exec(text)?.[1];
   return kilobytes === undefined ? undefined : Number(kilobytes) / 1024;
 }
 
-/** The fields of /proc/<pid>/stat, starting with the third. The second is the name, which may contain any character. */
+/**
+ * Returns the fields of /proc/<pid>/stat, starting with the third. The second field is the process name, which may contain any character.
+ */
 async function statOf(pid: number): Promise<string[] | undefined> {
   const stat = await readFile(`/proc/${pid}/stat`, 'utf8').catch(() => undefined);
   return stat?.slice(stat.lastIndexOf(')') + 2).split(' ');

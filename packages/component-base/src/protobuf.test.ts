@@ -19,7 +19,7 @@ const VARINTS: readonly (readonly [number | bigint, string])[] = [
   [-1, 'ffffffffffffffffff01'],
 ];
 
-test('a varint has seven bits in each byte, lowest first, and a negative one has ten bytes', () => {
+test('a varint is encoded as seven bits per byte, lowest first, and a negative value takes ten bytes', () => {
   for (const [value, hex] of VARINTS) {
     const target = Buffer.alloc(varintSize(value));
     assert.equal(writeVarint(target, 0, value), target.length);

@@ -27,7 +27,7 @@ export function writeVarint(target: Uint8Array, offset: number, value: Int64): n
   return at;
 }
 
-/** Size of a number field; zero is left out. */
+/** Returns the encoded size of a varint field. Fields with the value zero are omitted. */
 export function numberFieldSize(value: Int64): number {
   return value === 0 ? 0 : 1 + varintSize(value);
 }
@@ -38,7 +38,7 @@ export function writeNumberField(target: Uint8Array, at: number, tag: number, va
   return writeVarint(target, at + 1, value);
 }
 
-/** The size of a bytes field. Empty fields are omitted. */
+/** Returns the encoded size of a bytes field. Empty fields are omitted. */
 export function bytesFieldSize(length: number): number {
   return length === 0 ? 0 : 1 + varintSize(length) + length;
 }

@@ -1,24 +1,24 @@
 /** Randomness as an interface, so that the simulator can replay it from a seed. */
 export interface Random {
-  /** Uniform in [0, 1). */
+  /** Returns a uniformly distributed number in [0, 1). */
   float(): number;
-  /** Uniform integer in [0, below). */
+  /** Returns a uniformly distributed integer in [0, below). */
   int(below: number): number;
   bytes(length: number): Uint8Array;
-  /** A version-4 UUID. */
+  /** Returns a version 4 UUID. */
   uuid(): string;
 }
 
 const ALPHANUMS = 'bcdfghjklmnpqrstvwxz2456789';
 
-/** A random string from the alphabet of upstream's `rand.String`, which has no vowels and no digits that resemble them. */
+/** Returns a random string from the alphabet of upstream's `rand.String`, which excludes vowels and digits that resemble vowels. */
 export function randomSuffix(random: Random, length = 5): string {
   let text = '';
   for (let i = 0; i < length; i++) text += ALPHANUMS[random.int(ALPHANUMS.length)];
   return text;
 }
 
-/** A small fast generator (mulberry32): the same seed gives the same sequence on every machine. */
+/** Returns a small, fast random number generator (mulberry32). The same seed produces the same sequence on every machine. */
 export function seededRandom(seed: number): Random {
   let state = seed >>> 0;
   const float = (): number => {

@@ -3,7 +3,7 @@ import { Readable } from 'node:stream';
 import { test } from 'node:test';
 import { readAtMost } from './read-at-most.ts';
 
-test('a stream is read completely up to the limit, and abandoned beyond it', async () => {
+test('readAtMost reads a stream that fits the limit, and destroys a stream that exceeds it', async () => {
   const stream = () => Readable.from(['ab', 'cd', 'ef'].map((text) => Buffer.from(text)));
   assert.equal((await readAtMost(stream(), 6))?.toString(), 'abcdef');
   assert.equal(await readAtMost(stream(), 5), undefined);

@@ -1,6 +1,6 @@
 import { type Clock, sleepOn, type Timer } from './clock.ts';
 
-/** Node's timers take at most 24 days; with a longer delay they would fire immediately. */
+/** The maximum delay of a Node timer, about 24 days. A timer with a longer delay fires immediately. */
 export const TIMER_MS_MAX = 2 ** 31 - 1;
 
 /** The machine's clock. */

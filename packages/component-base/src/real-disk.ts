@@ -36,8 +36,8 @@ export const realDisk: Disk = {
 
 function realFile(handle: FileHandle, path: string): DiskFile {
   let synced: number | undefined;
-  // Writes through this descriptor are durable when they return. That is one system call instead of a write and an fdatasync, and takes a
-  // fifth less time.
+  // Returns a descriptor opened with O_DSYNC, so writes are durable when they return. This needs one system call instead of a write and an
+  // fdatasync, and takes 20% less time.
   const syncedFd = (): number => (synced ??= openSync(path, constants.O_RDWR | constants.O_DSYNC));
   // Bypassing the page cache saves another 20%, if the file system allows it.
   let blocks: BlockWriter | undefined;

@@ -26,7 +26,7 @@ export function sharedLookup(lookup: LookupFunction): LookupFunction {
   };
 }
 
-/** One per process, because its components share the worker threads. */
+/** A single shared lookup for the whole process, because all components in the process use the same worker threads. */
 export const lookupOnce = sharedLookup((hostname, options, callback) =>
   dns.lookup(hostname, options, callback),
 );

@@ -23,14 +23,17 @@ export function decodeText(bytes: Uint8Array, name: string): string {
   }
 }
 
-/** Without a byte-order mark, UTF-16 is recognized by a zero among the first two bytes: text begins with an ASCII character. */
+/**
+ * Detects the text encoding from the first two bytes. Without a byte-order mark, a zero byte indicates UTF-16, assuming that the text
+ * begins with an ASCII character.
+ */
 export function textEncodingOf([first, second]: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
   if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return 'utf-16le';
   if ((first === 0xfe && second === 0xff) || (first === 0 && (second ?? 0) > 0)) return 'utf-16be';
   return 'utf-8';
 }
 
-/** Returns the text unchanged if its percent-encoding is invalid. */
+/** Decodes percent-encoded text. Returns the text unchanged if the encoding is invalid. */
 export function percentDecoded(text: string): string {
   return attempt(() => decodeURIComponent(text)) ?? text;
 }

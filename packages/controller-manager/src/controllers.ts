@@ -48,7 +48,7 @@ import {
   volumeProtectionController,
 } from './volume-protection/controller.ts';
 
-/** All controllers in the order in which they are started. The ones for nodes come first, because everything else depends on nodes. */
+/** All controllers, in startup order. The node controllers start first, because everything else depends on nodes. */
 export const controllers: readonly Registration[] = [
   {
     name: 'node-ipam-controller',

@@ -8,7 +8,7 @@ import {
 } from '@kubelab/component-base/default-networks';
 import { featureGatesFlag } from '@kubelab/component-base/feature-gates';
 
-/** Flags that kube-controller-manager also has use the same names. */
+/** Flags that also exist in upstream's kube-controller-manager have the same names as in upstream. */
 export const flagSpecs = {
   ...servingFlags(10257),
   ...delegationFlags,

@@ -5,7 +5,7 @@ import { type Logger, silentLogger, startMember } from '@kubelab/component-base'
 import { controllerManager } from './member.ts';
 import { podSpec } from './testing/harness.ts';
 
-/** All controllers run, so the test only ends if each of them stops. */
+/** Starts all controllers, so the test only ends if every controller stops. */
 async function startWith(t: TestContext, replicas: number) {
   const labels = { app: 'web' };
   const metadata = { name: 'web', namespace: 'default', uid: 'web', resourceVersion: '1' };

@@ -1,5 +1,6 @@
 /**
- * kube-controller-manager: all controllers in one process, which are active while it holds the lease kube-system/kube-controller-manager.
+ * kube-controller-manager: runs all controllers in one process. They are active while the process holds the lease
+ * kube-system/kube-controller-manager.
  */
 import { readFileSync } from 'node:fs';
 import {

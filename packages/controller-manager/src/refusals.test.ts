@@ -46,7 +46,7 @@ function allowPods(client: FakeKubeClient, count: number): void {
 }
 
 for (const room of [0, 2]) {
-  test(`a StatefulSet of 3 with quota for ${room} pods reports the pods that exist`, async (t) => {
+  test(`a StatefulSet with 3 replicas and quota for ${room} pods reports the existing pods in its status`, async (t) => {
     const { client, clock, quiet, stop } = await startHarness((deps) => [statefulSetController(deps)], {
       prepare(fake) {
         allowPods(fake, room);
@@ -62,7 +62,7 @@ for (const room of [0, 2]) {
     assert.deepEqual([status?.replicas, status?.readyReplicas, status?.observedGeneration], [room, room, 1]);
   });
 
-  test(`a Job of 3 with quota for ${room} pods never reports more active pods`, async (t) => {
+  test(`a Job with parallelism 3 and quota for ${room} pods never reports more active pods than the quota allows`, async (t) => {
     const { client, pass, stop } = await startHarness((deps) => [jobController(deps)], {
       prepare(fake) {
         allowPods(fake, room);
@@ -198,7 +198,7 @@ test('a Service gets a Warning event when its EndpointSlices are rejected', asyn
 const claimSpec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
 const volumeSpec = { accessModes: ['ReadWriteOnce'], capacity: { storage: '1Gi' } };
 
-/** Rejects these requests until the returned function is called. */
+/** Rejects requests with this verb and resource until the returned function is called. */
 function reject(client: FakeKubeClient, verb: string, resource: string): () => void {
   let isRejected = true;
   client.intercept((request) =>

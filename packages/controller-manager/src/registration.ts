@@ -1,7 +1,7 @@
 import type { ControllerDeps, ControllerSpec, KubeClient } from '@kubelab/client';
 import type { ControllerManagerFlags } from './flags.ts';
 
-/** Settings from the files to which flags refer. */
+/** Settings that are read from the files specified by command-line flags. */
 export interface ControllerManagerOptions {
   readonly flags: ControllerManagerFlags;
   /** Contents of --root-ca-file. */
@@ -10,7 +10,7 @@ export interface ControllerManagerOptions {
   readonly serviceAccountKey?: string | undefined;
   /** Contents of --cluster-signing-cert-file and --cluster-signing-key-file. */
   readonly clusterSigning?: { readonly cert: string; readonly key: string } | undefined;
-  /** The client of the process, which fills the shared caches and may list everything. */
+  /** The controller manager's own client. It fills the shared caches and is allowed to list all resources. */
   readonly cacheClient?: KubeClient | undefined;
   /** The wall-clock time at which the process started. */
   readonly processStartMs?: number | undefined;
@@ -22,15 +22,15 @@ export interface ControllerManagerOptions {
 export interface Registration {
   /** Upstream's name, as used in `--controllers`. */
   readonly name: string;
-  /** The `source.component` of its events, if different from its name. */
+  /** The `source.component` of the controller's events, if it differs from `name`. */
   readonly component?: string;
   /**
-   * Its service account, if different from its name. As in Kubernetes, the API server creates the role of that account: see
+   * The controller's service account, if it differs from `name`. As in Kubernetes, the API server creates the account's role: see
    * `apiserver/src/authz/policy/controllers.ts`.
    */
   readonly account?: string;
   /** A ClusterRole that the controller needs, but that upstream's API server does not create. */
   readonly ownRole?: string;
-  /** Returns undefined if the controller is not configured. */
+  /** Creates the controller, or returns undefined if it is not configured. */
   readonly make: (deps: ControllerDeps, options: ControllerManagerOptions) => ControllerSpec | undefined;
 }

@@ -51,7 +51,7 @@ test('after a crash, a Lease is deleted only if it has a holder and an expiry ti
   assert.deepEqual(deleted, ['leader']);
 });
 
-test('a watch with sendInitialEvents never counts as lagging, because it starts with the current state', () => {
+test('a watch with sendInitialEvents is never considered lagging, because it starts with the current state', () => {
   const { injector } = setUp();
   injector.revision = 9;
   const isBehind = (query: string) =>

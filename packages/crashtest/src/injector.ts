@@ -79,7 +79,7 @@ export class Injector implements Interceptor, Injection {
       this.untilMs = Math.min(this.untilMs, change.atMs);
   }
 
-  /** Tells the fault that the cluster is quiet. Returns true if the fault was waiting for that. */
+  /** Notifies the fault that the cluster is quiet. Returns true if the fault was waiting for that. */
   onQuiet(): boolean {
     if (this.phase !== 'armed' || this.hooks.onQuiet === undefined) return false;
     this.hooks.onQuiet();
@@ -91,7 +91,7 @@ export class Injector implements Interceptor, Injection {
     this.#released.resolve();
   }
 
-  /** A killed leader would keep its lock until it expires. Removing the lock has no effect other than skipping that wait. */
+  /** Deletes the operator's leader election locks. A killed leader would hold its lock until it expires, so this only skips that wait. */
   async removeLocks(): Promise<void> {
     const locks = [...this.#locks.values()];
     this.#locks.clear();
@@ -136,7 +136,8 @@ export class Injector implements Interceptor, Injection {
     if (answer.code >= 300) this.hasSeenError ||= this.phase !== 'armed' && !isLock && answer.code !== 404;
     else if (isLock) {
       const key = `${resource} ${namespace} ${name}`;
-      // Other Leases would also survive a crash in a real cluster, so the operator has to cope with them.
+      // Only record leader election locks for removal. Other Leases would survive a crash in a real cluster, so the operator has to cope
+      // with them.
       if (
         name !== undefined &&
         !metadata?.ownerReferences?.length &&
@@ -234,7 +235,7 @@ export class Injector implements Interceptor, Injection {
     const { metadata } = decodeBody(body);
     const name = request.name ?? metadata?.name ?? '';
     const kind = this.#observer.kinds().get(request.resource);
-    // Ids are remembered by UID, which the object does not have yet.
+    // Use a placeholder UID, because ids are cached by UID and the object does not have a UID yet.
     const own = { ...metadata, name, namespace: request.namespace, uid: `pending-${++this.#pendingCount}` };
     return this.idOf({ kind, metadata: own } as KubeObject);
   }

@@ -1,11 +1,11 @@
-/** Watches every kind of a cluster directly, and logs all changes. */
+/** Watches all kinds in a cluster directly, without the proxy, and records every change. */
 import { isStatus, type KubeObject, qualifiedResource, type ResourceType } from '@kubelab/api';
 import { type DiscoveredResource, discoverResources } from '@kubelab/api/discovery';
 import type { KubeClient } from '@kubelab/client';
 import { realClock } from '@kubelab/component-base';
 import { type Change, revisionOf } from './core/run.ts';
 
-/** These change constantly, and are not part of an operator's result. */
+/** Events and Leases are not watched, because they change constantly and are not part of an operator's result. */
 const UNOBSERVED = /^(events(\.events\.k8s\.io)?|leases\.coordination\.k8s\.io)$/;
 /** Before Leases, leader election used this annotation on a ConfigMap or on Endpoints. */
 const LEADER_ANNOTATION = 'control-plane.alpha.kubernetes.io/leader';
@@ -44,7 +44,7 @@ export class Observer implements Disposable {
     this.client = client;
   }
 
-  /** Starts an empty log, once all earlier changes have arrived. */
+  /** Waits for all earlier changes to arrive, and then clears the change log. */
   async begin(): Promise<void> {
     this.onChange = () => undefined;
     await this.#discover();
@@ -53,7 +53,7 @@ export class Observer implements Disposable {
     this.changes = [];
   }
 
-  /** Undefined for a resource that is not observed. */
+  /** Returns the type of a resource, or undefined if the resource is not watched. */
   async typeOf(resource: string): Promise<ResourceType | undefined> {
     const isDefined = this.get(DEFINITIONS, { name: resource }) !== undefined;
     if (isDefined && !this.#watched.has(resource)) await this.#discover();
@@ -108,7 +108,7 @@ export class Observer implements Disposable {
     this.client.close();
   }
 
-  /** Starts to watch the kinds that are new. */
+  /** Runs discovery and starts watching any new kinds. */
   #discover(): Promise<void> {
     const discover = async () => {
       const { resources, allVersions } = await discoverResources((path) => this.client.raw('get', path));
@@ -161,7 +161,7 @@ export class Observer implements Disposable {
         }))
           if (event.type !== 'BOOKMARK') record(event.object, event.type === 'DELETED');
       } catch (error) {
-        // A kind with a conversion webhook cannot be listed while the operator is down.
+        // Do not wait for a list that has failed: a kind with a conversion webhook cannot be listed while the operator is down.
         onListed();
         if (isStatus(error, 'NotFound')) break;
       }

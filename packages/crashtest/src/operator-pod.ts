@@ -15,7 +15,7 @@ export interface OperatorPod {
   readonly lacksCertificate: boolean;
   /** Begins a run with empty volumes. */
   begin(proxy: Proxy): Promise<void>;
-  /** Prepares a start of the operator, as a kubelet does for a container. */
+  /** Prepares the operator's launch, as a kubelet does before it starts a container. */
   launch(local: Launch): Promise<Launch>;
   /** Updates volumes, routes and readiness. Called many times a second. */
   sync(): Promise<void>;

@@ -40,7 +40,7 @@ export class Operator implements AsyncDisposable {
     return this.#isKilled || this.#program === undefined || this.#program.end !== undefined;
   }
 
-  /** The program, if it has exited without being killed. */
+  /** Returns the operator's process if it has exited without being killed. */
   get exited(): Program | undefined {
     return this.#isKilled || this.#program?.end === undefined ? undefined : this.#program;
   }
@@ -59,7 +59,7 @@ export class Operator implements AsyncDisposable {
     return (this.#wasReady ||= idleMs >= waitMs && this.#pod?.whyNotReady === undefined);
   }
 
-  /** Why the operator's pod is not ready. Undefined until the operator has sent its first request. */
+  /** Returns the reason why the operator's pod is not ready. Returns undefined until the operator has sent its first request. */
   get whyNotReady(): string | undefined {
     return this.#reads.size === 0 ? undefined : this.#pod?.whyNotReady;
   }

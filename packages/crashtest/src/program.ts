@@ -4,11 +4,12 @@ import { attempt } from '@kubelab/component-base';
 import { withoutColours } from '@kubelab/inspect/plain-text';
 
 const OUTPUT_CHARACTERS_MAX = 4_000_000;
-/** A child that has left the group may keep the pipes open. */
+/** How long to wait for the pipes to close after the program exits. A child process that has left the process group may keep them open. */
 const PIPES_MS = 200;
 
 /**
- * Starts the command, and a watchdog that kills the group when its pipe closes. So no process is left even if kubelab itself is killed.
+ * Starts the command together with a watchdog, which kills the process group when its pipe closes. This way no process is left behind even
+ * if kubelab itself is killed.
  */
 const WITH_WATCHDOG = '( (read _ <&3; kill -s KILL 0) >/dev/null 2>&1 & ); exec "$@" 3<&-';
 

@@ -15,7 +15,7 @@ import { type Interceptor, startProxy } from './proxy.ts';
 const PODS = '/api/v1/namespaces/default/pods';
 type Serve = (incoming: IncomingMessage, outgoing: ServerResponse) => void;
 
-/** A proxy in front of a server that the test scripts. */
+/** Starts a proxy in front of a fake server whose responses come from `serve`. */
 async function proxied(t: TestContext, serve: Serve, interceptor: Partial<Interceptor> = {}) {
   const authority = await createAuthority('test', Date.now());
   const pair = await issueCertificate(
@@ -181,7 +181,7 @@ test('events that arrive together can be delivered one at a time', async (t) => 
   assert.match(received.toString(), /^{"n":1}\n{"n":2}\n{"type":"ERROR"/);
 });
 
-test('a watch without events gets its headers, and an upgraded connection passes through', async (t) => {
+test('the proxy forwards the response headers of an idle watch, and passes upgraded connections through', async (t) => {
   const { server, send, open, tls } = await proxied(t, (_incoming, outgoing) => outgoing.flushHeaders());
   assert.equal((await send(`${PODS}?watch=true`)).on('error', () => undefined).statusCode, 200);
   server.on('upgrade', (_incoming, socket: Socket) => {
@@ -194,7 +194,7 @@ test('a watch without events gets its headers, and an upgraded connection passes
   assert.equal(await text(socket), 'ping');
 });
 
-test('FAULT-1 only a list with resourceVersion=0 permits a stale answer', () => {
+test('FAULT-1 only a list with resourceVersion=0 permits a stale response', () => {
   const permits = (query: string) => permitsStaleList(parseRequest('GET', `${PODS}?${query}`));
   assert.ok(permits('limit=500&resourceVersion=0'));
   for (const query of [

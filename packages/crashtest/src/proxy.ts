@@ -20,7 +20,7 @@ export interface Answer {
 }
 
 export interface Interceptor {
-  /** Sees every request first, and may delay it or change its query. */
+  /** Called for every request before it is forwarded. May delay the request or modify its query. */
   onRequest(request: ApiRequest, body: Buffer): Promise<void> | void;
   /** Calls `forward` to send the write. Returns false to drop the response. */
   onWrite(request: ApiRequest, body: Buffer, forward: () => Promise<Answer>): Promise<boolean>;
@@ -34,7 +34,7 @@ export interface Proxy extends AsyncDisposable {
   readonly kubeconfig: string;
   readonly port: number;
   readonly ca: string;
-  /** Waits for the writes that are under way, which are committed even if the operator has died. */
+  /** Waits for in-flight writes, which are committed even if the operator has exited. */
   drain(): Promise<void>;
 }
 
@@ -47,7 +47,7 @@ const EXPIRED = {
   reason: 'Expired',
   code: 410,
 };
-/** The names under which a pod reaches the API server. */
+/** The host names that a pod uses to reach the API server. */
 export const API_SERVER_NAMES = [
   'kubernetes',
   'kubernetes.default',
@@ -55,7 +55,7 @@ export const API_SERVER_NAMES = [
   'kubernetes.default.svc.cluster.local',
 ];
 const UNAUTHORIZED = { ...EXPIRED, message: 'Unauthorized', reason: 'Unauthorized', code: 401 };
-/** The proxy reads responses, so it does not ask for compression. */
+/** Headers that are not forwarded. `accept-encoding` is dropped because the proxy has to read the responses. */
 const NOT_FORWARDED = new Set([...HOP_BY_HOP, 'host', 'authorization', 'accept-encoding', 'expect']);
 
 /** PROXY-1: the proxy listens on loopback, and only serves clients that have the token or the certificate from its kubeconfig. */
@@ -115,7 +115,7 @@ export async function startProxy(upstream: ClientConfig, interceptor: Intercepto
         const response = await send();
         headers = forwarded(response);
         answer = { code: response.statusCode ?? 502, body: await buffer(response) };
-        // Admission plugins use this code too.
+        // Check the message too, because admission plugins also return 403.
         if (answer.code === 403 && answer.body.includes('" cannot ')) interceptor.onForbidden?.(request);
         return answer;
       });
@@ -129,7 +129,7 @@ export async function startProxy(upstream: ClientConfig, interceptor: Intercepto
     if (response.statusCode === 403 && request.verb !== 'other') interceptor.onForbidden?.(request);
     outgoing.writeHead(response.statusCode ?? 502, forwarded(response));
     if (request.verb !== 'watch' || response.statusCode !== 200) return pipeline(response, outgoing);
-    // HTTP/1.1 would hold the headers back until the first event.
+    // Flush the headers now, because HTTP/1.1 would otherwise buffer them until the first event.
     if ('flushHeaders' in outgoing) (outgoing as { flushHeaders(): void }).flushHeaders();
     await pipeline(events(request, response), outgoing);
   }
@@ -200,7 +200,7 @@ export async function startProxy(upstream: ClientConfig, interceptor: Intercepto
     ca: authority.cert,
     namespace: 'default',
   };
-  // Simple clients only read one type of credential from a kubeconfig, so it contains both.
+  // Put both the client certificate and the token in the kubeconfig, because simple clients read only one type of credential.
   const config = JSON.parse(kubeconfigText({ ...access, client })) as { users: { user: object }[] };
   for (const { user } of config.users) Object.assign(user, { token });
   const drain = async () => void (await Promise.allSettled(writes));
@@ -218,7 +218,10 @@ export async function startProxy(upstream: ClientConfig, interceptor: Intercepto
   };
 }
 
-/** Keeps repeated headers apart, because the API server does not split `Impersonate-Group` and others at commas. */
+/**
+ * Returns the headers to forward. Repeated headers are not joined, because the API server does not split headers such as
+ * `Impersonate-Group` at commas.
+ */
 function forwarded({ rawHeaders }: { readonly rawHeaders: readonly string[] }): IncomingHttpHeaders {
   const headers = new Map<string, string | string[]>();
   for (let at = 0; at < rawHeaders.length; at += 2) {

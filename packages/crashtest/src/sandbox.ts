@@ -6,18 +6,18 @@ import { join } from 'node:path';
 type Environment = NodeJS.ProcessEnv & { readonly KUBECONFIG: string };
 
 export interface Sandbox {
-  /** For setup, workload and check. */
+  /** The environment for the setup, workload and check commands. */
   readonly direct: Environment;
-  /** Connects through the proxy. */
+  /** The operator's environment, which connects through the proxy. */
   readonly operator: Environment;
 }
 
-/** Clients prefer these to a kubeconfig. */
+/** Environment variables that could point a client at another cluster. They are removed, because clients prefer them to a kubeconfig. */
 const OTHER_CLUSTERS = /^(KUBERNETES_(SERVICE_|PORT|MASTER)|HELM_KUBE|KUBECACHEDIR$)/;
 
 /**
- * Some programs ignore `KUBECONFIG` and read `~/.kube/config`. So each environment has its own home folder, with links to everything in the
- * user's home except `.kube`.
+ * Creates the environments. Some programs ignore `KUBECONFIG` and read `~/.kube/config`, so each environment has a separate home folder,
+ * with symlinks to everything in the user's home except `.kube`.
  */
 export async function createSandbox(folder: string, env: NodeJS.ProcessEnv): Promise<Sandbox> {
   const kept = Object.fromEntries(Object.entries(env).filter(([name]) => !OTHER_CLUSTERS.test(name)));

@@ -115,7 +115,7 @@ test('a symptom that waiting cannot fix is not attributed to slowness, even if t
   ]);
 });
 
-test('a symptom that first appears in a repeated trial is reported with its evidence, even if a later run is slow', async () => {
+test('a symptom first seen in a repeated trial is reported with evidence, even if a later run is slow', async () => {
   const { intermittent } = await searched(
     [A],
     [missing('Secret x'), missing('Secret y'), { longestSilenceMs: 5000 }],
@@ -146,7 +146,7 @@ test('one bug that affects two objects is one finding, and a different bug is a 
   ]);
 });
 
-test('new trials wait if the remaining time is needed to confirm symptoms, and confirmation may exceed the time budget', async () => {
+test('confirming a symptom takes priority over new trials when time is short, and may exceed the budget', async () => {
   const bug = missing('Secret x');
   assert.deepEqual((await searched([A, B], [bug, bug], { repeatMs: 2_000_000 })).order, [
     'hasty a',
@@ -191,7 +191,7 @@ test('parallel jobs share the trials, and report one bug once', async () => {
   assert.deepEqual([findings.length, results], [1, ['finding', 'finding']]);
 });
 
-test('the report never counts a trial without a verdict as passed, and says what was not covered', async () => {
+test('the report lists what was not covered, and never counts an inconclusive trial as passed', async () => {
   const report = await searched(['Secret <a>', 'Secret b', 'Secret c', 'Secret d'].map(crash), [
     missing('Secret x'),
     { wasInjected: false },
@@ -316,7 +316,7 @@ test('a trial passes with a note if only the text of a status message differs', 
   );
 });
 
-test('a replay file of format 1 is read, and any other file is rejected with the reason', () => {
+test('parseReplay accepts format 1, and explains why it rejects any other file', () => {
   const text = replayText(
     { operator: ['./manager'], workload: 'true', ignore: [], options: {}, fault: crash('Secret a') },
     '',

@@ -16,7 +16,10 @@ export interface SearchOptions {
   readonly faults: readonly Fault[];
   readonly generalize: (id: string) => string;
   readonly accepted: Accepted;
-  /** Ends the search. The first trial still runs to completion, and each new symptom still gets one repeat. */
+  /**
+   * Aborted when the time budget runs out, which ends the search. The first trial still runs to completion, and each new symptom is still
+   * retested once.
+   */
   readonly budget: AbortSignal;
   /** When `budget` will be aborted, on the monotonic clock. */
   readonly deadlineMs: number;
@@ -38,7 +41,7 @@ interface Attempt {
 }
 
 const REPEATS_MAX = 3;
-/** Differences from the undisturbed runs. The other symptoms are failures even if they also occur without a fault. */
+/** The symptom types that are differences from the baseline runs. All other types are failures even if they also occur without a fault. */
 const DIFFERENCES: readonly Symptom['type'][] = [
   'missing',
   'extra',
@@ -69,7 +72,7 @@ export class Search {
     this.#signal = AbortSignal.any([options.signal, this.#failure.signal]);
   }
 
-  /** Tries new faults first, and stops early enough to confirm the suspects within the budget. */
+  /** Runs untried faults first, and switches to confirming suspected findings early enough to finish within the time budget. */
   async run(): Promise<void> {
     const work = async (session: Runner) => {
       while (!this.#signal.aborted) {
@@ -120,7 +123,7 @@ export class Search {
     return { findings: this.#findings, intermittent, trials: this.#trials };
   }
 
-  /** Whether another run leaves enough time to confirm the suspects that are waiting. */
+  /** Reports whether another run would leave enough time to confirm the pending suspected findings. */
   #hasTime(session: Runner): boolean {
     const { budget, deadlineMs, generalize, sessions } = this.#options;
     const distinct = this.#unconfirmed.filter(
@@ -247,7 +250,7 @@ export class Search {
     await this.#options.onStep('Found', finding);
   }
 
-  /** Adds the trial to the finding with the same cause, and returns whether there is one. */
+  /** Merges the trial into an existing finding with the same cause. Returns false if there is no such finding. */
   #merge(trial: TrialResult, symptoms: readonly Symptom[]): boolean {
     const known = sameCause(this.#findings, { fault: trial.fault, symptoms }, this.#options.generalize);
     if (known === undefined) return false;

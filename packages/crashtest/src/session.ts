@@ -25,7 +25,7 @@ import { runTrial, type Trial, type TrialOptions } from './trial.ts';
 export interface Cluster {
   /** Creates an empty cluster, in place of the last one. Returns the path of the administrator's kubeconfig. */
   create(): Promise<string>;
-  /** Absent if the cluster has to be recreated for each run. */
+  /** Saves and restores the cluster's state. Undefined if the cluster has to be recreated for each run. */
   readonly saves?: { save(): Promise<void>; reset(): Promise<void> } | undefined;
 }
 
@@ -52,9 +52,12 @@ const UNDISTURBED_RUNS = 3;
 const FIRST_QUIET_MS = 6000;
 const FIRST_START_MS = 60_000;
 const QUIET_MS = 400;
-/** The first attempt is quick, and only decides whether to repeat the trial with longer timeouts. */
+/** The short timeout for a trial's first attempt, which only decides whether to repeat the trial with longer timeouts. */
 const HASTY_MS = 2000;
-/** After an error, operators back off. `kubectl wait` gives up after 30 s, and kopf retries a handler 60 s after any exception. */
+/**
+ * The long timeouts for a repeated trial. Operators back off after an error, `kubectl wait` times out after 30 s, and kopf retries a
+ * handler 60 s after any exception.
+ */
 const PATIENCE_MS = { usual: 10_000, afterError: 20_000, workload: 35_000, kopf: 65_000 };
 const RESTLESS_MS = { undisturbed: 30_000, trial: 10_000 };
 /** After this long without a change, the user is told which command is being waited for. */
@@ -76,12 +79,12 @@ export class Session implements Disposable {
 
   constructor(options: SessionOptions) {
     this.#options = options;
-    // The API server reports an aggregated API as unavailable whenever the operator is down.
+    // Ignore the APIService status, because the API server reports an aggregated API as unavailable whenever the operator is down.
     const patterns = [...options.subject.ignore, ...(options.pod === undefined ? [] : ['APIService:status'])];
     this.#ignores = ignoring(patterns, () => this.#connection?.observer.resources);
   }
 
-  /** Throws if the undisturbed runs fail or disagree. */
+  /** Runs the workload without faults and returns the baseline. Throws if those runs fail or their results differ. */
   async learn(): Promise<Baseline> {
     const { settleMs, signal, tell, warn } = this.#options;
     const runs: Run[] = [];
@@ -148,12 +151,12 @@ export class Session implements Disposable {
       );
   }
 
-  /** The time after which a first attempt stops waiting for the operator. */
+  /** Returns how long a trial's first attempt waits for the operator. */
   get hastyMs(): number {
     return Math.min(HASTY_MS, this.#options.settleMs ?? Infinity) + 2 * this.#pace.reactionMs;
   }
 
-  /** An estimate of the time that it takes to confirm trials whose first runs took this long. */
+  /** Estimates the time needed to confirm trials, given the durations of their first runs. */
   repeatMs(firstMs: readonly number[]): number {
     const { settleMs } = this.#options;
     const needsLateRun = settleMs === undefined && this.#lateKeys === undefined;
@@ -161,12 +164,12 @@ export class Session implements Disposable {
     return runsMs.reduce((sum, ms) => sum + ms + (settleMs ?? PATIENCE_MS.afterError), 0);
   }
 
-  /** Whether the symptom also appears without a fault, in a run that uses the long timeouts of a repeated trial. */
+  /** Reports whether the symptom also appears without a fault, in a run that uses the long timeouts of a repeated trial. */
   isLate(symptom: Symptom): boolean {
     return this.#lateKeys?.has(keyOfSymptom(symptom)) === true;
   }
 
-  /** Must be called before the next run, which resets the cluster. */
+  /** Collects a trial's evidence for the report. Must be called before the next run, which resets the cluster. */
   async evidenceOf(
     { run, operatorLog, workloadLog }: Trial,
     symptoms: readonly Symptom[],

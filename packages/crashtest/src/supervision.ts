@@ -44,7 +44,7 @@ const now = () => realClock.monotonic();
 export class Supervision implements AsyncDisposable {
   readonly operator: Operator;
   readonly injector: Injector;
-  /** At most one of each type. */
+  /** The recorded failures, at most one per symptom type. */
   readonly failures: Symptom[] = [];
   workload: Program | undefined;
   /** When the workload started and ended. */
@@ -139,17 +139,17 @@ export class Supervision implements AsyncDisposable {
     return now() - Math.max(this.#activeMs, this.operator.lastActivityMs, this.injector.slowEventMs);
   }
 
-  /** How long the cluster may be quiet merely because the workload pauses. */
+  /** Returns how long the cluster may be idle just because the workload is pausing. */
   get usualPauseMs(): number {
     return this.workload?.end === undefined ? 2 * this.#options.pace.pauseMs : 0;
   }
 
-  /** Whether the operator is running without an active fault, and nothing has changed for this long. */
+  /** Reports whether the operator is ready, no fault is active, and nothing has changed for `ms`. */
   isQuietFor(ms: number): boolean {
     return this.injector.phase !== 'active' && this.operator.isReady && this.silenceMs >= ms;
   }
 
-  /** Whether the workload failed before the operator had a chance to recover. */
+  /** Reports whether the workload failed before the operator had a chance to recover. */
   get isInconclusive(): boolean {
     const [, endMs] = this.workloadMs;
     const endedDuringFault = this.injector.startMs < endMs && endMs < this.#faultMs.recovered;
@@ -157,8 +157,8 @@ export class Supervision implements AsyncDisposable {
   }
 
   /**
-   * The period during which the operator saw deleted objects. It extends slightly past the end of the fault, because the operator needs
-   * time to process the events that it missed.
+   * Returns the period during which the operator still saw deleted objects. It extends slightly past the end of the fault, because the
+   * operator needs time to process the events that it missed.
    */
   get staleMs(): [number, number] | undefined {
     const { hooks, startMs } = this.injector;
@@ -174,7 +174,8 @@ export class Supervision implements AsyncDisposable {
   }
 
   #kill(): void {
-    // The workload's requests would fail at the operator's webhooks, which is not a bug in the operator.
+    // Pause the workload while the operator is down. Its requests would otherwise fail at the operator's webhooks, which is not a bug in
+    // the operator.
     if (!this.injector.hooks.keepsOperatorDown && hasBlockingWebhook(this.#options.observer.objects())) {
       this.workload?.signal('SIGSTOP');
       this.#isWorkloadPaused = true;

@@ -28,7 +28,7 @@ export interface TrialOptions extends SupervisionOptions {
     readonly userAgent: string;
     readonly isWorkloadRunning: boolean;
   }): number;
-  /** The limit for the operator's start, for the workload, and for the check. */
+  /** The timeout that applies to each of operator startup, the workload and the check. */
   readonly timeoutMs: number;
   /** How long the cluster may keep changing after the workload has finished. */
   readonly settleMsMax: number;
@@ -40,7 +40,7 @@ export interface Trial {
   readonly run: Run;
   readonly symptoms: readonly Symptom[];
   readonly wasInjected: boolean;
-  /** The workload failed before the operator had a chance to recover. */
+  /** True if the workload failed before the operator had a chance to recover. */
   readonly isInconclusive: boolean;
   /** How long the cluster had been quiet at the end. */
   readonly waitedMs: number;
@@ -85,7 +85,7 @@ class TrialSteps {
     this.#startup = supervision.operator.startup;
   }
 
-  /** Returns whether the operator has become ready. */
+  /** Starts the operator, and returns whether it became ready. */
   async startOperator(): Promise<boolean> {
     const { timeoutMs } = this.#options;
     const { operator } = this.#supervision;
@@ -106,7 +106,10 @@ class TrialSteps {
     return true;
   }
 
-  /** Returns whether the workload succeeded. A workload that is still waiting in a quiet cluster counts as failed. */
+  /**
+   * Runs the workload, and returns whether it succeeded. A workload that is still waiting after the cluster has settled is treated as
+   * failed.
+   */
   async runWorkload(): Promise<boolean> {
     const supervision = this.#supervision;
     const workload = supervision.startWorkload();
@@ -135,7 +138,7 @@ class TrialSteps {
     supervision.fail('never-settles', this.#whyUnsettled());
   }
 
-  /** The check gets a second chance, because it may depend on something that the operator has not repaired yet. */
+  /** Runs the check command. A failed check is retried once, because it may depend on something that the operator has not repaired yet. */
   async runCheck(): Promise<void> {
     const { subject, fault } = this.#options;
     if (subject.check === undefined || this.#supervision.hasGivenUp) return;
@@ -163,7 +166,7 @@ class TrialSteps {
     };
   }
 
-  /** How the cluster differs from the undisturbed runs. The result is cached until the next change. */
+  /** Returns the differences between the cluster and the baseline runs. The result is cached until the next change. */
   differences(): Symptom[] {
     const { observer, baseline, lateKeys } = this.#options;
     const changeCount = observer.changes.length;

@@ -21,7 +21,10 @@ const PACKAGES = [
   '@fontsource-variable/jetbrains-mono',
 ];
 
-/** Terminals, charts and lessons need a running lab, and their libraries are larger than everything else together. */
+/**
+ * Modules that are left out of recordings. Terminals, charts and lessons need a running lab, and their libraries are larger than everything
+ * else combined.
+ */
 const ONLY_LIVE = /^(@xterm\/|uplot|\.\/lesson-pane)/;
 
 /**

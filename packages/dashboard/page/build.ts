@@ -33,7 +33,7 @@ await rm(TARGET, { recursive: true, force: true });
 try {
   await rename(fresh, TARGET);
 } catch (error) {
-  // Another lab's dashboard has just built the same UI.
+  // Ignore ENOTEMPTY and EEXIST, which mean that another lab's dashboard has just built the same UI.
   if (!(error instanceof Error && 'code' in error && (error.code === 'ENOTEMPTY' || error.code === 'EEXIST')))
     throw error;
   await rm(fresh, { recursive: true, force: true });

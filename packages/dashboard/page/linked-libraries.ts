@@ -2,8 +2,8 @@ import { createHash } from 'node:crypto';
 import { globSync, readFileSync } from 'node:fs';
 
 /**
- * The sample recording is committed, and the repository must not contain third-party code. So that file loads the installed versions
- * of its libraries from a public npm CDN, and the browser verifies each against the hash of the installed file.
+ * The public npm CDN from which the sample recording loads the installed versions of its libraries. The sample is committed, and the
+ * repository must not contain third-party code. The browser verifies each library against the hash of the installed file.
  */
 export const LIBRARIES_ORIGIN = 'https://cdn.jsdelivr.net';
 
@@ -20,7 +20,7 @@ const FURTHER_FILES = { yaml: 'browser/dist/**/*.js' };
 
 export const LINKED_MODULES = Object.keys(ENTRIES);
 
-/** The text of the UI's import map. */
+/** Returns the UI's import map as text. */
 export function importMap(): string {
   const entries = Object.entries(ENTRIES).map(([module, path]) => ({ module, ...linkTo(module, path) }));
   const further = Object.entries(FURTHER_FILES).flatMap(([name, pattern]) =>

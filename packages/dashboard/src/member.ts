@@ -73,7 +73,7 @@ export const dashboard: ComponentOptions<typeof flags> = {
       log,
       randomBytes,
     });
-    // The server itself does not close the connections that became WebSockets.
+    // Track the sockets in order to close them on shutdown, because the server does not close connections that were upgraded to WebSockets.
     const sockets = new Set<Socket>();
     server.on('connection', (socket) => sockets.add(socket.once('close', () => sockets.delete(socket))));
     await listen(server, { port: Number(port), host });

@@ -4,7 +4,10 @@ import type { Logger } from '@kubelab/component-base';
 import { NO_COREFILE, parseCorefile } from './core/corefile.ts';
 import type { Upstream } from './upstream.ts';
 
-/** Applies changes to the `coredns` ConfigMap at once. It has its own informers, so that DNS can answer before they have synced. */
+/**
+ * Watches the `coredns` ConfigMap and applies changes immediately. Uses separate informers, so that the server can answer queries before
+ * these have synced.
+ */
 export function followCorefile(
   informers: InformerFactory,
   upstream: Upstream,

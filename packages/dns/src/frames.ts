@@ -1,4 +1,4 @@
-/** DNS over TCP, where each message is prefixed with a two-byte length (RFC 1035 §4.2.2). */
+/** Prefixes a message with its two-byte length, as DNS over TCP requires (RFC 1035 §4.2.2). */
 export function frame(message: Uint8Array): Uint8Array {
   const framed = new Uint8Array(message.length + 2);
   new DataView(framed.buffer).setUint16(0, message.length);

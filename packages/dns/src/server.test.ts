@@ -114,7 +114,7 @@ suite('DNS server', () => {
     assert.deepEqual(await resolver.resolve4('twice.default.svc.cluster.local'), ['10.96.0.7']);
   });
 
-  test('an answer that is too long for a datagram is cut to fit and marked as truncated', async () => {
+  test('an answer that is too long for a UDP datagram is truncated and has the TC flag set', async () => {
     const answer = decode(await askByUdp(encode(questionFor('big'))));
     assert.equal(answer.flag_tc, true);
     assert.ok((answer.answers?.length ?? 0) >= 25, `${answer.answers?.length} addresses`);

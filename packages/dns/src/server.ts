@@ -61,7 +61,7 @@ export class DnsServer {
         break;
       } catch (error) {
         this.#tcp.close();
-        // With port 0, the kernel chooses a free TCP port, which may be in use for UDP.
+        // With port 0, the kernel picks a free TCP port that may be in use for UDP, so retry.
         if (port !== 0 || attempt === BIND_ATTEMPTS_MAX) throw error;
       }
     }
@@ -88,7 +88,7 @@ export class DnsServer {
     });
   }
 
-  /** Returns undefined if the message is not a query. */
+  /** Returns the encoded response, or undefined if the message is not a query. */
   async #answer(message: Uint8Array, transport: 'udp' | 'tcp'): Promise<Uint8Array | undefined> {
     const { log } = this.#options;
     let query: Packet;
@@ -121,8 +121,8 @@ export class DnsServer {
   }
 
   /**
-   * Stub resolvers do not follow the CNAME of an ExternalName, so the target's addresses are added. An alias that leads back to an earlier
-   * name is left out. ExternalNames that refer to each other therefore get an answer without addresses.
+   * Follows an ExternalName's CNAME and adds the target's addresses, because stub resolvers do not follow CNAMEs. A CNAME that would form a
+   * loop is omitted, so ExternalNames that refer to each other resolve to no addresses.
    */
   async #followAliases(query: Packet, packet: Packet): Promise<Packet> {
     const [question] = query.questions ?? [];

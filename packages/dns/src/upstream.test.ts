@@ -28,7 +28,7 @@ test("only upstream servers that are reachable from the node's network namespace
   }
 });
 
-test('concurrent identical queries become one query to the server in the Corefile', async (t) => {
+test("concurrent identical queries are coalesced into one query to the Corefile's upstream server", async (t) => {
   let questionCount = 0;
   const socket = createSocket('udp4', (message, { address, port }) => {
     questionCount++;

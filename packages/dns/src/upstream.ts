@@ -16,8 +16,8 @@ const DOCKER_RESOLVER = '127.0.0.11';
 const RESOLVED_CONF = '/run/systemd/resolve/resolv.conf';
 
 /**
- * The servers for names outside the cluster. A loopback address in a resolv.conf refers to the host's network namespace, which the node
- * cannot reach. The upstream servers of systemd-resolved are used instead. Docker's resolver is the exception.
+ * Returns the DNS servers for external names. Skips loopback addresses in resolv.conf (except Docker's resolver), because they refer to the
+ * host's network namespace, which the node cannot reach. Falls back to systemd-resolved's upstream servers.
  */
 export async function upstreamServers(paths = ['/etc/resolv.conf', RESOLVED_CONF]): Promise<string[]> {
   for (const path of paths) {
@@ -57,7 +57,7 @@ export class Upstream {
     this.#config = config;
   }
 
-  /** The addresses that the Corefile's `hosts` gives to a name; undefined if it does not know the name. */
+  /** Returns the addresses for a name from the Corefile's `hosts` entries, or undefined if the name is not listed. */
   hosts(name: string): readonly string[] | undefined {
     return this.#config.hosts.get(name.toLowerCase().replace(/\.$/, ''));
   }
@@ -107,13 +107,15 @@ export class Upstream {
   }
 }
 
-/** The EDNS part of the cache key: an answer depends on the client's buffer size and on whether it wants DNSSEC records. */
+/**
+ * Returns the EDNS part of the cache key, because an answer depends on the client's buffer size and on whether it requests DNSSEC records.
+ */
 function extensionOf({ additionals = [] }: Packet): string {
   const edns = additionals.find(({ type }) => type === 'OPT');
   return edns === undefined || !('udpPayloadSize' in edns) ? '' : `${edns.udpPayloadSize}/${edns.flags}`;
 }
 
-/** `10.0.0.1`, `10.0.0.1:5353`, `fd00::1`, `[fd00::1]:5353`. */
+/** Parses a server address such as `10.0.0.1`, `10.0.0.1:5353`, `fd00::1` or `[fd00::1]:5353`. */
 function placeOf(server: string): { readonly host: string; readonly port: number } {
   const [, six, four, port] = /^(?:\[([^\]]+)\]|([^:]+)):(\d+)$/.exec(server) ?? [];
   return { host: six ?? four ?? server, port: port === undefined ? DNS_PORT : Number(port) };

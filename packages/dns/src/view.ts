@@ -5,7 +5,7 @@ import { type ClusterView, dashedAddress } from './core/zone.ts';
 const BY_SERVICE = 'service';
 const BY_ADDRESS = 'address';
 
-/** The names of the cluster's objects, read from caches, with an index for reverse lookups. */
+/** Returns a view that looks up cluster objects in the informer caches, with an index for reverse lookups. */
 export function clusterView(
   informers: InformerFactory,
   domain: string,

@@ -34,7 +34,7 @@ export async function createCredentials(folder: string, nodes: readonly string[]
     caFile: await write('ca.crt', authority.cert),
     certFile: await write('shared.crt', shared.cert),
     keyFile: await write('shared.key', shared.key),
-    /** Writes a kubeconfig for this user, and returns its path. Webhooks and audit policies see the name. */
+    /** Writes a kubeconfig for `user` and returns its path. The user name is visible to webhooks and audit policies. */
     async kubeconfig(user: string, server: string): Promise<string> {
       const client = await issueCertificate(
         authority,

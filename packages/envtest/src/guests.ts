@@ -31,7 +31,10 @@ interface Cluster {
 const POLL_MS = 25;
 /** The capacity is fixed, so that scheduling results do not depend on the machine. */
 const NODE_CAPACITY = 'cpu=64,memory=256Gi,ephemeral-storage=1Ti,pods=250';
-/** There is no standby instance, and the default ports would clash with the clusters of other tests. */
+/**
+ * Disables leader election, because there is no standby instance, and the secure port, because the default ports would clash with other
+ * tests' clusters.
+ */
 const ALONE = { 'leader-elect': false, 'secure-port': 0 };
 
 /** Starts the controller manager, the scheduler and the kubelets in this process, and resolves when they are running. */
@@ -82,7 +85,10 @@ export async function startGuests(context: Context, cluster: Cluster): Promise<v
   await untilWorking(context, cluster);
 }
 
-/** Waits until the controllers have created their first object and the nodes accept pods. envtest applies its own timeout. */
+/**
+ * Waits until the controllers have created a ServiceAccount in the default namespace and all nodes accept pods. envtest applies its own
+ * timeout.
+ */
 async function untilWorking(context: Context, { server, nodes, credentials }: Cluster): Promise<void> {
   const kubeconfig = await credentials.kubeconfig('kubelab-envtest', server);
   const client = createClient(await loadKubeconfig(kubeconfig, { userAgent: 'kubelab-envtest' }), context);
@@ -101,8 +107,8 @@ async function untilWorking(context: Context, { server, nodes, credentials }: Cl
 }
 
 /**
- * Finds a free port in advance, because a kubelet publishes the port from its flag. If another program takes the port first, startup fails
- * and envtest retries.
+ * Finds a free port in advance, because a kubelet advertises the port given in its flag. If another program takes the port first, startup
+ * fails and envtest retries.
  */
 async function freePort(): Promise<number> {
   const probe = createServer().listen(0, '127.0.0.1');

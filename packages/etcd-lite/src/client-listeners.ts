@@ -7,10 +7,7 @@ import { makeSite } from './http/site.ts';
 import type { Member } from './shell/member.ts';
 import type { ListenerSecurity } from './tls/listener-security.ts';
 
-/**
- * The listeners for clients: gRPC and HTTP on the same ports with one set of handlers, and separate ports for HTTP or metrics if the flags
- * ask for them.
- */
+/** Creates the client listeners. gRPC and HTTP share ports and handlers, unless the flags specify separate ports for HTTP or metrics. */
 export function clientListeners(
   member: Member,
   rpcs: RpcTable,

@@ -8,7 +8,10 @@ const TELLS_WHAT_IT_LOADS = `
   registerHooks({ load: (url, context, next) => (console.log(url), next(url, context)) });
   await import(${JSON.stringify(new URL('./main.ts', import.meta.url))});
 `;
-/** Each of these takes megabytes in every member, and most members never need them. `GrpcServer` says why `node:http` is among them. */
+/**
+ * Modules that must be loaded lazily, because each costs megabytes per member and most members never need them. See `GrpcServer` for why
+ * `node:http` is included.
+ */
 const LATER = /^node:https?$|node_modules\/(@grpc|jose|bcryptjs|prom-client|yaml)\//;
 
 test('a member starts without loading optional libraries', async () => {

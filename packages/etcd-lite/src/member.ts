@@ -46,7 +46,7 @@ export const etcdLite: ComponentOptions<typeof etcdFlags> = {
       onUpgrade: new PeerStreams(peerListener).onUpgrade,
     });
     addPeerService(peerServer, peerListener);
-    // This only matters if startup fails. A running member closes the listener earlier, in step 5.
+    // This stop hook only matters if startup fails. A running member closes the listener earlier, in step 5.
     onStop(() => peerServer.stop(0));
     for (const url of flags['listen-peer-urls']) await peerServer.listen(hostPort(url), peerSecurity.at(url));
     // 3. The data on disk, and Raft on top of it.

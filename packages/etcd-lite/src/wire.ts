@@ -47,7 +47,7 @@ export interface InternalRequest {
 /** The part of a request that a caller supplies. `Proposals` adds the rest. */
 export type RequestBody = Omit<Init<InternalRequest>, 'proposer' | 'id' | 'term'>;
 
-/** The user of a request, and the revision of the auth store at which it was identified. */
+/** The user who sent a request, and the auth store revision at which the user was authenticated. */
 export interface AuthInfo {
   readonly username: string;
   readonly authRevision: number;
@@ -71,7 +71,7 @@ export interface AuthChange {
 
 export type MemberAttributes = Pick<MemberRecord, 'raftId' | 'name' | 'clientUrls' | 'incarnation'>;
 
-/** A member's answer to members that start without data. */
+/** The response that a member sends to members that start without data. */
 export interface ClusterDescription {
   readonly clusterId: number;
   readonly raftId: string;
@@ -153,7 +153,7 @@ export interface CheckpointHeader {
   readonly alarms: readonly AlarmMember[];
   readonly members: readonly MemberRecord[];
   readonly removedMembers: readonly string[];
-  /** Null in checkpoints of versions without authentication. */
+  /** Null in checkpoints written by versions that did not support authentication. */
   readonly auth: StoredAuth | null;
 }
 

@@ -25,7 +25,7 @@ async function start(t: TestContext) {
   return { running, blobs: `http://${registry}/v2/web/blobs` };
 }
 
-test('two image servers in one process have separate registries, and each stops with its server', async (t) => {
+test('two image servers in one process have separate registries, and stop independently', async (t) => {
   const [a, b] = [await start(t), await start(t)];
   const digest = `sha256:${createHash('sha256').update('layer').digest('hex')}`;
   const statusAt = async ({ blobs }: typeof a) =>

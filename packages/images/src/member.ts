@@ -72,7 +72,7 @@ function listenAsRegistry(context: Context): void {
     const server = http.createServer(IDLE_CONNECTION, listener(context, 'registry request failed', registry));
     // Pushing a layer may take longer than Node's default limit for a request.
     server.requestTimeout = 0;
-    // The lab still works without its registry.
+    // Only log the error, because the lab still works without its registry.
     server.once('error', (err) => log.error('could not serve the registry', { listen, err }));
     server.listen(port, host);
     onStop(() => server.close().closeAllConnections());

@@ -33,7 +33,7 @@ suite('image server', () => {
     await rm(folder, { recursive: true });
   });
 
-  test('a node gets the id and the archive of a stored image', async () => {
+  test('a node can fetch the ID and the archive of a stored image', async () => {
     assert.deepEqual(await (await get(`/v1/images/inspect?name=${NAME}`)).json(), { id: 'sha256:ab' });
     assert.equal(await (await get(`/v1/images/save?name=${NAME}`)).text(), 'the archive');
   });
@@ -42,7 +42,7 @@ suite('image server', () => {
     assert.deepEqual(await (await get(`/v1/images/inspect?name=${TOOLBOX_IMAGE}`)).json(), { id: 'any' });
   });
 
-  test('serves only loaded images to a node that may not pull', async () => {
+  test('with scope=loaded, serves only images that were loaded into the lab', async () => {
     assert.equal(await (await get(`/v1/images/save?name=${NAME}&scope=loaded`)).text(), 'the archive');
     assert.equal((await get(`/v1/images/inspect?name=${TOOLBOX_IMAGE}&scope=loaded`)).status, 404);
   });
@@ -54,7 +54,7 @@ suite('image server', () => {
     assert.equal((await get('/v1/other?name=x')).status, 404);
   });
 
-  test('IMG-1 serves only nodes', async () => {
+  test('IMG-1 returns 403 to clients that are not nodes', async () => {
     identity = 'system:kube-proxy';
     assert.equal((await get(`/v1/images/save?name=${NAME}`)).status, 403);
     identity = 'system:node:node-1';

@@ -26,7 +26,7 @@ const CHUNK_BYTES = 1 << 20;
 const mtime = new Date(0);
 
 interface Contents {
-  /** The machine's files by their paths in the image. */
+  /** The files to copy from this machine, keyed by their paths in the image. */
   readonly files: ReadonlyMap<string, string>;
   /** Programs that are generated or modified instead of being copied from the machine, keyed by their paths in the image. */
   readonly generated: ReadonlyMap<string, Buffer>;
@@ -36,8 +36,8 @@ interface Contents {
 }
 
 /**
- * The toolbox as a `docker save` archive: the Node that runs this process, and busybox or a few basic programs. It is packed from this
- * machine's files while it is read, so it takes no room in the lab's folder or its backups.
+ * Returns the toolbox image as a `docker save` archive. It contains this process's Node.js binary, and BusyBox or a few basic programs. The
+ * archive is streamed from this machine's files, so it uses no space in the lab's folder or its backups.
  */
 export async function openToolbox(): Promise<Readable> {
   const contents = await findContents();
@@ -80,7 +80,7 @@ async function findContents(): Promise<Contents> {
   };
 }
 
-/** `ldd` fails for a static program, which needs no library. */
+/** Returns the shared libraries that a program needs. `ldd` fails for a statically linked program, so the result is then empty. */
 async function librariesOf(program: string): Promise<string[]> {
   const lines = (await tryRun(['ldd', program])) ?? '';
   // musl and newer versions of glibc print "path => path" for the loader. Programs look for it at the first path.

@@ -13,8 +13,9 @@ export const APPLETS_PROGRAM = 'busybox-applets';
 const RENAMED: Readonly<Record<string, string>> = { busybox: 'busybo~', wget: 'wge~' };
 
 /**
- * The files that replace wget with the script `wget.sh`, keyed by their paths in the image. Empty if this BusyBox supports `-T`. The
- * BusyBox shell may run applets without searching PATH, so the applets use a copy of BusyBox in which `wget` and `busybox` are renamed.
+ * Returns the files that replace wget with the script `wget.sh`, keyed by their paths in the image. Returns no files if this BusyBox
+ * supports `-T`. The BusyBox shell may run applets without searching PATH, so the applets use a copy of BusyBox in which `wget` and
+ * `busybox` are renamed.
  */
 export async function wgetFiles(busybox: string, applets: readonly string[]): Promise<Map<string, Buffer>> {
   const help = (await tryRun(['/bin/sh', '-c', '"$0" wget --help 2>&1 || true', busybox])) ?? '';

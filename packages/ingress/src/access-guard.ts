@@ -59,7 +59,7 @@ export class AccessGuard {
     return isRight ? undefined : { code: 401, realm: basic.realm };
   }
 
-  /** Returns undefined if too many password checks are already queued. */
+  /** Checks the basic authentication credentials in `header`. Returns undefined if too many password checks are already queued. */
   async #isAuthenticated(
     basic: BasicAuthentication,
     header: string | undefined,
@@ -70,7 +70,7 @@ export class AccessGuard {
     return isBcrypt(hash) ? this.#bcrypt.check(password, hash) : isPassword(password, hash);
   }
 
-  /** A leaky bucket that empties at the allowed rate. Requests that overflow it are rejected. */
+  /** Adds a request to a leaky bucket that drains at the allowed rate. Returns false if the bucket would overflow. */
   #take(key: string, { count, periodMs, burst }: Rate): boolean {
     const now = this.#now();
     const each = periodMs / count;
@@ -123,7 +123,10 @@ interface RefusalAnswer {
 export class Refusals {
   readonly #guard = new AccessGuard();
 
-  /** Returns undefined if the client may use the route. The request counts against the connection limit until `client` closes. */
+  /**
+   * Returns the rejection to send, or undefined if the client may use the route. The request counts against the connection limit until
+   * `client` closes.
+   */
   async of(
     request: Request,
     client: Response | Duplex,

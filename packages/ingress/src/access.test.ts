@@ -76,7 +76,7 @@ suite('access control annotations', () => {
     assert.equal(accessOf({}, '', none), undefined);
   });
 
-  test('requests over the rate limit are rejected until time has passed, separately for each address', async () => {
+  test('the rate limit applies per client address, and recovers over time', async () => {
     let now = 0;
     const guard = new AccessGuard(() => now);
     const access = accessOf(named({ 'limit-rps': '2', 'limit-burst-multiplier': '1' }), '', () => undefined);

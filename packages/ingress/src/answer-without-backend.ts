@@ -68,7 +68,7 @@ async function refuse(
   return refusal !== undefined;
 }
 
-/** The TLS port to redirect to: the published one if the client used the published HTTP port. */
+/** Returns the TLS port to redirect to. This is the published TLS port if the client used the published HTTP port. */
 function tlsPortFor(request: Request, publishedPorts: PublishedPorts | undefined): number {
   const isForwarded =
     publishedPorts !== undefined && authorityOf(request).endsWith(`:${publishedPorts.plain}`);

@@ -34,7 +34,10 @@ export class Backends {
     return this.#users.size > 0;
   }
 
-  /** ConfigMaps hold the CA certificates of BackendTLSPolicies and the custom headers of Ingresses. They are watched only on demand. */
+  /**
+   * Records whether `user` needs ConfigMaps, which are only watched on demand. They contain the CA certificates of BackendTLSPolicies and
+   * the custom headers of Ingresses.
+   */
   needConfigMaps(user: string, isWanted: boolean): void {
     if (isWanted) this.#readers.add(user);
     else this.#readers.delete(user);

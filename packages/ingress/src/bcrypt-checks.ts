@@ -11,7 +11,7 @@ export class BcryptChecks {
   readonly #turn = new Semaphore(1);
   #waitingCount = 0;
 
-  /** Undefined if the result is not cached and the queue is full. */
+  /** Returns whether the password matches the hash, or undefined if the result is not cached and the queue is full. */
   async check(password: string, hash: string): Promise<boolean | undefined> {
     const key = keyOf(password, hash);
     if (this.#answers.has(key) || this.#waitingCount >= WAITING_MAX) return this.#answers.get(key);

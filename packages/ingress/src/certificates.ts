@@ -24,7 +24,7 @@ export class Certificates {
     this.#log = log;
   }
 
-  /** Updates the Secret of each host. If two Ingresses name the same host, the older one is used. */
+  /** Updates the mapping from hosts to TLS Secrets. If two Ingresses list the same host, the older Ingress wins. */
   followIngresses(ingresses: readonly DeepReadonly<Ingress>[]): void {
     const secretOf = new Map<string, string>();
     for (const { metadata, spec } of ingresses) {
@@ -51,7 +51,7 @@ export class Certificates {
   }
 
   /**
-   * Returns undefined if there is no usable certificate for the host. Client certificates are verified only against
+   * Returns the TLS context for a host, or undefined if the host has no usable certificate. Client certificates are verified only against
    * `clientAuthorities`.
    */
   find(

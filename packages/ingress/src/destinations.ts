@@ -6,7 +6,10 @@ import type { HeaderChange, Route, RouteTable, Target, Upstream } from './core/r
 import { isIngressPort, type Listener } from './listener.ts';
 
 export interface DestinationOptions {
-  /** Called for each request, so that a new table applies to the next request and does not affect running ones. */
+  /**
+   * Returns the current routing table. It is called for each request, so a new table applies to the next request and not to requests in
+   * flight.
+   */
   table(): RouteTable;
   readonly random: Random;
 }
@@ -57,7 +60,7 @@ export class Destinations {
     };
   }
 
-  /** The endpoints in the order in which they are tried, and the affinity cookie that pins the client to the first one. */
+  /** Returns the endpoints in the order in which to try them, and the affinity cookie that pins the client to the first endpoint. */
   endpoints(route: Route, upstream: Upstream, facts: RequestFacts): { targets: Target[]; cookie?: string } {
     const rotated = this.#turns.next(upstream);
     const [first] = rotated;
@@ -80,7 +83,7 @@ export class RoundRobin {
   /** The number of requests sent to each upstream so far. */
   readonly #turns = new Map<string, number>();
 
-  /** All endpoints, beginning with the one whose turn it is. */
+  /** Returns all endpoints, starting with the next one in round-robin order. */
   next({ id, targets }: Upstream): Target[] {
     if (targets.length === 0) return [];
     const turn = this.#turns.get(id) ?? 0;

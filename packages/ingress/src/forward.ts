@@ -16,7 +16,7 @@ export interface Outgoing {
   readonly options: RouteOptions;
   /** If set, the backend's certificate is verified. */
   readonly tls?: BackendTls | undefined;
-  /** The client's body. It is only read after a backend has accepted the connection, so that another one can be tried until then. */
+  /** The request body. It is only read after a backend has accepted the connection, so that another backend can be tried until then. */
   readonly body: Readable;
   /** The body length that the client declared; undefined if there is no body. */
   readonly length: BodyLength;
@@ -66,7 +66,7 @@ export class Forwarder {
     this.#verified.destroy();
   }
 
-  /** Tries the targets in turn until one answers. Returns undefined if none could be reached. */
+  /** Tries the targets in order until one responds. Returns undefined if all are unreachable. */
   async send(targets: readonly Target[], outgoing: Outgoing): Promise<Answer | undefined> {
     for (const target of targets) {
       const answer = await this.#ask(target, outgoing);
@@ -146,7 +146,7 @@ function unreachable({ host, port }: Target): Error {
   return Object.assign(new Error(`${host}:${port} does not accept connections`), { code: 'ETIMEDOUT' });
 }
 
-/** TLS options that verify a backend's certificate according to a BackendTLSPolicy. */
+/** Returns TLS options that verify a backend's certificate according to a BackendTLSPolicy. */
 export function verified({ hostname, names, authorities }: BackendTls): ConnectionOptions {
   return {
     servername: hostname,

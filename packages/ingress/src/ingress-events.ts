@@ -25,7 +25,7 @@ export function missingClassNotice(name: string, ownClass: string): Notice {
   return { reason: 'MissingClass', message };
 }
 
-/** The settings of an Ingress that are not supported. */
+/** Returns a notice for each unsupported setting of an Ingress. */
 export function noticesOf({ metadata, spec }: DeepReadonly<Ingress>): Notice[] {
   const annotations = metadata.annotations ?? {};
   const paths = (spec.rules ?? []).flatMap(({ http }) => http?.paths ?? []);

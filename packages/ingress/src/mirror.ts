@@ -23,7 +23,8 @@ export function mirrorRequest(
   const own = new PassThrough();
   request.pipe(own);
   for (const { upstream, targets } of mirrors) {
-    // Both streams are read at their own speed. A copy that falls too far behind is aborted, because the client must not wait for it.
+    // The backend and the mirror each read at their own speed. A mirror that falls too far behind is aborted, so that it does not slow down
+    // the client.
     const copy = new PassThrough({ highWaterMark: MIRROR_BYTES_MAX });
     request.pipe(copy);
     request.on('data', () => {

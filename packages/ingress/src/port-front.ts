@@ -3,7 +3,7 @@ import { listen } from '@kubelab/component-base';
 
 /** The first bytes of an HTTP/2 connection without TLS (RFC 9113 §3.4). */
 const HTTP2_PREFACE = Buffer.from('PRI * HTTP/2.0\r\n');
-/** A client that sends nothing for this time is disconnected. */
+/** A client that stays silent for this long is disconnected. */
 const SNIFF_TIMEOUT_MS = 60_000;
 
 /** Accepts the connections of a port, and passes each to the server for its protocol. */
@@ -50,7 +50,9 @@ export function handOver(socket: Socket, server: Server): void {
   server.emit('connection', socket);
 }
 
-/** Waits until the first bytes show the protocol. They remain readable for the server of that protocol. */
+/**
+ * Reads from the socket until `judge` recognizes the protocol. The bytes are then pushed back, so that the protocol's server can read them.
+ */
 export function sniff<T>(
   socket: Socket,
   judge: (bytes: Buffer) => T | undefined,
@@ -75,7 +77,10 @@ export function sniff<T>(
   socket.on('close', forget);
 }
 
-/** Returns undefined until there are enough bytes to distinguish HTTP/2 from HTTP/1.1. */
+/**
+ * Reports whether the bytes start with the HTTP/2 preface. Returns undefined until there are enough bytes to distinguish HTTP/2 from
+ * HTTP/1.1.
+ */
 export function speaksHttp2(bytes: Buffer): boolean | undefined {
   const length = Math.min(bytes.length, HTTP2_PREFACE.length);
   const isAlike = bytes.compare(HTTP2_PREFACE, 0, length, 0, length) === 0;

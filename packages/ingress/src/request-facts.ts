@@ -11,7 +11,7 @@ import type { Listener } from './listener.ts';
 export type Request = IncomingMessage | Http2ServerRequest;
 export type Response = ServerResponse | Http2ServerResponse;
 
-/** The host in the client's request, with its port. */
+/** Returns the request's `Host` or `:authority` header, including the port. */
 export function authorityOf({ headers }: Request): string {
   return headers.host ?? String(headers[':authority'] ?? '');
 }
@@ -39,13 +39,13 @@ export function factsOf(request: Request): RequestFacts {
   };
 }
 
-/** The request target may be an absolute URL, of which only the path and the query are used. */
+/** Splits a request target into path and query. If the target is an absolute URL, its other parts are ignored. */
 export function splitUrl(url: string): { readonly path: string; readonly query: string } {
   const [, path = '', query = ''] = /^(?:[a-z]+:\/\/[^/?#]*)?([^?#]*)(\?[^#]*)?/i.exec(url) ?? [];
   return { path: path || '/', query };
 }
 
-/** The path for the backend, including the query. */
+/** Returns the path to send to the backend, including the query. */
 export function pathFor(route: Route, request: Request): string {
   const { path, query } = splitUrl(request.url ?? '/');
   return route.http === undefined
@@ -53,7 +53,7 @@ export function pathFor(route: Route, request: Request): string {
     : changePath(route.http.rewrite?.path, route.path, path) + query;
 }
 
-/** The headers for the backend: the client's own, plus the X-Forwarded-* headers that identify the client. */
+/** Returns the headers to send to the backend: the client's headers, plus the X-Forwarded-* headers that identify the client. */
 export function headersFor(
   request: Request,
   { options, http }: Route,
@@ -81,7 +81,7 @@ export function headersFor(
   };
 }
 
-/** Browsers send a preflight request before some requests to another origin. */
+/** Reports whether this is a CORS preflight request, which browsers send before some cross-origin requests. */
 export function isPreflight(facts: RequestFacts): boolean {
   return facts.method === 'OPTIONS' && facts.header('access-control-request-method') !== undefined;
 }

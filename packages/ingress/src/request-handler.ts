@@ -21,7 +21,7 @@ export interface RequestHandlerOptions extends DestinationOptions {
   onAnswer?(code: number): void;
 }
 
-/** Answers requests by their routes. */
+/** Handles each request according to its route. */
 export class RequestHandler {
   readonly #options: RequestHandlerOptions;
   readonly #destinations: Destinations;
@@ -34,7 +34,7 @@ export class RequestHandler {
     this.#destinations = destinations;
   }
 
-  /** Ends idle connections to backends. */
+  /** Closes idle connections to backends. */
   close(): void {
     this.#forwarder.close();
     this.#grpc.close();
@@ -115,7 +115,7 @@ export class RequestHandler {
     }
   }
 
-  /** The mirrors that get a copy of this request. Each is chosen at random according to its configured share. */
+  /** Returns the mirrors that receive a copy of this request. Each mirror is chosen at random according to its configured share. */
   #mirrorsOf(route: Route, facts: RequestFacts): Mirror[] {
     return (route.http?.mirrors ?? [])
       .filter(({ share }) => this.#options.random.float() < share)
@@ -126,7 +126,10 @@ export class RequestHandler {
   }
 }
 
-/** Aborted when the response is complete or the client disconnects, or when the route's request timeout expires (with a 504). */
+/**
+ * Returns a signal that is aborted when the response is complete, the client disconnects, or the route's request timeout expires (with a
+ * 504).
+ */
 function timeLimit(response: Response, timeoutMs: number | undefined): AbortSignal {
   const stop = new AbortController();
   const giveUp = () => {

@@ -21,7 +21,10 @@ export function passBack(
   from.pipe(to as ServerResponse);
 }
 
-/** The response head for an upgrade request. If the backend declined the upgrade, the body ends when the connection closes. */
+/**
+ * Formats the status line and headers of the response to an upgrade request. If the backend declined the upgrade, the body ends when the
+ * connection closes.
+ */
 export function headText(
   { statusCode, statusMessage, rawHeaders }: IncomingMessage,
   isSwitched: boolean,
@@ -45,7 +48,7 @@ export function redirect(response: Response, code: number, location: string): vo
   response.end();
 }
 
-/** Both kinds of response have this method, but with incompatible types. */
+/** Calls `writeHead` on an HTTP/1.1 or HTTP/2 response. Both have this method, but with incompatible types. */
 export function writeHead(response: Response, code: number, headers: OutgoingHttpHeaders): void {
   if ('stream' in response) response.writeHead(code, headers);
   else response.writeHead(code, headers);

@@ -221,7 +221,7 @@ suite('ingress server', () => {
     assert.deepEqual([answer.statusCode, answer.headers['www-authenticate']], [401, 'Basic realm="staff"']);
   });
 
-  test("a Gateway's route changes headers and path, and its mirror gets the same body", async () => {
+  test('a Gateway route rewrites the headers and path, and sends a copy of the body to its mirror', async () => {
     const copies: string[] = [];
     const mirror = createServer((request, response) => {
       request.on('data', (data) => copies.push(String(data)));
@@ -327,7 +327,7 @@ suite('ingress server', () => {
     });
   const lengthIn = (text: string) => (JSON.parse(text) as { length: number }).length;
 
-  test('FORWARD-1 a body reaches the backend correctly framed, with any method and any framing by the client', async () => {
+  test('FORWARD-1 request bodies reach the backend correctly framed, for any method and client framing', async () => {
     const web = await backend('web');
     routes['body.test'] = { targets: [web] };
     publish();
@@ -364,7 +364,7 @@ suite('ingress server', () => {
     assert.equal((await send({ method: 'POST', headers: chunked }, 'x'.repeat(2000))).code, 413);
   });
 
-  test('an upgrade request bypasses neither access control nor redirects, and the backend may decline it', async () => {
+  test('access control and redirects apply to upgrade requests, and the backend may decline the upgrade', async () => {
     const plain = createServer((_, response) => response.write('no ', () => response.end('switch')));
     await once(plain.listen(0, '127.0.0.1'), 'listening');
     closers.push(
@@ -428,7 +428,7 @@ suite('ingress server', () => {
     const clientAuthorities = clients.cert;
     routes['open.test'] = { targets: [await backend('open')] };
     publish();
-    // One host has a certificate of its own, the other the default one.
+    // One host has a dedicated certificate, and the other uses the default certificate.
     for (const host of ['shop.test', 'default.test']) {
       serveRoute(host, { backends: [backendOf('web', [await backend('web')])] });
       gateways = gateways.map((each) => ({
@@ -459,7 +459,7 @@ suite('ingress server', () => {
     gateways = [];
   });
 
-  test('a gRPC status is forwarded in the headers or trailers as the backend sent it, and a dead backend gives UNAVAILABLE', async () => {
+  test("a backend's gRPC status is forwarded unchanged, and a dead backend results in UNAVAILABLE", async () => {
     const server = createHttp2Server();
     server.on('stream', (stream, headers) => {
       stream.on('error', () => undefined);

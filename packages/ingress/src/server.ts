@@ -15,12 +15,12 @@ import { RequestHandler, type RequestHandlerOptions } from './request-handler.ts
 
 export interface IngressServerOptions extends RequestHandlerOptions {
   readonly flags: Pick<IngressFlags, 'node-ip' | 'http-port' | 'https-port'>;
-  /** The certificate for a host name. If it is undefined, the default certificate is used. It must trust `clientAuthorities`. */
+  /** Returns the TLS context for a host name, or undefined to use the default certificate. The context must trust `clientAuthorities`. */
   certificate(host: string, clientAuthorities?: string): SecureContext | undefined;
   readonly defaultCertificate: { readonly cert: string; readonly key: string };
 }
 
-/** What an optional part adds to the server. */
+/** The hooks that an optional part adds to the server. */
 export interface ServerPart extends RouteSource {
   /** Called with each connection to the HTTPS port before it is decrypted. Returns whether the part has taken the connection. */
   takeTls(socket: Socket): boolean;
@@ -103,7 +103,7 @@ export class IngressServer {
     );
   }
 
-  /** A server without a port of its own, which decrypts connections and answers their requests. */
+  /** Creates a server that terminates TLS and handles the requests on each connection. The server does not listen on a port itself. */
   createTls(listener: Listener): Http2SecureServer {
     const { options } = this;
     const { clientAuthorities: ca } = listener;

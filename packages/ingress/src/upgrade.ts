@@ -13,7 +13,7 @@ import { headText } from './responses.ts';
 export interface UpgradeRequest {
   readonly request: IncomingMessage;
   readonly client: Duplex;
-  /** What the client has already sent in the new protocol. */
+  /** Data that the client has already sent in the new protocol. */
   readonly head: Buffer;
   readonly listener: Listener;
 }

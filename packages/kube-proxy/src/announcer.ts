@@ -17,7 +17,7 @@ export interface NodeAddresses {
   remove(address: string): Promise<void>;
 }
 
-/** Announces the addresses of Services of type LoadBalancer in the nodes' own network, each from one node. */
+/** Announces the addresses of LoadBalancer Services on the node network. Each address is announced by one node. */
 export class Announcer {
   readonly #deps: AnnouncerDeps;
   #nodes: Watched | undefined;
@@ -73,7 +73,7 @@ export class Announcer {
     if (balanced.length === 0) return [];
     this.#nodes ??= watch(this.#deps.createInformers(), [Node], () => this.#keeper.changed());
     const nodes = this.#nodes.informers.of(Node);
-    // With an incomplete list of nodes, several nodes would announce the same address.
+    // Announce nothing until the node cache has synced. With an incomplete list, several nodes would announce the same address.
     return nodes.hasSynced() ? announcedBy(nodeName, balanced, nodes.list()) : [];
   }
 }

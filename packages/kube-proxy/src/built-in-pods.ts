@@ -3,7 +3,7 @@ import { connectFromNode } from '@kubelab/client';
 import type { ComponentOptions } from '@kubelab/component-base';
 import { flags } from './flags.ts';
 
-/** A pod that represents a built-in component of this node, which is identified by the name of its container. */
+/** A pod that represents one of this node's built-in components. The container name identifies the component. */
 export interface BuiltInPod {
   readonly uid: string;
   readonly container: string;

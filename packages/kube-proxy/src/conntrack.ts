@@ -17,12 +17,15 @@ export async function forgetUdp(endpoints: UdpEndpoints, family: IpFamily, log: 
   for (const { destination, endpoint } of staleFlows(listing, endpoints)) {
     const original = ['--orig-dst', destination.address, '--orig-port-dst', String(destination.port)];
     const reply = ['--reply-src', endpoint.address, '--reply-port-src', String(endpoint.port)];
-    // The tool fails if the entry has expired meanwhile.
+    // Ignore failures, because `conntrack` fails if the entry has already expired.
     await succeeds('conntrack', ['-D', ...udp, ...original, ...reply]);
   }
 }
 
-/** These sysctls belong to the network namespace. `nf_conntrack_max`, which upstream also sets, applies to the whole host. */
+/**
+ * Sets the conntrack TCP timeout sysctls, which are per network namespace. Upstream also sets `nf_conntrack_max`, but that applies to the
+ * whole host.
+ */
 export async function setTcpTimeouts(flags: ProxyFlags, log: Logger): Promise<void> {
   for (const state of ['established', 'close-wait'] as const) {
     const seconds = Math.ceil(flags[`conntrack-tcp-timeout-${state}`] / 1000);

@@ -3,7 +3,9 @@ import { errorMessage, type Logger } from '@kubelab/component-base';
 import { http } from '@kubelab/component-base/http';
 import type { HealthCheck } from './core/services.ts';
 
-/** Answers load balancers on the health-check node ports: 200 if the node has an endpoint of the Service, otherwise 503. */
+/**
+ * Responds to load balancer health checks on the health-check node ports: 200 if the node has an endpoint of the Service, otherwise 503.
+ */
 export class HealthServer {
   readonly #log: Logger;
   readonly #isHealthy: () => boolean;

@@ -23,7 +23,7 @@ import { runTool, succeeds } from './tools.ts';
 export const DUMMY = 'kube-ipvs0';
 
 const SYSCTLS = {
-  // Masquerading needs the connections of IPVS in the kernel's connection tracking.
+  // Enable conntrack for IPVS connections, because masquerading needs it.
   'vs/conntrack': 1,
   // Move clients off a deleted real server, and drop their affinity to one that is draining.
   'vs/expire_nodest_conn': 1,
@@ -72,8 +72,8 @@ export async function ipvsMode(settings: IpvsSettings): Promise<ProxyMode<IpvsRu
 }
 
 /**
- * The addresses of `--node-ip` with their networks, or without that flag all addresses of the node. A container's addresses on other
- * networks count too, because the engine may forward published ports to them.
+ * Returns the `--node-ip` addresses with their prefix lengths, or all node addresses if the flag is not set. A container's addresses on
+ * other networks are also included, because the engine may forward published ports to them.
  */
 export function nodeNetworks(nodeIp: string | undefined, family: IpFamily): string[] {
   const { otherAddresses } = ownInterfaces();

@@ -88,7 +88,7 @@ suite('rules in the kernel', { skip: unavailable() }, () => {
     inside(['ip', 'link', 'set', 'lo', 'up']);
     for (const address of [...PODS, '192.0.2.9'])
       inside(['ip', 'address', 'add', `${address}/32`, 'dev', 'lo']);
-    // A default route as on a node, because Service addresses are routed and not local.
+    // Add a default route, as a real node has, because Service addresses are routed and not local.
     inside(['ip', 'link', 'add', 'out', 'type', 'veth', 'peer', 'name', 'far']);
     for (const link of ['out', 'far']) inside(['ip', 'link', 'set', link, 'up']);
     inside(['ip', 'address', 'add', '198.51.100.1/24', 'dev', 'out']);
@@ -147,7 +147,7 @@ suite('rules in the kernel', { skip: unavailable() }, () => {
     assert.deepEqual(connect('192.0.2.9', 30_080, 1), ['ECONNREFUSED']);
   });
 
-  test('a thousand Services with ten targets each fit in one transaction, and one change needs only a small one', () => {
+  test('1,000 Services with 10 targets each fit in one transaction, and one change takes a small transaction', () => {
     const many = Array.from({ length: 1000 }, (_, i): ServicePort => {
       const targets = Array.from({ length: 10 }, (_each, j) => ({
         address: `10.244.${i % 250}.${j + 2}`,

@@ -29,7 +29,7 @@ const PROGRAM = `
 
 const skip = spawnSync('unshare', ['--net', 'sh', '-c', 'nft list tables && iptables-save']).status !== 0;
 
-test('a mode removes the leftovers of other modes, and nothing else', {
+test('each proxy mode removes the rules left over from other modes, and nothing else', {
   skip: skip && 'needs root, nft and iptables',
 }, () => {
   const words = ['--net', process.execPath, '--input-type=module', '-e', PROGRAM];

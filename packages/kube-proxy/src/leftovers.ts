@@ -6,7 +6,7 @@ import { DUMMY } from './ipvs.ts';
 import { applyScript } from './nft.ts';
 import { runTool, succeeds } from './tools.ts';
 
-/** How the rules and addresses of each mode are removed. */
+/** The function that removes each mode's rules and addresses. */
 const REMOVALS: Readonly<Record<string, (settings: ProxySettings) => Promise<unknown>>> = {
   nftables: ({ family = 'IPv4' }) => applyScript(removalScript(TABLES[family])),
 
@@ -31,7 +31,7 @@ const REMOVALS: Readonly<Record<string, (settings: ProxySettings) => Promise<unk
     await runTool('ipvsadm', ['--clear']);
   },
 
-  // IPv6 addresses have no labels, so only those of the Service range are known to be the proxy's.
+  // IPv6 addresses have no labels, so remove only those in the Service range, which are known to belong to the proxy.
   userspace({ family, serviceCidr }) {
     const own = family === 'IPv6' ? ['to', serviceCidr] : ['label', 'lo:kube'];
     return runTool('ip', ['address', 'flush', 'dev', 'lo', ...own]);

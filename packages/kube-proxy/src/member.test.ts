@@ -42,7 +42,7 @@ test('two proxies in one process each write the rules of their own cluster, and 
   assert.deepEqual(addresses.toSorted(), ['10.96.0.71', '10.96.0.72']);
 });
 
-test('ipvs mode does not start without IPVS or with an unknown scheduler, and suggests a fix', async () => {
+test('ipvs mode fails to start with a helpful error if IPVS is missing or the scheduler is unknown', async () => {
   await assert.rejects(
     start('none', '--proxy-mode=ipvs'),
     /(no IPVS|needs the program ipvsadm).*"--proxy-mode nftables"/,
@@ -50,7 +50,7 @@ test('ipvs mode does not start without IPVS or with an unknown scheduler, and su
   await assert.rejects(start('none', '--proxy-mode=ipvs', '--ipvs-scheduler=best'), /best is not known/);
 });
 
-test('the plain HTTP ports report the health and the mode, and the health port serves no metrics', async (t) => {
+test('the HTTP ports report health and the proxy mode, and the health port does not serve metrics', async (t) => {
   const [health, local] = [`127.0.0.1:${await freePort()}`, `127.0.0.1:${await freePort()}`];
   const startedMs = Date.now();
   const member = await start(

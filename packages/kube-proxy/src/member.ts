@@ -92,7 +92,7 @@ export const kubeProxy: ComponentOptions<typeof flags> = {
     await informers.waitForSync(signal);
     for (const proxy of proxies) await proxy.start();
     for (const { settings, mode } of chosen) await removeLeftovers(mode.name, settings);
-    // The kernel loads its conntrack module for the first rule that needs it.
+    // Set the timeouts after the rules, because the kernel only loads its conntrack module when the first rule needs it.
     await setTcpTimeouts(flags, log);
     await announcer?.start();
     void policies?.start(signal).catch(() => undefined);
@@ -136,7 +136,7 @@ export async function policiesOf(
   });
 }
 
-/** Why this node cannot enforce all NetworkPolicies, if it cannot. */
+/** Returns the reason why this node cannot enforce all NetworkPolicies, or undefined if it can. */
 function policyGap(hasNftables: boolean, bridgeBypass: boolean): string | undefined {
   if (!hasNftables) return 'policies are not enforced: nftables is not available';
   return bridgeBypass

@@ -23,7 +23,7 @@ import { UserspaceProxy } from './userspace.ts';
 
 type ModeDeps = Pick<NodeDeps, 'clock' | 'log'>;
 
-/** The requested mode, or else the best one that this machine's kernel and tools support. IPVS is never chosen automatically. */
+/** Returns the requested mode, or else the best one that this machine's kernel and tools support. IPVS is never chosen automatically. */
 export async function chooseMode(
   flags: Pick<ProxyFlags, 'proxy-mode' | 'ipvs-scheduler' | 'node-ip'>,
   settings: ProxySettings,

@@ -126,7 +126,7 @@ suite('network policies in the kernel', { skip: unavailable() }, () => {
     assert.equal(reaches('web', 'far'), 'yes');
   });
 
-  test('the ingress controller on the pod’s own node needs a rule too, but the kubelet does not', () => {
+  test("traffic from an ingress controller on the pod's node needs a policy rule, but the kubelet's does not", () => {
     const fromNode = (...source: string[]) =>
       within('node', [process.execPath, '-e', CLIENT, PLACES.web, '80', ...source]);
     apply({ podSelector: {}, policyTypes: ['Ingress', 'Egress'] });

@@ -8,7 +8,7 @@ export async function applyScript(script: string): Promise<void> {
   await runTool('nft', ['-f', '-'], script);
 }
 
-/** The nftables expressions that the rules use, each with the kernel option that provides it. */
+/** Returns the nftables expressions that the rules use, each with the kernel option that provides it. */
 function expressionsOf(family: IpFamily): [string, string][] {
   const { ip } = keywordsOf({ family });
   const [first, second] = family === 'IPv4' ? ['192.0.2.1', '192.0.2.2'] : ['fd00::1', 'fd00::2'];
@@ -23,7 +23,10 @@ function expressionsOf(family: IpFamily): [string, string][] {
   ];
 }
 
-/** Describes the expressions that the kernel or the `nft` tool does not support. Small kernels lack modules. Nothing is changed. */
+/**
+ * Describes the expressions that the kernel or the `nft` tool does not support, since minimal kernels lack some modules. This check does
+ * not change any rules.
+ */
 export async function missingExpressions(family: IpFamily = 'IPv4'): Promise<string[]> {
   const missing: string[] = [];
   for (const [rule, needs] of expressionsOf(family)) {

@@ -4,7 +4,10 @@ import type { NodeAddresses } from './announcer.ts';
 import { hostNetwork } from './core/services.ts';
 import { runTool } from './tools.ts';
 
-/** Labels the proxy's addresses on the interface, so that other addresses are not changed and a new process finds them. */
+/**
+ * The label for the proxy's addresses on the interface. It lets the proxy leave other addresses unchanged, and find its own after a
+ * restart.
+ */
 const LABEL = 'lb';
 
 /**

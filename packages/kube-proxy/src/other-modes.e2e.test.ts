@@ -78,7 +78,7 @@ suite('Services without nftables', { skip: unavailable() }, () => {
       const set = (...words: string[]) => execFileSync('ip', ['-n', name, ...words]);
       set('link', 'set', 'lo', 'up');
       for (const address of [...PODS, '10.9.9.9']) set('address', 'add', `${address}/32`, 'dev', 'lo');
-      // A default route as on a node, because Service addresses are routed and not local.
+      // Add a default route, as a real node has, because Service addresses are routed and not local.
       set('link', 'add', 'out', 'type', 'veth', 'peer', 'name', 'far');
       for (const link of ['out', 'far']) set('link', 'set', link, 'up');
       set('address', 'add', '198.51.100.1/24', 'dev', 'out');

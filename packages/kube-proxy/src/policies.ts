@@ -25,7 +25,7 @@ export interface PoliciesDeps extends NodeDeps {
  */
 export class Policies {
   readonly #deps: PoliciesDeps;
-  /** Each family has its own table. */
+  /** One keeper per IP family, because each family has its own table. */
   readonly #keepers: readonly TableKeeper<RuleSet>[];
   readonly #policies: InformerFactory;
   #watching: Watched | undefined;

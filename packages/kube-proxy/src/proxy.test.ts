@@ -59,7 +59,7 @@ const slice = (addresses: readonly string[]) => ({
 });
 
 suite('proxy', () => {
-  test('simultaneous changes are batched into one transaction, and a change without effect causes none', async () => {
+  test('simultaneous changes are batched into one transaction, and no-op changes are skipped', async () => {
     const { clock, client, scripts, stop } = await setUp();
     assert.equal(scripts.length, 1);
     await client.create(Service, service);

@@ -96,7 +96,7 @@ export class Proxy {
     this.#deps.reports?.stop();
   }
 
-  /** Whether the rules of this node are up to date. */
+  /** Reports whether this node's rules are up to date. */
   get isHealthy(): boolean {
     return this.#keeper.isHealthy;
   }

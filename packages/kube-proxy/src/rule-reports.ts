@@ -9,12 +9,12 @@ const GATHER_MS = 500;
 /** How long to pause reporting after the API server rejects a report. Upstream's API server does not have this endpoint. */
 const REFUSED_PAUSE_MS = 600_000;
 
-/** Tells the API server which writes have changed the rules of a Service, for `kubelab trace`. A report that fails is dropped. */
+/** Reports to the API server which writes changed a Service's rules, for `kubelab trace`. Failed reports are dropped. */
 export class RuleReports {
   readonly #client: Pick<KubeClient, 'raw'>;
   readonly #clock: Clock;
   readonly #node: string;
-  /** By `namespace/name` of the Service. */
+  /** The writes that caused each Service's pending changes, keyed by `namespace/name`. */
   #causes = new Map<string, readonly Cause[]>();
   #notes: TraceNote[] = [];
   #timer: Timer | undefined;
@@ -26,7 +26,7 @@ export class RuleReports {
     this.#node = node;
   }
 
-  /** Must be called from an informer's event handler. */
+  /** Records the writes that caused a change to the Service. Must be called from an informer's event handler. */
   changed(service: string): void {
     const causes = currentCauses();
     if (causes.length === 0 || this.#clock.monotonic() < this.#pausedUntilMs) return;

@@ -5,7 +5,7 @@ import type { DeepReadonly, InformerFactory } from '@kubelab/client';
 import type { Logger } from '@kubelab/component-base';
 import { runTool } from './tools.ts';
 
-/** Logs the reason why SCTP does not work on this node, once, with the first Service that has an SCTP port. */
+/** Logs why SCTP does not work on this node. The message is logged once, when the first Service with an SCTP port appears. */
 export function watchSctp(
   informers: InformerFactory,
   log: Logger,
@@ -24,7 +24,9 @@ export function watchSctp(
   informers.of(Service).addHandler({ onAdd: look, onUpdate: (_old, service) => look(service) });
 }
 
-/** Pods need SCTP sockets, and the rules need SCTP connection tracking. */
+/**
+ * Returns the reason why SCTP does not work, or undefined if it does. Pods need SCTP sockets, and the rules need SCTP connection tracking.
+ */
 async function sctpProblem(): Promise<string | undefined> {
   const canFollow = existsSync('/proc/sys/net/netfilter/nf_conntrack_sctp_timeout_established');
   if (!canFollow) return 'the kernel does not track SCTP connections (CONFIG_NF_CT_PROTO_SCTP)';

@@ -1,4 +1,4 @@
-/** kube-proxy's two plain HTTP ports. Load balancers check a node's health on one, and tools on the node read the other. */
+/** kube-proxy's two plain HTTP ports: the health port, which load balancers check, and the metrics port, which tools on the node read. */
 import { errorMessage, type Logger, METRICS_CONTENT_TYPE } from '@kubelab/component-base';
 import { http } from '@kubelab/component-base/http';
 import type { ProxyFlags } from './flags.ts';
@@ -13,7 +13,7 @@ interface Status {
 
 type Routes = Readonly<Record<string, () => readonly [code: number, type: string, body: string]>>;
 
-/** Returns a function that closes the ports. */
+/** Serves the health and metrics ports, and returns a function that closes them. */
 export function serveStatus(flags: ProxyFlags, status: Status, log: Logger): () => void {
   const health = () => {
     const healthy = status.isHealthy();

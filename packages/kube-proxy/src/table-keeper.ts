@@ -2,7 +2,7 @@ import { type Clock, errorMessage, type Logger, type Timer } from '@kubelab/comp
 import { diffScript, fullScript, isEmpty, removalScript, type RuleSet } from './core/ruleset.ts';
 
 export interface TableKeeperOptions<Rules> {
-  /** The rules for the current content of the caches. */
+  /** Compiles the rules from the current contents of the caches. */
   compile(): Rules;
   /** Changes the rules from `before` to `after`. `before` is undefined if the active rules are not known. */
   apply(before: Rules | undefined, after: Rules): Promise<void>;
@@ -36,12 +36,12 @@ export class TableKeeper<Rules> {
     this.#options = options;
   }
 
-  /** Whether the last change was applied. */
+  /** Reports whether the last change was applied. */
   get isHealthy(): boolean {
     return this.#applied !== undefined;
   }
 
-  /** To be called when the caches have changed. */
+  /** Schedules a sync. Call this when the caches have changed. */
   changed(): void {
     this.#schedule(GATHER_MS);
   }
@@ -89,7 +89,9 @@ export class TableKeeper<Rules> {
   }
 }
 
-/** Changes one nftables table from one state to the next. `run` executes a script for `nft -f` as one transaction. */
+/**
+ * Returns a function that updates one nftables table from one state to the next. `run` executes a script for `nft -f` as one transaction.
+ */
 export function nftApplier(table: string, run: (script: string) => Promise<void>) {
   return async (before: RuleSet | undefined, after: RuleSet): Promise<void> => {
     const script = scriptFor(table, before, after);

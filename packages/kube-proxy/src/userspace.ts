@@ -7,7 +7,10 @@ import type { Relay, Relays } from './core/relays.ts';
 import type { Target } from './core/services.ts';
 import { runTool } from './tools.ts';
 
-/** Labels the Services' addresses on the loopback interface, so that other addresses are not changed and a new process finds them. */
+/**
+ * The Service addresses are labelled on the loopback interface, so that the proxy leaves other addresses unchanged and finds its own after
+ * a restart.
+ */
 const PLACES = {
   IPv4: { add: ['dev', 'lo', 'label', 'lo:kube'], all: ['dev', 'lo', 'label', 'lo:kube'], bits: 32 },
   IPv6: { add: ['dev', 'lo', 'nodad'], all: ['dev', 'lo', 'scope', 'global'], bits: 128 },
@@ -42,7 +45,7 @@ export class UserspaceProxy {
     const place = PLACES[this.#family];
     const words = [this.#family === 'IPv4' ? '-4' : '-6', 'address'];
     if (before === undefined) {
-      // The command fails if there are no such addresses.
+      // Ignore errors, because the command fails if there are no addresses to flush.
       await runTool('ip', [...words, 'flush', ...place.all]).catch(() => undefined);
     }
     for (const address of after.addresses)
@@ -69,7 +72,7 @@ export class UserspaceProxy {
     this.#listeners.clear();
   }
 
-  /** The endpoints in the order in which they are tried for this client. */
+  /** Returns the endpoints in the order in which to try them for this client. */
   #order({ id, targets, affinitySeconds }: Relay, client: string): readonly Target[] {
     if (targets.length === 0) return [];
     const now = this.#clock.monotonic();

@@ -43,7 +43,7 @@ export const readKubeletConfig = configReader({
   },
 });
 
-/** The settings as `/configz` shows them. Fields of upstream that have no meaning here are absent. */
+/** Returns the settings in the form that `/configz` serves. Upstream fields that do not apply to this kubelet are omitted. */
 export function kubeletConfiguration(
   flags: KubeletFlags,
   capacity: Amounts,
@@ -73,7 +73,7 @@ export function kubeletConfiguration(
   };
 }
 
-/** In a KubeletConfiguration, durations are strings and most lists are maps. */
+/** Converts a flag value to its KubeletConfiguration form, in which durations are strings and most lists are maps. */
 function shown(field: string, type: string, value: FlagValue | undefined): unknown {
   if (type === 'duration') return goDuration(Number(value));
   if (typeof value !== 'object' || field === 'clusterDNS' || field === 'allowedUnsafeSysctls') return value;

@@ -35,7 +35,7 @@ export interface KubeletOptions {
   readonly kubeletVersion?: string;
 }
 
-/** What all parts of one kubelet share. */
+/** The state and dependencies that all parts of one kubelet share. */
 export interface KubeletContext extends KubeletOptions {
   readonly nodeName: string;
   readonly informers: InformerFactory;

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { replaceFile } from './files.ts';
 
-test('concurrent replacements all succeed and the last one wins, even after a failure', async (t) => {
+test('concurrent replaceFile calls all succeed and the last one wins, even after a failed call', async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'kubelab-files-'));
   t.after(() => rm(folder, { recursive: true }));
   const path = join(folder, 'node', 'state');

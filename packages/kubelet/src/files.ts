@@ -1,11 +1,14 @@
 import { readFile, rename, stat, writeFile } from 'node:fs/promises';
 
-/** The trimmed text of a file, or '' if it cannot be read, for example because the kernel does not provide it. */
+/** Returns the trimmed contents of a file, or '' if it cannot be read, for example because the kernel does not provide it. */
 export async function textOrEmpty(path: string): Promise<string> {
   return (await readFile(path, 'utf8').catch(() => '')).trim();
 }
 
-/** Returns undefined only if the file does not exist. Unreadable state must not be mistaken for missing state. */
+/**
+ * Reads a state file, or returns undefined if it does not exist. Other errors are thrown, so that unreadable state is not mistaken for
+ * missing state.
+ */
 export function readState(path: string): Promise<string | undefined> {
   return readFile(path, 'utf8').catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return undefined;
@@ -27,7 +30,7 @@ export function replaceFile(path: string, text: string, mode = 0o600): Promise<v
   return done;
 }
 
-/** A file that does not exist has the size 0. */
+/** Returns the size of a file, or 0 if it does not exist. */
 export async function sizeOf(path: string): Promise<number> {
   return (await stat(path).catch(() => undefined))?.size ?? 0;
 }

@@ -440,7 +440,7 @@ export const kubeletFlags = {
 
 export type KubeletFlags = Flags<typeof kubeletFlags>;
 
-/** The flag's value if it is one of the known ones. Throws otherwise. */
+/** Returns the flag's value, or throws if it is not one of the `known` values. */
 export function choiceOf<T extends string>(
   flags: KubeletFlags,
   name: keyof KubeletFlags,

@@ -36,7 +36,7 @@ function isPhase(test: TestKubelet, name: string, phase: string) {
   });
 }
 
-test('a kubelet without routes only reads its own Node, as Kubernetes’ API server requires', async () => {
+test('a kubelet that manages no routes lists only its own Node, as the Kubernetes API server requires', async () => {
   const client = new FakeKubeClient({ clock: realClock });
   const selectors = new Set<string | undefined>();
   const list = client.list.bind(client);
@@ -323,7 +323,7 @@ test('activeDeadlineSeconds ends a pod with DeadlineExceeded', async () => {
   assert.equal(pod.status?.reason, 'DeadlineExceeded');
 });
 
-test('WORKER-1 updates during a pass trigger another pass, never a concurrent one', async () => {
+test('WORKER-1 pod updates during a sync trigger a later sync, never a concurrent one', async () => {
   const running = await start();
   const runtime = running.runtime as HollowRuntime;
   const run = runtime.runPodSandbox.bind(runtime);

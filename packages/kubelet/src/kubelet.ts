@@ -57,7 +57,7 @@ export function createKubelet(options: KubeletOptions | ReleasedOptions): Kubele
   const volumes = nodeVolumes({ ...context, objects, tokens, images, parts });
   const cgroups = podCgroups(context);
 
-  // The pods, and what is reported about them.
+  // The components that run pods and report their status.
   const prober = new Prober({ ...context, hostIp: context.facts.hostIp });
   const headers = manifestHeaders(flags);
   const mirrors = new MirrorPods({ ...context, reporter });
@@ -139,7 +139,7 @@ export function createKubelet(options: KubeletOptions | ReleasedOptions): Kubele
     shutDown: (periods) => shutDown({ ...context, reporter, statuses }, periods),
   };
   const loaded = loadOptionalParts({ ...context, reporter, tokens }, parts).then(() => kubelet);
-  // `run` reports a failure to callers that do not await the result.
+  // Avoid an unhandled rejection. Callers that do not await the result get the error from `run`.
   loaded.catch(() => undefined);
   return Object.assign(loaded, kubelet);
 }

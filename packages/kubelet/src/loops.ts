@@ -1,6 +1,9 @@
 import type { Clock } from '@kubelab/component-base';
 
-/** Does the work now and after each interval, until the signal is aborted. A failure is passed to `onError` and does not end the loop. */
+/**
+ * Runs `work` immediately and then after each interval, until the signal is aborted. Errors are passed to `onError` and do not end the
+ * loop.
+ */
 export async function repeat(
   { clock, intervalMs, signal }: { clock: Clock; intervalMs: number; signal: AbortSignal },
   work: () => Promise<void>,
@@ -12,7 +15,7 @@ export async function repeat(
   }
 }
 
-/** Does the work after each interval, until the signal is aborted. */
+/** Runs `work` after each interval, until the signal is aborted. */
 export async function every(
   clock: Clock,
   ms: number,
@@ -26,7 +29,7 @@ export async function every(
   }
 }
 
-/** Returns a function that does the work once for all callers. After a failure the next caller tries again. */
+/** Returns a function that runs `work` once and shares the result among all callers. After a failure, the next call tries again. */
 export function onceWithRetry<T>(work: () => Promise<T>): () => Promise<T> {
   let result: Promise<T> | undefined;
   return () =>

@@ -38,7 +38,7 @@ test('two hollow kubelets in one process have their own pods and ports, and stop
     },
     now,
   );
-  // Static pods need no API server, so one that refuses all connections is enough.
+  // Static pods do not need an API server, so one that rejects every request with 403 is enough.
   const api = createSecureServer({ ...pair, allowHTTP1: true }, (_, response) => {
     response.writeHead(403, { 'content-type': 'application/json' }).end(JSON.stringify(FORBIDDEN));
   });

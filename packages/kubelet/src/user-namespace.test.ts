@@ -10,7 +10,7 @@ function proc(map: string, capabilities = '000001ffffffffff', score = '200') {
   return (path: string) => Promise.resolve(files[path.replace('/proc/self/', '')] ?? map);
 }
 
-test('a user namespace is detected from its id map, and a missing map means none', async () => {
+test('a user namespace is detected from the ID map, and none is assumed if the map is missing', async () => {
   const found = await Promise.all([HOST, ROOTLESS, ''].map((map) => isInUserNamespace(proc(map))));
   assert.deepEqual(found, [false, true, false]);
 });
@@ -21,7 +21,7 @@ test("containers can get a lower OOM score than the kubelet only if the kubelet 
   assert.equal(await lowestOomScore(proc(ROOTLESS)), 200);
 });
 
-test('an id outside the user namespace is reported', async () => {
+test('a runAsUser or fsGroup that is not mapped in the user namespace is reported', async () => {
   const problem = (map: string, runAsUser: number, fsGroup: number) => {
     const spec = {
       securityContext: { fsGroup },

@@ -3,12 +3,12 @@ import type { PodObject } from './core/types.ts';
 import { textOrEmpty } from './files.ts';
 
 const CAP_SYS_RESOURCE = 24n;
-/** The number of ids that the host's own namespace has. */
+/** The number of IDs in the host's user namespace. */
 const ALL_IDS = 2 ** 32 - 1;
 
 type Reader = (path: string) => Promise<string>;
 
-/** The ranges of user or group ids that exist for this process. Undefined if all do. */
+/** Returns the UID or GID ranges that are mapped in this process's user namespace, or undefined if all IDs are mapped. */
 async function mappedIds(kind: 'uid' | 'gid', read: Reader) {
   const ranges = [...(await read(`/proc/self/${kind}_map`)).matchAll(/(\d+) +\d+ +(\d+)/g)].map(
     ([, first, count]) => ({ first: Number(first), end: Number(first) + Number(count) }),
@@ -20,7 +20,10 @@ export async function isInUserNamespace(read: Reader = textOrEmpty): Promise<boo
   return (await mappedIds('uid', read)) !== undefined;
 }
 
-/** The lowest OOM score that this node can assign. Going below the parent's score needs a capability in the host's user namespace. */
+/**
+ * Returns the lowest OOM score that this node can assign. Going below the parent's score requires CAP_SYS_RESOURCE in the host's user
+ * namespace.
+ */
 export async function lowestOomScore(read: Reader = textOrEmpty): Promise<number> {
   const [, mask = '0'] = /^CapEff:\s*([0-9a-f]+)$/m.exec(await read('/proc/self/status')) ?? [];
   const hasCapability = ((BigInt(`0x${mask}`) >> CAP_SYS_RESOURCE) & 1n) === 1n;
@@ -28,7 +31,9 @@ export async function lowestOomScore(read: Reader = textOrEmpty): Promise<number
   return Math.max(0, Number(await read('/proc/self/oom_score_adj')));
 }
 
-/** Reports a user or group id of the pod that is not mapped on this node. The kernel would only report "invalid argument". */
+/**
+ * Returns an error message if the pod uses a UID or GID that is not mapped on this node. The kernel would only report "invalid argument".
+ */
 export async function unmappedIdProblem(
   { spec }: Pick<PodObject, 'spec'>,
   read: Reader = textOrEmpty,

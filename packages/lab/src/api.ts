@@ -78,7 +78,7 @@ function apiUrl({ plan }: DriverLab): string {
   return `https://${fromHost(plan, balancerOf(plan), 'rest')}`;
 }
 
-/** The API's address on this machine, and the administrator's certificate. */
+/** Returns the API server's URL on this machine and the administrator's credentials. */
 export async function adminAccess(lab: DriverLab) {
   return { url: apiUrl(lab), identity: credentialsOf(join(lab.folder.path, 'pki'), 'admin') };
 }

@@ -1,4 +1,4 @@
-/** The log of operations on a lab's members, which recordings show. */
+/** Logs operations on a lab's members, so that recordings can show them. */
 import { open, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
@@ -7,7 +7,7 @@ export const OPERATIONS = ['kill', 'pause', 'resume', 'start', 'stop', 'cut', 'r
 export type Operation = (typeof OPERATIONS)[number];
 
 export interface LoggedFault {
-  /** Milliseconds since 1970. */
+  /** Milliseconds since the Unix epoch. */
   readonly atMs: number;
   /** A reset lists no members, because it brings all of them back. */
   readonly operation: Operation | 'reset';
@@ -71,11 +71,11 @@ const LAST_FAULT_FILE = 'last-fault.json';
 
 export interface LastFault {
   readonly member: string;
-  /** Milliseconds since 1970. */
+  /** Milliseconds since the Unix epoch. */
   readonly atMs: number;
 }
 
-/** Write errors are ignored, so that they do not prevent the fault. */
+/** Records the member and time of the latest fault. Write errors are ignored, so that they do not prevent the fault from being injected. */
 export async function noteFault(images: string, member: string): Promise<void> {
   await writeFile(join(images, LAST_FAULT_FILE), JSON.stringify({ member, atMs: Date.now() })).catch(
     () => undefined,

@@ -10,7 +10,7 @@ export async function replaceFile(
   await rename(`${path}.new`, path);
 }
 
-/** Whether this is a system error with one of these codes. */
+/** Reports whether `error` is a system error with one of these codes. */
 export function hasCode(error: unknown, ...codes: readonly string[]): boolean {
   return error instanceof Error && 'code' in error && codes.includes(String(error.code));
 }

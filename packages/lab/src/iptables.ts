@@ -7,17 +7,17 @@ import { tryRun } from './run.ts';
 const NAT_TRIAL =
   '-t nat -A POSTROUTING -m conntrack --ctstate DNAT -m addrtype --src-type LOCAL -j MASQUERADE'.split(' ');
 
-/** The default variant of a program usually needs nftables, and the legacy one does not. */
+/** Returns the program's default and legacy variants. The default variant usually needs nftables, and the legacy variant does not. */
 export function iptablesVariants(program: string): string[] {
   return [program, `${program}-legacy`];
 }
 
-/** The variant of the program that can add NAT rules. It is tried in a temporary network namespace. */
+/** Finds the variant of the program that can add NAT rules, by trying each in a temporary network namespace. */
 export function findNatTool(program: string): Promise<string | undefined> {
   return findVariant(program, (tool) => ['unshare', '--net', tool, '--wait', ...NAT_TRIAL]);
 }
 
-/** The variant of iptables that can use the filter table. */
+/** Finds the iptables variant that can use the filter table. */
 export function findFilterTool(): Promise<string | undefined> {
   return findVariant('iptables', (tool) => [tool, '--wait', '-t', 'filter', '-S', 'OUTPUT']);
 }

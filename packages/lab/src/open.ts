@@ -45,7 +45,7 @@ async function withDriver(folder: LabFolder, state: LabState | undefined): Promi
   return { folder, state, plan: state.plan, driver: await driverOf(state.plan.driver, folder) };
 }
 
-/** The member with this name. Throws a usage error with the most similar name if there is none. */
+/** Returns the member with this name. If there is none, throws a usage error that suggests the most similar name. */
 export function requireMember(plan: LabPlan, name: string): MemberPlan {
   const member = findMember(plan, name);
   if (member !== undefined) return member;
@@ -73,7 +73,7 @@ export async function setDown(
   await lab.folder.write({ ...lab.state, down: [...new Set(change(lab.state.down))] });
 }
 
-/** Only loads the driver that is used. With a folder, the driver is set up for the engine of that lab. */
+/** Loads only the named driver. If `folder` is given, the driver is set up to use that lab's engine. */
 export async function driverOf(name: DriverName, folder?: LabFolder): Promise<Driver> {
   switch (name) {
     case 'docker':

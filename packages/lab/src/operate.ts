@@ -12,7 +12,10 @@ export function isOperation(text: string): text is Operation {
   return (OPERATIONS as readonly string[]).includes(text);
 }
 
-/** A requested stop is recorded first, so that a supervisor that starts in the meantime does not restart the member. */
+/**
+ * Applies an operation to these members. A requested stop is recorded first, so that a supervisor that starts in the meantime does not
+ * restart the member.
+ */
 export async function operate(
   lab: OpenLab,
   members: readonly MemberPlan[],

@@ -21,7 +21,7 @@ export async function sendRequest(url: string, { body, ...options }: Sent): Prom
   });
 }
 
-/** The user name in a client's certificate. */
+/** Returns the user name from the client certificate's common name. */
 export function identityOf(request: IncomingMessage): string {
   return String((request.socket as TLSSocket).getPeerCertificate().subject?.CN ?? '');
 }

@@ -4,7 +4,7 @@ import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 
 test('Ctrl+C does not reach child processes while shieldChildren is active', async () => {
-  // As a terminal does, the program signals the whole process group of its parent.
+  // The child program sends SIGINT to its parent's whole process group, as a terminal does on Ctrl+C.
   const script = `
     import { shieldChildren, tryRun } from ${JSON.stringify(import.meta.resolve('./run.ts'))};
     process.on('SIGINT', () => undefined);

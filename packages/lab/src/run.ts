@@ -35,7 +35,7 @@ export function areChildrenShielded(): boolean {
   return shieldCount > 0;
 }
 
-/** Runs a program to its end and returns its stdout as text. Throws `CommandError` when it fails or exceeds the timeout. */
+/** Runs a program to completion and returns its stdout as text. Throws `CommandError` if it fails or exceeds the timeout. */
 export function run(words: readonly string[], input?: string, timeoutMs?: number): Promise<string> {
   const [command = '', ...args] = words;
   return new Promise((resolve, reject) => {
@@ -83,7 +83,7 @@ export function runHere(words: readonly string[]): Promise<number> {
   });
 }
 
-/** The stdout and stderr of a program. The program ends when the stream is destroyed. */
+/** Runs a program and returns its stdout and stderr as one stream. Destroying the stream kills the program. */
 export function outputOf([command = '', ...args]: readonly string[]): Readable {
   const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'pipe'] });
   const output = new PassThrough();

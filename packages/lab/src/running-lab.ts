@@ -17,12 +17,12 @@ export interface RunningLab {
     readonly driver: string;
     readonly members: readonly RunningMember[];
   }>;
-  /** Throws an error for the user if the operation is not possible. */
+  /** Applies an operation to a member. Throws a user-facing error if the operation is not possible. */
   operate(member: string, operation: Operation): Promise<void>;
   etcdAccess(): Promise<StoreAccess>;
-  /** Throws an error for the user if the etcd members do not serve their Raft logs. */
+  /** Throws a user-facing error if the etcd members do not serve their Raft logs. */
   requireRaftLog?(): Promise<void>;
-  /** `component` selects the member's lines if it shares its log with others. */
+  /** Returns each member's log. If members share a log, `component` identifies the member's lines. */
   logs(): Promise<
     readonly (ShownMember & { readonly log: MemberLog; readonly component?: string | undefined })[]
   >;
@@ -51,9 +51,9 @@ export interface StoreAccess extends TlsFiles {
 }
 
 export interface MemberLog {
-  /** The lines that have been written so far. */
+  /** Returns the lines that have been written so far. */
   written(): Readable | Promise<Readable>;
-  /** Everything after the end of `written()`. It continues until the stream is destroyed. */
+  /** Streams everything after the end of `written()`, until the stream is destroyed. */
   coming(): Readable | Promise<Readable>;
 }
 

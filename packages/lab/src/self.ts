@@ -59,7 +59,7 @@ export interface ProcessWords {
   readonly args: readonly string[];
 }
 
-/** The command that runs `kubelab <words>` as a separate process, with V8's flags for the component `sizedAs`. */
+/** Returns the command that runs `kubelab <words>` as a separate process, with the V8 flags of the component `sizedAs`. */
 export function kubelabCommand(words: readonly string[], sizedAs = words[0] ?? ''): ProcessWords {
   const [component = '', ...rest] = words;
   return {

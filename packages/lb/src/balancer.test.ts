@@ -8,7 +8,7 @@ suite('balancer', () => {
   const closers: (() => unknown)[] = [];
   afterEach(() => Promise.all(closers.splice(0).map((close) => close())));
 
-  /** A server that sends its name and then echoes. */
+  /** Starts a server that sends its name and then echoes its input. */
   async function backend(name: string): Promise<{ server: Server; port: number }> {
     const server = createServer({ allowHalfOpen: true }, (socket) => {
       socket.write(`${name};`);

@@ -39,7 +39,7 @@ export class Balancer {
     await Promise.all(this.#servers.map((server) => new Promise((resolve) => server.close(resolve))));
   }
 
-  /** The ports on which the servers listen, for `port: 0`. */
+  /** Returns the ports that the servers listen on. Useful when they were configured with `port: 0`. */
   get ports(): number[] {
     return this.#servers.map((server) => {
       const address = server.address();
@@ -98,7 +98,7 @@ export function parseAddress(text: string): Address | undefined {
   return host === undefined || port > 65_535 ? undefined : { host, port };
 }
 
-/** Like `parseAddress`, for the value of a flag. */
+/** Parses a flag value like `parseAddress`, but throws a UsageError if the address is invalid. */
 export function requireAddress(text: string): Address {
   const address = parseAddress(text);
   if (address === undefined) throw new UsageError(`invalid address "${text}": expected host:port`);

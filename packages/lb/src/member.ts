@@ -47,14 +47,14 @@ export const lb: ComponentOptions<typeof flags> = {
     await balance(flags.listen, flags.backends);
     for (const forward of flags.forward) {
       const [listener = '', backends = ''] = forward.split('=');
-      // The API is served even if another program uses this port.
+      // A failure is only logged, so that the API is still served if another program uses this port.
       await balance([listener], backends.split('|')).catch((error: unknown) =>
         log.error('failed to listen on a port', { listen: listener, err: errorMessage(error) }),
       );
     }
     const pki = flags['pki-dir'];
     const files = { ca: `${pki}/ca.crt`, cert: `${pki}/server.crt`, key: `${pki}/server.key` };
-    // The balancer keeps running without metrics.
+    // A failure is only logged, because the balancer can run without metrics.
     await serveMetricsPort({ flags, log, ...files }).then(onStop, (err: unknown) =>
       log.error('failed to serve metrics', { err }),
     );

@@ -20,7 +20,7 @@ const REGISTRY_SECONDS = 3;
 const CURL_NO_ANSWER = [5, 6, 7, 28, 35, 56];
 const ASSET_BYTES_READ = 256 << 10;
 
-/** Throws an error if a file of the lesson cannot be read. */
+/** Returns the lesson's requirements. Throws an error if one of its files cannot be read. */
 export function requirementsOf(lesson: Lesson): Needs {
   const read = (name: string | undefined) => (name === undefined ? [] : [readLessonFile(lesson, name)]);
   const code = [
@@ -35,7 +35,7 @@ export function requirementsOf(lesson: Lesson): Needs {
   return needsOf(code.join('\n'), lesson.pages.flatMap(({ text }) => read(text)).join('\n'));
 }
 
-/** One sentence for each requirement of the lesson that the lab does not meet. */
+/** Returns one sentence for each lesson requirement that the lab does not meet. */
 export async function unmetRequirements(
   lesson: Lesson,
   needs: Needs,
@@ -77,7 +77,10 @@ export async function unmetRequirements(
   ];
 }
 
-/** Only checks that the registry responds, because some lessons deliberately use images that do not exist. */
+/**
+ * Returns the images that are not available locally and whose registry is unreachable. It only checks that the registry responds, because
+ * some lessons deliberately use images that do not exist.
+ */
 async function unreachableImages(
   images: readonly string[],
   lab: OpenLab,
@@ -100,7 +103,7 @@ async function unreachableImages(
   return (await Promise.all(verdicts)).flat();
 }
 
-/** Connects from the node without a proxy, as the lesson's scripts would. */
+/** Reports whether the host responds. It connects from the node without a proxy, as the lesson's scripts would. */
 export async function hostAnswers(host: string, machine: Pick<Machine, 'run'>): Promise<boolean> {
   const { code } = await machine.run([
     'curl',
@@ -112,7 +115,7 @@ export async function hostAnswers(host: string, machine: Pick<Machine, 'run'>): 
   return !CURL_NO_ANSWER.includes(code);
 }
 
-/** Connects from the node, using the mirrors and proxies of its container runtime. */
+/** Reports whether the registry responds. It connects from the node, using the container runtime's mirrors and proxies. */
 export async function registryAnswers(
   registry: string,
   { registryMirrors = [], insecureRegistries = [], env = {} }: EngineSettings,

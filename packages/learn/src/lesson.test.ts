@@ -92,7 +92,7 @@ test('an error in index.json names the file and the field, for any JSON input', 
   );
 });
 
-test("the backend selects one of Killercoda's two clusters, or none", () => {
+test("backend.imageid selects Killercoda's one-node or two-node cluster, or no cluster", () => {
   const images = [
     'kubernetes-kubeadm-1node-4GB',
     'kubernetes-kubeadm-2nodes',
@@ -106,7 +106,7 @@ test("the backend selects one of Killercoda's two clusters, or none", () => {
   );
 });
 
-test('assets keep their paths below their target, and get the mode that is asked for', () => {
+test('assets keep their relative paths under the target folder, and get the requested file mode', () => {
   const host01 = [
     { file: '**/*.yaml', target: '~/' },
     { file: '../../shared/run', target: '/opt/x', chmod: '+x' },
@@ -267,7 +267,7 @@ test('links to source code embed the linked lines, only local images are embedde
   assert.deepEqual(broken, ['../../x.ts#none']);
 });
 
-test('LEARN-3 a passed step keeps its record when a step is inserted before it, and the reports show it', () => {
+test('LEARN-3 a passed step keeps its progress when a step is inserted before it, and reports include it', () => {
   const steps = [
     { title: 'New <&>', text: 'new.md' },
     { title: 'Old', text: 'old.md' },

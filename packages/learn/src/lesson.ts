@@ -5,7 +5,7 @@ import { errorMessage, nearest, UsageError } from '@kubelab/component-base';
 import { decodeText } from '@kubelab/component-base/text';
 import { type Asset, parseScenario, parseStructure, type Scenario } from './core/scenario.ts';
 
-/** The checkout, or the installed package. */
+/** The root folder of the checkout or the installed package. */
 export const ROOT = resolve(import.meta.dirname, '../../..');
 const COURSE = join(ROOT, 'lessons');
 
@@ -46,12 +46,12 @@ export function readLesson(path: string): Lesson {
   };
 }
 
-/** Whether the lesson is part of kubelab's own course. */
+/** Reports whether the lesson is part of kubelab's built-in course. */
 export function isBuiltIn({ folder }: Lesson): boolean {
   return lessonFolders().includes(folder);
 }
 
-/** The folders of the lessons in this folder: in the order of its `structure.json`, or else by name. */
+/** Returns the lesson folders in `folder`, in the order given by its `structure.json`, or else sorted by name. */
 export function lessonFolders(folder = COURSE, depth = 0): string[] {
   if (existsSync(join(folder, 'index.json'))) return [folder];
   if (depth > COURSE_DEPTH_MAX || statSync(folder, { throwIfNoEntry: false })?.isDirectory() !== true)
@@ -81,19 +81,19 @@ export function foldersNamed(word: string): string[] {
   );
 }
 
-/** The folder of the lesson that comes after this one, if it is part of a course. */
+/** Returns the folder of the next lesson in the course, or undefined if there is none. */
 export function followingFolder({ folder }: Lesson): string | undefined {
   if (!existsSync(join(dirname(folder), 'structure.json'))) return undefined;
   const all = lessonFolders(dirname(folder)).map((each) => realpathSync(each));
   return all.includes(folder) ? all[all.indexOf(folder) + 1] : undefined;
 }
 
-/** A Markdown file or a script that `index.json` names. */
+/** Reads a Markdown file or a script that `index.json` references. */
 export function readLessonFile(lesson: Lesson, name: string): string {
   return readTextFile(ownFile(lesson, join(lesson.folder, name)));
 }
 
-/** The files that the lesson puts into the lab, and the patterns that match none. */
+/** Returns the files that the lesson copies into the lab, and the patterns that match no file. */
 export function readAssets(lesson: Lesson): { readonly files: AssetFile[]; readonly missing: string[] } {
   const cwd = join(lesson.folder, 'assets');
   const files: AssetFile[] = [];
@@ -129,7 +129,7 @@ export function isFile(path: string): boolean {
   return existsSync(path) && statSync(path).isFile();
 }
 
-/** Whether the file is inside the folder, and no part of its path is hidden. Symbolic links are resolved. */
+/** Reports whether the file is inside the folder, and no part of its relative path is hidden. Symbolic links are resolved. */
 export function isWithin(folder: string, path: string): boolean {
   return !relative(folder, realpathSync(path))
     .split(sep)
@@ -143,7 +143,10 @@ export function readTextFile(path: string): string {
   return decodeText(readFileSync(path), path).replaceAll(/\r\n?/g, '\n');
 }
 
-/** LEARN-4: only files of the lesson or its course are copied into the lab, because a script there could upload them anywhere. */
+/**
+ * Returns the path, or throws if it is not a file of the lesson or its course. LEARN-4: no other files are copied into the lab, because a
+ * script there could upload them anywhere.
+ */
 function ownFile({ folder }: Lesson, path: string): string {
   if (!isFile(path)) throw new Error(`${join(folder, 'index.json')} names ${path}, which is not a file`);
   const above = [dirname(folder), dirname(dirname(folder))];
@@ -156,8 +159,8 @@ function ownFile({ folder }: Lesson, path: string): string {
 }
 
 /**
- * Whether the file is inside `assets` after resolving symlinks. A hidden file or folder, such as `.vimrc`, only counts if the pattern names
- * it explicitly.
+ * Reports whether the file is inside `assets` after resolving symlinks. A hidden file or folder, such as `.vimrc`, is accepted only if the
+ * pattern lists it by name.
  */
 function isNamedAsset(assets: string, path: string, { file }: Asset): boolean {
   const named = file.split('/');

@@ -8,7 +8,7 @@ test("a check's message is its last line that contains a letter or digit", () =>
   assert.equal(lastLine('-----\n'), '');
 });
 
-test("a lesson's kubeconfig has the names that kubeadm gives, and the server's address within the lab", () => {
+test("a lesson's kubeconfig uses kubeadm's names and the API server's address inside the lab", () => {
   const text = (cluster: string, server: string) =>
     kubeconfigText({ cluster, server, user: 'kubernetes-admin', token: 'v1' });
   assert.equal(

@@ -15,13 +15,16 @@ import { pack } from 'tar-stream';
 import type { AssetFile } from './lesson.ts';
 
 const INSIDE = join(import.meta.dirname, 'inside');
-/** A lesson does not inherit the user's environment variables. */
+/** A command prefix that clears the environment, so that a lesson does not inherit the user's variables. */
 const CLEAN = ['env', '-i', 'PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'];
 /** Where a lesson sees the files of `inside/`. */
 export const KIT = '/run/lesson/kit';
 const SYSTEMD_SOCKET = '/run/systemd/private';
 const OUTPUT_CHARACTERS_MAX = 64 << 10;
-/** A process that a script has left running may hold its output open. */
+/**
+ * How long to wait for remaining output after a process exits. The wait is limited, because a script's background process may hold the
+ * output open.
+ */
 const LAST_OUTPUT_MS = 500;
 
 const PROGRAMS: Readonly<Record<string, string>> = {
@@ -58,7 +61,7 @@ export class Machine {
     this.#folder = `${lab.driver.pathsOf(lab, requireMember(lab.plan, node)).data}/lesson`;
   }
 
-  /** The command line that runs a script from `inside/` on the node. */
+  /** Returns the command line that runs a script from `inside/` on the node. */
   kitCommand(script: string, args: readonly string[], options?: TerminalOptions): Promise<readonly string[]> {
     return this.#onNode(['sh', `${this.#folder}/kit/${script}`, ...args], options);
   }
@@ -72,7 +75,7 @@ export class Machine {
     return outcomeOf(await this.kitCommand('enter.sh', args), input, onOutput);
   }
 
-  /** A script that exceeds its time limit exits with 124. */
+  /** Runs a lesson's script on the node. If the script exceeds its time limit, the exit code is 124. */
   runScript(
     kind: ScriptKind,
     text: string,
@@ -82,7 +85,9 @@ export class Machine {
     return this.run(['bash', `${KIT}/run.sh`, kind, String(limitSeconds)], text, onOutput);
   }
 
-  /** Whether the node is ready to run scripts. With `netns`, that is once all host files except the program folders are hidden. */
+  /**
+   * Reports whether the node is ready to run scripts. With `netns`, it is ready once all host files except the program folders are hidden.
+   */
   isUsable(): Promise<boolean> {
     const { usesHostPrograms, hasSystemd } = describeLab(this.#lab.plan);
     return this.#test('-e', usesHostPrograms ? ALLOWLIST_MARK : hasSystemd ? SYSTEMD_SOCKET : '/');
@@ -97,12 +102,12 @@ export class Machine {
       );
     const kit = pack();
     for (const name of readdirSync(INSIDE)) kit.entry({ name }, readFileSync(join(INSIDE, name)));
-    // Nodes with systemd have OpenSSH.
+    // The `ssh` wrapper is skipped on nodes with systemd, because they have OpenSSH.
     for (const [name, text] of Object.entries(PROGRAMS))
       if (name !== 'bin/ssh' || !describeLab(plan).hasSystemd)
         kit.entry({ name, mode: 0o755 }, `#!/bin/sh\n${text}\n`);
     for (const [name, path] of Object.entries(programs)) {
-      // A program outside the folders that the node sees is copied to it.
+      // Link to the program if the node can see it. Otherwise, copy it to the node.
       if (await this.#test('-x', path)) kit.entry({ name: `bound/${name}`, type: 'symlink', linkname: path });
       else kit.entry({ name: `bound/${name}`, mode: 0o755 }, readFileSync(path));
     }
@@ -157,7 +162,7 @@ export class Machine {
   }
 }
 
-/** The kubeconfig and the server that a lesson uses. In a lab with kubeadm's files, they are those of `admin.conf`. */
+/** Returns the kubeconfig path and the server URL that a lesson uses. In a lab with the kubeadm layout, the kubeconfig is `admin.conf`. */
 function lessonAccess({ folder, plan }: Pick<OpenLab, 'folder' | 'plan'>): { path: string; server: string } {
   if (plan.layout === 'kubeadm')
     return { path: join(folder.path, 'pki/admin.conf'), server: kubeadmServer(plan) };
@@ -165,7 +170,10 @@ function lessonAccess({ folder, plan }: Pick<OpenLab, 'folder' | 'plan'>): { pat
   return { path: folder.kubeconfig, server: `https://${inside(balancer, 'rest')}` };
 }
 
-/** Lessons expect kubeadm's names for the cluster and the context. The text is JSON, or YAML once kubectl has changed it. */
+/**
+ * Rewrites a kubeconfig to use `server` and kubeadm's cluster and context names, which lessons expect. The text is JSON, or YAML once
+ * kubectl has changed it.
+ */
 export function kubeconfigWithin(text: string, labName: string, server: string): string {
   const name = new RegExp(
     `(?<=(?:name|cluster|context)"?: "?(?:kubernetes-admin@)?)${labName}(?="?,?$)`,
@@ -174,7 +182,7 @@ export function kubeconfigWithin(text: string, labName: string, server: string):
   return text.replace(/https:\/\/[^\s"']+/, server).replaceAll(name, 'kubernetes');
 }
 
-/** The process has a session of its own, so that nothing in the lab can open the user's terminal. */
+/** Starts a process in a new session, so that nothing in the lab can open the user's terminal. */
 export function start([command = '', ...args]: readonly string[]): ChildProcessWithoutNullStreams {
   const child = spawn(command, args, { detached: true });
   // Writing fails if the program has exited. Its exit code explains the failure better than the write error.
@@ -195,7 +203,7 @@ export function printable(text: string): string {
   return stripVTControlCharacters(text).replaceAll(/(?![\n\t])\p{Cc}/gu, '');
 }
 
-/** The last line that contains a letter or digit, which skips separator lines. */
+/** Returns the last line that contains a letter or digit, so separator lines are skipped. */
 export function lastLine(text: string): string {
   const lines = printable(text).split('\n');
   return (lines.findLast((line) => /[\p{L}\p{N}]/u.test(line)) ?? '').trim().slice(0, 500);

@@ -26,10 +26,10 @@ export interface PageText {
   readonly whole: readonly TextNode[];
   /** The text without the hint and the solution. */
   readonly text: readonly TextNode[];
-  /** These are empty if the page has none. */
+  /** The page's hint and solution. Each is empty if the page has none. */
   readonly hint: readonly TextNode[];
   readonly solution: readonly TextNode[];
-  /** Links and images that lead to no file. */
+  /** Links and images whose target file was not found. */
   readonly broken: readonly string[];
 }
 
@@ -65,7 +65,8 @@ function readMarkdown(lesson: Lesson, name: string, broken: string[]): TextNode[
 }
 
 /**
- * The dashboard loads no remote content: a web image becomes a link, and a target that is neither a web URL nor a file becomes plain text.
+ * Resolves the target of a link or image. The dashboard loads no remote content, so a web image becomes a link, and a target that is
+ * neither a web URL nor a file becomes plain text.
  */
 function withTarget(
   element: TextElement,
@@ -102,9 +103,12 @@ function imageUrl(path: string): string | undefined {
   return `data:image/${type};base64,${readFileSync(path, 'base64')}`;
 }
 
-/** The fragment is a region name or a line range such as `L10-L20`. For a Markdown file, the whole file is returned. */
+/**
+ * Returns the lines of the file that `fragment` selects: a region name or a line range such as `L10-L20`. A Markdown file is always
+ * returned whole.
+ */
 function linesOf(path: string, fragment: string): string | undefined {
-  // The file may be too large to show, or binary.
+  // Reading fails if the file is binary or too large to show.
   const lines = attempt(() => readTextFile(path).trimEnd().split('\n'));
   if (lines === undefined) return undefined;
   if (fragment === '' || path.endsWith('.md')) return lines.join('\n');

@@ -27,14 +27,14 @@ export function currentOf({ folder }: OpenLab): Current | undefined {
   const place = readPlace(folder);
   if (place === undefined) return undefined;
   const lesson = readLesson(place.folder);
-  // Steps may have been removed from the lesson since it was started.
+  // Clamp the index, because steps may have been removed from the lesson since it was started.
   const pageIndex = Math.min(place.pageIndex, lesson.pages.length - 1);
   const { preparingPid: pid } = place;
   const state = pid === undefined ? 'ready' : isRunning(pid) ? 'preparing' : 'interrupted';
   return { lesson, page: lesson.pages[pageIndex] as Page, place: { ...place, pageIndex }, state };
 }
 
-/** Whether the learner can continue this lesson instead of starting it. */
+/** Reports whether this lesson is in progress, so that the learner can resume it. */
 export function isUnderWay(lab: OpenLab, lesson: Lesson): boolean {
   const current = readPlace(lab.folder)?.folder === lesson.folder ? currentOf(lab) : undefined;
   return current?.state === 'ready' && current.page.kind !== 'finish';
@@ -77,7 +77,7 @@ export async function begin(lab: OpenLab, lesson: Lesson, host: Host): Promise<v
   await showPage(lab, lesson, { ...first, lacks: await prepareLesson(lab, lesson, host) }, host);
 }
 
-/** Runs the step's check, unless it has already passed. Undefined if the page has no check, or the lab cannot run it. */
+/** Runs the step's check, unless it has already passed. Returns undefined if the page has no check, or the lab cannot run it. */
 export async function check(lab: OpenLab): Promise<Verdict | undefined> {
   const { lesson, page, place } = requireCurrent(lab);
   const machine = firstMachine(lab);
@@ -95,7 +95,7 @@ export async function check(lab: OpenLab): Promise<Verdict | undefined> {
   return verdict;
 }
 
-/** The page's hint or solution, which is empty if it has none. */
+/** Returns the page's hint or solution and records that it was used. The result is empty if the page has none. */
 export function help(lab: OpenLab, kind: Help): readonly TextNode[] {
   const current = requireCurrent(lab);
   const { lesson, page, place } = current;
@@ -134,7 +134,10 @@ async function showPage(lab: OpenLab, lesson: Lesson, place: Place, host: Host):
   writePlace(lab.folder, { ...fresh, preparingPid: undefined, shownMs: realClock.now() });
 }
 
-/** The tutor keeps running after a failed preparation, so its PID has to be cleared when the attempt ends. */
+/**
+ * Records this process as the one that is preparing the page. Disposing the result clears the PID, because the tutor keeps running after a
+ * failed preparation.
+ */
 function markPreparing({ folder }: OpenLab, place: Place): Disposable {
   writePlace(folder, { ...place, preparingPid: process.pid });
   return {

@@ -26,7 +26,7 @@ export interface Place {
   readonly helps: readonly string[];
 }
 
-/** The progress is stored outside the lab's folder, so that it survives `down`. */
+/** Returns the path of the progress file. It is outside the lab's folder, so that it survives `kubelab down`. */
 export function progressFile(): string {
   return join(labHome(), 'lesson-progress.json');
 }
@@ -60,7 +60,7 @@ function trustFile(): string {
   return join(labHome(), 'trusted-lessons.json');
 }
 
-/** The folder with the player's files in a lab's folder. */
+/** Returns the folder, inside the lab's folder, where the lesson player stores its files. */
 export function playerFolder(folder: LabFolder): string {
   return folder.data('lesson');
 }
@@ -76,7 +76,7 @@ export function writePlace(folder: LabFolder, place: Place | undefined): void {
 }
 
 export function isRunning(pid: number): boolean {
-  // The call throws if the process has ended, or is another user's.
+  // process.kill throws if the process has exited or belongs to another user.
   return attempt(() => process.kill(pid, 0)) ?? false;
 }
 

@@ -10,7 +10,7 @@ async function failures(
   background: Promise<string[]>,
   foreground: Promise<string[]>,
 ): Promise<string[]> {
-  // A real script's process would keep the event loop alive, but these promises do not.
+  // Keep the event loop alive with a timer. A real script's process would do that, but these promises do not.
   const alive = setInterval(() => undefined, 1000);
   t.after(() => clearInterval(alive));
   const all: string[] = [];

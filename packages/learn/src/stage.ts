@@ -43,7 +43,7 @@ export interface Verdict {
   readonly found: string;
 }
 
-/** The node that runs the terminal and the scripts. Undefined in a hollow lab. */
+/** Returns the node that runs the terminal and the scripts, or undefined in a hollow lab. */
 export function firstMachine(lab: OpenLab): Machine | undefined {
   return describeLab(lab.plan).hasContainers ? new Machine(lab, LESSON_NODES[0]) : undefined;
 }
@@ -108,8 +108,8 @@ export function enterPage(
 }
 
 /**
- * Whether a background script is known to exit, so that it is safe to wait for on a slow machine. This is true for built-in lessons, and
- * for a script whose last command waits for the cluster. Others may run forever on purpose.
+ * Reports whether a background script is known to exit, so that it is safe to wait for on a slow machine. This is true for built-in
+ * lessons, and for a script whose last command waits for the cluster. Other scripts may run forever on purpose.
  */
 export function endsByItself(lesson: Lesson, script: string): boolean {
   const commands = readLessonFile(lesson, script)
@@ -135,7 +135,8 @@ export async function* failuresOf(
   yield* failures;
   if (!isBackgroundFirst) yield* await Promise.race([background, after(backgroundMs, [])]);
   else if (failures.length === 0) yield* await foreground;
-  // A foreground script often waits for a file that the background script creates in its last line.
+  // Limit the wait, because a foreground script often waits for a file that the failed background script would have created in its last
+  // line.
   else yield* await Promise.race([foreground, after(afterFailureMs, [givenUp])]);
 }
 

@@ -9,7 +9,10 @@ import { readTrusted } from './records.ts';
 
 const FILE_BYTES_MAX = 1 << 20;
 
-/** Consent applies to one resolved path and one driver, because what a lesson can do depends on the driver. */
+/**
+ * Reports whether the lesson still needs the user's consent. Consent applies to one resolved path and one driver, because what a lesson can
+ * do depends on the driver.
+ */
 export function needsConsent(lesson: Lesson, driver: Driver): boolean {
   return !isBuiltIn(lesson) && readTrusted()[lesson.folder]?.includes(driver) !== true;
 }
@@ -21,13 +24,13 @@ export function noticeFor(lessons: readonly Lesson[], driver: Driver): string {
   );
 }
 
-/** The files that `index.json` names, other manifests and scripts in the folder, and the assets. */
+/** Yields the name and text of each file that `index.json` references, of other manifests and scripts in the folder, and of the assets. */
 function* textsOf(lesson: Lesson): Generator<readonly [string, string]> {
   const { folder, pages } = lesson;
   const named = pages.flatMap(({ text, background, foreground, verify, hint, solution, wrong }) =>
     [text, background, foreground, verify, hint, solution, wrong].filter((name) => name !== undefined),
   );
-  // A file that cannot be read cannot run either, and the error is reported when the lesson needs it.
+  // Treat an unreadable file as empty. It cannot run either, and the error is reported when the lesson needs it.
   for (const name of new Set(named)) yield [name, attempt(() => readLessonFile(lesson, name)) ?? ''];
   for (const name of globSync('**/*.{yaml,yml,json,sh}', { cwd: folder, exclude: ['**/node_modules'] })) {
     const path = join(folder, name);

@@ -11,7 +11,7 @@ import { askCheck, enterPage, failureOf, firstMachine, type Host, prepareLesson 
 
 const WAITS = { backgroundMs: 120_000, afterFailureMs: 30_000 };
 const SCRIPT_SECONDS = 180;
-/** A code block may run until it is interrupted, such as `kubectl get -w`. */
+/** The time limit for a code block. Some commands, such as `kubectl get -w`, run until they are interrupted. */
 const BLOCK_SECONDS = 60;
 const POLL_MS = 500;
 

@@ -7,16 +7,16 @@ import type { NodeFlags } from './flags.ts';
 /** One process of a node: either `kubelab` or another program. */
 export interface ChildCommand {
   readonly name: 'kubelet' | 'node-helpers' | 'dockerd' | 'containerd' | 'crio';
-  /** Absent means kubelab itself. */
+  /** The program to run. Defaults to kubelab itself. */
   readonly program?: string;
   readonly args: readonly string[];
   readonly env?: Readonly<Record<string, string>> | undefined;
 }
 
-/** The folder of static pods, as with kubeadm. */
+/** The static pod manifest folder, at the same path as in kubeadm. */
 export const MANIFESTS = '/etc/kubernetes/manifests';
 
-/** The file in which the kubelet passes the pod CIDR to the process that starts the engine. */
+/** Returns the path of the file through which the kubelet passes the pod CIDR to the process that starts the engine. */
 export function podCidrFile(flags: NodeFlags): string {
   return `${flags['data-dir']}/pod-cidr`;
 }
@@ -51,7 +51,7 @@ export function kubeletCommand(
   return { name: 'kubelet', args: ['kubelet', ...flagList(words)] };
 }
 
-/** The kubelet's flags, without the user's. */
+/** Returns the kubelet's flags, excluding those that the user added. */
 export function kubeletSettings(
   flags: NodeFlags,
   { nodeIp, listenIps }: NodeAddresses,
@@ -117,7 +117,7 @@ export function kubeletSettings(
   return words;
 }
 
-/** The command that runs kube-proxy, DNS and the ingress in one process. Each gets the same flags as when it runs separately. */
+/** Returns the command that runs kube-proxy, DNS and the ingress in one process. Each gets the same flags as when it runs separately. */
 export function helpersCommand(flags: NodeFlags, { nodeIp, listenIps }: NodeAddresses): ChildCommand {
   const config = flags['config-dir'];
   const helperWords = (name: string, own: FlagValues) =>
@@ -162,7 +162,10 @@ export function helpersCommand(flags: NodeFlags, { nodeIp, listenIps }: NodeAddr
   return { name: 'node-helpers', args: ['node-helpers', ...own, ...proxy, ...dns, ...ingress] };
 }
 
-/** The node's engine. Its default bridge uses the pod CIDR. Rules, routes and masquerading are managed by the kubelet and kube-proxy. */
+/**
+ * Returns the command that starts the node's dockerd. Its default bridge uses the pod CIDR. Rules, routes and masquerading are managed by
+ * the kubelet and kube-proxy.
+ */
 export function dockerdCommand(
   flags: NodeFlags,
   podCidr: string,
@@ -199,7 +202,7 @@ function bridgeNetworks(podCidr: string): Record<string, string> {
   return { bip: bridgeAddress(four), ...(six === undefined ? {} : { ipv6: 'true', 'fixed-cidr-v6': six }) };
 }
 
-/** The first address of the CIDR with its prefix length: `10.244.3.0/24` → `10.244.3.1/24`. */
+/** Returns the first host address of the CIDR with its prefix length: `10.244.3.0/24` → `10.244.3.1/24`. */
 function bridgeAddress(podCidr: string): string {
   const network = parseNetwork(podCidr);
   if (network === undefined) throw new Error(`invalid CIDR "${podCidr}"`);

@@ -42,7 +42,7 @@ export async function mountCniFolders(dataDir: string): Promise<CniFolders> {
 export async function addReferencePlugins(folder: string, sources = PACKAGE_FOLDERS): Promise<void> {
   await mkdir(folder, { recursive: true });
   for (const name of REFERENCE_PLUGINS) {
-    // containerd starts no pod without a loopback plugin.
+    // containerd cannot start pods without a loopback plugin, so kubelab's bridge plugin serves as the fallback.
     const fallback = name === 'loopback' ? BRIDGE_PLUGIN : undefined;
     const source = sources.map((each) => join(each, name)).find(existsSync) ?? fallback;
     const target = join(folder, name);
@@ -52,7 +52,7 @@ export async function addReferencePlugins(folder: string, sources = PACKAGE_FOLD
   }
 }
 
-/** Whether `/proc/self/mountinfo` lists a mount at or below the folder. Pure. */
+/** Reports whether `/proc/self/mountinfo` lists a mount at or below the folder. Pure. */
 export function hasMountIn(mountInfo: string, folder: string): boolean {
   return mountInfo.split('\n').some((line) => `${line.split(' ')[4]}/`.startsWith(`${folder}/`));
 }

@@ -12,7 +12,7 @@ import { type NodeCgroups, runcWrapper } from './runc-wrapper.ts';
 const DOCKER_HUB = 'https://registry-1.docker.io';
 const CONTAINERD_SOCKET = '/run/containerd/containerd.sock';
 
-/** With these files `crictl` and `nerdctl` find the node's pods without flags. */
+/** Configuration files that let `crictl` and `nerdctl` find the node's pods without flags. */
 export const CLIENT_FILES = {
   '/etc/crictl.yaml': `runtime-endpoint: unix://${CONTAINERD_SOCKET}\nimage-endpoint: unix://${CONTAINERD_SOCKET}\n`,
   '/etc/nerdctl/nerdctl.toml': 'namespace = "k8s.io"\n',
@@ -108,7 +108,10 @@ export async function bridgeFiles({ programs, config }: CniFolders, podCidr: str
   };
 }
 
-/** The plugin derives the addresses of both families from one number. For IPv6 it appends the number to `prefix6`. */
+/**
+ * Returns the CNI network configuration. The plugin derives a pod's IPv4 and IPv6 addresses from one number. For IPv6 it appends the number
+ * to `prefix6`.
+ */
 export function networkConfig(podCidr: string) {
   const six = parseNetwork(ofFamily(podCidr, 'IPv6') ?? '');
   const plugin = {
@@ -119,7 +122,7 @@ export function networkConfig(podCidr: string) {
   return { cniVersion: '0.4.0', name: 'kubelab', plugins: [plugin] };
 }
 
-/** The first seven groups of the IPv6 address, uncompressed, and a trailing colon. */
+/** Returns the first seven groups of the IPv6 address, uncompressed, followed by a colon. */
 function prefixOf({ first }: IpNetwork): string {
   const groups = [112n, 96n, 80n, 64n, 48n, 32n, 16n].map((shift) =>
     ((first >> shift) & 0xffffn).toString(16),
@@ -128,8 +131,8 @@ function prefixOf({ first }: IpNetwork): string {
 }
 
 /**
- * The `hosts.toml` of each registry with custom settings. CIDRs in Docker's list of insecure registries are skipped, because
- * containerd only matches registries by name. Pure.
+ * Returns the `hosts.toml` content for each registry with custom settings. CIDRs in Docker's list of insecure registries are skipped,
+ * because containerd only matches registries by name. Pure.
  */
 export function registryHosts(settings: EngineSettings): Map<string, string> {
   const { registryMirrors = [], insecureRegistries = [], hostMirrors = {}, unverified = [] } = settings;
@@ -154,15 +157,15 @@ export function registryHosts(settings: EngineSettings): Map<string, string> {
     const url = ['docker.io', 'registry-1.docker.io'].includes(host) ? DOCKER_HUB : `https://${host}`;
     const name = url === DOCKER_HUB ? 'docker.io' : host;
     const before = files.get(name) ?? files.get('_default') ?? '';
-    // TOML does not allow a table twice.
+    // Skip duplicates, because TOML does not allow a table to be defined twice.
     if (!before.includes(`[host.${quoted(url)}]`)) files.set(name, before + entry(url, true));
   }
   return files;
 }
 
 /**
- * Guaranteed pods get a negative OOM score, which needs CAP_SYS_RESOURCE on the host. This tries to set such a score on the current
- * process, and then restores the original one.
+ * Reports whether a negative OOM score can be set, as Guaranteed pods require. That needs CAP_SYS_RESOURCE on the host. It tries such a
+ * score on the current process, and then restores the original score.
  */
 export async function canLowerOomScore(): Promise<boolean> {
   const file = '/proc/self/oom_score_adj';
@@ -176,7 +179,7 @@ export async function canLowerOomScore(): Promise<boolean> {
   }
 }
 
-/** The configuration file of containerd. `hosts` is the folder with the settings of registries. Pure. */
+/** Returns the text of containerd's configuration file. `hosts` is the folder that contains the registry settings. Pure. */
 export function containerdConfig(
   folder: string,
   hosts: string,

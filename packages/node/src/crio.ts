@@ -22,7 +22,7 @@ const WITHOUT_LOW_SCORES = `for word; do
 done
 `;
 
-/** Writes CRI-O's configuration. The machine's own, in `/etc/crio`, is not read, because it may expect systemd. */
+/** Writes CRI-O's configuration. The machine's configuration in `/etc/crio` is not read, because it may expect systemd. */
 export async function prepareCrio(
   flags: NodeFlags,
   podCidr: string,
@@ -33,7 +33,7 @@ export async function prepareCrio(
   const cni = await prepareCni(flags, folder, podCidr);
   const forwarded = flags['registry-forward']?.split('=')[0]?.split(',') ?? [];
   const config = join(folder, 'crio.conf');
-  // CRI-O does not always pass its PATH on.
+  // Look up the full path of runc, because CRI-O does not always pass PATH to child processes.
   const runc = (await findProgram('runc')) ?? 'runc';
   const restriction = (await canLowerOomScore()) ? '' : WITHOUT_LOW_SCORES;
   await writeFiles('/', {
@@ -93,7 +93,10 @@ enable_nri = false
 `;
 }
 
-/** Registry settings in the format of containers-registries.conf. `plain` are registries without TLS. CIDRs cannot be expressed. Pure. */
+/**
+ * Returns the registry settings in containers-registries.conf format, which does not support CIDRs. `plain` lists the registries without
+ * TLS. Pure.
+ */
 export function registriesConfig(settings: EngineSettings, plain: readonly string[]): string {
   const { registryMirrors = [], insecureRegistries = [] } = settings;
   const insecure = new Set([

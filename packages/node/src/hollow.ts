@@ -7,6 +7,6 @@ export function hollowKubeletArguments(argv: readonly string[]): readonly string
   const flags = parseFlags(nodeFlags, { argv });
   if (flags.runtime !== 'hollow') throw new UsageError('only a hollow node can share a process');
   const [, ...words] = kubeletCommand(flags, { nodeIp: flags['node-ip'] ?? '127.0.0.1' }).args;
-  // Writing a pod's files would be most of a hollow pod's cost.
+  // Skip writing pod files, which would otherwise be most of a hollow pod's cost.
   return ['--hollow-pod-files=false', ...words];
 }

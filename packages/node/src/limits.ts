@@ -6,7 +6,9 @@ import { quantityValue } from '@kubelab/api/quantity';
 const CGROUPS = '/sys/fs/cgroup';
 const CPU_PERIOD_US = 100_000;
 
-/** The resources that a node may use, as files of its cgroup. `capacity` is the declared size: `cpu=4,memory=4Gi,pods=110`. Pure. */
+/**
+ * Returns the cgroup files and values that limit a node's resources. `capacity` is the declared size: `cpu=4,memory=4Gi,pods=110`. Pure.
+ */
 export function limitFiles(capacity: string, isUnified: boolean): [file: string, value: string][] {
   const declared = new Map(capacity.split(',').map((part) => part.split('=') as [string, string]));
   const cpu = quantityValue(declared.get('cpu') ?? '');

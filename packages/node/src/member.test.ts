@@ -8,7 +8,7 @@ import { eventually } from '@kubelab/component-base/testing';
 import { run } from '@kubelab/lab/processes';
 import { node } from './member.ts';
 
-/** The names of the nodes whose kubelets are children of this process. */
+/** Returns the names of the nodes whose kubelets are children of this process. */
 async function kubelets(): Promise<string[]> {
   const rows = await run(['ps', '-A', '-ww', '-o', 'ppid=', '-o', 'args=']);
   const own = new RegExp(`^ *${process.pid} .*--hostname-override=(\\S+)`, 'gm');

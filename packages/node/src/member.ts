@@ -45,7 +45,7 @@ export const node: ComponentOptions<typeof nodeFlags> = {
       const { program, args } = child;
       const words = program === undefined ? kubelabCommand(args) : { command: program, args };
       const argv0 = child.name === 'kubelet' ? child.name : undefined;
-      // The processes share a group, so that a node dies as a whole.
+      // The processes share a process group, so that killing the node kills all of them.
       manager.start(child.name, { ...words, argv0, env: child.env, sharesGroup: true });
     };
     // A hollow node shares the machine's environment, so it must not change any mounts, rules or settings.
@@ -94,7 +94,10 @@ export const node: ComponentOptions<typeof nodeFlags> = {
   },
 };
 
-/** The node also listens on its other networks, because the engine may forward published ports to any of them. */
+/**
+ * Returns the node's addresses. The listen addresses include its other networks, because the engine may forward published ports to any of
+ * them.
+ */
 function findAddresses(clusterCidr: string): ReturnType<typeof ownNodeAddresses> {
   const { own, otherAddresses } = ownInterfaces();
   const found = ownNodeAddresses(own, clusterCidr);
@@ -115,7 +118,7 @@ async function forwardRegistry(forward: string, log: Logger): Promise<() => Prom
   return () => balancer.stop();
 }
 
-/** Pods get the node's MTU if that is below 1500. `cni-bridge.sh` has the same rule. */
+/** Returns the MTU for pods: the node's MTU, but at most 1500. `cni-bridge.sh` uses the same rule. */
 async function podMtu(): Promise<number> {
   const own = Number(await readFile('/sys/class/net/eth0/mtu', 'utf8').catch(() => ''));
   return own > 0 && own < 1500 ? own : 1500;

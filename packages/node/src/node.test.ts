@@ -104,7 +104,7 @@ suite("a node's environment", () => {
   });
 });
 
-test('the node’s engine writes no firewall rules for either family', () => {
+test("the node's engine runs with iptables and ip6tables disabled", () => {
   const { args } = dockerdCommand({ 'data-dir': '/data' } as NodeFlags, '10.244.1.0/24,fd00:10:244:1::/64');
   assert.deepEqual(
     args.filter((word) => word.includes('tables')),

@@ -45,7 +45,7 @@ export async function prepareNode(flags: NodeFlags, log: Logger): Promise<NodeCg
   for (const stale of STALE_FILES) await rm(stale, { recursive: true, force: true });
   const cgroup = flags['cgroup-parent'];
   await makeWritable(cgroup === undefined, log);
-  // Each node has its own logs, which survive a restart.
+  // Mount /var/log from the data folder, so that each node has separate logs that survive a restart.
   await mkdir(join(flags['data-dir'], 'log'), { recursive: true });
   await run('mount', ['--rbind', join(flags['data-dir'], 'log'), '/var/log']).catch((error: unknown) => {
     log.warn('could not give the node its own log folder', { err: errorMessage(error) });
@@ -56,7 +56,7 @@ export async function prepareNode(flags: NodeFlags, log: Logger): Promise<NodeCg
   await bind(plugins, PLUGIN_DIR).catch((error: unknown) => {
     log.error('could not mount /var/lib/kubelet, which volume drivers need', { err: errorMessage(error) });
   });
-  // Makes mounts propagate to pods that ask for it. This is limited to the node.
+  // Enables mount propagation for pods that request it. This affects only the node.
   await run('mount', ['--make-rshared', '/']).catch((error: unknown) => {
     log.debug('could not enable mount propagation', { err: errorMessage(error) });
   });
@@ -112,7 +112,7 @@ const WAITING_MOUNTS = '/run/kubelab/mounts';
 
 /** Moves the staged mounts to their targets. A failure stops the node, because pods would otherwise write to the node's own files. */
 export async function placeMounts(mounts: readonly NodeMount[]): Promise<void> {
-  // Nested mounts come after their parents.
+  // Sort by path length, so that nested mounts come after their parents.
   const inOrder = [...mounts.entries()].toSorted(
     ([, a], [, b]) => a.containerPath.length - b.containerPath.length,
   );
@@ -157,7 +157,9 @@ async function makeWritable(ownsCgroups: boolean, log: Logger): Promise<void> {
   }
 }
 
-/** With cgroup v2, processes may only be in leaf groups. They are moved into one before controllers are delegated. */
+/**
+ * Delegates the cgroup v2 controllers. It first moves all processes into a leaf cgroup, because cgroup v2 allows processes only in leaves.
+ */
 export async function delegateUnified(log: Logger, root = CGROUPS): Promise<void> {
   const available = await readFile(join(root, 'cgroup.controllers'), 'utf8').catch(() => undefined);
   if (available === undefined) return;
@@ -185,7 +187,7 @@ async function emptyRootGroup(root: string): Promise<void> {
   const pids = (await readFile(join(root, 'cgroup.procs'), 'utf8')).trim().split('\n');
   await mkdir(join(root, 'init'), { recursive: true });
   for (const pid of pids) {
-    // The process may have exited in the meantime.
+    // Ignore errors, because the process may have exited in the meantime.
     await writeFile(join(root, 'init', 'cgroup.procs'), pid).catch(() => undefined);
   }
 }

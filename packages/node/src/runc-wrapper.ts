@@ -7,8 +7,9 @@ export interface NodeCgroups {
 }
 
 /**
- * The script that containerd runs instead of runc, or undefined if none is needed. containerd gives every container a cgroup path and CPU
- * settings, and only its 1.x versions have an option to disable that, so the script removes them from the container's `config.json`.
+ * Returns the script that containerd runs instead of runc, or undefined if none is needed. containerd gives every container a cgroup path
+ * and CPU settings, and only its 1.x versions have an option to disable that, so the script removes them from the container's
+ * `config.json`.
  */
 export function runcWrapper({ isWritable, missing }: NodeCgroups): string | undefined {
   if (!missing.includes('cpu')) return undefined;

@@ -107,7 +107,7 @@ test('a request whose group uses an unsupported string type is neither approved 
   await assert.rejects(signCertificateRequest(authority, request, CLIENT), /unsupported string type/);
 });
 
-test('alternative names that an approver does not see are not signed', async () => {
+test('subject alternative names that the approver cannot see are omitted from the signed certificate', async () => {
   const names = new library.SubjectAlternativeNameExtension([
     { type: 'dns', value: 'a.example' },
     { type: 'upn', value: 'admin@example' },

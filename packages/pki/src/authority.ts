@@ -26,7 +26,7 @@ export interface CertificateRequest {
   readonly dnsNames?: readonly string[];
   readonly ipAddresses?: readonly string[];
   readonly usages: readonly ('server' | 'client')[];
-  /** Default: one year, as kubeadm's. */
+  /** Defaults to one year, as in kubeadm. */
   readonly validDays?: number;
 }
 
@@ -62,7 +62,7 @@ const VERSION_3 = der.tagged(TAG.version, der.integer(Buffer.of(2)));
 const SIGNS = der.bitString(Buffer.of(0b1000_0000), 7);
 const SIGNS_CERTIFICATES = der.bitString(Buffer.of(0b1000_0110), 1);
 
-/** A self-signed certificate authority (ECDSA P-256). */
+/** Creates a self-signed certificate authority (ECDSA P-256). */
 export async function createAuthority(commonName: string, nowMs: number): Promise<KeyPair> {
   const own = newParty(commonName, []);
   return certify(own, own, validity(nowMs, AUTHORITY_DAYS), [
@@ -72,7 +72,7 @@ export async function createAuthority(commonName: string, nowMs: number): Promis
   ]);
 }
 
-/** A certificate signed by `authority`, with a key of its own. */
+/** Generates a new key and issues a certificate for it, signed by `authority`. */
 export async function issueCertificate(
   authority: KeyPair,
   request: CertificateRequest,
@@ -101,8 +101,8 @@ export async function issueCertificate(
 }
 
 /**
- * The key pair that signs service account tokens, in PEM: private PKCS #8 and public SPKI. kubeadm uses RSA 2048 (RS256); P-256
- * (ES256) is much faster to generate.
+ * Generates the key pair that signs service account tokens, in PEM (PKCS #8 private key, SPKI public key). kubeadm uses RSA 2048 (RS256);
+ * P-256 (ES256) is much faster to generate.
  */
 export async function createServiceAccountKeys(
   type: 'rsa' | 'ec' = 'rsa',
@@ -114,7 +114,7 @@ export async function createServiceAccountKeys(
   };
 }
 
-/** 63 random bits, so that the number is positive in DER. */
+/** Returns a random serial number. It has 63 bits, so that it is positive in DER. */
 export function serialNumber(): Buffer {
   const bytes = randomBytes(8);
   bytes[0] = (bytes[0] ?? 0) & 0x7f || 1;
@@ -157,7 +157,10 @@ function nameOf(commonName: string, organizations: readonly string[]): Buffer {
   );
 }
 
-/** Node does not expose a certificate's subject in DER. For kubelab's own CAs the name is re-encoded; other CAs need the X.509 library. */
+/**
+ * Returns a CA's DER-encoded name and its keys. Node does not expose the subject in DER, so the name is re-encoded for kubelab's own CAs,
+ * and read with the X.509 library for other CAs.
+ */
 const partyOf = oncePer(async ({ cert, key }: KeyPair): Promise<Party> => {
   const { subject, publicKey, raw } = new X509Certificate(cert);
   const party = {
@@ -170,7 +173,7 @@ const partyOf = oncePer(async ({ cert, key }: KeyPair): Promise<Party> => {
   return { ...party, name: Buffer.from(new library.X509Certificate(cert).subjectName.toArrayBuffer()) };
 });
 
-/** The SHA-1 of the key's point in uncompressed form (RFC 5280, 4.2.1.2). */
+/** Returns the SHA-1 hash of the public key's uncompressed EC point (RFC 5280, 4.2.1.2). */
 function keyIdentifier({ publicKey }: Party): Buffer {
   const { x = '', y = '' } = publicKey.export({ format: 'jwk' });
   return createHash('sha1').update(Buffer.of(4)).update(x, 'base64url').update(y, 'base64url').digest();
@@ -184,7 +187,7 @@ function extension(id: Buffer, value: Buffer): Buffer {
   return der.sequence(id, der.octetString(value));
 }
 
-/** A critical extension, which a verifier must understand in order to accept the certificate. */
+/** Encodes a critical extension, which a verifier must understand in order to accept the certificate. */
 function critical(id: Buffer, value: Buffer): Buffer {
   return der.sequence(id, der.TRUE, der.octetString(value));
 }

@@ -47,8 +47,8 @@ const EXTENDED_USAGES: Readonly<Record<string, string>> = {
 };
 
 /**
- * Signs the certificate (PEM) that the request asks for: its subject, names and key, but with the usages of the API object and the lifetime
- * that the signer chooses. Throws an Error if the request is not signed by its own key.
+ * Issues a PEM certificate for a CSR. The subject, names and key come from the CSR, the usages from the API object, and the lifetime from
+ * the signer. Throws an Error if the CSR is not signed with its own key.
  */
 export async function signCertificateRequest(
   authority: KeyPair,
@@ -110,7 +110,10 @@ export async function createCertificateRequest(wanted: {
   };
 }
 
-/** As in Kubernetes, only these four types of subject alternative names are signed, because approvers do not see other types. */
+/**
+ * Returns the subject alternative names to sign. As in Kubernetes, only these four types are included, because approvers do not see other
+ * types.
+ */
 function generalNames({
   dnsNames = [],
   emailAddresses = [],

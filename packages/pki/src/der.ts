@@ -8,7 +8,7 @@ export function tagged(tag: number, ...parts: readonly Uint8Array[]): Buffer {
 }
 
 export const TRUE = tagged(0x01, Buffer.of(0xff));
-/** The first bit of `bytes` is the sign. */
+/** Encodes an INTEGER. The first bit of `bytes` is the sign. */
 export const integer = (bytes: Uint8Array) => tagged(0x02, bytes);
 export const bitString = (bytes: Uint8Array, unusedBits = 0) => tagged(0x03, Buffer.of(unusedBits), bytes);
 export const octetString = (bytes: Uint8Array) => tagged(0x04, bytes);
@@ -24,12 +24,12 @@ export function objectId(dotted: string): Buffer {
   return tagged(0x06, Buffer.from(bytes));
 }
 
-/** A PrintableString if the text fits into one, and a UTF8String otherwise. */
+/** Encodes the text as a PrintableString if its characters allow that, and as a UTF8String otherwise. */
 export function text(value: string): Buffer {
   return tagged(/^[A-Za-z0-9 '()+,\-./:=?]*$/.test(value) ? 0x13 : 0x0c, Buffer.from(value));
 }
 
-/** RFC 5280 requires a UTCTime, with a two-digit year, until the end of 2049, and a GeneralizedTime after that. */
+/** Encodes a time as RFC 5280 requires: as a UTCTime, with a two-digit year, until the end of 2049, and as a GeneralizedTime after that. */
 export function time(ms: number): Buffer {
   const digits = new Date(ms).toISOString().replaceAll(/[-:T]|\.\d+/g, '');
   return digits < '2050' ? tagged(0x17, Buffer.from(digits.slice(2))) : tagged(0x18, Buffer.from(digits));

@@ -9,7 +9,7 @@ type Credentials =
   | { readonly token: string };
 
 interface ClusterAccess {
-  /** Names the cluster and the context. */
+  /** The name of both the cluster and the context. */
   readonly cluster: string;
   readonly server: string;
   readonly user: string;
@@ -22,7 +22,10 @@ interface ClusterAccess {
 
 export type KubeconfigInput = ClusterAccess & Credentials;
 
-/** A kubeconfig with all certificates and keys embedded, as JSON: that is valid YAML, and can be read without a YAML parser. */
+/**
+ * Returns a kubeconfig with all certificates and keys embedded. It is formatted as JSON, which is valid YAML but can be read without a YAML
+ * parser.
+ */
 export function kubeconfigText(input: KubeconfigInput): string {
   const context = `${input.user}@${input.cluster}`;
   const config = {

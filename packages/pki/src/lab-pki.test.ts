@@ -118,7 +118,7 @@ suite('lab PKI', () => {
     assert.equal(await read('members/node-1/kubelet.conf'), before);
   });
 
-  test('a TLS server with client authentication accepts the issued pair and sees its name', async () => {
+  test('a TLS server that requires client certificates accepts an issued certificate and reads its CN', async () => {
     const server = createServer(
       {
         cert: await read('members/apiserver-1/pki/apiserver.crt'),

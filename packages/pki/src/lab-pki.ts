@@ -21,7 +21,7 @@ export interface PkiPlan {
   readonly areNodesHollow?: boolean | undefined;
   /** The server URL in the administrator's kubeconfig, which points to the load balancer on loopback. */
   readonly publicServer: string;
-  /** URLs that members use in their kubeconfigs; components may override them by `--master`. */
+  /** The server URL in the members' kubeconfigs. Components may override it with `--master`. */
   readonly internalServer: string;
   /** First address of the service range, at which pods reach the API. */
   readonly apiServiceIp: string;
@@ -213,7 +213,10 @@ function asClient(commonName: string, ...organizations: string[]): CertificateRe
   return { commonName, organizations, usages: ['client'] };
 }
 
-/** A serving certificate for the names of the component and its node, loopback (for published ports), and any fixed addresses. */
+/**
+ * Returns the request for a serving certificate that covers the component's name, its node's name, loopback (for published ports), and any
+ * fixed addresses.
+ */
 function asServer(
   member: PkiMember,
   dnsNames: string[] = [],

@@ -5,7 +5,7 @@ import type * as Library from './certificate-request.ts';
 /** The contents of a PKCS #10 request. */
 export type RequestedCertificate = Omit<CertificateRequest, 'publicKey' | 'signatureProblem'>;
 
-/** Throws an Error if the text is not a certificate request. */
+/** Parses a PEM certificate request. Throws an Error if the text is not one. */
 export function certificateRequestOf(pem: string): RequestedCertificate {
   const { commonName, organizations, dnsNames, ipAddresses, emailAddresses, uris } =
     certificateRequestOfPem(pem);

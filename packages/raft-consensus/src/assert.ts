@@ -13,7 +13,7 @@ export function assert(condition: boolean, invariant: string, message: string): 
   if (!condition) throw new RaftInvariantError(invariant, message);
 }
 
-/** For the `default` of an exhaustive switch. */
+/** Always throws. Call it in the `default` case of an exhaustive switch. */
 export function unreachable(value: never): never {
   throw new RaftInvariantError('EXHAUSTIVE', `unexpected ${JSON.stringify(value)}`);
 }

@@ -18,7 +18,7 @@ export interface ConfChangeStep {
  */
 export type ConfTransition = 'auto' | 'joint-implicit' | 'joint-explicit';
 
-/** The content of a `conf-change` entry. A change without steps leaves the joint configuration. */
+/** The content of a `conf-change` entry. A change without steps exits the joint configuration. */
 export interface ConfChange {
   readonly transition: ConfTransition;
   readonly steps: readonly ConfChangeStep[];
@@ -32,12 +32,12 @@ export function confChange(steps: readonly ConfChangeStep[], context = ''): Conf
   return { transition: 'auto', steps, context };
 }
 
-/** Encodes as UTF-8 JSON, because configuration changes are rare and this keeps them readable in the log. */
+/** Encodes the change as UTF-8 JSON, because configuration changes are rare and JSON keeps them readable in the log. */
 export function encodeConfChange(change: ConfChange): Uint8Array {
   return new TextEncoder().encode(JSON.stringify(change));
 }
 
-/** Throws `ConfChangeError` if `data`, which may come from another member, is not a configuration change. */
+/** Decodes a configuration change. Throws `ConfChangeError` if `data`, which may come from another member, is not a valid change. */
 export function decodeConfChange(data: Uint8Array): ConfChange {
   try {
     const change = JSON.parse(new TextDecoder().decode(data)) as ConfChange;
@@ -60,12 +60,12 @@ export function isLearner(conf: ConfState, node: NodeId): boolean {
   return conf.learners.includes(node);
 }
 
-/** All members that the leader replicates to. */
+/** Returns all voters and learners, which are the members that the leader replicates to. */
 export function membersOf(conf: ConfState): NodeId[] {
   return [...new Set([...conf.voters, ...conf.votersOutgoing, ...conf.learners, ...conf.learnersNext])];
 }
 
-/** Why a change cannot be applied to a configuration. */
+/** Thrown when a change cannot be applied to a configuration. */
 export class ConfChangeError extends Error {
   override readonly name = 'ConfChangeError';
 }
@@ -108,7 +108,7 @@ function left(conf: ConfState): ConfState {
   return confOf(conf.voters, [...conf.learners, ...conf.learnersNext]);
 }
 
-/** RAFT-14: voters and learners are disjoint, and only a joint configuration has outgoing parts. */
+/** RAFT-14: asserts that voters and learners are disjoint, and that only a joint configuration has outgoing members. */
 export function checkConf(conf: ConfState): void {
   for (const learner of conf.learners) {
     assert(!isVoter(conf, learner), 'RAFT-14', `${learner} is both a voter and a learner`);

@@ -66,7 +66,7 @@ export const defaultConfig: Omit<RaftConfig, 'id'> = {
 /** The id is the only setting without a default. */
 export type RaftOptions = Pick<RaftConfig, 'id'> & Partial<Omit<RaftConfig, 'id'>>;
 
-/** Fills in the defaults. Throws a `RangeError` that names any invalid setting. */
+/** Fills in the defaults. If a setting is invalid, throws a `RangeError` that includes its name. */
 export function raftConfig(options: RaftOptions): RaftConfig {
   const config: RaftConfig = { ...defaultConfig, ...options };
   if (config.id === '') throw new RangeError('id must not be empty');

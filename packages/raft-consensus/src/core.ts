@@ -69,7 +69,7 @@ export class Core {
     return this.config.id;
   }
 
-  /** Only the leader's code may call this. */
+  /** Returns the leader-only state. Throws if this member is not the leader. */
   leadership(): Leadership {
     assert(this.leading !== undefined, 'RAFT-1', `${this.id} is not the leader`);
     return this.leading;
@@ -80,12 +80,12 @@ export class Core {
     else this.messages.push(message);
   }
 
-  /** False for learners, and while a snapshot is still to be restored. */
+  /** Reports whether this member may campaign. Returns false for learners, and while a snapshot is waiting to be restored. */
   isPromotable(): boolean {
     return isVoter(this.conf, this.id) && this.log.applied >= this.log.snapshotIndex;
   }
 
-  /** RAFT-1: at most one vote per term. */
+  /** Records this member's vote. RAFT-1: at most one vote per term. */
   castVote(to: NodeId): void {
     assert(
       this.vote === undefined || this.vote === to,
@@ -101,7 +101,7 @@ export class Core {
     this.leader = leader;
   }
 
-  /** A pre-vote changes neither the term nor the vote, so nothing has to be written (thesis §9.6). */
+  /** Becomes a pre-candidate. A pre-vote changes neither the term nor the vote, so nothing has to be persisted (thesis §9.6). */
   becomePreCandidate(): void {
     assert(this.role !== 'leader', 'RAFT-1', 'a leader does not campaign');
     this.#enterTerm(this.term);
@@ -124,7 +124,7 @@ export class Core {
     this.leading = leading;
   }
 
-  /** RAFT-2: terms never decrease. Also resets the state for every role change. */
+  /** Sets the term and resets the role-specific state. Called for every role change. RAFT-2: terms never decrease. */
   #enterTerm(term: number): void {
     assert(term >= this.term, 'RAFT-2', `term decreases from ${this.term} to ${term}`);
     if (term > this.term) {

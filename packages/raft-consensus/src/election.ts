@@ -6,7 +6,7 @@ import type { PreVoteMessage, PreVoteResponseMessage, VoteMessage, VoteResponseM
 import { voteResult } from './quorum.ts';
 import type { NodeId } from './types.ts';
 
-/** How a campaign begins: `transfer` means the leader asked for it. */
+/** How a campaign begins. `transfer` is a campaign that the leader requested for a leadership transfer. */
 export type CampaignType = 'pre-vote' | 'election' | 'transfer';
 
 export function tickElection(core: Core): void {
@@ -59,7 +59,10 @@ export function recordVote(core: Core, voter: NodeId, granted: boolean): void {
   else startLeading(core);
 }
 
-/** Within its leader's lease, a member neither votes nor adopts a candidate's term. */
+/**
+ * Reports whether a vote request must be ignored because the leader's lease is still valid. During the lease, a member neither votes nor
+ * adopts a candidate's term.
+ */
 export function refusesWithinLease(core: Core, message: VoteMessage | PreVoteMessage): boolean {
   if (message.type === 'vote' && message.isTransfer) return false;
   return (
@@ -75,7 +78,7 @@ export function handleVote(core: Core, message: VoteMessage): void {
     core.castVote(message.from);
     core.electionElapsed = 0;
   }
-  // Learners answer too: the candidate may already know that a learner was promoted before that learner does.
+  // Learners also respond, because the candidate may learn of a learner's promotion before the learner does.
   answerVote(core, message, 'vote-response', core.term, granted);
 }
 // #endregion
@@ -92,7 +95,7 @@ export function handlePreVote(core: Core, message: PreVoteMessage): void {
   answerVote(core, message, 'pre-vote-response', term, granted);
 }
 
-/** Also answers candidates of an earlier term. */
+/** Rejects a pre-vote request. Also used for candidates from an earlier term. */
 export function refusePreVote(core: Core, message: PreVoteMessage): void {
   answerVote(core, message, 'pre-vote-response', core.term, false);
 }
@@ -108,7 +111,7 @@ function answerVote(
   core.send({ type, from: core.id, to, term, granted, commit, commitTerm: core.log.termAt(commit) ?? 0 });
 }
 
-/** If this log contains an entry that a voter knows to be committed, that entry is committed here too, regardless of the term. */
+/** Advances the commit index to the voter's commit index if this log contains the same entry, whichever term that entry is from. */
 export function learnCommit(
   core: Core,
   { commit, commitTerm }: VoteResponseMessage | PreVoteResponseMessage,

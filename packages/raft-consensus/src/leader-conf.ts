@@ -5,7 +5,7 @@ import { commitByQuorum, proposeAsLeader } from './leader.ts';
 import { answerConfirmedReads } from './leader-reads.ts';
 import { trackMembers } from './replication.ts';
 
-/** `core.conf` is the new configuration, just applied. */
+/** Updates the leader's state after a new configuration has been applied to `core.conf`. */
 export function confChanged(core: Core): void {
   const leading = core.leadership();
   // A new member is sent the last entry immediately, and its response shows where to start. Until it responds it counts as active, so that

@@ -53,7 +53,7 @@ export function stepLeader(core: Core, message: Message): void {
     case 'commit':
     case 'snapshot':
       return assert(false, 'RAFT-1', `two leaders in term ${core.term}: ${core.id} and ${message.from}`);
-    // Late answers to this leader's own campaign, and messages that only concern followers.
+    // Ignore late responses to this leader's own campaign, and messages that only concern followers.
     case 'vote':
     case 'vote-response':
     case 'pre-vote':
@@ -90,7 +90,7 @@ export function tickLeader(core: Core): void {
 }
 // #endregion
 
-/** True if a majority has sent a message since the last call. Also starts the next period. */
+/** Reports whether a majority has sent a message since the last call, and resets the activity flags for the next period. */
 function isQuorumActive(core: Core): boolean {
   const { progress } = core.leadership();
   const isActive = (id: NodeId): boolean => id === core.id || progress.get(id)?.isRecentlyActive === true;
@@ -117,7 +117,10 @@ export function proposeAsLeader(core: Core, type: EntryType, data: Uint8Array): 
   return 'accepted';
 }
 
-/** Whether the change is valid for the current configuration. No other change is pending, so this is the one it will be applied to. */
+/**
+ * Reports whether the change is valid for the current configuration. No other change is pending, so the configuration will be the same when
+ * the change is applied.
+ */
 function fitsConf(core: Core, data: Uint8Array): boolean {
   try {
     nextConf(core.conf, decodeConfChange(data));
@@ -129,8 +132,8 @@ function fitsConf(core: Core, data: Uint8Array): boolean {
 }
 
 /**
- * RAFT-3: a leader only ever appends to its log. The entry is sent with the next Ready, together with everything that
- * is proposed until then.
+ * Appends a new entry to the leader's log. RAFT-3: a leader only ever appends. The entry is sent with the next Ready, together with
+ * everything that is proposed until then.
  */
 function appendOwn(core: Core, type: EntryType, data: Uint8Array): void {
   const leading = core.leadership();
@@ -140,7 +143,7 @@ function appendOwn(core: Core, type: EntryType, data: Uint8Array): void {
 }
 
 /**
- * The driver has made the leader's log durable up to `log.stable`. Only now does the leader's own copy count
+ * Called when the driver has made the leader's log durable up to `log.stable`. Only then does the leader's own copy count toward the quorum
  * (RAFT-8).
  */
 export function ownLogWritten(core: Core): void {

@@ -32,7 +32,7 @@ const conflicts: [string, number[], number[], number, number[]][] = [
   ['an empty append changes nothing', [1, 1, 2], [], 1, [1, 1, 2]],
 ];
 for (const [name, before, sent, prev, want] of conflicts) {
-  test(`RAFT-7 following a leader: ${name}`, () => {
+  test(`RAFT-7 appending a leader's entries: ${name}`, () => {
     const log = logOf(before);
     const matched = log.follow(
       prev,

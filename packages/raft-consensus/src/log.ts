@@ -62,7 +62,7 @@ export class RaftLog {
     return this.#entries.at(-1)?.term ?? this.snapshotTerm;
   }
 
-  /** The term of an entry; undefined if it is compacted or does not exist yet. */
+  /** Returns the term of an entry, or undefined if the entry is compacted or does not exist yet. */
   termAt(index: number): number | undefined {
     if (index === this.snapshotIndex) return this.snapshotTerm;
     return this.#entries[index - this.snapshotIndex - 1]?.term;
@@ -72,7 +72,10 @@ export class RaftLog {
     return this.termAt(index) === term;
   }
 
-  /** Raft §5.4.1: the later last term wins, then the longer log. */
+  /**
+   * Reports whether the given log is at least as up to date as this one. The last terms are compared first, and then the lengths (Raft
+   * §5.4.1).
+   */
   isUpToDate(lastIndex: number, lastTerm: number): boolean {
     return lastTerm > this.lastTerm || (lastTerm === this.lastTerm && lastIndex >= this.lastIndex);
   }
@@ -91,7 +94,7 @@ export class RaftLog {
     return this.#entries.slice(start, end);
   }
 
-  /** Bytes of data in from..to (inclusive). */
+  /** Returns the total data size in bytes of the entries from..to (inclusive). */
   bytesOf(from: number, to: number): number {
     let bytes = 0;
     for (let i = from; i <= to; i++) bytes += this.#entries[i - this.snapshotIndex - 1]?.data.length ?? 0;
@@ -120,7 +123,7 @@ export class RaftLog {
     return prevIndex + entries.length;
   }
 
-  /** RAFT-5: the commit index never decreases or passes the end of the log. */
+  /** Advances the commit index. RAFT-5: it never decreases or passes the end of the log. */
   commitTo(index: number): void {
     if (index <= this.commit) return;
     assert(index <= this.lastIndex, 'RAFT-5', `commit ${index} is beyond the log ${this.lastIndex}`);
@@ -143,7 +146,7 @@ export class RaftLog {
     return { index: low, term: this.termAt(low) ?? 0 };
   }
 
-  /** Whether a configuration change is committed but not yet applied. */
+  /** Reports whether a configuration change is committed but not yet applied. */
   hasUnappliedConf(): boolean {
     return this.#confIndexes.some((index) => index > this.applied && index <= this.commit);
   }
@@ -173,7 +176,7 @@ export class RaftLog {
     this.#confIndexes = this.#confIndexes.filter((conf) => conf > index);
   }
 
-  /** Hands out everything not yet given to the driver for writing. */
+  /** Returns the entries that have not yet been passed to the driver for writing, and records the pending write. */
   takeUnwritten(): { entries: Entry[]; write: LogWrite } {
     const entries = this.offered < this.lastIndex ? this.slice(this.offered + 1, this.lastIndex) : [];
     this.offered = this.lastIndex;
@@ -189,7 +192,7 @@ export class RaftLog {
     assert(this.stable <= this.offered, 'RAFT-8', `stable ${this.stable} is beyond offered ${this.offered}`);
   }
 
-  /** Hands out committed entries not yet given to the driver for applying (RAFT-6: each once, in order). */
+  /** Returns the committed entries that have not yet been passed to the driver for applying. RAFT-6: each is returned once, in order. */
   takeCommitted(bytesMax: number): Entry[] {
     if (this.applying >= this.commit) return [];
     const entries = this.slice(this.applying + 1, this.commit, bytesMax);

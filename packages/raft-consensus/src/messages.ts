@@ -33,7 +33,7 @@ export interface AppendResponseMessage extends Envelope {
   readonly hintTerm: number;
 }
 
-/** `round` numbers the leader's read-index rounds; a response confirms that and all earlier rounds. */
+/** A heartbeat from the leader. `round` is the number of its read-index round; a response confirms that round and all earlier ones. */
 export interface HeartbeatMessage extends Envelope {
   readonly type: 'heartbeat';
   readonly commit: number;
@@ -64,7 +64,7 @@ export interface SnapshotMessage extends Envelope {
   readonly snapshot: Snapshot;
 }
 
-/** `isTransfer`: the leader asked for this election, so voters ignore the lease and the leader that they know. */
+/** A vote request. If `isTransfer` is set, the leader requested this election, so voters ignore their current leader and its lease. */
 export interface VoteMessage extends Envelope {
   readonly type: 'vote';
   readonly lastIndex: number;
@@ -83,7 +83,7 @@ export interface VoteResponseMessage extends Envelope {
   readonly commitTerm: number;
 }
 
-/** "Would you vote for me in `term`?" — asked before any term is raised (thesis §9.6). */
+/** Asks whether the receiver would vote for the sender in `term`, before any member increases its term (thesis §9.6). */
 export interface PreVoteMessage extends Envelope {
   readonly type: 'pre-vote';
   readonly lastIndex: number;
@@ -97,7 +97,7 @@ export interface PreVoteResponseMessage extends Envelope {
   readonly commitTerm: number;
 }
 
-/** Leader to transferee: campaign now. */
+/** Sent by the leader to make the transferee campaign immediately. */
 export interface TimeoutNowMessage extends Envelope {
   readonly type: 'timeout-now';
 }
@@ -115,7 +115,7 @@ export interface ProposeMessage extends Envelope {
   readonly data: Uint8Array;
 }
 
-/** A follower asks for the index at which it may read. */
+/** Sent by a follower to request a read index from the leader. */
 export interface ReadIndexMessage extends Envelope {
   readonly type: 'read-index';
   readonly context: ReadContext;
@@ -147,9 +147,9 @@ export type Message =
 export type MessageType = Message['type'];
 
 /**
- * Whether a message must wait until the state that it reports is on disk (RAFT-8). `Ready` keeps the two kinds apart. Vote requests wait
- * too, although the paper does not require it: a candidate that crashed before its term and log were durable would ask for the same term
- * again, with a shorter log, and collect the votes given to the longer one.
+ * Reports whether a message must wait until the state that it describes is on disk (RAFT-8). `Ready` lists such messages separately. Vote
+ * requests wait too, although the paper does not require it: a candidate that crashed before its term and log were durable would campaign
+ * in the same term again, with a shorter log, and collect the votes given to the longer log.
  */
 export function mustWaitForWrite(message: Message): boolean {
   switch (message.type) {

@@ -13,7 +13,7 @@ function roleOf(lone: SingleMember): Role {
 
 // §5.3 log replication
 
-test('§5.3 an entry commits when a majority has it, and is applied then', () => {
+test('§5.3 an entry is committed and applied once a majority has replicated it', () => {
   const lone = new SingleMember(bare).elected();
   lone.settle();
   lone.acknowledge('2', 1);
@@ -279,7 +279,7 @@ test('§7 a joining node accepts a snapshot from before it was added, and only c
   assert.equal(roleOf(lone), 'follower');
 });
 
-test('§7 while a snapshot waits to be restored, its receiver does not campaign', () => {
+test('§7 a member does not campaign while a received snapshot is waiting to be restored', () => {
   const lone = new SingleMember({ ...bare, electionTicks: 5 });
   const metadata = { index: 9, term: 2, conf: confOf(['1', '2', '3']) };
   lone.step({ type: 'snapshot', from: '2', term: 3, snapshot: { metadata } });
@@ -340,7 +340,7 @@ test('§8 with lease reads, a leader responds immediately and forgetLeader has n
 
 // start-up
 
-test('RAFT-5 a stored commit beyond the stored log is rejected', () => {
+test('RAFT-5 a stored commit index beyond the end of the stored log is rejected', () => {
   assert.throws(() => new SingleMember({ logTerms: [1], hardState: { commit: 2 } }), /RAFT-5/);
 });
 

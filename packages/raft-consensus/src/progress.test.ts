@@ -4,7 +4,7 @@ import { Inflights, Progress } from './progress.ts';
 
 const limits = { messagesMax: 3, bytesMax: 100 };
 
-test('RAFT-11 the window is limited by messages and by bytes, and accepts nothing when full', () => {
+test('RAFT-11 the in-flight window limits both messages and bytes, and rejects additions when full', () => {
   const byCount = new Inflights(limits);
   for (const index of [1, 2, 3]) byCount.add(index, 1);
   assert.ok(byCount.isFull());
@@ -27,7 +27,7 @@ test("the window's counts stay correct over a long stream of appends", () => {
   assert.equal(window.count, 2);
 });
 
-test('a probing member is sent one append at a time', () => {
+test('a follower in the probe state is sent one append at a time', () => {
   const progress = new Progress(0, 5, limits);
   progress.sentEntries(3, 30);
   assert.ok(progress.isPaused());

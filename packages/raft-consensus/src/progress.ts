@@ -27,7 +27,10 @@ export class Inflights {
     return this.#queue.length - this.#head;
   }
 
-  /** The last append may exceed the byte limit, because the limit is checked before sending and appends are not split. */
+  /**
+   * Reports whether the window is full. The last append may exceed the byte limit, because the limit is checked before sending and appends
+   * are not split.
+   */
   isFull(): boolean {
     return this.count >= this.#limits.messagesMax || this.#bytes >= this.#limits.bytesMax;
   }
@@ -68,7 +71,7 @@ export class Progress {
   sentCommit = 0;
   /** The last read-index round that this member has confirmed. */
   ackedRound = 0;
-  /** The snapshot's index while one is in progress. */
+  /** The index of the snapshot that is being sent to this member, if any. */
   pendingSnapshot = 0;
   isRecentlyActive = false;
   /** True if an append was sent since the last heartbeat was due: the member then needs no heartbeat. */
@@ -127,7 +130,7 @@ export class Progress {
     }
   }
 
-  /** Notes that the member has all entries up to `index`. Returns false if that was already known. */
+  /** Records that the member has all entries up to `index`. Returns false if that was already known. */
   updateTo(index: number): boolean {
     if (index <= this.match) return false;
     this.match = index;
@@ -137,7 +140,8 @@ export class Progress {
   }
 
   /**
-   * Notes that the append after `rejected` did not match; `hint` is where the logs may match. Returns false if the response is outdated.
+   * Lowers `next` after the member rejected the append that follows index `rejected`. `hint` is where the logs may match. Returns false if
+   * the response is outdated.
    */
   decreaseNext(rejected: number, hint: number): boolean {
     if (this.state === 'replicate') {

@@ -9,7 +9,7 @@ const IDS = ['a', 'b', 'c', 'd', 'e', 'f', 'g'];
 const someIds = (minLength: number): fc.Arbitrary<string[]> => fc.subarray(IDS, { minLength });
 const halves = fc.record({ voters: someIds(1), votersOutgoing: someIds(0) });
 
-/** The definition itself: the greatest index that a majority of each half has reached. */
+/** A reference implementation: returns the greatest index that a majority in each half of the configuration has reached. */
 function naiveIndex(conf: { voters: string[]; votersOutgoing: string[] }, at: Map<string, number>): number {
   for (let index = 20; index > 0; index--) {
     const isReached = [conf.voters, conf.votersOutgoing]
@@ -20,7 +20,7 @@ function naiveIndex(conf: { voters: string[]; votersOutgoing: string[] }, at: Ma
   return 0;
 }
 
-/** The result is only final if it is the same however the remaining voters vote. */
+/** A reference implementation of the vote result, which is final only if the remaining voters cannot change it. */
 function naiveVote(
   conf: { voters: string[]; votersOutgoing: string[] },
   votes: Map<string, boolean>,
@@ -33,7 +33,7 @@ function naiveVote(
   return wins(true) ? 'pending' : 'lost';
 }
 
-test('the quorum index is the highest index that a majority of each half has reached', () => {
+test('the quorum index is the highest index that a majority in both halves of a joint config has reached', () => {
   fc.assert(
     fc.property(halves, fc.array(fc.nat(20), { minLength: 7, maxLength: 7 }), (conf, indexes) => {
       const at = new Map(IDS.map((id, i) => [id, indexes[i] ?? 0]));

@@ -8,7 +8,7 @@ export type VoteResult = 'won' | 'lost' | 'pending';
 
 type Halves = Pick<ConfState, 'voters' | 'votersOutgoing'>;
 
-/** The highest index that a quorum has reached. `reached(id)` returns the index of each voter. */
+/** Returns the highest index that a quorum has reached. `reached(id)` returns the index of each voter. */
 export function quorumIndex(conf: Halves, reached: (id: NodeId) => number): number {
   const incoming = majorityIndex(conf.voters, reached);
   if (conf.votersOutgoing.length === 0) return incoming;

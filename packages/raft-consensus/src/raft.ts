@@ -55,12 +55,13 @@ export class Raft {
     return this.#core.config;
   }
 
-  // These are read for each request. `status()` has them too, but builds the progress of all members each time.
+  // These getters are called for every request. `status()` returns the same values, but also builds the progress of all members on each
+  // call.
   get term(): number {
     return this.#core.term;
   }
 
-  /** Undefined if no leader is known. */
+  /** Returns the leader's ID, or undefined if no leader is known. */
   get leader(): NodeId | undefined {
     return this.#core.leader;
   }
@@ -95,7 +96,7 @@ export class Raft {
     return propose(this.#core, 'normal', data);
   }
 
-  /** Only one change may be pending. The next one is accepted once this one is applied. */
+  /** Proposes a configuration change. Only one may be pending, so further changes are rejected until it is applied. */
   proposeConfChange(change: ConfChange): ProposalOutcome {
     return propose(this.#core, 'conf-change', encodeConfChange(change));
   }
@@ -150,7 +151,7 @@ export class Raft {
     if (progress?.state === 'replicate' && id !== this.id) progress.becomeProbe();
   }
 
-  /** Reports whether the snapshot for `id` was delivered. */
+  /** The driver calls this to report whether the snapshot for `id` was delivered. */
   reportSnapshot(id: NodeId, ok: boolean): void {
     const progress = this.#core.leading?.progress.get(id);
     if (progress?.state !== 'snapshot') return;
@@ -168,7 +169,7 @@ export class Raft {
     this.#core.log.compact(index);
   }
 
-  /** True when `ready()` would return something. */
+  /** Reports whether `ready()` would return a Ready. */
   hasReady(): boolean {
     return this.#readies.hasReady();
   }
@@ -188,12 +189,12 @@ export class Raft {
     this.#readies.advance(ready);
   }
 
-  /** The term of an entry; undefined if it is compacted or does not exist yet. */
+  /** Returns the term of an entry, or undefined if the entry is compacted or does not exist yet. */
   termAt(index: number): number | undefined {
     return this.#core.log.termAt(index);
   }
 
-  /** The newest entries that are in memory, oldest first. */
+  /** Returns up to `count` of the newest entries that are in memory, oldest first. */
   lastEntries(count: number): Entry[] {
     const { log } = this.#core;
     return log.lastIndex < log.firstIndex
@@ -225,8 +226,8 @@ export class Raft {
 }
 
 /**
- * A message from a later term turns any member into a follower (Raft §5.1). The exceptions are pre-votes, and vote requests within the
- * leader's lease.
+ * Handles a message from a later term, and reports whether to process it further. The member becomes a follower (Raft §5.1), except for
+ * pre-votes, and vote requests within the leader's lease.
  */
 function acceptsLaterTerm(core: Core, message: Message): boolean {
   switch (message.type) {
@@ -253,7 +254,10 @@ function acceptsLaterTerm(core: Core, message: Message): boolean {
   }
 }
 
-/** Messages from earlier terms are ignored. Some still get a response, because the sender has to learn the current term to catch up. */
+/**
+ * Handles a message from an earlier term. Its content is ignored, but some messages get a response, because the sender has to learn the
+ * current term to catch up.
+ */
 function answerStale(core: Core, message: Message): void {
   if (message.type === 'append' || message.type === 'heartbeat') {
     // With check-quorum or pre-vote, this member's campaigns do not affect a leader in a lower term. This response makes that leader step

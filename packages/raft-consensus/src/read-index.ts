@@ -31,7 +31,7 @@ export class ReadRounds {
     this.#pendingMax = pendingMax;
   }
 
-  /** Returns false if too many reads are already pending. */
+  /** Queues a read for the next round. Returns false if too many reads are already pending. */
   add(request: ReadRequest): boolean {
     if (this.#pendingCount >= this.#pendingMax) return false;
     this.#pendingCount++;

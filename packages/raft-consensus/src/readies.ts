@@ -14,7 +14,7 @@ import type { Ready } from './ready.ts';
 interface Outstanding {
   readonly ready: Ready;
   readonly write: LogWrite;
-  /** The term in which this write makes our own vote durable; undefined if it carries none. */
+  /** The term of the member's vote for itself that this write makes durable, or undefined if the write contains no such vote. */
   readonly ownVoteTerm: number | undefined;
   /** The value of `applied` after `advance`. Undefined if nothing is applied. */
   readonly appliedIndex: number | undefined;
@@ -24,7 +24,7 @@ export class Readies {
   readonly #core: Core;
   #hardState: HardState;
   #softState: SoftState;
-  /** In the order in which they were returned. The first `#written` of them are persisted. */
+  /** The outstanding Readies, in the order in which they were returned. The first `#written` of them are persisted. */
   readonly #outstanding: Outstanding[] = [];
   #writtenCount = 0;
 
@@ -59,8 +59,7 @@ export class Readies {
     log.pendingSnapshot = undefined;
     const before = this.#hardState;
     const isVoteNew = core.term !== before.term || core.vote !== before.vote;
-    // All keys are always present: V8 handles objects of one shape much faster, and this one is made twice for each
-    // write.
+    // All keys are always present, because V8 handles objects of the same shape much faster, and a Ready is created twice for each write.
     const ready: Ready = {
       mustSync: isVoteNew || entries.length > 0 || snapshot !== undefined,
       softState: this.#isSoftStateNew() ? { role: core.role, leader: core.leader } : undefined,

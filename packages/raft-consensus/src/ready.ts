@@ -17,14 +17,17 @@ import type { Entry, HardState, ReadState, Snapshot, SoftState } from './types.t
  * only be applied once all earlier Readies are advanced.
  */
 export interface Ready {
-  /** The write of step 2 must be durable before step 3. False when only `hardState.commit` moved. */
+  /** True if the write in step 2 must be durable before step 3. False if only `hardState.commit` changed. */
   readonly mustSync: boolean;
   readonly softState: SoftState | undefined;
   readonly hardState: HardState | undefined;
   readonly snapshot: Snapshot | undefined;
-  /** Consecutive entries for the write-ahead log. They replace any stored entries from the first one's index on. */
-  readonly entries: readonly Entry[];
   /** Consecutive entries for the write-ahead log. They replace all stored entries at or after the index of `entries[0]`. */
+  readonly entries: readonly Entry[];
+  /**
+   * Appends, heartbeats and forwarded requests. They may be sent immediately, because none of them depends on state that is not on disk
+   * yet.
+   */
   readonly messages: readonly Message[];
   /** Votes, vote requests and append acknowledgements. They depend on the writes of this Ready and all earlier ones. */
   readonly messagesAfterWrite: readonly Message[];

@@ -51,8 +51,7 @@ function sendCommit(core: Core, to: NodeId, progress: Progress): void {
 }
 
 /**
- * Sends heartbeats to the members that got no append since the last one, and to those whose answer a read is waiting
- * for.
+ * Sends a heartbeat to each member that was sent no append since the last heartbeat, or that has not yet confirmed the current read round.
  */
 export function sendHeartbeats(core: Core, leading: Leadership): void {
   for (const [to, progress] of leading.progress) {
@@ -82,8 +81,8 @@ function sendSnapshot(core: Core, to: NodeId, progress: Progress): boolean {
 }
 
 /**
- * A heartbeat's commit index only covers entries that the member is known to have. Heartbeats also carry the current read round, which
- * makes up for any lost round.
+ * Sends a heartbeat to every member. Its commit index only covers entries that the member is known to have. It also carries the current
+ * read round, which makes up for any lost round.
  */
 export function broadcastHeartbeat(core: Core, leading: Leadership): void {
   for (const [to, progress] of leading.progress) sendHeartbeat(core, leading, to, progress);

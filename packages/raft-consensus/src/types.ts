@@ -60,7 +60,10 @@ export interface SnapshotMetadata {
   readonly conf: ConfState;
 }
 
-/** `data` belongs to the application. It is absent if the state is transferred outside of Raft's messages. */
+/**
+ * A snapshot of the state machine. `data` is defined by the application, and is absent if the state is transferred outside of Raft's
+ * messages.
+ */
 export interface Snapshot {
   readonly metadata: SnapshotMetadata;
   readonly data?: Uint8Array | undefined;
@@ -130,7 +133,7 @@ export interface Status {
   readonly conf: ConfState;
   readonly leadTransferee: NodeId | undefined;
   readonly uncommittedBytes: number;
-  /** Empty unless this node leads. */
+  /** The progress of each member. Empty unless this node is the leader. */
   readonly progress: Readonly<Record<NodeId, ProgressStatus>>;
 }
 
@@ -142,7 +145,7 @@ export interface InitialState {
   /** The last entry the application's state already contains; default: the snapshot's index. */
   readonly applied?: number;
   readonly log: {
-    /** The last entry that is no longer in the log; both 0 for a log that still has its beginning. */
+    /** The index and term of the last compacted entry. Both are 0 if the log has never been compacted. */
     readonly snapshotIndex: number;
     readonly snapshotTerm: number;
     /** Consecutive from `snapshotIndex + 1`. */

@@ -12,7 +12,10 @@ import { isRpcError, RpcError, StatusCode, UnsentError } from './status.ts';
 const LONG_MS = 60_000;
 const service = loadProto('kubelab-api').service(KUBE_API_SERVICE);
 
-/** The server responds with the text that `handle` returns. Resolves once calls are batched, if the server accepts that. */
+/**
+ * Starts a server that responds with the text that `handle` returns, and connects to it. If the server accepts batches, resolves once calls
+ * are batched.
+ */
 async function connect(
   t: TestContext,
   handle: (path: string, call: CallInfo) => unknown,
@@ -69,13 +72,13 @@ test('a burst of calls stays below the message size limit, and a large call gets
   );
 });
 
-test('a server without the Batch service gets each call once', async (t) => {
+test('if the server lacks the Batch service, each call is sent unbatched, exactly once', async (t) => {
   let count = 0;
   const { call } = await connect(t, () => ++count, false);
   for (let i = 1; i <= 5; i++) assert.deepEqual(await call('a'), { isBatched: false, text: String(i) });
 });
 
-test('a deadline ends only its own call, on both sides', async (t) => {
+test('an expired deadline aborts the call on client and server, and the batch stream stays usable', async (t) => {
   const aborted = Promise.withResolvers<unknown>();
   const { call } = await connect(t, (_, { signal }) => {
     aborted.resolve(once(signal, 'abort'));

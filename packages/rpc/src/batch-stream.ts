@@ -3,9 +3,12 @@ import { must } from '@kubelab/component-base';
 import { type BatchRequest, type BatchResponse, batchService } from './batch.ts';
 import { REFUSED, RpcError, StatusCode, UnsentError } from './status.ts';
 
-/** A larger request gets its own stream, so that it does not delay other calls, such as the renewal of a Lease. */
+/**
+ * The maximum size of a batched request. A larger request gets its own stream, so that it does not delay other calls, such as a Lease
+ * renewal.
+ */
 export const BATCHED_BYTES_MAX = 16 * 1024;
-/** Keeps a message below the size limit of any server. */
+/** Limits the calls per message, so that a message stays below any server's size limit. */
 const CALLS_PER_MESSAGE_MAX = 24;
 
 /** Sends the small unary calls of one connection on one stream. */
@@ -58,7 +61,8 @@ export class BatchStream {
     this.isOpen = false;
     this.#isClosed = true;
     if (this.#waiting.size > 0) return;
-    // grpc-js leaves a call's stream open if the call is cancelled in the same event loop iteration in which it started.
+    // Defer the cancellation, because grpc-js leaves a call's stream open if the call is cancelled in the event loop iteration in which it
+    // started.
     setImmediate(() => this.#stream.cancel());
   }
 

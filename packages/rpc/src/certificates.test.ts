@@ -14,7 +14,7 @@ interface Side {
   readonly client: ClientTls;
 }
 
-/** A server and a client whose certificates are signed by the same new CA. */
+/** Creates server and client certificates that are signed by the same new CA. */
 async function sideOf(name: string): Promise<Side> {
   const authority = await createAuthority(`${name}-ca`, Date.now());
   const issue = (usage: 'server' | 'client'): Promise<KeyPair> =>

@@ -28,7 +28,7 @@ function channelTo(t: TestContext, url: string, keepaliveTimeMs = 0): Channel {
   return channel;
 }
 
-/** Forwards connections to a port, until it is told to drop or stall them. */
+/** Starts a relay that forwards connections to a port, until the test makes it drop or stall them. */
 async function relayTo(t: TestContext, port: number) {
   const sockets: Socket[] = [];
   const relay = createServer((near) => {
@@ -43,7 +43,7 @@ async function relayTo(t: TestContext, port: number) {
   return { url, drop, hang: () => sockets.forEach((socket) => socket.unpipe()) };
 }
 
-/** Checks the code of a failure, and whether it guarantees that no server has received the call. */
+/** Returns an error validator that checks the status code, and whether the error is an UnsentError (no server has received the call). */
 function failure(code: number, isUnsent: boolean) {
   return (error: unknown) => {
     assert.ok(error instanceof RpcError);
@@ -105,7 +105,7 @@ test('a call to a stopped server fails as unsent, and the next call succeeds onc
   assert.ok(channel.isReady);
 });
 
-test('calls that were reported as unsent while the server was starting are not sent later, once it is ready', async (t) => {
+test('calls that failed as unsent while the server was starting are never sent later', async (t) => {
   const { port, events } = await ownServer(t);
   const held: Socket[] = [];
   const gate = createServer((socket) => held.push(socket.on('error', () => undefined)));

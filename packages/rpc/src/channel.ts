@@ -20,7 +20,7 @@ export interface UnaryOptions {
 export type AnswerStream<Res> = { read(size?: number): Res | null; cancel(): void } & Readable;
 export type CallStream<Req, Res> = { write(message: Req): boolean } & AnswerStream<Res> & Duplex;
 
-/** A client for one server. A call opens a new connection if there is none. */
+/** A gRPC client for a single server. It connects on demand when a call is made. */
 export class Channel {
   readonly url: string;
   readonly #options: ChannelOptions;
@@ -186,7 +186,7 @@ function cancelCall(call: { cancel(): void }): void {
   setImmediate(() => call.cancel());
 }
 
-/** Returns a function that removes the listener. */
+/** Cancels the call when `signal` is aborted. Returns a function that removes the abort listener. */
 function cancelOnAbort(call: { cancel(): void }, { signal }: UnaryOptions): () => void {
   const cancel = () => cancelCall(call);
   if (signal?.aborted === true) cancel();

@@ -10,7 +10,7 @@ export function connectSocket(url: string, tls: ClientTls | undefined, protocol:
   return nodeTls.connect({ ...socketOptions(url), ...tlsOptions(url, tls, protocol) });
 }
 
-/** The options of `net.connect` for a URL. */
+/** Returns the `net.connect` options for a URL. */
 export function socketOptions(url: string) {
   if (url.startsWith('unix:')) return { path: url.replace(/^unix:(\/\/)?/, '') };
   return {
@@ -21,7 +21,7 @@ export function socketOptions(url: string) {
   };
 }
 
-/** The options of `tls.connect` for a URL, with the certificates that are current now. */
+/** Returns the `tls.connect` options for a URL, using the current certificates. */
 export function tlsOptions(
   url: string,
   given: ClientTls | undefined,
@@ -43,7 +43,7 @@ function hostOf(url: string): string {
   return new URL(url).hostname.replace(/^\[(.*)\]$/, '$1');
 }
 
-/** Cached, because parsing certificates and keys costs more than a failed connection attempt. */
+/** Caches the TLS context, because parsing certificates and keys costs more than a failed connection attempt. */
 const contextOf = oncePer((tls: ClientTls) =>
   nodeTls.createSecureContext({ ca: pem(tls.ca), cert: pem(tls.cert), key: pem(tls.key) }),
 );

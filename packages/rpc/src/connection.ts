@@ -10,8 +10,8 @@ const RETRY_WAIT_MS = 250;
 const CLOSED = 'Channel closed before call started';
 
 /**
- * A grpc-js client that is used for only one connection attempt. If it reconnected by itself, it would reject calls during its backoff even
- * when the server is back, and its errors would not say whether a call was sent.
+ * A grpc-js client that is used for only one connection attempt. With automatic reconnection, it would reject calls during its backoff even
+ * after the server is back, and its errors would not indicate whether a call was sent.
  */
 export class Connection {
   readonly client: Client;

@@ -23,12 +23,12 @@ export interface ChannelOptions {
 
 const KEEPALIVE_TIME_MS = 10_000;
 const KEEPALIVE_TIMEOUT_MS = 5000;
-/** With HTTP/2's default of 64 KiB, a large response would take one round trip for each 64 KiB. */
+/** The flow-control window size. With HTTP/2's default of 64 KiB, a large response would take one round trip per 64 KiB. */
 const WINDOW_BYTES = 8 * 1024 * 1024;
 const SCHEME = 'kubelab';
 const ADDRESS_OPTION = 'kubelab.address';
 
-/** Aborting `signal` destroys the socket. grpc-js itself cannot abandon a TCP or TLS handshake. */
+/** Creates a grpc-js client. Aborting `signal` destroys its socket, because grpc-js cannot abort a TCP or TLS handshake. */
 export function grpcJsClient(url: string, options: ChannelOptions, signal: AbortSignal): Client {
   const { tls, keepaliveTimeMs = KEEPALIVE_TIME_MS, keepaliveTimeoutMs = KEEPALIVE_TIMEOUT_MS } = options;
   experimental.registerResolver(SCHEME, PassthroughResolver);

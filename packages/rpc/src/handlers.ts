@@ -4,14 +4,14 @@ import type { X509Certificate } from 'node:crypto';
 export interface CallInfo {
   /** `/etcdserverpb.KV/Range` */
   readonly path: string;
-  /** The first value of a metadata key, which is given in lower case; a `-bin` value as on the wire, in base64. */
+  /** Returns the first value of a metadata key. `name` must be lowercase. `-bin` values remain base64-encoded, as on the wire. */
   header(name: string): string | undefined;
-  /** Every metadata key once, with its first value. */
+  /** Returns each metadata key with its first value. */
   headers(): Iterable<readonly [name: string, value: string]>;
   /** The common name of the client's certificate, which was verified in the handshake. */
   readonly clientCommonName: string | undefined;
   readonly clientCertificate: X509Certificate | undefined;
-  /** Time on the monotonic clock; undefined if the client set no deadline. */
+  /** The call's deadline on the monotonic clock, or undefined if the client set none. */
   readonly deadlineMs: number | undefined;
   /** Aborted when the client disconnects or cancels, or when its deadline passes. The response is then no longer needed. */
   readonly signal: AbortSignal;
@@ -57,8 +57,7 @@ export type RpcHandler<Req, Res> =
 
 /** The handlers of a service, keyed by RPC name. An RPC without a handler returns UNIMPLEMENTED. */
 export interface ServiceHandlers {
-  // The request and response types are those of the proto file; each service states them in its own
-  // interface.
+  // The request and response types come from the proto file; each service declares them in its own interface.
   readonly unary?: Readonly<Record<string, UnaryHandler<never, unknown>>>;
   readonly serverStream?: Readonly<Record<string, ServerStreamHandler<never, never>>>;
   readonly bidi?: Readonly<Record<string, BidiHandler<never, never>>>;

@@ -20,14 +20,14 @@ export interface KubeApiCallOptions {
 
 export interface KubeApiClient {
   readonly url: string;
-  /** Rejects with `RpcError` only if the API server did not answer. */
+  /** Sends a request. Rejects with `RpcError` only if the API server did not respond. */
   call(request: Init<CallRequest>, options?: KubeApiCallOptions): Promise<CallResponse>;
-  /** One stream for all watches of a component. Emits 'data', and 'error' or 'end' when it is over; `cancel()` ends it. */
+  /** Opens one stream for all of a component's watches. It emits 'data', and finally 'error' or 'end'. `cancel()` closes it. */
   watch(options?: Pick<KubeApiCallOptions, 'authorization'>): KubeWatchCall;
   close(): void;
 }
 
-/** A client of one API server's gRPC port. */
+/** Creates a client for one API server's gRPC port. */
 export function kubeApiClient(url: string, options: ChannelOptions = {}): KubeApiClient {
   const service = loadProto('kubelab-api').service(KUBE_API_SERVICE);
   const channel = new Channel(url, options);

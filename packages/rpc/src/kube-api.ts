@@ -1,9 +1,7 @@
-/**
- * Message shapes of `kubelab.api.v1.KubeApi` (see `proto/kubelab-api.proto`, which carries the explanations).
- */
+/** The message types of `kubelab.api.v1.KubeApi`. They are documented in `proto/kubelab-api.proto`. */
 export type KubeVerb = 'get' | 'list' | 'create' | 'update' | 'patch' | 'delete' | 'deletecollection';
 
-/** The HTTP method of the same request to the REST API. */
+/** The REST API's HTTP method for each verb. */
 export const METHOD_OF_VERB: Readonly<Record<KubeVerb, string>> = {
   get: 'GET',
   list: 'GET',

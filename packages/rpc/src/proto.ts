@@ -24,9 +24,9 @@ export type ServiceDefinition = Readonly<Record<string, MethodDefinition>>;
 
 /** A `.proto` file with its imports, ready for use. */
 export interface Proto {
-  /** The codec of a message by its full name: `mvccpb.KeyValue`. */
+  /** Returns the codec for a fully qualified message name, such as `mvccpb.KeyValue`. */
   message<T>(name: string): Codec<T>;
-  /** The definition that is needed to serve or call a service, by its full name: `etcdserverpb.KV`. */
+  /** Returns the definition needed to serve or call a service. `name` is fully qualified, such as `etcdserverpb.KV`. */
   service(name: string): ServiceDefinition;
 }
 

@@ -18,9 +18,9 @@ export type KubeWatchStream = ServerStream<WatchRequest, Init<WatchResponse>>;
 type CallsStream = ServerStream<CallsRequest, Init<CallsResponse>>;
 
 export interface KubeApiHandlers {
-  /** A request that the API rejects still gets a normal response. Only an error thrown here fails the RPC itself. */
+  /** Handles one API request. API errors are returned in a normal response; the RPC itself only fails if this method throws. */
   call(request: CallRequest, call: CallInfo): Promise<CallResponse>;
-  /** Resolves when the stream should end. */
+  /** Serves a watch stream. Resolves when the stream should end. */
   watch(stream: KubeWatchStream): Promise<void>;
 }
 
@@ -38,8 +38,8 @@ export function addKubeApiService(server: GrpcServer, handlers: KubeApiHandlers)
 }
 
 /**
- * Serves older clients, which multiplex their calls on one stream. Resolves when the client has sent its last request, and all are
- * answered.
+ * Serves older clients, which multiplex their calls on one stream. Resolves when the client has sent its last request and all responses
+ * have been sent.
  */
 async function serveCalls(stream: CallsStream, handlers: KubeApiHandlers): Promise<void> {
   const running = new Map<number, { readonly gone: AbortController; readonly answered: Promise<void> }>();
@@ -84,7 +84,7 @@ async function serveCalls(stream: CallsStream, handlers: KubeApiHandlers): Promi
   }
 }
 
-/** A gRPC server with just this service. */
+/** Creates a gRPC server that serves only the KubeApi service. */
 export function kubeApiServer(handlers: KubeApiHandlers): GrpcServer {
   const server = new GrpcServer({ receiveBytesMax: RECEIVE_BYTES_MAX });
   addKubeApiService(server, handlers);

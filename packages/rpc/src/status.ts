@@ -37,25 +37,25 @@ export class RpcError extends Error {
   }
 }
 
-/** The failure of a call that no server has received, and that is therefore always safe to retry. */
+/** The error for a call that never reached a server and is therefore always safe to retry. */
 export class UnsentError extends RpcError {}
 
 /** The error text of grpc-js for a call that arrived while the server was closing the connection. */
 export const REFUSED = 'Stream refused by server';
 
-/** `isRpcError(err, 'UNAVAILABLE', 'CANCELLED')`; without names, any `RpcError`. */
+/** Reports whether `error` is an `RpcError` with one of the given statuses, or with any status if none are given. */
 export function isRpcError(error: unknown, ...names: StatusName[]): error is RpcError {
   return (
     error instanceof RpcError && (names.length === 0 || names.some((name) => StatusCode[name] === error.code))
   );
 }
 
-/** `UNAVAILABLE` for 14; an unknown code as a number. */
+/** Returns the name of a status code, such as `UNAVAILABLE` for 14. An unknown code is formatted as a number. */
 export function statusName(code: number): string {
   return Object.entries(StatusCode).find(([, known]) => known === code)?.[0] ?? String(code);
 }
 
-/** Converts an error of a handler. One without a status becomes UNKNOWN. */
+/** Converts a handler's error to an `RpcError`. An error without a status code becomes UNKNOWN. */
 export function rpcErrorFrom(error: unknown): RpcError {
   if (error instanceof RpcError) return error;
   if (error instanceof Error && 'code' in error && typeof error.code === 'number') {

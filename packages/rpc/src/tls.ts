@@ -1,7 +1,7 @@
 import type { X509Certificate } from 'node:crypto';
 import type { SecureVersion } from 'node:tls';
 
-/** PEM, as text or bytes. A client without a certificate leaves `cert` and `key` out. */
+/** Client TLS settings, with PEM data as text or bytes. Omit `cert` and `key` if there is no client certificate. */
 export interface ClientTls {
   readonly ca: string | Uint8Array;
   readonly cert?: string | Uint8Array;
@@ -14,7 +14,10 @@ export interface ClientTls {
   readonly current?: () => ClientTls;
 }
 
-/** PEM. With `clientCa`, clients are asked for certificates, which are then verified; `requireClientCert` rejects clients without one. */
+/**
+ * Server TLS settings, with PEM data. If `clientCa` is set, the server requests and verifies client certificates. `requireClientCert`
+ * rejects clients that present none.
+ */
 export interface ServerTls {
   readonly cert: string | Uint8Array;
   readonly key: string | Uint8Array;
@@ -39,10 +42,7 @@ export function isSecure(url: string): boolean {
   return SECURE_SCHEMES.has(new URL(url).protocol);
 }
 
-/**
- * Converts `https://10.0.0.1:2379` to `10.0.0.1:2379`, the form of addresses to listen on. The path of a
- * Unix socket stays as it is.
- */
+/** Converts `https://10.0.0.1:2379` to the listen address `10.0.0.1:2379`. A Unix socket path is returned unchanged. */
 export function hostPort(url: string): string {
   const { host, port, hostname, protocol } = new URL(url);
   if (protocol === 'unix:') return url;

@@ -27,7 +27,7 @@ for (const lease of integers) {
   });
 }
 
-test('fields that are not on the wire have their zero values', () => {
+test('fields that are absent from the encoded message decode to their zero values', () => {
   const range = proto.message<RangeResponse>('etcdserverpb.RangeResponse').decode(Buffer.alloc(0));
   assert.deepEqual(
     { header: range.header, kvs: [...range.kvs], more: range.more, count: range.count },
@@ -36,7 +36,7 @@ test('fields that are not on the wire have their zero values', () => {
   assert.equal(put.decode(Buffer.alloc(0)).key.length, 0);
 });
 
-test('decoded bytes fields are slices of the message', () => {
+test('decoded bytes fields share the input buffer instead of copying it', () => {
   const wire = put.encode({ value: Buffer.from('abc') });
   assert.equal(put.decode(wire).value.buffer, wire.buffer);
 });

@@ -8,7 +8,7 @@ export type Int64 = number | bigint;
 
 export const EMPTY_BYTES: Uint8Array = Buffer.alloc(0);
 
-/** Converts a 64-bit value to its only valid form (RPC-1). */
+/** Converts a 64-bit value to its canonical form: a number if it is a safe integer, and a bigint otherwise (RPC-1). */
 export function int64(value: bigint): Int64 {
   return value >= MIN_SAFE && value <= MAX_SAFE ? Number(value) : value;
 }
@@ -80,13 +80,13 @@ longWriters.uint64 = longWriters.int64 = function writeInt64(this: WireWriter, v
   return this;
 };
 
-/** Shared by the whole process, because encoding is synchronous: each message would otherwise grow a buffer of its own. */
+/** A process-wide writer, so that each message does not have to grow a new buffer. Sharing it is safe, because encoding is synchronous. */
 let writer = new WireWriter();
 const WRITER_BYTES_MAX = 2 * 1024 * 1024;
 
 /**
- * A message that is kept in its encoded form: encoders copy its bytes instead of writing its fields, which is several
- * times faster. Its type must have been given to `acceptWireForm`.
+ * A pre-encoded message. Encoders copy its bytes instead of writing its fields, which is several times faster. Its type must first be
+ * registered with `acceptWireForm`.
  */
 export abstract class WireForm {
   abstract readonly wireLength: number;

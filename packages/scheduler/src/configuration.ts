@@ -14,7 +14,7 @@ export interface ProfileConfig {
   readonly schedulerName?: string;
   readonly percentageOfNodesToScore?: number;
   readonly plugins?: Partial<Record<ExtensionPoint, PluginSet>>;
-  /** `plugin-args.ts` has the arguments of each plugin. */
+  /** Per-plugin arguments. They are defined in `plugin-args.ts`. */
   readonly pluginConfig?: readonly { readonly name: string; readonly args?: object }[];
 }
 
@@ -41,7 +41,7 @@ export interface PluginSet {
   readonly disabled?: readonly { readonly name: string }[];
 }
 
-/** An HTTP service that takes part in the choice of a pod's node. */
+/** Configures a scheduler extender: an HTTP service that helps to choose a pod's node. */
 export interface ExtenderConfig {
   readonly urlPrefix: string;
   readonly filterVerb?: string;
@@ -52,7 +52,7 @@ export interface ExtenderConfig {
   readonly enableHTTPS?: boolean;
   /** A duration in Go's syntax. */
   readonly httpTimeout?: string;
-  /** The extender knows the nodes itself, so only their names are sent. */
+  /** If true, the extender caches the nodes, so only node names are sent. */
   readonly nodeCacheCapable?: boolean;
   /** The extender is only called for pods that request one of these resources. Without any, it is called for all pods. */
   readonly managedResources?: readonly { readonly name: string; readonly ignoredByScheduler?: boolean }[];

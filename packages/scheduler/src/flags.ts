@@ -3,7 +3,7 @@ import type { FlagSpecs } from '@kubelab/component-base';
 import { featureGatesFlag } from '@kubelab/component-base/feature-gates';
 import { DEFAULT_SCHEDULER_NAME } from './profile.ts';
 
-/** Upstream's names and defaults. */
+/** The scheduler's flags, with upstream's names and defaults. */
 export const flags = {
   kubeconfig: {
     type: 'string',

@@ -96,7 +96,7 @@ async function start(context: Context): Promise<void> {
   );
 }
 
-/** Metrics are only collected if there is a port for them. */
+/** Serves the scheduler's metrics. If `--secure-port` is 0, no metrics are collected. */
 async function serveMetrics(
   context: Context,
   client: KubeClient,

@@ -11,7 +11,7 @@ type Placed = readonly [Node, ...PodInfo[]];
 
 const profileWith = (name: string, args: object) => buildProfile({ pluginConfig: [{ name, args }] });
 
-/** The scores of one plugin with these arguments, in the order of the nodes. */
+/** Runs one score plugin with the given arguments, and returns the scores in node order. */
 function scoresOf(
   [name, args]: readonly [string, object],
   incoming: PodInfo,
@@ -25,7 +25,7 @@ function scoresOf(
   return scorer?.normalize?.(raw) ?? raw;
 }
 
-/** Why one plugin with these arguments rejects each node; undefined where it does not. */
+/** Runs one filter plugin with the given arguments, and returns each node's rejection reasons, or undefined for a node that passes. */
 function reasonsOf(
   [name, args]: readonly [string, object],
   incoming: PodInfo,
@@ -44,7 +44,7 @@ suite('plugin arguments in a KubeSchedulerConfiguration', () => {
     pod(`on-${name}`, { requests: { 'example.com/gpu': String(used) } }),
   ];
 
-  test('DefaultPreemption compares the configured number of nodes, and validates its arguments', () => {
+  test('DefaultPreemption accepts the minCandidateNodes arguments, unless both are zero', () => {
     const search = { minCandidateNodesPercentage: 1, minCandidateNodesAbsolute: 5 };
     assert.deepEqual(profileWith('DefaultPreemption', search).preemption, search);
     const none = { minCandidateNodesPercentage: 0, minCandidateNodesAbsolute: 0 };
@@ -82,7 +82,7 @@ suite('plugin arguments in a KubeSchedulerConfiguration', () => {
     assert.ok(c < d);
   });
 
-  test('ignored resources are left to an extender', () => {
+  test('NodeResourcesFit skips ignoredResources and ignoredResourceGroups', () => {
     const nodes: Placed[] = [[node('a', { cpu: '4', memory: '4Gi' })]];
     const wanted = pod('p', { requests: { 'example.com/gpu': '1' } });
     assert.deepEqual(reasonsOf(['NodeResourcesFit', {}], wanted, nodes), ['Insufficient example.com/gpu']);

@@ -107,7 +107,7 @@ const KINDS: Readonly<Record<string, PluginKind>> = {
   DynamicResources: { shape: { filterTimeout: 'any', bindingTimeout: 'any' } },
 };
 
-/** The configured plugins by name. Throws if an argument is invalid. */
+/** Builds the plugins from `pluginConfig`, keyed by name. Throws if an argument is invalid. */
 export function configuredPlugins({ pluginConfig = [] }: ProfileConfig): Map<string, ConfiguredPlugin> {
   const configured = new Map<string, ConfiguredPlugin>();
   for (const { name, args = {} } of pluginConfig) {

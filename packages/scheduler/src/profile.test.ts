@@ -102,7 +102,7 @@ for (const [name, config, message] of [
   test(`${name} is rejected at startup`, () => assert.throws(() => buildProfile(config), message));
 }
 
-test('fields that have no effect are named', () => {
+test('ignoredFields lists the configuration fields that have no effect', () => {
   const managedResources = [{ name: 'example.com/gpu', ignoredByScheduler: true }];
   const extenders = [{ urlPrefix: 'http://x', filterVerb: 'f', preemptVerb: 'p', managedResources }];
   assert.deepEqual(ignoredFields({ leaderElection: {}, podMaxBackoffSeconds: 1, extenders } as object), [

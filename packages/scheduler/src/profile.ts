@@ -20,10 +20,10 @@ export const defaultPlugins: PluginRegistry = {
 
 export const DEFAULT_SCHEDULER_NAME = 'default-scheduler';
 const PREEMPTION = 'DefaultPreemption';
-/** Upstream plugins that are built into the scheduler here instead of being filter or score plugins. */
+/** Upstream plugins whose behavior is built into this scheduler instead of being implemented as filter or score plugins. */
 const BUILT_IN = new Set([PREEMPTION, 'PrioritySort', 'SchedulingGates', 'DefaultBinder']);
 
-/** The plugins for one scheduler name: the defaults without the disabled ones, plus the enabled ones, in the order of the configuration. */
+/** Builds the profile for one scheduler name: the default plugins minus the disabled ones, plus the enabled ones in configuration order. */
 export function buildProfile(config: ProfileConfig = {}, registry: PluginRegistry = defaultPlugins): Profile {
   const known = new Set(
     [...registry.filters, ...registry.scores.map(({ plugin }) => plugin)].map(({ name }) => name),

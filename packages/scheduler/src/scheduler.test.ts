@@ -41,7 +41,7 @@ async function setUp(options: Partial<SchedulerOptions> = {}) {
   const messages = () => client.objects(Event).map(({ reason, message }) => `${reason}: ${message}`);
   const scheduled = (key: string) =>
     client.find(Pod, `default/${key}`)?.status?.conditions?.find(({ type }) => type === 'PodScheduled');
-  /** Runs everything that is possible without advancing the clock. */
+  /** Runs all pending work without advancing the clock. */
   const rest = async () => {
     for (let turn = 0; turn < 20; turn++) await clock.advance(0);
   };
@@ -89,7 +89,7 @@ test('an unschedulable pod gets the reason in an event and in its condition', as
   stop.abort();
 });
 
-test('a pod reports that there are no nodes, and is bound as soon as one joins', async () => {
+test('without nodes a pod gets a FailedScheduling event, and it is bound as soon as a node joins', async () => {
   const { clock, client, stop, run, bindings, messages } = await setUp();
   run();
   client.seed(Pod, newPod('web'));
@@ -176,7 +176,7 @@ test('SCHQ-2 storage capacity that a driver reports late wakes the pods that wai
   stop.abort();
 });
 
-test('a pod is nominated for its node while it waits for a volume, until the wait times out', async () => {
+test('nominatedNodeName is set while a pod waits for its volume, and cleared when the wait times out', async () => {
   const { clock, client, stop, run, rest, bindings } = await setUp();
   client.seed(Node, newNode('node-1'));
   const volumeBindingMode = 'WaitForFirstConsumer';
@@ -335,7 +335,7 @@ test('preemption evicts lower-priority pods, and the preemptor takes their place
   assert.equal(client.find(Pod, 'default/vip')?.status?.nominatedNodeName, 'node-1');
   assert.deepEqual(bindings(), []);
   assert.ok(messages().includes('FailedScheduling: 0/2 nodes are available: 2 Insufficient cpu.'));
-  // A less important pod must not get the place that is reserved for the nominated one.
+  // A lower-priority pod must not take the room that is reserved for the nominated pod.
   client.removeNow(Pod, 'default/low-1');
   client.seed(Pod, newPod('late', { cpu: '1', spec: { priority: 0 } }));
   await clock.advance(10);
@@ -364,7 +364,7 @@ test('300 pods over 50 nodes are scheduled within a few seconds', async () => {
   stop.abort();
 });
 
-test('explains why a pod waits when the cause is not a node filter', async () => {
+test('the scheduler explains why a pod is pending when the cause is not a node filter', async () => {
   const { advice, client, stop, run, rest, scheduled } = await setUp({ isGangScheduling: true });
   client.seed(Node, newNode('node-1'));
   client.seed<PodGroup>(PodGroup, {

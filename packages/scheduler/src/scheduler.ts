@@ -97,7 +97,7 @@ export class Scheduler {
   /** Index at which the search for the next pod's node begins. */
   #nextNode = 0;
   #wakeUp: (() => void) | undefined;
-  /** The recent decisions, from which `explain` answers. */
+  /** The recent scheduling decisions, which `explain` uses. */
   readonly #decisions = new DecisionLog();
   /** Assumed pods whose volumes and devices are being prepared. */
   readonly #preparing = new Set<string>();
@@ -118,7 +118,7 @@ export class Scheduler {
     this.#queue = new SchedulingQueue({
       backoffFirstMs: options.backoffFirstMs ?? BACKOFF_FIRST_MS,
       backoffMaxMs: options.backoffMaxMs ?? BACKOFF_MAX_MS,
-      // The scheduler cannot know what would change an extender's answer, so any event wakes the pods that an extender rejected.
+      // The scheduler cannot know what would change an extender's response, so any event requeues the pods that an extender rejected.
       wakesOn: (plugin) => wakes.get(plugin),
     });
     const wake = () => {
@@ -200,7 +200,7 @@ export class Scheduler {
       }
       this.#attemptMs = this.#deps.clock.now();
       await this.#originOf(queued.info.pod).run(() => this.#scheduleOne(queued, signal));
-      // Lets watch events and responses be processed between two pods.
+      // Yield to the event loop, so that watch events and responses are processed before the next pod.
       await new Promise((resolve) => setImmediate(resolve));
     }
   }
@@ -371,7 +371,7 @@ export class Scheduler {
     const { name: nodeName, node } = place;
     const { events, log, clock } = this.#deps;
     const { pod, key } = queued.info;
-    // The nomination is not awaited yet, because devices must be reserved first.
+    // Do not await the nomination yet, because devices must be reserved first.
     const nomination = this.#preBinds.some((plugin) => plugin.hasWork?.(pod))
       ? nominate(this.#deps.client, pod, nodeName).catch((err: unknown) =>
           log.info('failed to nominate pod', { key, err }),
@@ -482,7 +482,7 @@ export class Scheduler {
 
 const NO_GROUPS = { get: () => undefined };
 
-/** Whether the profile has the NodeResourcesFit filter, which may be disabled deliberately. */
+/** Reports whether the profile includes the NodeResourcesFit filter, which may be deliberately disabled. */
 function hasFit(profile: Profile): boolean {
   return profile.filters.some(({ name }) => name === 'NodeResourcesFit');
 }

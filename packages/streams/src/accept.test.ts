@@ -136,7 +136,7 @@ test('an upgrade without a common protocol is rejected with 400', async () => {
   );
 });
 
-test('any true value in the query requests a stream, and stdin may arrive in text frames', async () => {
+test('query parameters such as stdin=True enable a stream, and stdin may arrive in text frames', async () => {
   serve = async (session) => {
     assert.ok(session.stdin !== undefined && session.stdout !== undefined);
     await pipeline(session.stdin, session.stdout, { end: false });

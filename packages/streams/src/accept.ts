@@ -37,7 +37,7 @@ sockets.on('headers', (headers, request) => {
 });
 const chosenProtocols = new WeakMap<IncomingMessage, string>();
 
-/** A client that offers no protocol gets plain binary channels. */
+/** Returns the subprotocols that the client offers. If it offers none, plain binary channels are used. */
 function offeredProtocols(request: IncomingMessage): string[] {
   return headerList(request.headers[PROTOCOL_HEADER]);
 }
@@ -62,8 +62,8 @@ function acceptWebSocket(
 }
 
 /**
- * Answers an HTTP upgrade with a session, over WebSocket channels or SPDY/3.1 streams, depending on the request. Without a common protocol
- * it rejects the upgrade and returns undefined; kubectl then tries the next protocol by itself.
+ * Accepts an HTTP upgrade and returns a session over WebSocket channels or SPDY/3.1 streams, depending on the request. If there is no
+ * common protocol, rejects the upgrade and returns undefined; kubectl then falls back to its next protocol.
  */
 export async function acceptRemoteCommand(
   request: IncomingMessage,
@@ -91,7 +91,7 @@ export async function acceptRemoteCommand(
 }
 
 /**
- * Answers an HTTP upgrade with a port-forward and serves it until it ends: over SPDY/3.1, over SPDY in a WebSocket tunnel, or over plain
+ * Accepts an HTTP upgrade and serves a port-forward until it ends. The transport is SPDY/3.1, SPDY tunneled over a WebSocket, or plain
  * WebSocket channels for the ports in `ports`.
  */
 export async function acceptPortForward(

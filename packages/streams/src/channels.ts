@@ -8,7 +8,7 @@ import { attempt } from '@kubelab/component-base';
 export const CHANNEL_PROTOCOL_V5 = 'v5.channel.k8s.io';
 export const CHANNEL_PROTOCOL_V4 = 'v4.channel.k8s.io';
 
-/** Before v4, an error was reported as plain text, and a success not at all. */
+/** Protocols before v4 report errors as plain text, and do not report success. */
 export const CHANNEL_PROTOCOL_V1 = 'channel.k8s.io';
 
 /** In order of preference. */
@@ -22,7 +22,7 @@ export interface Frame {
   readonly payload: Uint8Array;
 }
 
-/** The first supported protocol that the client also offers. */
+/** Returns the first supported protocol that the client also offers. */
 export function negotiate(offered: readonly string[]): ChannelProtocol | undefined {
   return CHANNEL_PROTOCOLS.find((protocol) => offered.includes(protocol));
 }
@@ -35,7 +35,7 @@ export function encodeFrame(channel: number, payload: Uint8Array | string): Uint
   return frame;
 }
 
-/** Returns undefined for an empty message, which has no channel. */
+/** Splits a message into its channel and payload. Returns undefined for an empty message. */
 export function decodeFrame(message: Uint8Array): Frame | undefined {
   const channel = message[0];
   return channel === undefined ? undefined : { channel, payload: message.subarray(1) };

@@ -21,7 +21,7 @@ const NORMAL_CLOSURE = 1000;
 /** How long the pod may keep sending after the client has half-closed. With kubectl, a disconnect looks the same as a half-close. */
 const HALF_CLOSED_MS = 3000;
 
-/** Parses `port=80&port=443` or `port=80,443`. Throws with upstream's texts. */
+/** Parses `port=80&port=443` or `port=80,443`. Throws upstream's error messages for invalid input. */
 export function parsePorts(values: readonly string[]): number[] {
   const words = values.flatMap((value) => value.split(','));
   if (words.length === 0) throw new Error('query parameter "port" is required');
@@ -39,8 +39,8 @@ interface Pair {
 }
 
 /**
- * The pod's end of a port-forward over SPDY. For each connection the client opens two streams, `error` and `data`, with the same
- * `requestid`. An error of one connection is reported on its error stream, and does not affect the others.
+ * Serves the pod's side of a port-forward over SPDY. For each connection, the client opens two streams, `error` and `data`, with the same
+ * `requestid`. A connection's errors are reported on its error stream and do not affect other connections.
  */
 export function servePortForward(dial: DialPort): (stream: SpdyStream) => void {
   const waiting = new Map<string, Pair>();
@@ -68,7 +68,7 @@ async function forward(data: SpdyStream, error: SpdyStream, port: string, dial: 
   try {
     target = await dial(parsePorts([port])[0] ?? 0);
   } catch (reason) {
-    // The order matters, because a client reads the error stream as soon as it sees the connection end.
+    // End the error stream before the data stream, because a client reads the error stream as soon as it sees the connection end.
     error.end(errorMessage(reason), () => data.end());
     data.resume();
     return;

@@ -2,12 +2,12 @@ import type { Readable, Writable } from 'node:stream';
 import { queryBoolean } from '@kubelab/api';
 import type { TerminalSize } from './channels.ts';
 
-/** The streams that the client requested in the query; others do not exist. */
+/** Specifies which streams the client requested in the query. Only those streams are created. */
 export interface RemoteCommandOptions {
   readonly stdin: boolean;
   readonly stdout: boolean;
   readonly stderr: boolean;
-  /** A terminal has only one output, so stderr is never set with it. */
+  /** A terminal has only one output stream, so `stderr` is always false when `tty` is true. */
   readonly tty: boolean;
 }
 
@@ -30,7 +30,7 @@ export interface RemoteCommandSession {
   readonly stdin: Readable | undefined;
   readonly stdout: Writable | undefined;
   readonly stderr: Writable | undefined;
-  /** If sizes arrived before the handler was set, it is called at once with the last one. */
+  /** Sets the resize handler. If a size has already been received, the handler is called immediately with the latest size. */
   onResize(handler: (size: TerminalSize) => void): void;
   /** Aborted when the client has disconnected. */
   readonly signal: AbortSignal;
@@ -40,7 +40,7 @@ export interface RemoteCommandSession {
 
 export const success: RemoteCommandStatus = { metadata: {}, status: 'Success' };
 
-/** The status for an exit code: success for zero, `NonZeroExitCode` for any other. */
+/** Returns the Status for an exit code: `Success` for zero, and otherwise a failure with the reason `NonZeroExitCode`. */
 export function exitStatus(exitCode: number): RemoteCommandStatus {
   if (exitCode === 0) return success;
   return {
@@ -56,7 +56,10 @@ export function failure(message: string): RemoteCommandStatus {
   return { metadata: {}, status: 'Failure', reason: 'InternalError', message, code: 500 };
 }
 
-/** kubectl's query has stdin, stdout and stderr, while the API server's requests to kubelets have input, output and error. */
+/**
+ * Parses the stream options from a query. kubectl uses `stdin`, `stdout` and `stderr`, while the API server's requests to kubelets use
+ * `input`, `output` and `error`.
+ */
 export function remoteCommandOptions(query: URLSearchParams): RemoteCommandOptions {
   const isOn = (...names: string[]) => names.some((name) => queryBoolean(query.get(name)));
   const tty = isOn('tty');

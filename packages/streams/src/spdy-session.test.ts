@@ -14,7 +14,7 @@ import { SpdyConnection } from './spdy/connection.ts';
 
 let server: Server;
 let serve: (session: RemoteCommandSession) => Promise<void>;
-/** The server behind the pod's ports, which returns what it receives. */
+/** An echo server that stands in for the pod's ports. */
 const target = createTcpServer({ allowHalfOpen: true }, (socket) => socket.pipe(socket));
 
 /** A server that keeps sending regardless of its client. */
@@ -67,7 +67,7 @@ function upgrade(
   });
 }
 
-test('STREAM-1 a command over SPDY accepts streams as kubectl opens them, and sends the status last', async () => {
+test('STREAM-1 exec over SPDY accepts streams as kubectl opens them, and sends the status last', async () => {
   serve = async (session) => {
     const sizes: unknown[] = [];
     session.onResize((size) => sizes.push(size));
@@ -128,7 +128,7 @@ test('port-forward: a failed connection does not affect concurrent ones', async 
   await connection.close();
 });
 
-test('port-forward over plain WebSocket channels: each port has two channels, which begin with its number', async () => {
+test('WebSocket port-forward uses two channels per port, and each begins with the port number', async () => {
   const socket = new WebSocket(`ws://127.0.0.1:${port()}/portForward?port=80&port=81`, ['v4.channel.k8s.io']);
   const channels = new Map<number, Buffer>();
   const echoed = new Promise<void>((resolve) => {

@@ -20,8 +20,8 @@ const STREAMS_TIMEOUT_MS = 30_000;
 const SIZE_BYTES_MAX = 1024;
 
 /**
- * A remote command over SPDY/3.1. The client opens a stream for each requested input and output, and names it in the header `streamtype`.
- * Returns undefined if not all streams arrive within 30 seconds, or if the client disconnects.
+ * Creates a remote command session over SPDY/3.1. The client opens one stream for each requested input and output, identified by the
+ * `streamtype` header. Returns undefined if the streams do not all arrive within 30 seconds, or if the client disconnects.
  */
 export async function spdySession(
   connection: (onStream: (stream: SpdyStream) => void) => SpdyConnection,
@@ -81,7 +81,7 @@ async function ended(stream: SpdyStream | undefined, last = ''): Promise<void> {
   if (stream === undefined || stream.destroyed) return;
   const isSent = finished(stream, { readable: false });
   stream.end(last);
-  // The session's signal already reports that the client has disconnected.
+  // Ignore the error, because the session's signal already reports that the client has disconnected.
   await isSent.catch(() => undefined);
 }
 
@@ -89,7 +89,7 @@ function textOf({ status, message }: RemoteCommandStatus): string {
   return status === 'Success' ? '' : (message ?? 'failed');
 }
 
-/** Sizes arrive as lines of JSON. The last one is kept until there is a listener. */
+/** Reads terminal sizes from the resize stream, where they arrive as JSON lines. The latest size is retained until a handler is set. */
 function sizesOf(stream: SpdyStream | undefined): RemoteCommandSession['onResize'] {
   let last: TerminalSize | undefined;
   let handler: ((size: TerminalSize) => void) | undefined;

@@ -19,8 +19,8 @@ export function headerList(header: string | readonly string[] | undefined): stri
 export const PROTOCOL_HEADER = 'x-stream-protocol-version';
 
 /**
- * Answers an upgrade to SPDY/3.1 with the first protocol of `accepted` that the client offers. If there is none, it rejects the
- * upgrade and returns undefined. Clients that offer no protocol get `fallback`, if there is one.
+ * Accepts an upgrade to SPDY/3.1, using the first protocol in `accepted` that the client offers. If none matches, rejects the upgrade and
+ * returns undefined. If the client offers no protocol, `fallback` is used, if given.
  */
 export function acceptSpdy(
   request: IncomingMessage,

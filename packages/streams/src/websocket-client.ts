@@ -23,7 +23,7 @@ export interface ChannelClient {
   /** Resolves with the close code when the session has ended. */
   readonly closed: Promise<number>;
   sendStdin(data: Uint8Array | string): void;
-  /** Only with v5. The server may go on writing. */
+  /** Closes stdin, which requires protocol v5. The server can continue to send output. */
   closeStdin(): void;
   resize(size: TerminalSize): void;
   close(): void;

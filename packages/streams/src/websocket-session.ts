@@ -83,7 +83,7 @@ function channelWriter(socket: WebSocket, channel: number): Writable {
       socket.send(encodeFrame(channel, chunk), (err) => done(err ?? null));
     },
   });
-  // The session's signal already reports that the client has disconnected.
+  // Ignore write errors, because the session's signal already reports that the client has disconnected.
   writer.on('error', () => undefined);
   return writer;
 }

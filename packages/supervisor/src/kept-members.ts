@@ -56,7 +56,7 @@ export class KeptMembers {
     const first = firstToStart(state.plan, needed);
     const rest = needed.filter((member) => !first.includes(member));
     this.#startWanted(state, first);
-    // The state is read again, because some may have been stopped on request meanwhile.
+    // Read the state again, because the user may have stopped some members in the meantime.
     const startOthers = async () => this.#startWanted(await this.#readState(), [...rest, ...standby]);
     const delayMs = rest.length === 0 ? STANDBY_DELAY_MS : ROLES_DELAY_MS;
     this.#standbyTimer = this.clock.setTimer(delayMs, () => void startOthers());
@@ -99,7 +99,7 @@ export class KeptMembers {
         this.#isRecordDue = false;
         return recordPids(this.folder.path, this.manager.list());
       })
-      // The usual reason is a full disk. Members keep running, and the next start of one writes the list again.
+      // The usual cause is a full disk. Members keep running, and the list is written again the next time a member starts.
       .catch((err: unknown) => this.log.warn('could not write the list of processes', { err }));
   }
 

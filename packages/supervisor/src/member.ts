@@ -62,7 +62,7 @@ export const supervisor: ComponentOptions<typeof supervisorFlags> = {
           return;
         case 'start': {
           const started = await members.start([request.member, ...(request.others ?? [])]);
-          // A dashboard may be added to a running lab.
+          // Start the control service if needed, because a dashboard can be added to a running lab.
           if (started.some(({ kind }) => kind === 'dashboard')) control.startLater();
           return;
         }

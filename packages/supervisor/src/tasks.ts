@@ -25,7 +25,7 @@ export async function serveDashboard({ folder, clock }: KeptMembers): Promise<St
   return () => server.close().closeAllConnections();
 }
 
-/** Shows the members as pods, as soon as the API answers. */
+/** Creates pods that represent the members, as soon as the API server responds. */
 export async function showMembers({ folder, manager, clock, log }: KeptMembers): Promise<StopTask> {
   let known: { readonly stamp: string; readonly server: string; readonly wanted: WantedPod[] } | undefined;
   const read = async () => {
@@ -68,7 +68,7 @@ export async function keepRoutes({ folder, manager, clock, log }: KeptMembers): 
   return keepHostRoutes({ clock, log }, async () => (await folder.read())?.plan, isUp);
 }
 
-/** The URL of the lab's API. Undefined if the folder only holds a node that joined another lab. */
+/** Returns the URL of the lab's API server, or undefined if the folder only contains a node that joined another lab. */
 function apiOf(plan: LabPlan | undefined): string | undefined {
   const balancer = plan && membersOf(plan, 'lb')[0];
   return plan && balancer && `https://${fromHost(plan, balancer, 'rest')}`;

@@ -6,7 +6,7 @@ const FOLDER = resolve(import.meta.dirname, '../demo');
 /** These files become the entries of the ConfigMap at the end of `demo.yaml`. */
 const PROGRAM = ['front.mjs', 'counter.mjs', 'index.html'];
 
-/** The demo's manifests with their comments, as `kubectl apply` takes them. */
+/** Returns the demo's manifests, including comments, as YAML for `kubectl apply`. */
 export async function demoText(): Promise<string> {
   const entries = await Promise.all(
     PROGRAM.map(async (name) => `  ${name}: |\n${(await read(name)).replaceAll(/^(?=.)/gm, '    ')}`),
@@ -15,7 +15,8 @@ export async function demoText(): Promise<string> {
 }
 
 /**
- * The demo's objects in the order in which they are applied. The Deployments come last, so that everything their pods need already exists.
+ * Returns the demo's objects in the order in which they are applied. The Deployments come last, so that everything their pods need already
+ * exists.
  */
 export async function demoObjects(): Promise<DemoObject[]> {
   const { parseAllDocuments } = await import('yaml');
@@ -23,7 +24,7 @@ export async function demoObjects(): Promise<DemoObject[]> {
   return objects.toSorted((a, b) => Number(a.kind === 'Deployment') - Number(b.kind === 'Deployment'));
 }
 
-/** Git may have checked the files out with CRLF. */
+/** Reads a demo file and normalizes its line endings, because Git may have checked it out with CRLF. */
 async function read(name: string): Promise<string> {
   return (await readFile(join(FOLDER, name), 'utf8')).replaceAll('\r\n', '\n');
 }

@@ -9,7 +9,7 @@ export function pod(name: string, spec: object = {}, container: object = {}) {
   return { metadata: { name, labels: { app: name } }, spec: { ...podSpec('web:1', container), ...spec } };
 }
 
-/** A Deployment, ReplicaSet, StatefulSet or DaemonSet. */
+/** Builds a Deployment, ReplicaSet, StatefulSet or DaemonSet. */
 export function workload(name: string, spec: object = {}, container: object = {}) {
   const labels = { app: name };
   const template = { metadata: { labels }, spec: podSpec('web:1', container) };
@@ -20,7 +20,7 @@ export const newImage = (image: string) => ({
   spec: { template: { spec: { containers: [{ name: 'main', image }] } } },
 });
 
-/** On a hollow node, the pods of this Job end after `seconds` with `exitCode`. */
+/** Builds a Job whose pods exit with `exitCode` after `seconds` when they run on a hollow node. */
 export function job(name: string, spec: object = {}, { exitCode = 0, seconds = 1 } = {}) {
   const annotations = {
     'hollow.kubelab.dev/exit-code': String(exitCode),

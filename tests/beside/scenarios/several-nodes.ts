@@ -13,13 +13,13 @@ const waits = (s: Stage, name: string) =>
 const taint = (s: Stage, node: number, ...taints: readonly object[]) =>
   s.patch(`nodes/node-${node}`, { spec: { taints } }, 'merge');
 
-/** A workload whose pods have these fields. */
+/** Builds a workload with `fields` added to its pod spec. */
 function placed(name: string, spec: object, fields: object) {
   const template = { metadata: { labels: { app: name } }, spec: { ...podSpec(), ...fields } };
   return workload(name, { ...spec, template });
 }
 
-/** Nodes 1 and 2 are in the zone a, and node 3 is in the zone b. */
+/** Labels nodes 1 and 2 as zone `a`, and node 3 as zone `b`. */
 async function zones(s: Stage): Promise<void> {
   for (const [i, zone] of ['a', 'a', 'b'].entries())
     await s.patch(`nodes/node-${i + 1}`, { metadata: { labels: { [ZONE]: zone } } });
@@ -144,7 +144,7 @@ export const severalNodes: Scenarios = {
     await s.kubectl('get nodes');
     await s.create('poddisruptionbudgets', {
       ...named('web'),
-      // With a smaller budget, it would depend on timing whether kubectl has to retry an eviction.
+      // With a smaller disruption budget, kubectl might have to retry an eviction, depending on timing.
       spec: { maxUnavailable: 2, selector: { matchLabels: { app: 'web' } } },
     });
     await s.until('poddisruptionbudgets/web', 'status.disruptionsAllowed', 2);

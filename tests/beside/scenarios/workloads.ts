@@ -11,7 +11,7 @@ async function ready(s: Stage, target: string, count: number): Promise<void> {
   await s.until('pods', 'count', count);
 }
 
-/** Creates, scales, rolls, evicts, orphans, adopts and deletes a workload. */
+/** Returns a scenario that takes a workload through creation, scaling, a rollout, eviction, orphaning, adoption and deletion. */
 function life(resource: string, owned: readonly string[], spec: object = {}) {
   return async (s: Stage) => {
     const target = `${resource}/web`;

@@ -167,7 +167,7 @@ function objectsOf(apiVersion: string, kind: string, sample: object, prefix = ''
   });
 }
 
-/** One group for each stored kind that has a sample. */
+/** Returns one test group for each stored kind that has a sample. */
 export function builtInGroups(): [string, Group][] {
   return everyResource.flatMap((resource): [string, Group][] => {
     const name = qualifiedResource(resource);
@@ -221,7 +221,7 @@ function crd(kind: string, group: string, version: object = {}): Subject['object
   return { ...CRD_TYPE, ...definition(kind, group, { versions }) };
 }
 
-/** The definitions that `customGroups` needs. */
+/** The CRDs that `customGroups` needs. */
 const DEFINITIONS = [
   crd('Widget', 'example.com', {
     subresources: SUBRESOURCES,
@@ -338,7 +338,7 @@ export function customGroups(): [string, Group][] {
   ];
 }
 
-/** Creates the namespace and the definitions that the groups need. */
+/** Creates the namespace and the CRDs that the test groups need. */
 export async function prepare(api: Connection): Promise<void> {
   await api.ask({ method: 'POST', path: '/api/v1/namespaces', body: { metadata: { name: NAMESPACE } } });
   for (const object of DEFINITIONS)

@@ -23,7 +23,7 @@ export interface Group {
   readonly cases: Cases;
   /** More watches, by name. The collection itself is always watched, with and without a label selector. */
   readonly watches?: Readonly<Record<string, Watched>>;
-  /** Leaves the status out of the comparison, together with the events that change nothing else. */
+  /** Excludes the status from the comparison, along with events that only change the status. */
   readonly ignoresStatus?: boolean;
 }
 
@@ -110,7 +110,7 @@ async function watch(
     throw new Error(`${path} ended early`);
   };
   const events = read().finally(() => response.destroy());
-  // The caller awaits it after the cases have run.
+  // Avoid an unhandled rejection, because the caller only awaits this promise after the cases have run.
   events.catch(() => undefined);
   return { events };
 }
@@ -152,7 +152,7 @@ function answerFacts({ code, body }: Answer, versions: readonly string[], { igno
   return { code, version: versions.indexOf(body.metadata.resourceVersion), body };
 }
 
-/** Leaves out the status, and the events that change nothing else. */
+/** Strips the status from each event, and drops events that only change the status. */
 function withoutStatusWrites(events: readonly Event[]): Event[] {
   const stripped = events.map((event) => ({
     ...event,

@@ -17,7 +17,7 @@ export interface Subject {
   };
 }
 
-/** Returns the response if it is to be compared. */
+/** One step of a test case. It returns a response only if that response should be compared. */
 export type Step = (subject: Subject) => Promise<Answer | undefined>;
 export type Cases = Readonly<Record<string, readonly Step[]>>;
 
@@ -46,7 +46,7 @@ export const update =
         path: path + suffix,
         body: merged(code === 200 ? body : object, changes),
       });
-      // A controller inside the server may have written in between.
+      // Retry on 409, because a controller inside the API server may have updated the object since it was read.
       if (answer.code !== 409 || attempt === 3) return answer;
     }
   };
@@ -79,7 +79,7 @@ export const remove =
   ({ api, path }) =>
     api.ask({ method: 'DELETE', path: path + query, body: query === '' ? options : undefined });
 
-/** A deletecollection that selects the object. */
+/** Deletes the object with a deletecollection request that selects it. */
 export const removeAll =
   (options: object = {}): Step =>
   ({ api, collection, object }) =>
@@ -108,7 +108,7 @@ export const evict = (deleteOptions?: object, query = '') =>
 export const bind = (fields: object = {}, query = '') =>
   post(`binding${query}`, { apiVersion: 'v1', kind: 'Binding', target: { name: 'node-1' }, ...fields });
 
-/** The older way to bind a pod, which has a resource of its own. */
+/** Binds a pod the legacy way, through the `bindings` resource. */
 export const bindByResource: Step = ({ api, collection, object }) =>
   api.ask({
     method: 'POST',
@@ -122,7 +122,7 @@ export const requestToken = post('token', {
   spec: { audiences: ['test'] },
 });
 
-/** Repeats a dry run until it has this code, because admission reads other objects from a cache. */
+/** Repeats a dry-run create until it returns the given status code, because admission reads other objects from a cache. */
 export const untilDryRun =
   (code: number): Step =>
   async (subject) => {
@@ -145,7 +145,7 @@ export const sleep =
   () =>
     delay(ms, undefined);
 
-/** Waits for a controller that runs inside the API server. */
+/** Polls the object until `isReached` returns true, to wait for a controller that runs inside the API server. */
 export const until =
   (isReached: (answer: Answer) => boolean): Step =>
   async ({ api, path }) => {
@@ -157,7 +157,7 @@ export const until =
     return undefined;
   };
 
-/** Sends the steps for another object. Their responses are not compared. */
+/** Runs the steps against another object, without comparing their responses. */
 export const onOther =
   (
     other: (subject: Subject) => { readonly collection: string; readonly object: Subject['object'] },

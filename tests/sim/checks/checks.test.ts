@@ -24,7 +24,7 @@ function operation(
   return { client: 1, request, invokedMs, returnedMs, outcome, answer };
 }
 
-/** A history in which key k gets the value a at revision 2, and b at 3. */
+/** Builds a history in which key `k` is set to `a` at revision 2 and to `b` at revision 3. */
 function revisions(): Revisions {
   const history = new Revisions();
   const change = { key: 'k', createRevision: 2, lease: 0 };
@@ -93,7 +93,7 @@ describe('the history checks', () => {
     });
   }
 
-  test('the search uses a prefix of a long history that does not cut through a completed operation', () => {
+  test('beginningOf shortens a history without cutting through a completed operation', () => {
     const step = (start: number, end: number, isOptional = false): Step => ({
       start,
       end,

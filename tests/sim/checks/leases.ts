@@ -17,14 +17,17 @@ export class LeasePromises {
   /** Ranges that clients have asked to delete. A key that vanishes there may have been deleted. */
   readonly #deletions = new Map<string, Keys>();
 
-  /** A requested revocation may take effect from now on. */
+  /** Records the revocation or deletions in a request, which may take effect at any time after it was sent. */
   asked({ request, invokedMs }: Operation): void {
     if (request.type === 'revoke' && !this.#revokedMs.has(request.lease))
       this.#revokedMs.set(request.lease, invokedMs);
     for (const range of deletionsOf(request)) this.#deletions.set(`${range.key}..${range.end}`, range);
   }
 
-  /** The TTL is counted from when the request was sent, because the member can only have started counting later. */
+  /**
+   * Records and checks a response. A lease's TTL is counted from when the request was sent, because the member can only have started
+   * counting later.
+   */
   answered(operation: Operation, nowMs = operation.returnedMs): void {
     const { request, outcome, answer, invokedMs } = operation;
     if (outcome !== 'refused') this.asked(operation);
@@ -53,7 +56,7 @@ export class LeasePromises {
       `lease ${lease} ${what} ${(untilMs - nowMs).toFixed(0)} ms before it expired`);
   }
 
-  /** Called when a change has been applied for the first time. */
+  /** Checks that a leased key was not deleted too early. Called the first time that a change is applied. */
   applied({ key, value, revision, previous }: Change, nowMs: number): void {
     if (value !== undefined || previous === undefined || previous.lease === 0) return;
     if (this.#deletions.values().some((range) => covers(range, key))) return;
@@ -65,7 +68,7 @@ export class LeasePromises {
   }
 }
 
-/** Checks that the end of a lease deletes all its keys in one revision. */
+/** Checks that when a lease expires or is revoked, all its keys are deleted in one revision. */
 export function checkLeaseEnds(operations: readonly Operation[], revisions: Revisions): void {
   const asked = operations.flatMap(({ request }) => deletionsOf(request));
   for (let revision = 2; revision <= revisions.last; revision++) {

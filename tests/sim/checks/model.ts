@@ -22,14 +22,17 @@ interface Kv extends ReportedChange {
   readonly value: string;
 }
 
-/** The effect of a transaction on the store at a revision. This model follows etcd's documentation, independent of the store's code. */
+/**
+ * Computes the outcome of a transaction on the store at revision `base`. This model follows etcd's documentation, and is independent of the
+ * store's code.
+ */
 export function runTxn(revisions: Revisions, base: number, spec: TxnSpec): Outcome {
   const world = new World(revisions, base);
   const plan = planOf(world, spec);
   return { text: world.run(plan), hasSucceeded: plan.hasSucceeded, changes: world.changes };
 }
 
-/** The response to a range request at a revision of the store. */
+/** Computes the expected response to a range request at revision `base`. */
 export function runRange(revisions: Revisions, base: number, spec: RangeSpec): string {
   return new World(revisions, base).range(spec);
 }

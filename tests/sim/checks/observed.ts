@@ -44,7 +44,7 @@ export class Observed {
   }
 }
 
-/** Raft's configuration must be equal to the member list of the applied state. */
+/** Checks that Raft's configuration matches the member list in the applied state. */
 function requireOneConfiguration(name: string, { member }: Running): void {
   const { conf, commit } = member.raft.status();
   // After a snapshot arrives, Raft is ahead of the applied state until the state has also been restored from the snapshot.

@@ -11,8 +11,8 @@ interface Seen {
 }
 
 /**
- * Raft's safety properties (paper, figure 3), checked after every event of a member and for every message. Votes and acknowledgements must
- * hold across crashes.
+ * Checks Raft's safety properties (figure 3 in the paper) after every event on a member and for every message. Votes and acknowledgements
+ * must survive crashes.
  */
 export class RaftSafety {
   /** The leader of each term. */
@@ -74,7 +74,7 @@ export class RaftSafety {
     require(!isCounted || raft.termAt(now.commit) === now.term, 'own-term-commit', () =>
       `${name} leads term ${now.term} and commits entry ${now.commit} of term ${raft.termAt(now.commit)}`);
     if (isCounted) {
-      // The voters before the event count too, because the event may have applied a configuration change.
+      // Also accept a majority of the previous voters, because the event may have applied a configuration change.
       const isHeld = this.#isHeld(now.commit, now.term, before.conf.voters);
       require(isHeld || this.#isHeld(now.commit, now.term, now.conf.voters), 'quorum', () =>
         `${name} committed entry ${now.commit}, which no majority of the voters has`);
@@ -92,7 +92,7 @@ export class RaftSafety {
     return 2 * holders.length > voters.length;
   }
 
-  /** Election safety and leader completeness: a new leader has every entry that was committed before. */
+  /** Checks election safety and leader completeness: a new leader must have every previously committed entry. */
   #checkLeader(raft: Raft, status: Status): void {
     const name = this.#names(status.id);
     const other = this.#leaderOf.get(status.term) ?? status.id;

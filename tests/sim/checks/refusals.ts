@@ -1,7 +1,7 @@
 import { describeRequest, type Operation } from '../clients/operation.ts';
 import { require } from './violation.ts';
 
-/** Checks that rejections had a reason: the revision was compacted or in the future, or the store was full. */
+/** Checks that every rejection was justified: the revision was compacted or in the future, or the store was full. */
 export function checkRefusals(operations: readonly Operation[]): void {
   checkReads(operations);
   checkAlarm(operations);

@@ -14,7 +14,7 @@ export interface Change {
   readonly previous: Change | undefined;
 }
 
-/** A change as a member reports it. `previous` is derived here. */
+/** A change as a member reports it, without `previous`, which `Revisions` derives. */
 export type ReportedChange = Omit<Change, 'previous'>;
 
 /**
@@ -46,7 +46,7 @@ export class Revisions {
     return this.#byRevision.has(revision);
   }
 
-  /** The revision at which a value was written. Each value is written by one request only. */
+  /** Returns the revision at which a value was written. Each value is written by only one request. */
   revisionOf(value: string): number | undefined {
     return this.#valueAt.get(value);
   }
@@ -56,7 +56,7 @@ export class Revisions {
     return (this.#byKey.get(key) ?? []).some((change) => change.lease === lease);
   }
 
-  /** The key at a revision. */
+  /** Returns the state of a key at a revision. */
   get(key: string, revision: number): Change | undefined {
     const history = this.#byKey.get(key) ?? [];
     let low = 0;
@@ -70,7 +70,9 @@ export class Revisions {
     return change?.value === undefined ? undefined : change;
   }
 
-  /** All keys with `start <= key < end` (or the one key `start`) that existed at the revision, in key order. */
+  /**
+   * Returns the keys that existed at the revision, in key order. The range is `start <= key < end`, or just `start` if `end` is undefined.
+   */
   range(start: string, end: string | undefined, revision: number): Change[] {
     const keys = end === undefined ? [start] : [...this.#byKey.keys()].filter((k) => k >= start && k < end);
     return keys
@@ -79,7 +81,7 @@ export class Revisions {
       .filter((found) => found !== undefined);
   }
 
-  /** All changes of a range in the revisions `from..to`. */
+  /** Returns all changes to a key range in the revisions `from..to`. */
   changes(start: string, end: string | undefined, from: number, to: number): Change[] {
     const found: Change[] = [];
     for (let revision = from; revision <= to; revision++) {

@@ -1,10 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { Running } from '../world/sim-node.ts';
 
-/**
- * A hash of everything that members must agree on after they have applied the same entries: keys with their revisions, leases, and the
- * rest.
- */
+/** Hashes the state that members must agree on after applying the same entries, including keys with their revisions and leases. */
 export function stateHash({ member }: Running): string {
   const { store, lessor, state } = member.machine;
   const hash = createHash('sha256');

@@ -18,7 +18,7 @@ export function checkByRevision(operations: readonly Operation[], revisions: Rev
   checkRefusals(operations);
 }
 
-/** The response must match what a fault-free store would return at this revision. */
+/** Checks that the response matches what a fault-free store would return at this revision. */
 function checkAnswer({ request, outcome, answer }: Operation, revisions: Revisions): void {
   if (outcome !== 'ok' || answer === undefined) return;
   const { revision } = answer;
@@ -96,7 +96,7 @@ function checkRealTime(operations: readonly Operation[], revisions: Revisions): 
   }
 }
 
-/** Every revision must be caused by an operation or by a lease that has expired. */
+/** Checks that every revision was caused by an operation or by a lease expiry. */
 function checkCauses(operations: readonly Operation[], revisions: Revisions): void {
   const written = new Set(operations.flatMap(({ request }) => valuesOf(request)));
   const deletions = operations.flatMap((operation) =>
@@ -131,7 +131,7 @@ const PLACELESS: ReadonlySet<Operation['request']['type']> = new Set([
   'role',
 ]);
 
-/** The position of an operation in the order; undefined if it cannot be determined. */
+/** Returns an operation's position in the serial order, or undefined if it cannot be determined. */
 function placeOf({ outcome, answer, request }: Operation, revisions: Revisions): number | undefined {
   if (PLACELESS.has(request.type)) return undefined;
   return outcome === 'ok' ? answer?.revision : placeByValues(request, revisions);

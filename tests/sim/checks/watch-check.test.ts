@@ -16,7 +16,7 @@ const REVISIONS: readonly (readonly [key: string, value: string | undefined][])[
   [['a', '6']],
 ];
 
-/** A history with the revisions 2 to 7. */
+/** Builds a history with revisions 2 to 7. */
 function history(): Revisions {
   const revisions = new Revisions();
   for (const [i, changes] of REVISIONS.entries()) {
@@ -40,7 +40,7 @@ function history(): Revisions {
 }
 
 const truth = history();
-/** The correct events of `a..d` at a revision. */
+/** Returns the expected events for the range `a..d` at a revision. */
 const at = (revision: number): SeenEvent[] =>
   truth.changes('a', 'd', revision, revision).map(({ previous, ...change }) => ({
     ...change,
@@ -137,7 +137,7 @@ describe('the watch check', () => {
     checkFrom(5).take(events(at(5)));
   });
 
-  test('a watch that has not received the last event is not current', () => {
+  test('isCurrent returns false until the watch has received the last event', () => {
     const check = checkFrom(2);
     check.take(events(at(2), at(3), at(4), at(5)));
     assert.equal(check.isCurrent(), false);

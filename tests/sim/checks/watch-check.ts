@@ -5,7 +5,7 @@ import { require } from './violation.ts';
 export interface WatchCheckOptions {
   readonly name: string;
   readonly start: string;
-  /** `undefined` for a watch of the one key. */
+  /** The end of the key range, or `undefined` for a single-key watch. */
   readonly end: string | undefined;
   readonly hasPrevKv: boolean;
   /** The kind of event that the watch filters out. By default, nothing is filtered. */

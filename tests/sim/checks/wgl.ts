@@ -73,8 +73,8 @@ export function beginningOf(steps: readonly Step[], max: number): readonly Step[
 }
 
 /**
- * A second, independent check that treats each key as a register of its own. Keys with leases are left out, because they can vanish by
- * themselves.
+ * Checks linearizability independently of the revision check, treating each key as a separate register. Keys with leases are skipped,
+ * because they can be deleted without a request.
  */
 export function checkKeys(operations: readonly Operation[]): number {
   const leased = new Set(

@@ -60,7 +60,7 @@ export function storeOf({ kv, lease, member }: Running): Store {
   };
 }
 
-/** The information that a transport gives about a call. */
+/** Builds the `CallInfo` that a transport would pass for a call. */
 export function callOf(path: string): CallInfo {
   return {
     path,

@@ -22,7 +22,7 @@ export interface ClientWorld {
   readonly random: Random;
   readonly nodes: readonly SimNode[];
   readonly network: Pick<NetworkBehaviour, 'hidden'>;
-  /** Rate at which requests, and answers, are lost. */
+  /** The rate at which requests and responses are lost. */
   readonly lossRate: number;
   readonly operations: Operation[];
   readonly shared: Shared;
@@ -34,7 +34,7 @@ export interface ClientWorld {
 }
 
 const REQUEST_PAUSE_MS = 8;
-/** A client gives up on a response after this time, and the outcome stays unknown. */
+/** The client's response timeout. The outcome of a request that times out is unknown. */
 const TIMEOUT_MS = 1500;
 
 /** A client that repeatedly sends a request to any member, waits for the response or gives up, and pauses. */

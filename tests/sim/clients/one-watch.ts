@@ -22,7 +22,7 @@ export class OneWatch {
   readonly #request: Omit<WatchCreateRequest, 'watchId' | 'startRevision'>;
   /** The fragments of a response that is still incomplete. */
   #pieces: Received[] = [];
-  /** The watch's id on the current stream; undefined if it is on none. */
+  /** The watch's ID on the current stream, or undefined if the watch is not on a stream. */
   id: number | undefined;
   isCancelling = false;
   /** Whether the member has confirmed the creation. */
@@ -59,7 +59,7 @@ export class OneWatch {
     return this.isOpen && this.#check.isCurrent();
   }
 
-  /** Makes the request to create the watch on a stream, with this id. */
+  /** Builds the request that creates the watch on a stream with this ID. */
   create(id: number): WatchCreateRequest {
     this.id = id;
     this.isCancelling = false;
@@ -74,7 +74,7 @@ export class OneWatch {
     this.#pieces = [];
   }
 
-  /** Returns true if the watch has to be created again. Throws `Violation`. */
+  /** Checks a response, and returns true if the watch has to be recreated. Throws `Violation`. */
   take(received: Received, isFragment: boolean): boolean {
     this.isCreated = true;
     if (isFragment) {

@@ -12,7 +12,7 @@ export type Request =
   | { readonly type: 'revoke'; readonly lease: number }
   | { readonly type: 'compact'; readonly revision: number };
 
-/** A key as it is in a response. */
+/** A key-value pair as it appears in a response. */
 export interface Seen {
   readonly key: string;
   readonly value: string;

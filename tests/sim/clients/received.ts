@@ -16,7 +16,7 @@ export interface Received {
   readonly compactRevision: number;
 }
 
-/** Copied at once, as an encoder would do, because the store continues to change. */
+/** Copies a watch response immediately, as an encoder would, because the store continues to change. */
 export function receivedFrom(response: Init<WatchResponse>): Received {
   const events = (response.events ?? []).map(({ type, kv, prevKv }): SeenEvent => {
     const isDeletion = type === EventType.DELETE;

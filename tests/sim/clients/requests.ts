@@ -22,7 +22,7 @@ export class Requests {
   readonly #requestSettings: RequestSettings;
   readonly #rich: RichRequests;
   #writeCount = 0;
-  /** Key → mod revision that the client has read last. */
+  /** Maps each key to the mod revision that the client last read. */
   readonly #known = new Map<string, number>();
 
   constructor(name: string, random: Random, shared: Shared, requestSettings: RequestSettings = {}) {
@@ -79,7 +79,7 @@ export class Requests {
     return { type: 'put', key, value: this.#value(), lease };
   }
 
-  /** A value that is used only once. */
+  /** Returns a unique value. */
   #value(): string {
     const padding = this.#random.float() < 0.15 ? '-'.repeat(this.#random.int(2000)) : '';
     return `${this.#name}-${this.#writeCount++}${padding}`;

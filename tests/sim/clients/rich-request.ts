@@ -4,9 +4,9 @@ export type RichRequest =
   | { readonly type: 'range'; readonly range: RangeSpec }
   | { readonly type: 'time-to-live'; readonly lease: number }
   | { readonly type: 'leases' }
-  /** The hash of a member's content up to a revision (0: the newest). */
+  /** Requests the hash of a member's data up to a revision. Revision 0 means the latest. */
   | { readonly type: 'hash-kv'; readonly revision: number }
-  /** Disarms the alarm of a full store. */
+  /** Disarms the NOSPACE alarm of a full store. */
   | { readonly type: 'disarm' }
   | { readonly type: 'role'; readonly name: string; readonly isAdded: boolean };
 
@@ -42,7 +42,7 @@ export interface DeleteSpec extends Keys {
 
 export interface RangeSpec extends Keys {
   readonly op: 'range';
-  /** 0 for the newest. */
+  /** The revision to read, or 0 for the latest. */
   readonly revision: number;
   readonly limit: number;
   readonly order: 'none' | 'ascend' | 'descend';
@@ -50,7 +50,7 @@ export interface RangeSpec extends Keys {
   readonly isSerializable: boolean;
   readonly isKeysOnly: boolean;
   readonly isCountOnly: boolean;
-  /** 0 for no bound. */
+  /** The revision filters. 0 means no bound. */
   readonly minMod: number;
   readonly maxMod: number;
   readonly minCreate: number;

@@ -13,7 +13,7 @@ export class RichRequests {
   readonly #shared: Shared;
   readonly #value: () => string;
 
-  /** `value` returns a value that is used only once. */
+  /** `value` returns a unique value on each call. */
   constructor(random: Random, shared: Shared, value: () => string) {
     this.#random = random;
     this.#shared = shared;
@@ -102,12 +102,12 @@ export class RichRequests {
     };
   }
 
-  /** A revision a little before the newest one that a client has seen. */
+  /** Returns a random revision slightly older than the latest one that any client has seen. */
   #revision(spread: number): number {
     return Math.max(1, this.#shared.revision - this.#random.int(spread));
   }
 
-  /** Returns 0 if there is no lease. */
+  /** Returns a random recent lease, or 0 if there is none. */
   #lease(): number {
     const { leases } = this.#shared;
     return leases.at(-1 - this.#random.int(Math.max(1, Math.min(4, leases.length)))) ?? 0;

@@ -27,7 +27,10 @@ const PROGRESS_INTERVAL_MS = 300;
 const REOPEN_MS = 20;
 const WATCHES_MAX = 3;
 
-/** Keeps one stream with some watches open, across crashes and members. Every response is compared with the store's history. */
+/**
+ * Maintains one stream with several watches, and reconnects to other members after crashes. Every response is compared with the store's
+ * history.
+ */
 export class WatchClient {
   readonly name: string;
   readonly #world: WatchWorld;
@@ -115,7 +118,7 @@ export class WatchClient {
 
   #open(node: SimNode): void {
     const { serving: running } = node;
-    // Learners serve no watches.
+    // Learners do not serve watches.
     if (running === undefined || running.member.clusterView.isLearner) return this.#openSoon();
     const session = new WatchSession(
       running.member,

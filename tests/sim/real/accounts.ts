@@ -80,7 +80,7 @@ function checkWatches({ watches, last, compactedMax }: Observations, revisions: 
   return eventCount;
 }
 
-/** Responses after the end of the observed period are ignored. */
+/** Reports whether a response falls within the observed period, which ends at revision `last`. Later responses are ignored. */
 function isWithin({ type, revision, events }: Received, last: number): boolean {
   return type === 'events' ? (events.at(-1)?.revision ?? 0) <= last : type !== 'progress' || revision <= last;
 }

@@ -31,7 +31,7 @@ export async function killOften(trial: Trial, count: number): Promise<Map<string
 const PAUSE_MS = { min: 1500, more: 1000 };
 const RELIEF_MS = 500;
 
-/** Pauses processes with SIGSTOP, the leader every other time, and resumes them later. */
+/** Pauses processes with SIGSTOP and resumes them later. Every second pause targets the leader. */
 export async function pauseOften(trial: Trial, count: number): Promise<void> {
   const { random, cluster, names } = trial;
   for (let i = 0; i < count; i++) {

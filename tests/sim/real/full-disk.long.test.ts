@@ -15,7 +15,7 @@ const probe = SmallDisk.mount(BYTES);
 const skip = probe === undefined && 'this process may not mount file systems';
 probe?.[Symbol.dispose]();
 
-test('a process whose disk fills up rejects writes with the reason, serves reads, and recovers when there is space', {
+test('a process with a full disk rejects writes with the reason, serves reads, and recovers once space is freed', {
   skip,
 }, async () => {
   using disk = SmallDisk.mount(BYTES);
@@ -72,7 +72,7 @@ describe('three processes whose disks fill up', { skip }, () => {
     for (const disk of disks.values()) disk[Symbol.dispose]();
   });
 
-  test("the others continue while the leader's disk is full, and it catches up when there is space", async (t) => {
+  test("followers continue while the leader's disk is full, and it catches up once space is freed", async (t) => {
     const sums = await trial.chapter(async () => {
       const leader = await trial.cluster.leader();
       disks.get(leader)?.fill();

@@ -23,7 +23,7 @@ export interface RealClientOptions {
   readonly base: number;
 }
 
-/** A client gives up on a response after this time, and the outcome stays unknown. */
+/** The client's response timeout. The outcome of a request that times out is unknown. */
 const TIMEOUT_MS = 2000;
 const CALL_OPTIONS = { timeoutMs: TIMEOUT_MS };
 const LEASES_KNOWN_MAX = 12;
@@ -52,7 +52,7 @@ export class RealClient {
     await this.#run;
   }
 
-  /** Makes a put to see whether this member works. */
+  /** Sends a put to check whether this member works. */
   probe(member: EtcdClient): Promise<Operation> {
     return this.ask(member, this.#requests.probe());
   }
@@ -92,7 +92,7 @@ export class RealClient {
     shared.revision = Math.max(shared.revision, operation.answer?.revision ?? 0);
     if (operation.outcome === 'ok' && request.type === 'grant') {
       shared.leases.push(request.lease);
-      // Older leases have expired, unless a client has renewed them.
+      // Forget the oldest lease. It has expired, unless a client has renewed it.
       if (shared.leases.length > LEASES_KNOWN_MAX) shared.leases.shift();
     }
     return operation;

@@ -6,14 +6,14 @@ import type { WatchCheckOptions } from '../checks/watch-check.ts';
 import { nextAfter, type Received, receivedFrom } from '../clients/received.ts';
 
 export interface WatchedRange extends Pick<WatchCheckOptions, 'name' | 'start' | 'end' | 'hasPrevKv'> {
-  /** The first revision wanted. */
+  /** The revision at which the watch starts. */
   readonly from: number;
 }
 
 export interface RealWatchOptions {
   readonly clock: Clock;
   readonly random: Random;
-  /** URLs of the members at which it may watch. */
+  /** The URLs of the members that the watch may connect to. */
   readonly urls: readonly string[];
   /** All ranges are watched on one stream. */
   readonly ranges: readonly WatchedRange[];
@@ -27,7 +27,7 @@ interface Watch {
 }
 
 const REOPEN_MS = 50;
-/** Time after which another member is tried if this one does not create a watch. */
+/** How long to wait for a member to create a watch before trying another member. */
 const CREATE_MS = 2000;
 /** etcd's watch id for "all watches of this stream". */
 const ALL_WATCHES = -1;

@@ -37,7 +37,7 @@ export class ReportedHistory {
     return this.#heardMs.get(revision) ?? Infinity;
   }
 
-  /** The last revision up to `max` that changes something in a range; 0 if there is none. */
+  /** Returns the last revision up to `max` that changes a key in the range, or 0 if there is none. */
   lastChange({ start, end }: { start: string; end: string | undefined }, max: number): number {
     let last = 0;
     for (const revisions of this.#byMember.values())

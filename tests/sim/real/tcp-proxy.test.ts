@@ -19,7 +19,7 @@ describe('the proxy between members', () => {
   beforeEach(async () => {
     Object.assign(linkStates, { there: PASS, back: PASS });
     received = '';
-    // Returns all bytes that it receives.
+    // An echo server.
     server = createServer((peer) => {
       peer.on('error', () => undefined);
       peer.pipe(peer);
@@ -60,7 +60,7 @@ describe('the proxy between members', () => {
   });
 
   for (const way of ['there', 'back'] as const) {
-    test(`holds data going ${way} while that direction is a black hole, and loses none of it`, async () => {
+    test(`buffers data going ${way} while that direction is blackholed, and loses none of it`, async () => {
       socket.write('a');
       await eventually('the echo', () => received === 'a');
       set(way, { type: 'blackhole' });

@@ -104,7 +104,7 @@ class Pair {
 
   #forward(way: Way, from: Socket, to: Socket): void {
     const write = (bytes: Buffer): void => {
-      // A slow reader slows the writer down, as without the proxy.
+      // Apply backpressure, so that a slow reader slows down the writer as it would without the proxy.
       if (!to.writable || to.write(bytes)) return;
       from.pause();
       to.once('drain', () => this.update());

@@ -23,7 +23,7 @@ export interface TrialOptions {
   readonly compactLag?: number;
   /** Share of complex requests; default 0.3. Use 0 for a store that orders equal values differently from etcd-lite. */
   readonly richShare?: number;
-  /** Whether watches ask for progress. Some releases of etcd answer that too early. */
+  /** Whether watches request progress notifications. Some etcd releases send the notification too early. */
   readonly asksProgress?: boolean;
   /** Whether to check that leases last for their full TTL, even if a leader was paused; default true. */
   readonly keepsLeases?: boolean;
@@ -65,7 +65,7 @@ export class Trial {
     try {
       await cluster.whole();
     } catch (error) {
-      // Members that were left running would keep the test's process from ending.
+      // Stop the members, because they would otherwise keep the test process from exiting.
       await trial.stop();
       throw error;
     }
@@ -126,14 +126,14 @@ export class Trial {
     }
   }
 
-  /** A client of one member only. */
+  /** Returns the client that connects only to the named member. */
   client(name: string): EtcdClient {
     const client = this.#clients[this.names.indexOf(name)];
     if (client === undefined) throw new Error(`no member ${name}`);
     return client;
   }
 
-  /** Resolves once the member answers. If it has exited on its own, that is a violation. */
+  /** Waits until the member responds. Reports a violation if the member has exited on its own. */
   async answers(name: string): Promise<void> {
     const request = { key: bytesOf('k'), serializable: true };
     await eventually(

@@ -1,6 +1,6 @@
 import { readdir, readFile, readlink } from 'node:fs/promises';
 
-/** Uses `/proc` to find which of these processes owns the local TCP port; undefined if none does. */
+/** Uses `/proc` to find which of these processes owns the local TCP port. Returns undefined if none does. */
 export async function holderOf(port: number, pids: readonly number[]): Promise<number | undefined> {
   const inode = await inodeOf(port);
   if (inode === undefined) return undefined;
@@ -23,7 +23,7 @@ async function inodeOf(port: number): Promise<string | undefined> {
 
 async function holds(pid: number, link: string): Promise<boolean> {
   const folder = `/proc/${pid}/fd`;
-  // The process may have ended.
+  // Ignore errors, because the process may have exited.
   const fds = await readdir(folder).catch(() => []);
   const links = await Promise.all(fds.map((fd) => readlink(`${folder}/${fd}`).catch(() => '')));
   return links.includes(link);

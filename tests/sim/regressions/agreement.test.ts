@@ -12,8 +12,9 @@ const get = (key: string) => ({ type: 'get', key, end: undefined, serializable: 
 
 /** etcd bugs that made members diverge, or that let a deposed leader act. Each scenario would fail with its bug. */
 describe('consistency regressions', () => {
-  // Users and roles from a snapshot reached the store but not the cache of permissions, so the member rejected entries that others applied.
-  test('etcd 14571: a member that received users and roles in a snapshot authorizes like the others', () =>
+  // In etcd, users and roles from a snapshot were written to the store but not to the permission cache, so the member rejected entries that
+  // other members applied.
+  test('etcd 14571: a member enforces users and roles that it received in a snapshot', () =>
     Lab.run(
       async (lab) => {
         const away = must(lab.followers[0]);
@@ -135,7 +136,7 @@ describe('consistency regressions', () => {
   test('etcd 15247, 12528: a leader that was deposed while its disk was stalled does not revoke a renewed lease', () =>
     Lab.run(async (lab) => {
       const { lease, old } = await leased(lab);
-      // The sync takes seconds, in which the member does nothing else.
+      // Make the disk sync take several seconds, during which the member does nothing else.
       old.disk.behaviour.slowness = 9000;
       lab.beginPut(old, 'stuck', 'x');
       await lab.pass(10);

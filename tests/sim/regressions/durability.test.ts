@@ -30,14 +30,14 @@ function crashAt(lab: Lab, node: SimNode, operation: number, tearing: Tearing): 
   };
 }
 
-/** All values that `n` ever had, from the history. */
+/** Returns every value that the key `n` has ever had, by watching from revision 1. */
 async function valuesOf(lab: Lab, node: SimNode): Promise<number[]> {
   const watch = lab.watch(node, { key: 'n', from: 1 });
   await lab.pass(20);
   return eventsOf(watch.received).map((event) => Number(/=(\d+)@/.exec(event)?.[1]));
 }
 
-/** etcd's bugs with crashes. Each scenario would fail with the bug that it is named after. */
+/** Regression tests for etcd's crash recovery bugs. Each scenario would fail with the bug that it is named after. */
 describe('durability regressions', () => {
   // The applied index was not stored together with the data that it belonged to, so entries were skipped or applied twice.
   test('etcd 13766: after a crash at any disk operation, each write is applied exactly once', async () => {
@@ -72,7 +72,7 @@ describe('durability regressions', () => {
     }
   });
 
-  // A single member answered when Raft had committed the entry, before the log was synced.
+  // In etcd, a single-member cluster responded as soon as Raft had committed the entry, before the log was synced.
   test('etcd 14370: a single member acknowledges nothing before it is durable', () =>
     Lab.run(
       async (lab) => {

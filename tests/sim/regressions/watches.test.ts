@@ -19,7 +19,7 @@ async function write(lab: Lab, node: SimNode, key: string, count: number): Promi
   return revision;
 }
 
-/** Bugs of etcd's watches. Each scenario would fail with the bug that it is named after. */
+/** Regression tests for etcd's watch bugs. Each scenario would fail with the bug that it is named after. */
 describe('watch regressions', () => {
   // etcd sent the progress notification immediately, with the store's revision, while watches on the stream still had undelivered events.
   test('etcd 15220: a requested progress notification does not overtake pending events on a slow stream', () =>

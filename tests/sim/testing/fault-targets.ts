@@ -10,7 +10,7 @@ import { Trial, type TrialOptions } from '../real/trial.ts';
  */
 export interface FaultTarget {
   readonly name: string;
-  /** The reason to skip it. */
+  /** The reason to skip this target, or false. */
   readonly skip: string | false;
   start(options?: Partial<TrialOptions>): Promise<Trial>;
 }
@@ -21,8 +21,8 @@ const FLAGS = ['--snapshot-count=300'];
 
 export const ours: FaultTarget = target('etcd-lite', false, {});
 /**
- * etcd 3.4 answers progress requests too early (issue 15220), forgets deletions at the compacted revision (19179), and lets a paused leader
- * end leases that others have renewed (15247). Its tests leave these checks out.
+ * etcd 3.4 responds to progress requests too early (issue 15220), loses deletions at the compacted revision (19179), and lets a paused
+ * leader revoke leases that were renewed on other members (15247). These checks are therefore skipped for etcd.
  */
 export const etcd: FaultTarget = target('etcd', isInstalled('etcd') ? false : 'no etcd on this machine', {
   program: ['etcd'],

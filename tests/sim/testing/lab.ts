@@ -15,7 +15,7 @@ import { Timeline } from '../world/timeline.ts';
 /** A timeout in simulated time. An event that has not happened by then is assumed never to happen. */
 const TIMEOUT_MS = 20_000;
 
-/** A request and its state. */
+/** Tracks the state and result of an asynchronous request. */
 export interface Pending<T> {
   state: 'pending' | 'ok' | 'failed';
   value: T | undefined;
@@ -129,7 +129,7 @@ export class Lab {
     return pending;
   }
 
-  /** Rejects with the member's error. */
+  /** Runs `fn` in the member's process and waits for the result. Rejects with the member's error. */
   async ask<T>(node: SimNode, fn: (running: Running) => Promise<T>): Promise<T> {
     const pending = this.begin(node, fn);
     await this.until('an answer', () => pending.state !== 'pending');
@@ -145,7 +145,7 @@ export class Lab {
     return this.begin(node, (running) => call(storeOf(running), { type: 'put', key, value, lease: 0 }));
   }
 
-  /** Resolves to the revision of the put. */
+  /** Puts a key through this member, and resolves to the revision of the put. */
   async put(node: SimNode, key: string, value: string, lease = 0): Promise<number> {
     return (await this.request(node, { type: 'put', key, value, lease })).revision;
   }
@@ -205,13 +205,13 @@ export class Lab {
     if (new Set(hashes).size !== 1) throw new Error(`states differ: ${hashes.join(', ')}`);
   }
 
-  /** The store's revision at this member. */
+  /** Returns this member's current store revision. */
   revisionAt({ running }: SimNode): number {
     return must(running).member.machine.store.revision;
   }
 }
 
-/** The events of a watch in short form: `k=v@revision`, and `-k@revision` for a deletion. */
+/** Formats watch events as `k=v@revision`, or `-k@revision` for a deletion. */
 export function eventsOf(received: readonly Received[]): string[] {
   return received
     .flatMap(({ events }) => events)

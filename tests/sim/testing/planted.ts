@@ -82,7 +82,7 @@ export class SourceCopy {
     const path = join(this.#folder, 'tests/sim', file);
     return this.#with(bug, () => {
       const args = ['--test', '--test-reporter=tap', `--test-name-pattern=${titles}`, path];
-      // With this variable, the test runner would treat the process as one of its own children and run nothing.
+      // Remove NODE_TEST_CONTEXT, because the test runner would otherwise treat the process as one of its children and run nothing.
       const { NODE_TEST_CONTEXT: _, ...env } = process.env;
       const { stdout, status } = spawnSync(process.execPath, args, { encoding: 'utf8', env });
       if (!/^# tests [1-9]/m.test(stdout)) throw new Error(`no test ran: ${stdout.slice(-1000)}`);

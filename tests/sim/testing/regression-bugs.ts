@@ -1,7 +1,7 @@
 import type { PlantedBug } from './planted.ts';
 
 export interface RegressionBug extends Omit<PlantedBug, 'name'> {
-  /** The number of etcd's issue, as in the title of the scenario. */
+  /** The etcd issue number, as it appears in the scenario's title. */
   readonly issue: string;
   /** Path below `tests/sim/regressions/`. */
   readonly test: string;

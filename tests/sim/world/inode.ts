@@ -77,7 +77,7 @@ export class Inode {
     return Buffer.from(this.#cache.subarray(sector * SECTOR_BYTES, (sector + 1) * SECTOR_BYTES));
   }
 
-  /** Parts beyond the end do not belong to the file. */
+  /** Writes a sector to durable storage. Bytes beyond the end of the file are discarded. */
   #put(sector: number, content: Buffer): void {
     const at = sector * SECTOR_BYTES;
     if (at < this.#platter.length) content.copy(this.#platter, at);

@@ -34,7 +34,7 @@ interface NameChange {
   readonly apply: (names: Names) => void;
 }
 
-/** Path → content; folders have none. */
+/** Maps each path to its inode, or to undefined for a folder. */
 type Names = Map<string, Inode | undefined>;
 
 /**
@@ -60,7 +60,10 @@ export class SimDisk {
     this.#random = random;
   }
 
-  /** In each directory, the most recent changes are lost and earlier ones are kept, as with a journal. */
+  /**
+   * Simulates a power failure. In each directory, the most recent changes are lost and earlier ones are kept, as in a journaling file
+   * system.
+   */
   crash(tearing: Tearing): void {
     for (const inode of new Set([...this.#names.values(), ...this.#durableNames.values()]))
       inode?.crash(this.#random, tearing);
@@ -97,7 +100,7 @@ export class SimDisk {
     return path;
   }
 
-  /** The disk for one run of a process. No operation completes after that run has ended. */
+  /** Returns the `Disk` for one run of a process. No operation completes after that run has ended. */
   as(run: ProcessRun): Disk {
     const later: Later = (operation, ms, path, finish, splits = false) => {
       if (!run.isAlive) return new Promise(() => undefined);

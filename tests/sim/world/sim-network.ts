@@ -43,13 +43,13 @@ export type Reception = 'yes' | 'no' | 'removed' | 'forgotten';
 /** The connection of a machine to the network. */
 export interface Endpoint {
   readonly run: ProcessRun;
-  /** Raft id of the member that accepts streams; undefined if there is none at the moment. */
+  /** The Raft ID of the member that is currently accepting streams, if any. */
   readonly served: string | undefined;
   /** Decides whether to accept a stream to the member `to`. A sender that was removed from the cluster must be told so. */
   admits(from: Sender, to: string): Reception;
   deliver(messages: readonly Message[]): void;
   receiveSnapshot(chunks: AsyncIterable<SnapshotChunk>): Promise<void>;
-  /** Rejects with a gRPC error. */
+  /** Handles a call from another member. On failure, rejects with a gRPC error. */
   answer(question: string, request: object): Promise<object>;
 }
 
@@ -232,7 +232,7 @@ export class SimNetwork {
     });
   }
 
-  /** A call, whose request or answer may be lost. */
+  /** Makes a call to another member. The request or the response may be lost. */
   #ask(
     run: ProcessRun,
     url: string,
@@ -295,7 +295,7 @@ interface Way {
   readonly to: string;
 }
 
-/** The network only transports the code and the text of an error. */
+/** Reduces an error to its gRPC code and message, which is all that the network transports. */
 function wireError(err: unknown): RpcError {
   if (err instanceof RpcError) return new RpcError(err.code, err.details);
   return new RpcError(StatusCode.UNKNOWN, errorMessage(err));

@@ -29,7 +29,7 @@ export interface NodeSettings {
   readonly electionMs: number;
   readonly snapshotCount: number;
   readonly walSegmentBytes: number;
-  /** Default: more than any run needs. */
+  /** The storage quota. The default is more than any run needs. */
   readonly quotaBytes?: number;
   /** Size of one fragment of a fragmented watch response; default: the store's. */
   readonly fragmentBytesMax?: number;
@@ -43,7 +43,7 @@ export interface NodeEvents {
   onFatal(node: SimNode, msg: string, error: unknown): void;
   onStartFailed(node: SimNode, error: unknown): void;
   onStarted(node: SimNode): void;
-  /** Called when the member was removed from the cluster and has ended. */
+  /** Called when the member has been removed from the cluster and has exited. */
   onLeft(node: SimNode): void;
 }
 
@@ -67,18 +67,18 @@ const CLUSTER_TOKEN = 'sim';
 export class SimNode implements Endpoint {
   readonly name: string;
   readonly disk: SimDisk;
-  /** The URLs at which the others reach it. If it is being moved, the last one is the new URL. */
+  /** The URLs at which other members reach this machine. While the machine is being moved, the last entry is the new URL. */
   urls: readonly string[];
   running: Running | undefined;
   /** True if the machine has not joined the cluster yet, or has left it. */
   isOut = false;
   /** True if bits on the machine's disk have been corrupted. */
   isDamaged = false;
-  /** The damage was detected, and the machine must not return with this data. */
+  /** True if corruption was detected, so the machine must not restart with its current data. */
   isRetired = false;
-  /** Its disk has the data of a cluster member. */
+  /** True if the machine's disk contains the data of a cluster member. */
   hasData = false;
-  /** Its last known Raft id. A member that lost its data gets another one. */
+  /** The machine's last known Raft ID. A member that has lost its data is assigned a new ID. */
   id: string;
   /** Whether the machine still starts with the flags for bootstrapping a new cluster, instead of those for joining one. */
   isFounding = true;

@@ -42,7 +42,7 @@ export class Timeline {
     return this.#nowMs;
   }
 
-  /** `owner` is a run of a process. The event is dropped if that run has ended. */
+  /** Schedules `fn` to run after `delayMs`. The event is dropped if `owner`, the process run that it belongs to, has ended by then. */
   at(
     delayMs: number,
     owner: ProcessRun | (() => ProcessRun | undefined) | undefined,
@@ -86,7 +86,7 @@ export class Timeline {
     return { event: scheduled.event, note: scheduled.note, node: run?.node ?? '' };
   }
 
-  /** The clock of a process. `skewMs` is the error of its wall clock. */
+  /** Returns the clock for a process run. `skewMs` is the error of its wall clock. */
   clockOf(run: ProcessRun, skewMs: number): Clock {
     const setTimer: Clock['setTimer'] = (delayMs, fn) => this.at(delayMs, run, { event: 'timer' }, fn);
     return {

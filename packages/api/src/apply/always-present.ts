@@ -81,7 +81,7 @@ const MORE: Readonly<Record<string, readonly string[]>> = {
 
 const sets = new Map(Object.entries(MORE).map(([definition, fields]) => [definition, new Set(fields)]));
 
-/** Whether upstream serializes this field even when it is empty. In a custom resource, that is only true of `metadata`. */
+/** Reports whether upstream serializes this field even when it is empty. In a custom resource, that is only true of `metadata`. */
 export function isAlwaysPresent({ name, conform }: Definition, field: string): boolean {
   if (conform !== undefined) return field === 'metadata';
   return (EVERYWHERE.has(field) && !POINTERS.has(name)) || sets.get(name)?.has(field) === true;

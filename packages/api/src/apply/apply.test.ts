@@ -382,7 +382,7 @@ describe('ownership on create', () => {
     );
   });
 
-  test('the creator does not own the status, and gets no entry if it owns nothing', () => {
+  test('the creator does not own the status, and gets no managedFields entry if it owns nothing', () => {
     assert.ok(deployments && configMaps);
     const metadata = { name: 'web', uid: '', creationTimestamp: '', resourceVersion: '' };
     const deployment = { metadata, status: { replicas: 1 } };

@@ -8,7 +8,7 @@ export interface FieldConflict {
   readonly path: readonly string[];
 }
 
-/** A 409 with one cause for each field. */
+/** Builds the 409 Conflict error, with one cause for each conflicting field. */
 export function conflictError(conflicts: readonly FieldConflict[]): ApiError {
   const causes = conflicts.map(
     ({ owner, path }): StatusCause => ({

@@ -29,7 +29,7 @@ export function pathsOf(set: FieldSet): string[][] {
   return set.isMember ? [[], ...pathsBelow(set, [])] : pathsBelow(set, []);
 }
 
-/** Uses upstream's order: the members of one level first, then their descendants. */
+/** Lists the paths below a node in upstream's order: the direct members first, then their descendants. */
 function pathsBelow({ children }: FieldSet, prefix: readonly string[]): string[][] {
   const elements = inOrder(children.keys());
   const members = elements.filter((element) => children.get(element)?.isMember === true);
@@ -46,7 +46,7 @@ export function childOf(set: FieldSet, element: string): FieldSet {
   return child;
 }
 
-/** Removes branches without any path from a set that is still being built. */
+/** Removes empty branches in place. Only for a set that is still being built. */
 export function dropEmpty(set: FieldSet): FieldSet {
   for (const [element, child] of set.children) {
     if (dropEmpty(child).children.size === 0 && !child.isMember) set.children.delete(element);
@@ -63,7 +63,7 @@ export function union(a: FieldSet, b: FieldSet): FieldSet {
   return { isMember: a.isMember || b.isMember, children };
 }
 
-/** The paths of `a` that are not in `b`, without empty branches. */
+/** Returns the paths of `a` that are not in `b`, without empty branches. */
 export function difference(a: FieldSet, b: FieldSet): FieldSet {
   const children = new Map<string, FieldSet>();
   for (const [element, child] of a.children) {
@@ -74,7 +74,7 @@ export function difference(a: FieldSet, b: FieldSet): FieldSet {
   return { isMember: a.isMember && !b.isMember, children };
 }
 
-/** The paths that are in both, without empty branches. */
+/** Returns the paths that are in both `a` and `b`, without empty branches. */
 export function intersection(a: FieldSet, b: FieldSet): FieldSet {
   const children = new Map<string, FieldSet>();
   for (const [element, child] of a.children) {
@@ -95,7 +95,7 @@ export function toFieldsV1(set: FieldSet): Record<string, unknown> {
 }
 
 function fieldsV1Of({ children }: FieldSet, isMember: boolean): Record<string, unknown> {
-  // Every element has a prefix, so none can be `__proto__`.
+  // A plain object is safe: every key has a prefix such as `f:`, so no key can be `__proto__`.
   const json: Record<string, unknown> = isMember && children.size > 0 ? { '.': {} } : {};
   for (const element of inOrder(children.keys())) {
     const child = children.get(element);
@@ -133,7 +133,7 @@ function valuesOf(element: string): unknown[] {
   return typeof value === 'object' && value !== null ? Object.values(value) : [value];
 }
 
-/** Elements with an unknown prefix are ignored. */
+/** Parses a field set from FieldsV1 format. Keys with an unknown prefix are ignored. */
 export function fromFieldsV1(json: unknown): FieldSet {
   const set = emptySet();
   if (typeof json !== 'object' || json === null) return set;
@@ -167,13 +167,13 @@ export function holds(json: unknown, set: FieldSet): boolean {
   return true;
 }
 
-/** Whether the path to this value is itself owned. */
+/** Reports whether a FieldsV1 node is itself a member of the set: it is empty or has the key `.`. */
 function isLeaf(below: unknown): boolean {
   const keys = Object.keys(below ?? {});
   return keys.length === 0 || keys.includes('.');
 }
 
-/** The name of a field in conflict messages: `.spec.template.spec.containers[name="web"].image`. */
+/** Formats a path for conflict messages, such as `.spec.template.spec.containers[name="web"].image`. */
 export function pathText(path: readonly string[]): string {
   return path.map(elementText).join('');
 }

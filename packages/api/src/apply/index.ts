@@ -50,9 +50,9 @@ export interface ApplyOptions {
   readonly manager: string;
   /** Take over fields from other managers instead of reporting conflicts. */
   readonly force: boolean;
-  /** Empty for the object itself. */
+  /** The subresource of the request, or an empty string for the main resource. */
   readonly subresource: string;
-  /** RFC 3339 in seconds. */
+  /** The current time in RFC 3339 format, with second precision. */
   readonly nowText: string;
 }
 
@@ -141,7 +141,7 @@ function readApplied(resource: ServedResource, patch: unknown, { manager }: Appl
   const { apiVersion, kind, metadata } = patch;
   if (apiVersion !== resource.apiVersion || kind !== resource.kind) {
     const [version, name] = [apiVersion, kind].map((part) => (typeof part === 'string' ? part : ''));
-    // This is how Go prints an empty GroupVersion.
+    // Print an empty apiVersion as `/`, which is how Go prints an empty GroupVersion.
     throw errors.badRequest(`invalid object type: ${version || '/'}, Kind=${name}`);
   }
   if (

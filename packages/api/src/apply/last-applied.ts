@@ -11,10 +11,10 @@ import { difference, emptySet, type FieldSet, union } from './field-set.ts';
 import { compare, fieldsOf } from './ownership.ts';
 
 export const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
-/** Only requests with this field manager name get the special handling of the annotation. */
+/** The last-applied-configuration annotation is only handled for requests from this field manager. */
 const KUBECTL = 'kubectl';
 
-/** The fields that client-side apply has set and that have not changed since. */
+/** Returns the fields that client-side apply set and that have not changed since. */
 export function appliedByClient(resource: ServedResource, live: KubeObject, manager: string): FieldSet {
   const text = live.metadata.annotations?.[LAST_APPLIED];
   const applied = manager === KUBECTL && text ? read(resource, text) : undefined;
@@ -30,7 +30,7 @@ function read(resource: ServedResource, text: string): object | undefined {
   return attempt(() => conform(resource.schema, value).object);
 }
 
-/** Updates the annotation in place with the applied configuration, if the object has one. */
+/** If the object has a last-applied-configuration annotation and the manager is kubectl, updates the annotation in place from `patch`. */
 export function updateLastApplied(object: KubeObject, patch: KubeObject, manager: string): void {
   const { annotations } = object.metadata;
   if (manager !== KUBECTL || !annotations?.[LAST_APPLIED]) return;

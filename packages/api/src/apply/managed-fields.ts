@@ -27,7 +27,10 @@ export interface Owner {
 
 export type OwnerName = Pick<Owner, 'manager' | 'operation' | 'subresource' | 'apiVersion'>;
 
-/** For Apply, a manager is the same across API versions. For Update, each API version counts as a separate manager. */
+/**
+ * Reports whether two entries belong to the same manager. For Update operations, each API version counts as a separate manager; for Apply,
+ * the version is ignored.
+ */
 export function isSameOwner(a: OwnerName, b: OwnerName): boolean {
   return (
     a.manager === b.manager &&
@@ -54,7 +57,7 @@ function nameOf(entry: ManagedFieldsEntry): OwnerName {
   };
 }
 
-/** Managers without any fields left are dropped. */
+/** Converts owners to sorted `managedFields` entries, dropping managers that own no fields. */
 export function writeOwners(owners: readonly Owner[]): ManagedFieldsEntry[] {
   return inOrder(owners.filter((owner) => !isEmpty(owner.fields)).map(entryOf));
 }
@@ -90,7 +93,7 @@ function inOrder(entries: ManagedFieldsEntry[]): ManagedFieldsEntry[] {
   );
 }
 
-/** Whether the entries that a client sent are valid; invalid ones are not stored. */
+/** Reports whether the `managedFields` entries that a client sent are valid. Invalid entries are not stored. */
 export function areSoundEntries(entries: readonly ManagedFieldsEntry[] | undefined): boolean {
   return (
     Array.isArray(entries) &&

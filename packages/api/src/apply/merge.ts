@@ -3,7 +3,10 @@ import type { FieldSet } from './field-set.ts';
 import { isObject } from '../schema/index.ts';
 import { elementOf, isAssociative, partsOf, type Place } from './shape.ts';
 
-/** Returns a new object. Applied values replace live ones, and lists with named elements are merged by element. */
+/**
+ * Merges the applied object into the live object and returns a new object. Applied values replace live values, and associative lists are
+ * merged element by element.
+ */
 export function mergeApplied<T extends object>(definitionName: string, live: object, applied: T): T {
   return mergeAt({ type: 'object', ref: definitionName }, live, applied) as T;
 }
@@ -18,7 +21,10 @@ function mergeAt(place: Place, live: unknown, applied: unknown): unknown {
   return assemble(place, inAppliedOrder(place, merged, [...old.keys()], [...parts.keys()]));
 }
 
-/** Object fields keep their order. As in upstream, the order of list elements depends on both the live and the applied list. */
+/**
+ * Returns the merged entries in their final order. Object fields keep their order. As in upstream, the order of list elements depends on
+ * both the live and the applied list.
+ */
 function inAppliedOrder(
   place: Place,
   merged: ReadonlyMap<string, unknown>,
@@ -29,7 +35,10 @@ function inAppliedOrder(
   return mergedOrder(live, applied).map((element) => [element, merged.get(element)]);
 }
 
-/** Applied elements keep the applied order. Elements that are only in the live list stay after their previous neighbours. */
+/**
+ * Merges the order of two lists. Applied elements keep their applied order, and elements that are only in the live list stay after their
+ * previous neighbours.
+ */
 function mergedOrder(live: readonly string[], applied: readonly string[]): string[] {
   const [isLive, isApplied] = [new Set(live), new Set(applied)];
   const shared = applied.filter((element) => isLive.has(element));
@@ -98,7 +107,7 @@ function assemble(place: Place, entries: readonly (readonly [string, unknown])[]
   return Object.fromEntries(entries.map(([element, value]) => [element.slice('f:'.length), value]));
 }
 
-/** The path of the first element that occurs twice in any list of an object; undefined if there is none. */
+/** Returns the path of the first duplicate element in any associative list within `value`, or undefined if there is none. */
 export function duplicateElement(place: Place, value: unknown): readonly string[] | undefined {
   if (isAssociative(place) && Array.isArray(value)) {
     const seen = new Set<string>();

@@ -21,7 +21,7 @@ const UNOWNED_METADATA = new Set(
   ].map((name) => `f:${name}`),
 );
 
-/** The fields an object sets. */
+/** Returns the set of fields that an object specifies, excluding fields that never have a manager. */
 export function fieldsOf(definitionName: string, object: object): FieldSet {
   const set = emptySet();
   addFields({ type: 'object', ref: definitionName }, object, set);
@@ -46,7 +46,10 @@ export interface Comparison {
   readonly removed: FieldSet;
 }
 
-/** Only visits parts that differ, because most updates change a few fields of many. */
+/**
+ * Returns the fields that were changed or removed between two objects. Only visits subtrees that differ, because most updates change few
+ * fields.
+ */
 export function compare(definitionName: string, before: object, after: object): Comparison {
   const found = { changed: emptySet(), removed: emptySet() };
   compareAt({ type: 'object', ref: definitionName }, before, after, found);

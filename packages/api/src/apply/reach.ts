@@ -18,7 +18,7 @@ const REACHED: Readonly<Record<string, readonly (readonly string[])[]>> = {
   resize: [['f:spec', 'f:containers'], ['f:spec', 'f:initContainers'], METADATA],
 };
 
-/** The part of `set` that can be written through `subresource` (empty for the object itself). */
+/** Returns the part of `set` that can be written through `subresource`. An empty `subresource` means the main resource. */
 export function withinReach(set: FieldSet, resource: Resource, subresource: string): FieldSet {
   const paths = REACHED[subresource];
   if (paths === undefined) return resource.hasStatus ? without(set, ['f:status']) : set;

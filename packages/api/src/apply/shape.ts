@@ -8,7 +8,7 @@ export type Fields = Record<string, unknown>;
 /** The schema type of a value within an object: either a field, or the root object, which only has a definition name. */
 export type Place = Field | { readonly type: 'object'; readonly ref: string };
 
-/** The parts of a value: path element → value and its type. Undefined for a value that is owned as a whole. */
+/** The separately owned parts of a value. Maps each path element to the part's value and type. */
 export type Parts = Map<string, Part>;
 
 export interface Part {
@@ -42,7 +42,7 @@ function partsOfObject(place: Place, value: Fields): Parts | undefined {
   return parts;
 }
 
-/** The type of fields that the schema allows without declaring them. */
+/** Returns the schema type of additional fields, which the schema allows without declaring them. */
 export function restOf(place: Place): Field | undefined {
   return definitionAt(place)?.rest;
 }
@@ -53,7 +53,7 @@ export interface DeclaredField {
   readonly part: Omit<Part, 'value'>;
 }
 
-/** The fields by name, in the order of FieldsV1. Undefined for an object that is owned as a whole. */
+/** Returns an object's declared fields by name, in FieldsV1 order, or undefined if the object is atomic. */
 export function declaredFields(place: Place): ReadonlyMap<string, DeclaredField> | undefined {
   const definition = definitionAt(place);
   return definition === undefined || isAtomic(place, definition) ? undefined : declaredBy(definition);
@@ -86,7 +86,7 @@ function partsOfList(place: Place, value: readonly unknown[]): Parts | undefined
   const parts: Parts = new Map();
   for (const item of value) {
     const element = elementOf(place, item);
-    // If two elements have the same keys, the first one counts, as in a strategic merge.
+    // If two elements have the same keys, use the first, as strategic merge patch does.
     if (!parts.has(element))
       parts.set(element, { value: item, place: items, isDeclared: false, isAlwaysPresent: false });
   }
@@ -101,7 +101,7 @@ export function isAssociative(place: Place): place is Field {
 /** Default values of keys, as in upstream's schema. */
 const KEY_DEFAULTS: Readonly<Record<string, unknown>> = { protocol: 'TCP' };
 
-/** `k:{"name":"web"}` with the keys in alphabetical order, or `v:"x"` in a set. */
+/** Returns the path element of a list item: `k:{"name":"web"}` with the keys in alphabetical order, or `v:"x"` if the list is a set. */
 export function elementOf(place: Field, item: unknown): string {
   if (place.listType === 'set' || !isObject(item)) return `v:${JSON.stringify(item)}`;
   const [first = '', ...others] = place.listMapKeys;
@@ -113,7 +113,7 @@ export function elementOf(place: Field, item: unknown): string {
   return `k:${JSON.stringify(Object.fromEntries(keys))}`;
 }
 
-/** The paths of the lists, maps and structs that an apply would replace as a whole. As in upstream, the values of maps are not searched. */
+/** Returns the paths of the lists, maps and structs that an apply would replace as a whole. As in upstream, map values are not searched. */
 export function atomicPaths(place: Place, value: unknown, path = ''): string[] {
   if (Array.isArray(value)) {
     const items = 'items' in place ? place.items : undefined;

@@ -252,7 +252,7 @@ describe('YAML bodies', () => {
   });
 });
 
-test('any JSON value is parsed like JSON.parse does, without false reports of duplicate keys', () => {
+test('parseJson matches JSON.parse on any JSON value, and never falsely reports duplicate keys', () => {
   fc.assert(
     fc.property(fc.json(), (text) => {
       const { value, duplicates } = parseJson(text);

@@ -10,7 +10,7 @@ const VARINT = 0;
 const FIXED_64 = 1;
 const LENGTH_DELIMITED = 2;
 
-/** Shared by all messages of the process, because encoding is synchronous. */
+/** One writer can be reused for all messages, because encoding is synchronous. */
 let shared = new ProtobufWriter();
 
 function written(write: (writer: ProtobufWriter) => void): Buffer {
@@ -37,7 +37,7 @@ interface Type {
   readonly kind: string;
 }
 
-/** `encodeProtobuf` with the tag and the length that precede an item of a list. */
+/** Like `encodeProtobuf`, but prepends the tag and length that make the message an item of a list. */
 export function encodeProtobufItem(definitionName: string, object: object): Buffer {
   return written((writer) => writeValue(writer, ITEMS_FIELD, definitionName, object));
 }
@@ -49,7 +49,7 @@ export function messageOfItem(item: Buffer): Buffer {
   return item.subarray(at + 1);
 }
 
-/** The message of a list whose items are the results of `encodeProtobuf`. */
+/** Encodes a list message from items that `encodeProtobuf` has already encoded. */
 export function encodeProtobufList(metadata: object, items: readonly Uint8Array[]): Buffer {
   return written((writer) => {
     for (const item of items.toReversed()) writeBytes(writer, ITEMS_FIELD, item);
@@ -66,7 +66,7 @@ export function protobufListHead(type: Type, metadata: object, items: readonly U
   });
 }
 
-/** A complete body: `k8s\0` and a `runtime.Unknown` that contains the message. */
+/** Wraps a message in the envelope of an HTTP body: the `k8s\0` prefix and a `runtime.Unknown`. */
 export function protobufBody(type: Type, message: Uint8Array): Buffer {
   return written((writer) => {
     writer.raw(message);
@@ -87,7 +87,7 @@ function writeEnvelope(writer: ProtobufWriter, { apiVersion, kind }: Type, messa
 
 const MAGIC = Buffer.from('k8s\0');
 
-/** A complete body for an object that has an apiVersion and kind; undefined for types without a message. */
+/** Encodes an object, including the envelope, based on its apiVersion and kind. Returns undefined if the kind has no protobuf message. */
 export function protobufOf(object: object): Buffer | undefined {
   const { apiVersion = '', kind = '' } = object as { apiVersion?: string; kind?: string };
   const isMetadata = apiVersion.startsWith('meta.k8s.io/');
@@ -96,7 +96,7 @@ export function protobufOf(object: object): Buffer | undefined {
   return protobufBody({ apiVersion, kind }, encodeProtobuf(name, object));
 }
 
-/** One watch event: its length in four bytes, then a `WatchEvent` that contains a complete body. */
+/** Encodes one watch event: a four-byte length, followed by a `WatchEvent` that contains `body`. */
 export function protobufWatchFrame(type: string, body: Uint8Array): Buffer {
   const event = written((writer) => {
     const end = writer.length;

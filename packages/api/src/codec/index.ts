@@ -74,7 +74,7 @@ interface ParsedBody {
   readonly kind: string;
   /** Combines the given unknown-field messages with the body's duplicate-field messages. */
   withDuplicates(unknown: string[]): string[];
-  /** Returns the value as parsed JSON. Protobuf needs the name of the definition to do so. */
+  /** Returns the body in its JSON form. Decoding a protobuf body requires `definitionName`. */
   value(definitionName: string): unknown;
 }
 
@@ -106,7 +106,7 @@ function parseBody(body: Uint8Array, contentType: string | undefined, wanted: st
   }
 }
 
-/** Converts `Application/JSON; charset=utf-8` to `application/json`. No content type means JSON. */
+/** Normalizes a Content-Type header: `Application/JSON; charset=utf-8` becomes `application/json`. Defaults to JSON. */
 function mediaType(contentType: string | undefined): string {
   const type = (contentType ?? '').split(';', 1)[0]?.trim().toLowerCase() ?? '';
   return type === '' || type === '*/*' ? JSON_TYPE : type;
@@ -164,7 +164,7 @@ function versionOf(apiVersion: string): string {
 
 const SUMMARY_BYTES_MAX = 30;
 
-/** The beginning of an invalid body for the error message: as text if it looks like JSON, otherwise in hexadecimal. */
+/** Formats the start of an invalid body for an error message: as text if it looks like JSON, otherwise in hexadecimal. */
 function summaryOf(body: Uint8Array): string {
   if (body.length === 0) return '<empty>';
   const head = Buffer.from(body.subarray(0, SUMMARY_BYTES_MAX));

@@ -5,7 +5,7 @@ import { DecodeError } from '../schema/decode-error.ts';
 /** Limit for nested objects and arrays. API objects stay below 30. */
 export const NESTING_MAX = 500;
 
-/** Number of duplicates that are reported. */
+/** The maximum number of duplicate fields to report. */
 const DUPLICATES_MAX = 100;
 
 export interface Parsed {
@@ -35,7 +35,7 @@ const COLON = 0x3a;
 const OPENING = new Set([0x7b, 0x5b]);
 const CLOSING = new Set([0x7d, 0x5d]);
 
-/** The number of `:` outside of strings, which is the number of keys. Throws if the nesting is too deep. */
+/** Counts the keys in a JSON text by counting the colons outside strings. Throws if the nesting is too deep. */
 function countKeys(text: string): number {
   let keys = 0;
   let depth = 0;
@@ -51,7 +51,7 @@ function countKeys(text: string): number {
   return keys;
 }
 
-/** The index of the closing quote of the string that opens at `start`. */
+/** Returns the index of the closing quote of the string that opens at `start`. */
 function endOfString(text: string, start: number): number {
   for (let i = start + 1; i < text.length; i++) {
     const code = text.charCodeAt(i);
@@ -72,7 +72,7 @@ function countKeysOf(value: unknown): number {
 
 interface Level {
   readonly path: string;
-  /** The keys so far; undefined in arrays. */
+  /** The keys seen so far in this object, or undefined for an array. */
   readonly keys: Set<string> | undefined;
   /** The key or index of the value that is being read. */
   at: string;

@@ -1,7 +1,7 @@
 /** Reads the Protocol Buffers wire format. Only proto2 messages without groups are supported. */
 import { DecodeError } from '../schema/decode-error.ts';
 
-/** Integers are signed, because Go writes int32 and int64 as two's complement in 64 bits. */
+/** The raw value of a field. Integers are signed, because Go writes int32 and int64 as 64-bit two's complement. */
 export type WireValue = number | Uint8Array;
 
 const VARINT_BYTES_MAX = 10;

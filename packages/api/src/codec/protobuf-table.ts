@@ -19,11 +19,11 @@ export interface ProtobufMessage {
 }
 
 type Row = Readonly<Record<string, readonly [name: string, type: string, label?: 'repeated' | 'map']>>;
-// TypeScript types the rows of a JSON module as arrays, but they are tuples.
+// The cast is needed because TypeScript infers array types for a JSON module, but the rows are tuples.
 const table = rows as unknown as Readonly<Record<string, Row>>;
 const built = new Map<string, ProtobufMessage>();
 
-/** Custom resources and tables have no protobuf message. */
+/** Reports whether a definition has a protobuf message. Custom resources and Tables do not. */
 export function hasProtobuf(name: string): boolean {
   return Object.hasOwn(table, name);
 }

@@ -4,9 +4,9 @@ import { parseJson } from './json.ts';
 type Fields = Readonly<Record<string, unknown>>;
 
 interface ValueForm {
-  /** Returns undefined if there is no value. */
+  /** Converts a message to its JSON form. Returns undefined if the message holds no value. */
   fromMessage(fields: Fields): unknown;
-  /** A `bytes` field in the result may be a plain string. */
+  /** Converts a JSON value to message fields. A `bytes` field in the result may be a plain string. */
   toMessage(value: unknown): Fields;
 }
 

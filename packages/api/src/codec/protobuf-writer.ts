@@ -30,7 +30,7 @@ export class ProtobufWriter {
     return copy;
   }
 
-  /** Negative numbers take ten bytes, because they are two's complement in 64 bits. */
+  /** Writes a varint. Negative numbers take ten bytes, because they are encoded as 64-bit two's complement. */
   varint(value: number): void {
     this.#reserve(varintSize(value));
     writeVarint(this.#buffer, this.#at, value);

@@ -90,7 +90,7 @@ function addEntry(map: object, type: string, entry: WireValue, depth: number): v
     if (number === 1) key = utf8(part);
     if (number === 2) value = decodeValue(type, part, depth);
   });
-  // API-1: not an assignment, because a key `__proto__` must not become the prototype.
+  // API-1: use `defineProperty`, because assigning to the key `__proto__` would change the map's prototype.
   Object.defineProperty(map, key, { value, enumerable: true, configurable: true, writable: true });
 }
 

@@ -18,7 +18,10 @@ export function decodeYamlText(body: Uint8Array): string {
   }
 }
 
-/** The decoder does not report the position of the error, but a replacement character shows it. */
+/**
+ * Returns the line number of the first invalid byte sequence. TextDecoder does not report the position, so this looks for the first
+ * replacement character (U+FFFD).
+ */
 function lineOfError(body: Uint8Array, encoding: string): number {
   const text = new TextDecoder(encoding).decode(body);
   return text.slice(0, Math.max(0, text.indexOf('\ufffd'))).split('\n').length;

@@ -14,7 +14,7 @@ const ALIASES_MAX = 100;
 /** Shared by the whole process, because it only caches a loaded module. */
 let library: typeof Yaml | undefined;
 
-/** Loaded with the first YAML body, because most servers never get one. */
+/** Returns the `yaml` library. It is loaded on first use, because most servers never receive a YAML body. */
 export function yaml(): typeof Yaml {
   library ??= createRequire(import.meta.url)('yaml') as typeof Yaml;
   return library;
@@ -81,7 +81,7 @@ function duplicateKeys(document: Yaml.Document, lines: Yaml.LineCounter): string
   return found;
 }
 
-/** Dates stay text and `10:30` is not a number in Kubernetes' YAML. */
+/** Removes the timestamp and base-60 tags, because Kubernetes parses dates and values such as `10:30` as strings. */
 function withoutTimes(tags: Yaml.Tags): Yaml.Tags {
   return tags.filter((tag) => {
     if (typeof tag === 'string') return true;

@@ -23,7 +23,7 @@ const names = (found: readonly { apiVersion: string; resource: string }[]) =>
   found.map(({ apiVersion, resource }) => `${apiVersion} ${resource}`);
 
 describe('discoverResources', () => {
-  it("uses each resource's preferred version, or else the first version in the server's list that has the resource", async () => {
+  it('uses the preferred version for each resource, or else the first listed version that serves it', async () => {
     const { resources, allVersions, failures } = await discoverFrom({
       '/apis/a.io/v2': list('both', 'others'),
       '/apis/a.io/v1': list('both'),
@@ -50,7 +50,7 @@ describe('discoverResources', () => {
     ]);
   });
 
-  it('accepts a version without resources, and rejects if the group list cannot be read', async () => {
+  it('accepts a version without resources, but fails if the group list cannot be read', async () => {
     const empty = { resources: null };
     const { failures } = await discoverFrom({
       '/apis/a.io/v2': empty,

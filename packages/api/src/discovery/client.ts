@@ -8,7 +8,7 @@ export interface DiscoveredResource extends ResourceType {
   readonly singularName: string;
   readonly shortNames: readonly string[];
   readonly verbs: readonly string[];
-  /** For example `status` and `scale`. They can differ between the versions of a resource. */
+  /** The subresource names, such as `status` and `scale`. They can differ between versions of a resource. */
   readonly subresources: readonly string[];
 }
 
@@ -26,7 +26,7 @@ export interface DiscoveredResources {
   readonly failures: readonly DiscoveryFailure[];
 }
 
-/** Gets the JSON at a path of the API. Both a rejection and `undefined` count as a failure. */
+/** Fetches the JSON at an API path. A rejected promise and an `undefined` result are both treated as failures. */
 export type ReadDiscovery = (path: string) => Promise<unknown>;
 
 /**
@@ -62,7 +62,7 @@ async function readGroupVersion(
     const list = await read(group === '' ? `/api/${version}` : `/apis/${apiVersion}`);
     if (typeof list !== 'object' || list === null || !('resources' in list))
       throw new Error('the server did not return a list of resources');
-    // Go encodes an empty list as null.
+    // `resources` can be null, because that is how Go encodes a nil slice.
     const entries = (list.resources ?? []) as APIResourceList['resources'];
     return entries
       .filter(({ name }) => !name.includes('/'))

@@ -97,7 +97,7 @@ describe('legacy discovery', () => {
     assert.equal(new Set(groups.map((g) => g.name)).size, groups.length);
   });
 
-  test('returns a document for a known group, and none for an unknown one', () => {
+  test('returns a discovery document for a known group, and undefined for an unknown group', () => {
     assert.deepEqual(apiGroup('policy'), {
       kind: 'APIGroup',
       apiVersion: 'v1',
@@ -109,7 +109,7 @@ describe('legacy discovery', () => {
     assert.equal(apiResourceList('policy/v1beta1'), undefined);
   });
 
-  test('v1 lists pods/eviction with its own group, which kubectl drain needs', () => {
+  test('v1 lists pods/eviction with the policy group, as kubectl drain requires', () => {
     const { resources: rows } = apiResourceList('v1') as { resources: { name: string }[] };
     assert.deepEqual(
       rows.find((r) => r.name === 'pods/eviction'),

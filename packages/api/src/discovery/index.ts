@@ -23,7 +23,7 @@ export interface APIVersions {
   serverAddressByClientCIDRs: { clientCIDR: string; serverAddress: string }[];
 }
 
-/** The response to `GET /api`. `serverAddress` is the `host:port` at which clients reach the server. */
+/** Builds the response to `GET /api`. `serverAddress` is the `host:port` at which clients reach the server. */
 export function apiVersions(serverAddress: string): APIVersions {
   return {
     kind: 'APIVersions',
@@ -32,18 +32,20 @@ export function apiVersions(serverAddress: string): APIVersions {
   };
 }
 
-/** The response to `GET /apis`. */
+/** Builds the response to `GET /apis`. */
 export function apiGroupList(served: Served = resources): object {
   return { kind: 'APIGroupList', apiVersion: 'v1', groups: groupsOf(served).map(groupEntry) };
 }
 
-/** The response to `GET /apis/<group>`; undefined if no resource of the group is served. */
+/** Builds the response to `GET /apis/<group>`. Returns undefined if the group has no served resources. */
 export function apiGroup(name: string, served: Served = resources): object | undefined {
   const group = groupsOf(served).find((g) => g.name === name);
   return group === undefined ? undefined : { kind: 'APIGroup', apiVersion: 'v1', ...groupEntry(group) };
 }
 
-/** The response to `GET /api/v1` or `GET /apis/<group>/<version>`; undefined if no resource of it is served. */
+/**
+ * Builds the response to `GET /api/v1` or `GET /apis/<group>/<version>`. Returns undefined if the group version has no served resources.
+ */
 export function apiResourceList(apiVersion: string, served: Served = resources): object | undefined {
   const listed = served.filter((r) => r.apiVersion === apiVersion);
   if (listed.length === 0) return undefined;
@@ -58,7 +60,10 @@ export function apiResourceList(apiVersion: string, served: Served = resources):
   };
 }
 
-/** The response to `GET /api` (`core`) or `GET /apis` (`apis`) as one APIGroupDiscoveryList. */
+/**
+ * Builds the aggregated discovery response (an APIGroupDiscoveryList) for `GET /api` if `base` is `core`, or for `GET /apis` if it is
+ * `apis`.
+ */
 export function aggregatedDiscovery(
   base: 'core' | 'apis',
   version: 'v2' | 'v2beta1',
@@ -121,7 +126,7 @@ function resourceEntry(r: ServedResource): object {
   };
 }
 
-/** The hash changes when the resource's storage version changes. Storage version migrators use it to detect that change. */
+/** Hashes the resource's group, storage version and kind. Storage version migrators use the hash to detect a change of storage version. */
 function storageVersionHash({ apiVersion, kind, conversion }: ServedResource): string {
   const { group, version } = parseGroupVersion(conversion?.storedApiVersion ?? apiVersion);
   const digest = createHash('sha256').update(`${group}/${version}/${kind}`).digest();

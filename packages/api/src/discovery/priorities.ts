@@ -28,7 +28,7 @@ const GROUP_PRIORITIES: Readonly<Record<string, number>> = {
 };
 const CUSTOM_GROUP_PRIORITY = 1000;
 
-/** The `groupPriorityMinimum` of a group that this server serves itself. */
+/** Returns the `groupPriorityMinimum` of a locally served API group. */
 export function groupPriority(group: string): number {
   return GROUP_PRIORITIES[group] ?? CUSTOM_GROUP_PRIORITY;
 }
@@ -40,7 +40,7 @@ const VERSION_PRIORITIES: Readonly<Record<string, number>> = {
   'metrics.k8s.io/v1beta1': 100,
 };
 
-/** The `versionPriority` of a built-in group version. */
+/** Returns the `versionPriority` of a built-in group version. */
 export function versionPriority(apiVersion: string): number {
   const known = VERSION_PRIORITIES[apiVersion];
   if (known !== undefined) return known;

@@ -1,4 +1,6 @@
-/** Status conditions: one entry for each type. The transition time only changes together with the status. */
+/**
+ * Helpers for status conditions. A list has one entry per type, and `lastTransitionTime` only changes when the condition's status changes.
+ */
 
 interface ConditionStatus {
   readonly type: string;
@@ -45,7 +47,7 @@ export function transitionTime(
   return old?.status === status ? (old.lastTransitionTime ?? nowText) : nowText;
 }
 
-/** Returns a new list that contains `condition`, at its old position if it had one. */
+/** Returns a copy of the list with `condition` added, or replacing the existing condition of the same type. */
 export function setCondition<C extends ConditionLike>(
   list: readonly C[] | undefined,
   condition: C,

@@ -5,9 +5,9 @@
 import { parseDuration } from '@kubelab/component-base/duration';
 
 export interface CronSchedule {
-  /** The first scheduled time after `ms`; undefined if there is none within five years. */
+  /** Returns the first scheduled time after `ms`, or undefined if there is none within five years. */
   next(ms: number): number | undefined;
-  /** Set for `@every 1h`: the interval between times, each counted from the previous one. */
+  /** The interval of a schedule such as `@every 1h`, measured from the previous scheduled time. Unset for other schedules. */
   readonly everyMs?: number;
 }
 
@@ -45,7 +45,7 @@ const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
 const YEARS_MAX = 5;
 
-/** Throws `CronError` for an invalid schedule and `RangeError` for an unknown time zone. */
+/** Parses a cron schedule. Throws `CronError` for an invalid schedule and `RangeError` for an unknown time zone. */
 export function parseCron(schedule: string, timeZone = 'Etc/UTC'): CronSchedule {
   if (schedule.startsWith('@')) {
     const everyMs = parseDuration(EVERY.exec(schedule)?.[1] ?? '');
@@ -129,8 +129,8 @@ interface Fields {
 }
 
 /**
- * Days advance by calendar date, but hours and minutes advance in elapsed time. So an hour that daylight saving time skips has no scheduled
- * times, and a repeated hour has them twice.
+ * Builds a schedule from the five cron fields. Days advance by calendar date, but hours and minutes advance in elapsed time. As a result,
+ * nothing is scheduled in an hour that daylight saving time skips, and times in a repeated hour are scheduled twice.
  */
 function fieldSchedule(fields: Fields, offsetMs: (ms: number) => number): CronSchedule {
   const { minutes, hours, days, months, weekdays } = fields;
@@ -140,7 +140,7 @@ function fieldSchedule(fields: Fields, offsetMs: (ms: number) => number): CronSc
     // If both the day of the month and the day of the week are restricted, either one may match.
     return days.isStar || weekdays.isStar ? isDate && isWeekday : isDate || isWeekday;
   };
-  /** The time at which a calendar day begins. */
+  /** Returns the time at which a calendar day begins in the schedule's time zone. */
   const startOf = (day: number): number => {
     const guess = day - offsetMs(day);
     return day - offsetMs(guess);
@@ -166,13 +166,13 @@ function fieldSchedule(fields: Fields, offsetMs: (ms: number) => number): CronSc
   };
 }
 
-/** The offset of a time zone from UTC at a given time. */
+/** Returns a function that gives the time zone's UTC offset at a given time, in milliseconds. */
 function zoneOffsets(timeZone: string): (ms: number) => number {
   if (timeZone === 'Etc/UTC' || timeZone === 'UTC' || timeZone === '') return () => 0;
   const format = new Intl.DateTimeFormat('en-US', { timeZone, timeZoneName: 'longOffset' });
   let known = { hour: Number.NaN, ms: 0 };
   return (ms) => {
-    // Cached, because time zones only change at multiples of a quarter of an hour.
+    // Cache the offset per quarter of an hour, because offsets only change on those boundaries.
     const hour = Math.floor(ms / (HOUR_MS / 4));
     if (hour !== known.hour) known = { hour, ms: readOffset(format, ms) };
     return known.ms;

@@ -1,4 +1,4 @@
-/** For objects from a cache, which are shared and therefore completely read-only. */
+/** Makes a type recursively read-only. Used for cached objects, which are shared and must not be modified. */
 export type DeepReadonly<T> = T extends (infer E)[]
   ? readonly DeepReadonly<E>[]
   : T extends object

@@ -1,6 +1,9 @@
-/** Which endpoints of a Service get traffic. It imports nothing, so that the dashboard can load it as `@kubelab/api/endpoints`. */
+/**
+ * Selects the endpoints of a Service that receive traffic. This module has no imports, so that the dashboard can load it as
+ * `@kubelab/api/endpoints`.
+ */
 
-/** The label by which an EndpointSlice names its Service. */
+/** The EndpointSlice label that holds the name of the slice's Service. */
 export const SERVICE_NAME_LABEL = 'kubernetes.io/service-name';
 
 interface EndpointLike {
@@ -13,7 +16,7 @@ interface EndpointLike {
     | undefined;
 }
 
-/** An unknown state counts as ready, as the API defines it. */
+/** Reports whether an endpoint is ready. As the API specifies, an unset `ready` condition means ready. */
 export function isEndpointReady({ conditions }: EndpointLike): boolean {
   return conditions?.ready !== false;
 }

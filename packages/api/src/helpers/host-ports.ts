@@ -25,7 +25,10 @@ export function hostPortsOf({ spec }: DeepReadonly<Pick<Pod, 'spec'>>): HostPort
     }));
 }
 
-/** Whether both lists have the same port and protocol on the same address. No address means all addresses. */
+/**
+ * Reports whether a wanted host port conflicts with one that is taken: same port, protocol and host IP. An unset host IP matches every
+ * address.
+ */
 export function hostPortsClash(wanted: readonly HostPort[], taken: readonly HostPort[]): boolean {
   return taken.some((a) =>
     wanted.some(

@@ -14,7 +14,10 @@ type NodeLike = { readonly metadata: { readonly name: string; readonly labels?: 
 type PodLike = { readonly spec: DeepReadonly<Pick<PodSpec, 'nodeSelector' | 'affinity'>> };
 type NodeMatcher = (node: NodeLike) => boolean;
 
-/** Matches if all expressions and fields of the term do. A term that is empty or has an unknown operator matches nothing. */
+/**
+ * Returns a matcher that requires all of the term's `matchExpressions` and `matchFields` to match. A term that is empty or has an unknown
+ * operator matches nothing.
+ */
 export function nodeSelectorTermMatcher(term: DeepReadonly<NodeSelectorTerm>): NodeMatcher {
   const { matchExpressions = [], matchFields = [] } = term;
   const all = [...matchExpressions, ...matchFields];
@@ -25,7 +28,7 @@ export function nodeSelectorTermMatcher(term: DeepReadonly<NodeSelectorTerm>): N
     labels.matches(metadata.labels) && fields.matches({ 'metadata.name': metadata.name });
 }
 
-/** Matches if any of the terms does. */
+/** Returns a matcher that accepts a node if any of the selector's terms matches. */
 export function nodeSelectorMatcher(selector: DeepReadonly<NodeSelector>): NodeMatcher {
   const terms = selector.nodeSelectorTerms.map(nodeSelectorTermMatcher);
   return (node) => terms.some((matches) => matches(node));

@@ -1,4 +1,4 @@
-/** Owner references connect an object with those that created or manage it. */
+/** Helpers for owner references, which link an object to the objects that created or manage it. */
 import type { OwnerReference } from '../generated/types.ts';
 import type { ResourceType } from '../meta.ts';
 import type { DeepReadonly } from './deep-readonly.ts';
@@ -21,7 +21,7 @@ export function isControlledBy(object: Owned, owner: Owner): boolean {
   return controllerOf(object)?.uid === owner.metadata.uid;
 }
 
-/** The owner reference that a controller adds to the objects that it creates. */
+/** Builds the owner reference that a controller adds to the objects that it creates. */
 export function newControllerRef(
   owner: Owner,
   type: Pick<ResourceType, 'apiVersion' | 'kind'>,

@@ -36,14 +36,17 @@ export function amountOf(resource: string, quantity: string | number): number {
   return resource === 'cpu' ? cpuMillis(quantity) : bytesOf(quantity);
 }
 
-/** The reverse of `amountOf`. The suffix is binary or decimal, whichever gives the shorter text. */
+/** Formats an amount as a quantity; the inverse of `amountOf`. Uses a binary or decimal suffix, whichever gives the shorter string. */
 export function quantityOf(resource: string, amount: number): string {
   if (resource === 'cpu') return quantityOfMillis(amount);
   const [binary, decimal] = [quantityOfBytes(amount), canonicalQuantity(amount)];
   return binary.length <= decimal.length ? binary : decimal;
 }
 
-/** The peak request (RES-1) plus the pod overhead. Pod-level resources take precedence over the sum of the containers. */
+/**
+ * Returns the pod's peak resource requests (RES-1) plus the pod overhead. Pod-level resources take precedence over the sum of the
+ * containers' requests.
+ */
 export function podRequests(pod: PodLike): ResourceAmounts {
   return podTotals(pod, 'requests');
 }
@@ -89,7 +92,10 @@ export type QosClass = 'Guaranteed' | 'Burstable' | 'BestEffort';
 
 const QOS_RESOURCES = ['cpu', 'memory'] as const;
 
-/** Guaranteed: every container has limits for cpu and memory, and equal requests. BestEffort: no container has requests or limits. */
+/**
+ * Returns the pod's QoS class: Guaranteed if every container has cpu and memory limits equal to its requests, BestEffort if no container
+ * has requests or limits, and Burstable otherwise.
+ */
 export function podQosClass({ spec }: PodLike): QosClass {
   const all: (DeepReadonly<ResourceRequirements> | undefined)[] =
     spec.resources === undefined

@@ -35,7 +35,7 @@ export function isPodAvailable(pod: AnyPod, minReadySeconds: number, nowMs: numb
   return Number.isFinite(since) && since + minReadySeconds * 1000 <= nowMs;
 }
 
-/** Whether an init container keeps running beside the others, which makes it a sidecar. */
+/** Reports whether an init container is a sidecar, that is, has `restartPolicy: Always`. */
 export function isSidecar(container: { readonly restartPolicy?: string | undefined }): boolean {
   return container.restartPolicy === 'Always';
 }

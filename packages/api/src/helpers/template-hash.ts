@@ -1,6 +1,9 @@
 /** Short, stable hashes of pod templates, as in `pod-template-hash`, and the alphabet of generated names. */
 
-/** Has no vowels or easily confused characters, so that names do not spell words by accident (`k8s.io/apimachinery/pkg/util/rand`). */
+/**
+ * The characters of generated names (`k8s.io/apimachinery/pkg/util/rand`). Excludes vowels and easily confused characters, so that names do
+ * not spell words by accident.
+ */
 export const SAFE_ALPHABET = 'bcdfghjklmnpqrstvwxz2456789';
 
 const FNV_OFFSET = 0x811c9dc5;
@@ -23,7 +26,7 @@ export function hashOf(template: unknown, collisionCount = 0): string {
   return safeEncode(String(hash));
 }
 
-/** Replaces each character by one of the safe alphabet (`rand.SafeEncodeString`). */
+/** Maps each byte to a character of `SAFE_ALPHABET`, like `rand.SafeEncodeString`. */
 export function safeEncode(text: string): string {
   return [...utf8.encode(text)].map((byte) => SAFE_ALPHABET[byte % SAFE_ALPHABET.length]).join('');
 }

@@ -5,7 +5,10 @@ import type { DeepReadonly } from './deep-readonly.ts';
 type AnyTaint = DeepReadonly<Taint>;
 type AnyToleration = DeepReadonly<Toleration>;
 
-/** An empty effect tolerates any effect, and an empty key with `Exists` any key. An unknown operator tolerates nothing. */
+/**
+ * Reports whether a toleration matches a taint. An empty effect matches any effect, and an empty key with `Exists` matches any key. An
+ * unknown operator matches nothing.
+ */
 export function tolerates(toleration: AnyToleration, taint: AnyTaint): boolean {
   const { key = '', effect = '', operator = '', value = '' } = toleration;
   if (effect !== '' && effect !== taint.effect) return false;

@@ -23,17 +23,22 @@ export const SELECTED_NODE = 'volume.kubernetes.io/selected-node';
 /** The provisioner of classes whose volumes are created manually by an administrator. */
 export const NO_PROVISIONER = 'kubernetes.io/no-provisioner';
 
-/** The name of a VolumeAttachment. The attach-detach controller, the driver and the kubelet each compute it to find the same object. */
+/**
+ * Returns the name of a VolumeAttachment. The attach-detach controller, the CSI driver and the kubelet each compute this name to find the
+ * same object.
+ */
 export function attachmentName(driver: string, volumeHandle: string, node: string): string {
   return `csi-${createHash('sha256').update(`${volumeHandle}${driver}${node}`).digest('hex')}`;
 }
 
-/** The name of a driver's volume in a Node's `volumesInUse` and `volumesAttached`. */
+/** Returns the name under which a CSI volume appears in a Node's `volumesInUse` and `volumesAttached`. */
 export function attachedVolumeName(driver: string, volumeHandle: string): string {
   return `kubernetes.io/csi/${driver}^${volumeHandle}`;
 }
 
-/** The name of the claim that a pod's volume refers to, or of the claim that is created for an ephemeral volume. */
+/**
+ * Returns the name of the PersistentVolumeClaim that a pod's volume references, or of the claim that is created for an ephemeral volume.
+ */
 export function claimNameOf(
   { metadata }: DeepReadonly<Pod>,
   volume: DeepReadonly<Volume>,
@@ -73,7 +78,7 @@ export function isReservedFor(volume: AnyVolume, claim: AnyClaim): boolean {
   );
 }
 
-/** Returns why the volume that a claim asks for by name is unsuitable, or undefined if it is suitable. */
+/** Checks the volume that a claim requests in `volumeName`. Returns the reason why it is unsuitable, or undefined if it is suitable. */
 export function volumeMismatch(volume: AnyVolume, claim: AnyClaim): string | undefined {
   if (storageCapacity(volume) < storageRequest(claim)) return 'requested PV is too small';
   if ((volume.spec?.storageClassName ?? '') !== (claim.spec?.storageClassName ?? ''))

@@ -55,7 +55,7 @@ const stored = {
   },
 } as unknown as KubeObject;
 
-test('an autoscaler shows its CPU target in autoscaling/v1, and round-trips without loss', () => {
+test('an HPA converted to autoscaling/v1 has its CPU target, and round-trips without loss', () => {
   const old = autoscalers.fromStored(stored) as KubeObject & { spec: object; status: object };
   assert.deepEqual(old.spec, {
     scaleTargetRef,

@@ -13,7 +13,7 @@ test('every resource version uses one of the rule sets that are defined for buil
   );
 });
 
-test('clients select and count objects by the same rules as the server', () => {
+test('clients and the server use the same field selector and quota rules', () => {
   for (const { group, resource } of everyResource) {
     const [ofClient, ofServer] = [clientRulesOf({ group, resource }), rulesOf({ group, resource })];
     assert.equal(ofClient.fields, ofServer.fields, resource);

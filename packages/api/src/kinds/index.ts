@@ -19,7 +19,7 @@ const BY_RESOURCE = new Map(
   ]),
 );
 
-/** Returns the resource's own rules, or else those of the built-in kind with that name. An unknown resource has no rules. */
+/** Returns `rt.rules` if set, and otherwise the rules of the built-in resource with the same name. An unknown resource has no rules. */
 export function rulesOf(rt: NamedResource & WithRules): KindRules {
   if (rt.rules === undefined) return BY_RESOURCE.get(qualifiedResource(rt)) ?? {};
   return areReleased(rt.rules) ? fromReleased(rt.rules) : rt.rules;

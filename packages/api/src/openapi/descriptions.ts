@@ -45,7 +45,7 @@ export function readDescriptions(): Descriptions {
   };
 }
 
-/** The files of the other versions of a group, the newest first. */
+/** Returns the declaration files for the other versions of the same API group, newest first. */
 function versionsBeside(file: string): string[] {
   const folder = path.dirname(file);
   try {
@@ -68,7 +68,7 @@ export type ObjectDescriptions = Readonly<
 /** A process-wide cache of the descriptions of `apiVersion`, `kind` and `metadata`. */
 let ofObjects: ObjectDescriptions | undefined;
 
-/** The descriptions of the fields that every object has, for kinds that are not in `kubernetes-types`. */
+/** Returns the descriptions of `apiVersion`, `kind` and `metadata`, for kinds that are not in `kubernetes-types`. */
 export function objectDescriptions(): ObjectDescriptions {
   if (ofObjects !== undefined) return ofObjects;
   const descriptions = readDescriptions();

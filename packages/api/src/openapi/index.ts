@@ -33,8 +33,8 @@ export interface OpenapiIndex {
 }
 
 /**
- * The response to `GET /openapi/v3`. Keys are `api/v1` or `apis/apps/v1`. A changed hash tells clients that their cached document is
- * outdated.
+ * Returns the response body for `GET /openapi/v3`, with keys such as `api/v1` and `apis/apps/v1`. Each URL contains a hash, so that clients
+ * can detect when their cached document is stale.
  */
 export function openapiV3Index(served: Served = resources): OpenapiIndex {
   const paths = [...documentsOf(served).keys()].map((path): [string, { serverRelativeURL: string }] => [
@@ -44,10 +44,10 @@ export function openapiV3Index(served: Served = resources): OpenapiIndex {
   return { paths: Object.fromEntries(paths) };
 }
 
-/** Computed once for the process, from the constant table. */
+/** The hash of the schema table. It is computed once per process, because the table is constant. */
 let tableHash: string | undefined;
 
-/** The hash and ETag of a document, in upper-case hexadecimal like upstream's. */
+/** Returns a document's hash, which is also its ETag. It is upper-case hexadecimal, as in upstream. */
 export function openapiV3Hash(path: string, served: Served = resources): string {
   tableHash ??= sha512(JSON.stringify(table));
   return sha512([FORMAT, API_VERSION, tableHash, ...servedUnder(path, served).map(hashOf)].join());
@@ -59,7 +59,7 @@ function sha512(text: string): string {
   return createHash('sha512').update(text).digest('hex').toUpperCase();
 }
 
-/** The response to `GET /openapi/v3/<path>`; undefined if there is no such document. Blocks for about 20 ms. */
+/** Returns the response body for `GET /openapi/v3/<path>`, or undefined if there is no such document. Blocks for about 20 ms. */
 export function openapiV3(path: string, served: Served = resources): Json | undefined {
   const under = servedUnder(path, served);
   if (under.length === 0) return undefined;
@@ -80,7 +80,7 @@ export function writeOpenapiV3(
   return under.length === 0 ? undefined : writeDocument('v3-json', API_VERSION, under, namesOf(under));
 }
 
-/** The response to `GET /openapi/v2`. Blocks for about 100 ms, and longer with many custom resources. */
+/** Returns the response body for `GET /openapi/v2`. Blocks for about 100 ms, and longer with many custom resources. */
 export function openapiV2(served: Served = resources): Json {
   const all = [...documentsOf(served).values()].flat();
   const schemas = Object.entries(schemasFor(namesOf(all), readDescriptions()));
@@ -118,7 +118,7 @@ function pathOf({ group, apiVersion }: { readonly group: string; readonly apiVer
   return group === '' ? `api/${apiVersion}` : `apis/${apiVersion}`;
 }
 
-/** The definitions to which the resources' operations refer. */
+/** Returns the names of the schema definitions that the resources' operations reference. */
 function namesOf(served: Served): Set<string> {
   const names = served.flatMap(({ schema, subresources }) => [
     schema,

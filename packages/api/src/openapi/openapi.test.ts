@@ -74,7 +74,7 @@ describe('an OpenAPI v3 document', () => {
     ],
   ];
   for (const [place, id, codes] of operations) {
-    test(`names the operation ${id}`, () => {
+    test(`has an operation with the operationId ${id}`, () => {
       const [path = '', method = ''] = place.split(' ');
       const operation = documents.flatMap(([, { paths }]) => paths[path]?.[method] ?? [])[0];
       assert.deepEqual([operation?.operationId, Object.keys(operation?.responses ?? {}).join()], [id, codes]);

@@ -10,7 +10,7 @@ export function operationId(verb: string, resource: ServedResource, before: stri
   return `${verb}${place}${before}${resource.kind}${identifier(after, true)}`;
 }
 
-/** Generators collect the operations with the same tag in one class: `core_v1`. */
+/** Returns the operation's tag, such as `core_v1`. Client generators put operations with the same tag in one class. */
 export function operationTag(resource: ServedResource): string {
   return `${identifier(groupOf(resource), false)}_${identifier(resource.version, false)}`;
 }

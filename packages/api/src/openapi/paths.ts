@@ -120,7 +120,7 @@ const LIST_TYPES = [
   'application/vnd.kubernetes.protobuf;stream=watch',
 ];
 
-/** What the operations of one path have in common. */
+/** The properties shared by all operations on one path. */
 interface Place {
   readonly resource: ServedResource;
   readonly subresource?: ServedSubresource;
@@ -134,7 +134,7 @@ interface Place {
 const isCustom = (resource: ServedResource): boolean =>
   rulesOf(resource).hasMergeKeys === false && resource.group.includes('.');
 
-/** The `paths` section for the resources of one group version. */
+/** Builds the `paths` section for the resources of one group version. */
 export function pathsFor(resources: readonly ServedResource[]): Json {
   return Object.fromEntries(resources.flatMap(pathsOf));
 }

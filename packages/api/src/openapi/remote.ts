@@ -1,4 +1,4 @@
-/** Merges the OpenAPI v2 documents of aggregated API servers into the document of this one. */
+/** Merges the OpenAPI v2 documents of aggregated API servers into the main API server's document. */
 import { isDeepStrictEqual } from 'node:util';
 import type { Json } from './schemas.ts';
 import type { OperationV2, ParameterV2, PathItemV2 } from './v2-paths.ts';
@@ -51,8 +51,8 @@ function pathItemOf(item: Json, shared: Json): PathItemV2 {
 }
 
 /**
- * Resolves name conflicts with the definitions in `known`: a different definition is renamed, and an identical one is omitted. `known`
- * returns undefined for an unused name.
+ * Resolves name conflicts with existing definitions, which `known` looks up by name. A conflicting definition is renamed if it differs, and
+ * omitted if it is identical.
  */
 export function withoutConflicts(
   { paths, definitions }: RemoteDocument,
@@ -75,7 +75,10 @@ export function withoutConflicts(
   return { paths: renamed(paths), definitions: renamed(Object.fromEntries(added)) };
 }
 
-/** Ignores the group, version and kind, because each server registers common types, such as options, under its own groups. */
+/**
+ * Compares two definitions, ignoring their group, version and kind, because each server registers common types, such as options, under its
+ * own groups.
+ */
 function isSame(a: Json, b: Json): boolean {
   return isDeepStrictEqual({ ...a, [KIND]: undefined }, { ...b, [KIND]: undefined });
 }
@@ -88,7 +91,7 @@ function* refsIn(part: unknown): Generator<string> {
   }
 }
 
-/** A copy of a part of a document, in which `change` has rewritten every `$ref`. */
+/** Returns a copy of `part` with `change` applied to every `$ref`. */
 export function withRefs<T>(part: T, change: (ref: string) => string): T {
   if (Array.isArray(part)) return part.map((item: unknown) => withRefs(item, change)) as T;
   if (typeof part !== 'object' || part === null) return part;

@@ -59,7 +59,7 @@ const PLAIN_SCALARS: Readonly<Record<string, Json>> = {
   string: { type: 'string' },
 };
 
-/** The `components.schemas` section with all definitions that can be reached from the given ones. */
+/** Builds the `components.schemas` section from the named definitions and all definitions that they reference. */
 export function schemasFor(names: Iterable<string>, descriptions: Descriptions): Json {
   const definitions = [...reachableFrom(names)];
   const schemas = definitions.map((definition): [string, unknown] => [
@@ -114,7 +114,7 @@ export function schemaOf(definition: Definition, descriptions: Descriptions): Js
   return definition.openapi?.().schema ?? objectSchema(definition, descriptions);
 }
 
-/** The schemas of the scalar types to which the definitions refer. */
+/** Returns the schemas of the scalar types that the definitions reference. */
 export function scalarSchemas(definitions: readonly Definition[], descriptions: Descriptions): Json {
   const ids = new Set([`${META}.Patch`, ...definitions.flatMap((definition) => usesOf(definition).scalars)]);
   const schemas = [...ids].map((id): [string, Json] => [
@@ -152,7 +152,7 @@ function objectSchema(definition: Definition, descriptions: Descriptions): Json 
   };
 }
 
-/** For a list or map, the enum applies to its elements. */
+/** Adds `enum` to a schema. For a list or map, it is added to the element schema. */
 function withEnum(type: Json, values: readonly string[] | undefined): Json {
   if (values === undefined) return type;
   const inner = ['items', 'additionalProperties'].find((key) => key in type);
@@ -161,7 +161,10 @@ function withEnum(type: Json, values: readonly string[] | undefined): Json {
     : { ...type, [inner]: withEnum(type[inner] as Json, values) };
 }
 
-/** The reference is inside `allOf`, because a description beside a plain `$ref` would be ignored. */
+/**
+ * Returns a field's schema. If the field has a description, its `$ref` is wrapped in `allOf`, because siblings of a plain `$ref` are
+ * ignored.
+ */
 function fieldSchema(field: Field, description: Json, scalar?: string): Json {
   if (field.type === 'array') return { type: 'array', items: itemSchema(field, scalar) };
   if (field.type === 'map') return { type: 'object', additionalProperties: itemSchema(field, scalar) };

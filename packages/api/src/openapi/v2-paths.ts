@@ -41,7 +41,7 @@ interface ParameterV3 {
   readonly schema: Json;
 }
 
-/** `inV2` converts a schema including its references. */
+/** Converts a v3 `paths` section to v2. `inV2` converts a single schema, including its references. */
 export function convertPathsToV2(paths: Json, inV2: (schema: Json) => Json): Record<string, PathItemV2> {
   const turned = Object.entries(paths).map(([path, item]): [string, PathItemV2] => {
     const { parameters, ...operations } = item as Json & { parameters?: readonly ParameterV3[] };
@@ -80,7 +80,7 @@ function operationInV2(operation: OperationV3, inV2: (schema: Json) => Json): Op
   };
 }
 
-/** All media types have the same schema. */
+/** Returns the schema of the first media type, because all media types have the same schema. */
 function schemaOf(content: Content | undefined): Json | undefined {
   return Object.values(content ?? {})[0]?.schema;
 }

@@ -68,7 +68,7 @@ export function encodeParameters(
 
 const ITEM = { parameter: 1, reference: 2 };
 
-/** A `ParametersItem` is either a parameter or a reference to one. */
+/** Encodes a `ParametersItem`, which is either a parameter or a reference to a parameter. */
 function parameterOf(parameter: ParameterV2, schemaOf: (schema: Json) => Fields): Fields {
   const { $ref } = parameter;
   return typeof $ref === 'string'

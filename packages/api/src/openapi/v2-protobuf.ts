@@ -63,7 +63,7 @@ export function schemaPiece(id: string, schema: Json): Buffer {
   return toBuffer(namedSchemas({ [id]: schema }));
 }
 
-/** For definitions and properties: `repeated NamedSchema additional_properties = 1`. */
+/** Encodes definitions or properties as `repeated NamedSchema additional_properties = 1`. */
 function namedSchemas(schemas: Json): Fields[] {
   return Object.entries(schemas).map(([name, schema]) => named(1, name, schemaOf(schema)));
 }

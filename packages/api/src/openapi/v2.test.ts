@@ -158,7 +158,7 @@ function result(steps: Generator<void, Buffer[]> | undefined): Buffer {
   }
 }
 
-test('incremental writing produces the complete document, also from cached pieces', () => {
+test('writing the document incrementally produces the full document, with or without cached pieces', () => {
   for (const _ of ['new pieces', 'kept pieces']) {
     assert.ok(result(writeOpenapiV2('json')).equals(Buffer.from(JSON.stringify(document))));
     assert.ok(result(writeOpenapiV2('protobuf')).equals(encodeDocumentV2(document)));

@@ -17,7 +17,7 @@ export function schemaInV2(id: string, schema: Json): Json {
   return SCALARS[id] === undefined ? inV2(schema) : { ...schema, ...SCALARS[id], oneOf: undefined };
 }
 
-/** v2 has no `oneOf`, so a value that may be a string or a number is a string here. */
+/** v2 has no `oneOf`, so types that accept a string or a number are declared as strings. */
 const SCALARS: Readonly<Record<string, Json>> = {
   'io.k8s.apimachinery.pkg.api.resource.Quantity': { type: 'string' },
   'io.k8s.apimachinery.pkg.util.intstr.IntOrString': { type: 'string' },
@@ -51,8 +51,8 @@ function inV2(schema: Json): Json {
 }
 
 /**
- * kubectl does not support nested schemas on values that are nullable or have additional properties, nor arrays without items. Such values
- * get no type, so that kubectl accepts anything in them.
+ * Removes the nested schemas and the type from values that are nullable or preserve unknown fields, so that kubectl accepts any content in
+ * them. kubectl supports neither nested schemas on such values nor arrays without `items`.
  */
 function withoutOpenParts(schema: Json): Json {
   if (schema['nullable'] !== true && schema[PRESERVES] !== true) return withoutNullableRequired(schema);

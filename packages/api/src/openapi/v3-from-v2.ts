@@ -6,7 +6,7 @@ import type { OperationV2, ParameterV2, PathItemV2 } from './v2-paths.ts';
 /** Properties of a v2 parameter that do not move into its v3 schema. */
 const OUTSIDE_SCHEMA = new Set(['name', 'in', 'required', 'description', 'allowEmptyValue']);
 
-/** The document of one group version. */
+/** Builds the OpenAPI v3 document for one group version. */
 export function openapiV3From({ paths, definitions }: RemoteDocument): Json {
   const items = Object.entries(paths).map(([path, item]) => [path, pathItemInV3(item)]);
   return {

@@ -14,12 +14,12 @@ export function text(field: number, value: string): Fields {
   return { field, value };
 }
 
-/** False is left out, because it is the default value. */
+/** Encodes a boolean field. False is omitted, because it is the protobuf default. */
 export function flag(field: number, value: boolean | undefined): Fields {
   return value === true ? { field, value } : [];
 }
 
-/** A map entry. These messages represent maps as lists of name-value pairs. */
+/** Encodes a map entry. gnostic's messages represent maps as lists of name-value pairs. */
 export function named(field: number, name: string, ...value: Fields[]): Fields {
   return message(field, text(1, name), message(2, value));
 }
@@ -37,7 +37,7 @@ export function toBuffer(fields: Fields): Buffer {
   return writer.bytes();
 }
 
-/** The tag and the length of a message of `size` bytes. */
+/** Encodes the tag and length prefix for a message of `size` bytes. */
 export function messageStart(field: number, size: number): Buffer {
   const writer = new ProtobufWriter(16);
   writer.varint(size);
@@ -45,7 +45,7 @@ export function messageStart(field: number, size: number): Buffer {
   return writer.bytes();
 }
 
-/** The writer works backwards, so the last field comes first, and each value comes before its tag. */
+/** Writes the fields in reverse order, with each value before its tag, because the writer fills its buffer backwards. */
 function write(writer: ProtobufWriter, fields: Fields): void {
   if (!('field' in fields)) return fields.toReversed().forEach((each) => write(writer, each));
   const { field, value } = fields;

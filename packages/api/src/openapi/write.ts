@@ -1,7 +1,7 @@
 /**
- * Writes OpenAPI documents as bytes, in consecutive pieces. Each resource and each definition has its own piece, which is cached as long as
- * it is served, so that after a change only changed pieces are written again. The generator yields after every new piece, so that the
- * process can answer other requests. If all pieces are cached, it does not pause.
+ * Serializes OpenAPI documents in chunks, one per resource and one per definition. A chunk is cached for as long as it is served, so a
+ * change only re-encodes the affected chunks. The generator yields after encoding each new chunk, so that the process can serve other
+ * requests. If all chunks are cached, it never yields.
  */
 import type { Definition } from '../schema/index.ts';
 import type { ServedResource } from '../scheme.ts';
@@ -134,7 +134,7 @@ function infoOf(version: string): string {
   return `"info":${JSON.stringify({ title: 'Kubernetes', version })}`;
 }
 
-/** The text between the braces of a JSON object. */
+/** Serializes an object as JSON without the enclosing braces. */
 function members(object: object): Buffer {
   return Buffer.from(JSON.stringify(object).slice(1, -1));
 }

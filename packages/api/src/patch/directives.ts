@@ -4,9 +4,9 @@ export type Fields = Record<string, unknown>;
 
 export const PATCH_DIRECTIVE = '$patch';
 export const RETAIN_KEYS = '$retainKeys';
-/** Followed by the name of the field. */
+/** A directive prefix, which is followed by a field name. */
 export const DELETE_FROM = '$deleteFromPrimitiveList/';
-/** Followed by the name of the field. */
+/** A directive prefix, which is followed by a field name. */
 export const SET_ORDER = '$setElementOrder/';
 
 /** Removes nulls and directives from a value that is new in the object; returns undefined if the value itself is a directive. */

@@ -35,11 +35,11 @@ export interface Patch {
   readonly value: unknown;
   /** The text of the body, for messages. */
   readonly text: string;
-  /** `duplicate field "spec.replicas"`. */
+  /** One message per duplicate field in the body, such as `duplicate field "spec.replicas"`. */
   readonly duplicates: readonly string[];
 }
 
-/** Throws ApiError 415 or 400. */
+/** Parses a PATCH body. Throws an ApiError with status 415 for an unsupported content type, or 400 for a malformed body. */
 export function parsePatch(body: Uint8Array, contentType: string | undefined): Patch {
   const kind = KIND_OF_TYPE.get((contentType ?? '').split(';', 1)[0]?.trim().toLowerCase() ?? '');
   if (kind === undefined) throw errors.unsupportedMediaType(PATCH_TYPES);
@@ -53,7 +53,7 @@ export function parsePatch(body: Uint8Array, contentType: string | undefined): P
   }
 }
 
-/** The body is YAML. Most clients send JSON, which is a subset of YAML and much faster to parse. */
+/** Parses the YAML body of a server-side apply request. Tries JSON first, because most clients send JSON and it is much faster to parse. */
 function parseApplied(text: string): Parsed {
   try {
     if (text.trimStart().startsWith('{')) return parseJson(text);
@@ -64,12 +64,13 @@ function parseApplied(text: string): Parsed {
 }
 
 /**
- * Applies a `json`, `merge` or `strategic` patch. Returns a new object in the canonical form of its kind, and its unknown fields. Throws
- * ApiError: 400 malformed, 413, 422 cannot be applied or gives an invalid type.
+ * Applies a `json`, `merge` or `strategic` patch, and returns a new object in canonical form along with its unknown fields. Throws an
+ * ApiError with status 400 if the patch is malformed, 413 if it is too large, or 422 if it cannot be applied or produces a value of the
+ * wrong type.
  */
 export function applyPatch(resource: ServedResource, object: object, patch: Patch): Decoded {
   const patched = patchedValue(resource, object, patch);
-  // A strategic patch only changes fields of the kind itself.
+  // Skip the kind check for a strategic merge patch, which only changes fields within the same kind.
   if (patch.kind !== 'strategic') refuseOtherKind(resource, patched, patch.text);
   try {
     const { object: conformed, unknown } = conformObject(resource, patched);

@@ -9,7 +9,7 @@ const OPERATIONS_MAX = 10_000;
 /** Each `copy` operation can double the size of a document, so the copied bytes are limited, as in upstream. */
 const COPIED_BYTES_MAX = 3 * 1024 * 1024;
 
-/** Shared by the whole process, because it only caches a loaded module. */
+/** The lazily loaded `rfc6902` module. Sharing it across the process is safe, because it is only a cache. */
 let library: typeof Rfc6902 | undefined;
 
 function rfc6902(): typeof Rfc6902 {
@@ -17,7 +17,10 @@ function rfc6902(): typeof Rfc6902 {
   return library;
 }
 
-/** Applies an RFC 6902 patch to a copy of the object. Throws ApiError: 400 malformed, 413 too many operations, 422 not applicable. */
+/**
+ * Applies an RFC 6902 patch to a copy of the object. Throws an ApiError with status 400 if the patch is malformed, 413 if it has too many
+ * operations, or 422 if it cannot be applied.
+ */
 export function jsonPatch<T>(object: T, operations: unknown): T {
   if (!Array.isArray(operations) || !operations.every(isObject))
     throw errors.badRequest('Invalid JSON Patch');
@@ -43,7 +46,10 @@ export function jsonPatch<T>(object: T, operations: unknown): T {
   return document.root;
 }
 
-/** As in upstream, a missing `value` means null, because Go clients omit empty values. Copying a missing property also gives null. */
+/**
+ * Defaults an operation's missing `value` to null, as upstream does, because Go clients omit empty values. Copying a missing property also
+ * yields null.
+ */
 function withValue(root: unknown, operation: Rfc6902.Operation): Rfc6902.Operation {
   const { op, path } = operation;
   if (op === 'copy' && !hasMember(root, operation.from)) return { op: 'add', path, value: null };
@@ -60,7 +66,7 @@ function hasMember(root: unknown, path: string): boolean {
   return value !== undefined || typeof parent !== 'object' || parent === null || Array.isArray(parent);
 }
 
-/** Uses simple equality, because the library would determine how lists differ, which takes quadratic time. */
+/** Runs a `test` operation with a plain deep-equality check. The library's version computes a diff of lists, which takes quadratic time. */
 function testOne(root: unknown, { path, value }: Rfc6902.TestOperation): void {
   const actual: unknown = rfc6902().Pointer.fromJSON(path).get(root);
   // Kubernetes does not distinguish a missing member from one that is null.
@@ -75,7 +81,10 @@ export function isFailedTest(cause: unknown): boolean {
   return cause instanceof FailedTest;
 }
 
-/** The object is wrapped in a `root` property, so that an operation with an empty path can replace the whole object. */
+/**
+ * Applies one operation. `document` wraps the object in a `root` property, so that an operation with an empty path can replace the whole
+ * object.
+ */
 function applyOne(document: object, operation: Rfc6902.Operation): void {
   const rooted = { ...operation, path: `/root${operation.path}` };
   if ('from' in rooted) rooted.from = `/root${rooted.from}`;
@@ -103,7 +112,7 @@ function isOperation(value: unknown): value is Rfc6902.Operation {
   return op === 'move' || op === 'copy' ? isPointer(from) : true;
 }
 
-/** API-1: no pointer may lead to a prototype. */
+/** API-1: returns whether the value is a JSON pointer without a `__proto__` segment, so that a patch cannot reach a prototype. */
 function isPointer(value: unknown): value is string {
   if (typeof value !== 'string' || (value !== '' && !value.startsWith('/'))) return false;
   return !value.split('/').includes('__proto__');

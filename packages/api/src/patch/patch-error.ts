@@ -24,7 +24,7 @@ export function unmergeablePatch(why: string): ApiError {
   return apiErrorFrom({ code: 422, reason: 'Invalid', message: why, details: {} });
 }
 
-/** A patch whose result is not a valid object of the kind. `text` is the patch as it was sent. */
+/** Returns the error for a patch whose result is not a valid object of its kind. `text` is the raw patch body. */
 export function invalidPatch(text: string, why: string): ApiError {
   return errors.invalid({ group: '', kind: '' }, '', [invalid('patch', text, why)]);
 }

@@ -310,7 +310,7 @@ describe('strategic merge patch', () => {
     const started = process.cpuUsage();
     const { ports: merged } = strategicMergePatch('ServiceSpec', { ports }, patch);
     assert.equal(merged.length, 50_000);
-    // CPU time of this process, because elapsed time depends on the machine's load.
+    // Measure CPU time, because wall-clock time depends on the machine's load.
     assert.ok(process.cpuUsage(started).user < 5_000_000);
   });
 

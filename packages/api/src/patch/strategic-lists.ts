@@ -6,7 +6,7 @@ import { unmergeablePatch } from './patch-error.ts';
 
 /** How the elements of a list are identified and merged. */
 export interface Element {
-  /** Undefined for scalars. */
+  /** The field that identifies an element, or undefined for a list of scalars. */
   readonly mergeKey: string | undefined;
   merge(original: Fields, patch: Fields): Fields;
 }
@@ -38,7 +38,7 @@ export function mergeList(
 }
 
 interface Selected {
-  /** Elements of the original that stay. */
+  /** The elements of the original list that are retained. */
   readonly kept: Fields[];
   /** Elements of the patch that are not directives. */
   readonly wanted: Fields[];
@@ -98,7 +98,7 @@ export function orderBy(
   return [...result, ...others.slice(next)];
 }
 
-/** The server-side order to use with `$setElementOrder`. Elements that the patch adds take the positions of deleted ones. */
+/** Returns the server-side order to use with `$setElementOrder`. Elements that the patch adds take the place of deleted elements. */
 export function orderAfterDeletions(
   original: readonly unknown[],
   patch: readonly unknown[],

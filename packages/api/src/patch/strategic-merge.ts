@@ -20,7 +20,7 @@ import {
 } from './directives.ts';
 import { type Element, isInOrder, mergeList, orderAfterDeletions, orderBy } from './strategic-lists.ts';
 
-/** Returns the patched object, which may share parts with the original one. Throws ApiError 400 or 422. */
+/** Applies a strategic merge patch. The result may share structure with the original object. Throws an ApiError with status 400 or 422. */
 export function strategicMergePatch<T extends object>(definitionName: string, object: T, patch: unknown): T {
   if (!isObject(patch)) throw errors.badRequest('Invalid JSON document');
   return mergeObject(definitionOf(definitionName), object as Fields, structuredClone(patch)) as T;

@@ -20,18 +20,18 @@ export function isCounted(resource: NamedResource): boolean {
   return quotaOf(resource).isCounted ?? true;
 }
 
-/** Whether an update can increase the usage. All other objects are only counted when they are created. */
+/** Returns whether an update to this resource or subresource can increase quota usage. If not, the object is only charged on creation. */
 export function countsUpdates(resource: NamedResource, subresource: string): boolean {
   return quotaOf(resource).growsThrough === subresource;
 }
 
-/** The quota resource names that count objects of this resource, such as `count/pods`. */
+/** Returns the object count quota names for this resource, such as `count/pods`. */
 function countNames(resource: NamedResource): string[] {
   const name = qualifiedResource(resource);
   return quotaOf(resource).hasPlainName === true ? [`count/${name}`, name] : [`count/${name}`];
 }
 
-/** The object's usage for each quota resource name. */
+/** Returns the object's quota usage, keyed by quota resource name. */
 export function quotaUsage(
   resource: NamedResource,
   object: Seen,
@@ -42,7 +42,7 @@ export function quotaUsage(
   return { ...counts, ...quotaOf(resource).usage?.(object, nowMs, related) };
 }
 
-/** The names in a quota that concern this resource. */
+/** Filters a quota's resource names to those that apply to this API resource. */
 export function quotaNamesOf(resource: NamedResource, names: readonly string[]): string[] {
   const counts = countNames(resource);
   return names.filter((name) => counts.includes(name) || quotaOf(resource).concerns?.(name) === true);

@@ -15,7 +15,7 @@ export function addLists(a: ResourceList | undefined, b: ResourceList | undefine
   return sum;
 }
 
-/** The greater quantity for each name. */
+/** Merges two resource lists, taking the larger quantity for each resource. */
 export function maxOfLists(a: ResourceList | undefined, b: ResourceList | undefined): MutableResourceList {
   const highest: MutableResourceList = {};
   for (const [name, quantity] of Object.entries({ ...b, ...a })) {
@@ -25,7 +25,7 @@ export function maxOfLists(a: ResourceList | undefined, b: ResourceList | undefi
   return highest;
 }
 
-/** The amounts by which `now` exceeds `before`. Names without an increase are left out. */
+/** Returns the increase from `before` to `now` for each resource. Resources that did not increase are omitted. */
 export function growth(now: ResourceList, before: ResourceList): MutableResourceList {
   const more: MutableResourceList = {};
   for (const [name, quantity] of Object.entries(now)) {
@@ -35,7 +35,7 @@ export function growth(now: ResourceList, before: ResourceList): MutableResource
   return more;
 }
 
-/** The list restricted to these names. */
+/** Returns a copy of the list that contains only the given resource names. */
 export function maskList(list: ResourceList | undefined, names: Iterable<string>): MutableResourceList {
   const wanted = new Set(names);
   const kept: MutableResourceList = {};

@@ -13,7 +13,7 @@ import { isObject } from './values.ts';
 /** Required fields that are pointers in upstream, where a missing value differs from an empty one. */
 const POINTERS = new Set(['LabelSelector', 'LocalObjectReference', 'ParentReference', 'SecretReference']);
 
-/** Changes the object in place. */
+/** Recursively fills in missing required fields, modifying the object in place. */
 export function complete(definitionName: string, object: Record<string, unknown>): void {
   const definition = definitionOf(definitionName);
   // Custom resources are skipped: they only have the fields that the client set and the defaults of their schema.

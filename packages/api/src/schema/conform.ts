@@ -16,7 +16,10 @@ import { isObject } from './values.ts';
 /** Upstream has the same limit. */
 const STRICT_ERRORS_MAX = 100;
 
-/** Throws DecodeError if a value has the wrong type. With `keepsZeros`, values such as `false` and `[]` are kept, though Go omits them. */
+/**
+ * Decodes a value according to the named definition. Throws DecodeError if a field has the wrong type. With `keepsZeros`, zero values such
+ * as `false` and `[]` are preserved, although Go would omit them.
+ */
 export function conform(definitionName: string, value: unknown, { keepsZeros = false } = {}): Conformed {
   const walk: Walk = { path: [], unknown: [], keepsZeros };
   const definition = definitionOf(definitionName);

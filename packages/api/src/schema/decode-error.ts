@@ -1,4 +1,4 @@
-/** The body is invalid. The message is upstream's, and becomes part of a 400. */
+/** Thrown when a request body cannot be decoded. The message matches upstream's, and is included in the 400 response. */
 export class DecodeError extends Error {
   override readonly name = 'DecodeError';
 }

@@ -21,7 +21,7 @@ export function goTypeOf(field: Field): string {
   return GO_SCALARS[field.type] ?? field.type;
 }
 
-/** `io.k8s.api.core.v1.PodSpec` → `PodSpec`. */
+/** Returns a definition's Go struct name, such as `PodSpec` for `io.k8s.api.core.v1.PodSpec`. */
 export function goStructOf(definition: Definition): string {
   return definition.id.slice(definition.id.lastIndexOf('.') + 1);
 }
@@ -30,7 +30,7 @@ function qualified(definition: Definition): string {
   return definition.id.split('.').slice(-2).join('.');
 }
 
-/** The name that Go's decoder uses for an unexpected JSON value. */
+/** Returns the type name that Go's JSON decoder uses for this value in error messages. */
 export function jsonKindOf(value: unknown): string {
   if (Array.isArray(value)) return 'array';
   if (typeof value === 'boolean') return 'bool';

@@ -4,10 +4,13 @@ import type { ScalarType } from './table.ts';
 
 const INT32_MAX = 2 ** 31 - 1;
 const INT32_MIN = -(2 ** 31);
-/** JSON numbers beyond 2⁵³ have already lost digits; upstream rejects those beyond 2⁶³. */
+/**
+ * The int64 bound, beyond which upstream rejects a number. Numbers beyond 2⁵³ are accepted, although JSON parsing has already lost some of
+ * their digits.
+ */
 const INT64_ABS_MAX = 2 ** 63;
 
-/** Returned for a value of the wrong JSON type. The caller knows the field and makes the error. */
+/** Returned for a value of the wrong JSON type. The caller builds the error, because it knows the field. */
 export const WRONG_TYPE: unique symbol = Symbol('wrong type');
 
 type Convert = (value: unknown) => unknown;
@@ -34,7 +37,7 @@ export function convertScalar(type: ScalarType, value: unknown): unknown {
   return CONVERT[type](value);
 }
 
-/** The value that Go's decoder gives a field of this type for null. */
+/** Returns the zero value that Go's decoder assigns when a field of this type is null. */
 export function zeroOf(type: ScalarType): unknown {
   if (type === 'string') return '';
   if (type === 'boolean') return false;
@@ -84,7 +87,7 @@ function rfc3339(text: string, digits: number): string | undefined {
     : `${wholeSeconds}.${fraction.slice(0, digits).padEnd(digits, '0')}Z`;
 }
 
-/** API-1: free-form JSON is kept except for `__proto__`, which a later merge could treat as the prototype. */
+/** API-1: copies free-form JSON without its `__proto__` keys, which a later merge could treat as the prototype. */
 function withoutPrototypeKeys(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withoutPrototypeKeys);
   if (typeof value !== 'object' || value === null) return value;

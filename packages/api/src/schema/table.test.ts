@@ -43,7 +43,7 @@ describe('the schema table', () => {
     }
   });
 
-  test('has every served kind, with metadata', () => {
+  test('defines every served kind, each with a metadata field', () => {
     for (const { schema, apiVersion, kind } of resources) {
       const definition = definitionOf(schema);
       assert.equal(definition.fields.get('metadata')?.ref, 'ObjectMeta', schema);
@@ -75,7 +75,7 @@ describe('the protobuf table', () => {
   const isListWrapper = (type: string): boolean =>
     rows.some(([name, row]) => name === type && row['1']?.[0] === '[]');
 
-  test('names only fields of the schema table, with the same shape', () => {
+  test('contains only fields that exist in the schema table with the same shape', () => {
     for (const [message, fields] of rows) {
       if (!hasDefinition(message)) continue;
       const definition = definitionOf(message);

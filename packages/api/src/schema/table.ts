@@ -63,7 +63,7 @@ export interface Definition {
 
 export interface Conformed {
   readonly object: Record<string, unknown>;
-  /** `unknown field "spec.foo"`, in the order found; at most STRICT_ERRORS_MAX. */
+  /** One message per unknown field, such as `unknown field "spec.foo"`, in the order found. Limited to STRICT_ERRORS_MAX entries. */
   readonly unknown: string[];
 }
 
@@ -95,7 +95,7 @@ const scalars = new Map<string, Field>();
 /** Definitions of custom resources, which may be added and removed. Each is created on first use. */
 const custom = new Map<string, () => Definition>();
 
-/** `name` must not have been used before, because other code may still refer to the definition with that name. */
+/** Registers a custom resource's definition. Names must never be reused, because other code may still reference the earlier definition. */
 export function addDefinition(name: string, make: () => Definition): void {
   custom.set(name, make);
 }
@@ -112,7 +112,7 @@ export function hasDefinition(name: string): boolean {
 /** Built once per process from the constant schema table. */
 let byType: ReadonlyMap<string, string> | undefined;
 
-/** The name of the definition of a built-in kind. */
+/** Returns the name of a built-in kind's definition. */
 export function definitionNameFor(apiVersion: string, kind: string): string | undefined {
   byType ??= new Map(
     [...table].flatMap(([name, { gvk = [] }]) =>
@@ -126,7 +126,7 @@ export function definitionNames(): string[] {
   return [...table.keys()];
 }
 
-/** The definition with that name, created from its row on first use. Throws if there is none. */
+/** Returns the named definition, building it on first use. Throws if the name is unknown. */
 export function definitionOf(name: string): Definition {
   const known = built.get(name);
   if (known !== undefined) return known;

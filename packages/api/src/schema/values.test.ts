@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { copyJson } from './values.ts';
 
-test('a copy has the same JSON and shares no objects, even in a field named __proto__', () => {
+test('copyJson returns a deep copy, even of a field named __proto__', () => {
   const text = '{"b":[{"c":null},[1]],"__proto__":{"x":true},"a":"text"}';
   const original: unknown = JSON.parse(text);
   const objectsIn = (value: unknown): unknown[] =>

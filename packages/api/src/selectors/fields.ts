@@ -41,7 +41,7 @@ export class FieldMatcher {
   }
 }
 
-/** Throws ApiError 400. */
+/** Parses a field selector. Throws an ApiError with status 400 if it is malformed. */
 export function parseFieldSelector(text: string): FieldMatcher {
   const requirements: FieldRequirement[] = [];
   for (const term of splitTerms(text)) {

@@ -78,7 +78,7 @@ function meets(requirement: LabelRequirement, labels: Labels | undefined): boole
 }
 // #endregion
 
-/** If one of the values is not an integer, the requirement is not met. */
+/** Evaluates a `gt` or `lt` requirement. Returns false if either value is not an integer. */
 function comparesAs(operator: 'gt' | 'lt', value: string | undefined, bound: string | undefined): boolean {
   if (value === undefined || bound === undefined) return false;
   if (!/^[+-]?\d+$/.test(value) || !/^[+-]?\d+$/.test(bound)) return false;
@@ -117,7 +117,10 @@ export function hasKnownOperators(expressions: readonly { readonly operator: str
   return expressions.every(({ operator }) => Object.hasOwn(OBJECT_OPERATORS, operator));
 }
 
-/** Makes a matcher from the object form. Undefined matches nothing, an empty selector everything (`LabelSelectorAsSelector`). */
+/**
+ * Builds a matcher from a LabelSelector object, like upstream's `LabelSelectorAsSelector`. An undefined selector matches nothing, and an
+ * empty one matches everything.
+ */
 export function labelSelectorMatcher(selector: LabelSelectorLike | undefined | null): LabelMatcher {
   if (selector === undefined || selector === null) return nothing;
   const exact = Object.entries(selector.matchLabels ?? {}).map(
@@ -131,19 +134,19 @@ export function labelSelectorMatcher(selector: LabelSelectorLike | undefined | n
   return new LabelMatcher([...exact, ...expressions]);
 }
 
-/** Makes a matcher from a plain map, as in `service.spec.selector`. */
+/** Builds a matcher from a plain label map, such as a Service's `spec.selector`. */
 export function labelSetMatcher(set: Labels | undefined): LabelMatcher {
   return labelSelectorMatcher({ matchLabels: set ?? {} });
 }
 
-/** `metav1.FormatLabelSelector`: formats an object selector for tables, even if a stored one is invalid. */
+/** Formats a LabelSelector for table output, like `metav1.FormatLabelSelector`. Also handles stored selectors that are invalid. */
 export function formatLabelSelector(selector: LabelSelectorLike | undefined | null): string {
   if (!hasKnownOperators(selector?.matchExpressions ?? [])) return '<error>';
   const text = labelSelectorMatcher(selector).toString();
   return text === '' ? '<none>' : text;
 }
 
-/** Parses the text form. Throws ApiError 400. */
+/** Parses a label selector string. Throws an ApiError with status 400 if it is malformed. */
 export function parseLabelSelector(text: string): LabelMatcher {
   if (text.trim() === '') return everything;
   return new LabelMatcher(new LabelParser(text).parse());
@@ -213,7 +216,7 @@ class LabelParser {
     return token;
   }
 
-  /** `key=` matches the empty value. */
+  /** Parses the value after an operator. A missing value, as in `key=`, means the empty string. */
   #exactValue(): string {
     const token = this.#peek();
     if (token === undefined || token === ',') return '';

@@ -32,7 +32,10 @@ type DeletedResource = NamedResource & WithRules;
 
 const deletionOf = (rt: DeletedResource): DeletionRules => rulesOf(rt).deletion ?? {};
 
-/** Does not change `object`. Throws ApiError 422 for contradictory options. */
+/**
+ * Decides whether a delete request removes the object, marks it for deletion, or does nothing. Does not modify `object`. Throws an ApiError
+ * with status 422 for contradictory options.
+ */
 export function planDeletion(
   rt: DeletedResource & NamedKind,
   object: KubeObject,
@@ -72,7 +75,7 @@ export function isReadyToRemove(rt: DeletedResource, object: KubeObject): boolea
   return (object.metadata.deletionGracePeriodSeconds ?? 0) === 0 && deletionOf(rt).isHeld?.(object) !== true;
 }
 
-/** The grace period in seconds for a first delete. */
+/** Returns the grace period in seconds for an object that is not yet being deleted. */
 export function gracePeriodOf(rt: DeletedResource, object: KubeObject, asked: number | undefined): number {
   return deletionOf(rt).gracePeriod?.(object, asked) ?? 0;
 }
@@ -90,7 +93,7 @@ function freshlyMarked(
   return marked;
 }
 
-/** DEL-1: returns undefined if the request would not shorten the grace period. */
+/** DEL-1: returns the object with a shorter grace period, or undefined if the request would not shorten it. */
 function shortened(object: KubeObject, options: DeletionOptions, nowMs: number): KubeObject | undefined {
   const { deletionTimestamp = '', deletionGracePeriodSeconds: current = 0 } = object.metadata;
   const asked = options.gracePeriodSeconds;
@@ -113,7 +116,7 @@ function withDeadline(
   return { ...object, metadata: { ...object.metadata, deletionTimestamp, deletionGracePeriodSeconds } };
 }
 
-/** The finalizers that the propagation policy requires. */
+/** Returns the object's finalizers, adjusted for the propagation policy. */
 function finalizersFor(rules: DeletionRules, object: KubeObject, options: DeletionOptions): string[] {
   const existing = object.metadata.finalizers ?? [];
   if (rules.dependents === 'none') return existing;

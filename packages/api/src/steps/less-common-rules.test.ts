@@ -1,4 +1,6 @@
-/** Rules of autoscalers, ingresses, policies, limits and volumes, each with the smallest change that violates it. */
+/**
+ * Tests the validation rules for autoscalers, ingresses, policies, limits and volumes, using the smallest change that violates each rule.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Place, problems } from '../testing/problems.ts';

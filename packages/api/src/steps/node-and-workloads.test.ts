@@ -72,7 +72,7 @@ test("a StatefulSet's claim templates and service name are validated on create",
   assert.match(update('101%'), /must not be greater than 100%$/);
 });
 
-test("a suspended job without pods can change only its pods' placement and resources", () => {
+test('only the scheduling and resource fields of a suspended Job without pods can be changed', () => {
   const job = (pod: object, status: object = {}, suspend = true) => ({
     spec: {
       suspend,

@@ -66,7 +66,10 @@ export function prepareForUpdate(
   assert((generation ?? 0) >= (old.metadata.generation ?? 0), 'STR-2');
 }
 
-/** STR-3. Changes of the name, the namespace or the uid are rejected by validation. */
+/**
+ * STR-3: copies the UID, creation timestamp and deletion fields from the stored object. Changes to the name or namespace are left for
+ * validation to reject.
+ */
 function keepIdentity({ metadata }: KubeObject, old: KubeObject): void {
   metadata.uid = old.metadata.uid;
   metadata.creationTimestamp = old.metadata.creationTimestamp;
@@ -81,7 +84,10 @@ function keepToStatus(rules: KindRules, object: WithStatus, old: KubeObject): vo
   for (const field of rules.statusIgnores ?? []) setOrDelete(object.metadata, field, old.metadata[field]);
 }
 
-/** Controllers copy the generation to `status.observedGeneration`, which tells clients whether their change has been seen. */
+/**
+ * Returns the generation, incremented if the desired state has changed. Controllers copy it to `status.observedGeneration`, so that clients
+ * can tell whether their change has been observed.
+ */
 function nextGeneration(rules: KindRules, object: KubeObject, old: KubeObject): number | undefined {
   const { generation } = old.metadata;
   const isSame = semanticEqual(rules.desiredState?.(object), rules.desiredState?.(old));
@@ -110,7 +116,7 @@ export function allowsCreateOnUpdate(rt: NamedResource & WithRules): boolean {
   return rulesOf(rt).allowsCreateOnUpdate ?? false;
 }
 
-/** If this returns false, a PUT without resourceVersion is rejected with `must be specified for an update`. */
+/** Returns whether an update may omit resourceVersion. If not, such a PUT is rejected with `must be specified for an update`. */
 export function allowsUnconditionalUpdate(rt: NamedResource & WithRules): boolean {
   return rulesOf(rt).allowsUnconditionalUpdate ?? true;
 }

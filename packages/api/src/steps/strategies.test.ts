@@ -67,7 +67,7 @@ test("a DaemonSet's template generation increases only when its template changes
   assert.deepEqual(counts, ['1', '1', '2']);
 });
 
-test('STR-1 STR-2 the main endpoint keeps the status, and a spec change increments the generation', () => {
+test('STR-1 STR-2 a regular update preserves the status, and a spec change increments the generation', () => {
   const old = object({ spec: { replicas: 1 }, status: { replicas: 1 } }, { generation: 4 });
   const same = object({ spec: { replicas: 1 }, status: { replicas: 9 } }, { labels: { a: 'b' } });
   prepareForUpdate(deployments, same, old);
@@ -101,7 +101,7 @@ test('STR-3 identity and deletion fields come from the stored object', () => {
   assert.deepEqual(update.metadata, old.metadata);
 });
 
-test('a namespace gets its finalizer and its name as a label', () => {
+test('a new namespace gets the kubernetes finalizer and the kubernetes.io/metadata.name label', () => {
   const namespace = object({});
   prepareForCreate(namespaces, namespace);
   assert.deepEqual(namespace.spec, { finalizers: ['kubernetes'] });
@@ -121,7 +121,7 @@ test('a job without a selector gets a generated one', () => {
   });
 });
 
-test('a service keeps allocated values, and drops those that its new type does not use', () => {
+test('a Service update preserves allocated IPs and ports, unless the new type does not use them', () => {
   const stored: ServiceSpec = {
     type: 'NodePort',
     clusterIP: '10.96.0.5',
@@ -267,7 +267,7 @@ test('deprecated fields are dropped, unless the stored object already has them',
   assert.deepEqual([node.spec, node.status], [{}, { phase: 'Running' }]);
 });
 
-test('a service account only keeps the names of its secrets', () => {
+test("a ServiceAccount's secret references are stripped of every field except the name", () => {
   const accounts = { group: '', resource: 'serviceaccounts', kind: 'ServiceAccount', hasStatus: false };
   const account = object({ secrets: [{ name: 'a', namespace: 'other', uid: 'x' }] });
   prepareForCreate(accounts, account);

@@ -17,7 +17,7 @@ import {
 } from '../kinds/shared/table.ts';
 import type { KubeObject } from '../meta.ts';
 
-/** Used for roles, limit ranges and all other kinds without columns of their own. */
+/** The printer for Roles, LimitRanges and all other kinds that define no columns. */
 const fallback: TablePrinter<KubeObject> = {
   columns: columns('Name', 'Created At:date'),
   cells: ({ metadata }) => [metadata.name, metadata.creationTimestamp],

@@ -467,7 +467,7 @@ test('rarely used kinds have the same columns as upstream', () => {
   }
 });
 
-test('a pod shows the failure of one container rather than the completion of another', () => {
+test("a pod's Status column shows Error if one container failed and another completed", () => {
   const ended = (reason: string, exitCode: number) =>
     running({ ready: false, state: { terminated: { reason, exitCode } } });
   const fields = (containerStatuses: ContainerStatus[]) => ({

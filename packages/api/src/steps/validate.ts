@@ -24,8 +24,8 @@ interface ValidatedResource extends NamedResource, WithRules {
 }
 
 /**
- * Returns all errors of `object`, or none if it may be stored. `old` is the object that it replaces, and `subresource` the endpoint if it
- * is not the object itself.
+ * Returns all validation errors for `object`, or an empty list if it is valid. For an update, `old` is the stored object. `subresource` is
+ * set if the request targets a subresource.
  */
 export function validate(
   rt: ValidatedResource,
@@ -61,7 +61,7 @@ function* validateMetadata(
   if (!allowsUnconditionalUpdate(rt)) yield* validateResourceVersionGiven(metadata);
 }
 
-/** The warnings that clients show beside a successful write. `old` is the object that this one replaces. */
+/** Returns the warnings to send with a successful write. For an update, `old` is the stored object. */
 export function warningsFor(
   rt: NamedResource & WithRules,
   object: KubeObject,

@@ -105,7 +105,7 @@ test('an update of a workload repeats the warnings only if it changes the spec',
   assert.deepEqual(warnings('cronjobs', job(2), job(1)), want);
 });
 
-test('Services, Ingresses and claims have warnings of their own', () => {
+test('warns about deprecated, ignored or invalid values in Services, Ingresses and PVCs', () => {
   assert.deepEqual(warnings('services', { spec: { clusterIP: 'None', sessionAffinity: 'None' } }), []);
   assert.deepEqual(
     warnings('services', { spec: { externalIPs: ['192.0.2.1'], externalName: 'a.example' } }),
@@ -186,7 +186,7 @@ test('warns about questionable settings in StatefulSets, large Jobs and service 
   assert.deepEqual(warnings('serviceaccounts', account, account), []);
 });
 
-test('deprecated API versions name their removal version and their replacement', () => {
+test('the warning for a deprecated API version includes the removal release and the replacement', () => {
   const warningOf = (group: string, version: string, plural: string) =>
     findResource(group, version, plural)?.deprecation;
   assert.equal(

@@ -16,7 +16,7 @@ const TEXTS = [
   '50%',
 ];
 
-/** Random numbers from a seed, so that a test gets the same objects each time. */
+/** Returns a seeded random number generator, so that a test generates the same objects on every run. */
 export function randomFrom(seed: number): (below: number) => number {
   let state = seed >>> 0;
   return (below) => {
@@ -25,7 +25,7 @@ export function randomFrom(seed: number): (below: number) => number {
   };
 }
 
-/** A random object of a definition, with most fields missing. */
+/** Generates a random object for the named definition, with most fields omitted. */
 export function anyObject(
   name: string,
   random: (below: number) => number,

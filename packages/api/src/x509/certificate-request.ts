@@ -1,4 +1,4 @@
-/** Reads PKCS #10 requests (RFC 2986). The messages are those of Go's `crypto/x509`, which clients of Kubernetes see. */
+/** Parses PKCS #10 certificate requests (RFC 2986). Error messages match Go's `crypto/x509`, because Kubernetes clients see them. */
 import { constants, type KeyObject, verify } from 'node:crypto';
 import type { Pkcs10CertificateRequest } from '@peculiar/x509';
 import { must } from '@kubelab/component-base';
@@ -10,7 +10,7 @@ import { publicKeyOf } from './public-key.ts';
 export interface CertificateRequest extends Subject, AlternativeNames {
   /** Undefined if the type of the key is unknown. */
   readonly publicKey: KeyObject | undefined;
-  /** Why the request is not signed by its own key; undefined if it is. */
+  /** Verifies the request's signature against its public key. Returns an error message, or undefined if the signature is valid. */
   signatureProblem(): string | undefined;
 }
 

@@ -3,7 +3,7 @@
  * kept because `@kubelab/api/der` is a public API.
  */
 
-/** The bytes are not what was expected. The messages are those of Go's `encoding/asn1`. */
+/** Thrown for malformed or unexpected DER. The messages match Go's `encoding/asn1`. */
 export class DerError extends Error {
   override readonly name = 'DerError';
 }
@@ -18,7 +18,7 @@ export const TAG = {
   set: 0x31,
 } as const;
 
-/** The tag of a field `[number]` that contains other values. */
+/** Returns the tag byte of the constructed, context-specific field `[number]`. */
 export const explicitTag = (number: number): number => 0xa0 | number;
 
 export interface DerValue {
@@ -65,7 +65,7 @@ export class DerReader {
     };
   }
 
-  /** Reads a value and returns a reader of what it contains. */
+  /** Reads the next value and returns a reader for its contents. */
   enter(tag: number = TAG.sequence): DerReader {
     return new DerReader(this.read(tag).content);
   }

@@ -3,7 +3,7 @@ import type * as Library from '@peculiar/x509';
 import { errorMessage } from '@kubelab/component-base';
 import { DerReader, TAG } from './der.ts';
 
-/** Shared by the whole process, because it only caches a loaded module. */
+/** The lazily loaded `@peculiar/x509` module. Sharing it across the process is safe, because it is only a cache. */
 let library: typeof Library | undefined;
 
 /** Loads `@peculiar/x509` on first use, because that is slow and few labs need it. Validation is synchronous, so it uses `require`. */
@@ -24,7 +24,7 @@ export function requireOneSequence(der: Buffer): void {
   envelope.expectEnd();
 }
 
-/** Runs `parse` with the library, and reports its errors with the prefix of Go's `encoding/asn1`. */
+/** Calls `parse` with the `@peculiar/x509` module, and rethrows its errors with the prefix that Go's `encoding/asn1` uses. */
 export function parseDer<T>(
   der: Buffer,
   parse: (x509: typeof Library, bytes: Uint8Array<ArrayBuffer>) => T,

@@ -16,7 +16,7 @@ export interface AlternativeNames {
   readonly uris: readonly string[];
 }
 
-/** If there are several common names, the last one counts. */
+/** Extracts the common name and organizations from a subject. If there are several common names, the last one is used. */
 export function subjectOf(name: Name): Subject {
   const textsOf = (type: 'CN' | 'O') => {
     const texts = name.getField(type);

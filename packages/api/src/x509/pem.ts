@@ -12,7 +12,7 @@ const END = '-----END ';
 const DASHES = '-----';
 const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/;
 
-/** Runs in linear time, even if many lines look like the start of a block. */
+/** Yields the PEM blocks in the text. Runs in linear time, even if many lines look like the start of a block. */
 export function* pemBlocks(text: string): Iterable<PemBlock> {
   let at = 0;
   for (;;) {

@@ -36,7 +36,7 @@ const ecKey = generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey;
 const ecRequest = request(ecKey);
 
 suite('certificate requests', () => {
-  test('the subject, the names and the key of a request are read', () => {
+  test('the subject, subject alternative names and public key are parsed from a request', () => {
     const found = certificateRequestOfPem(`text before\n${ecRequest}`);
     assert.equal(found.commonName, 'system:node:n');
     assert.deepEqual(found.organizations, ['system:nodes', 'second']);
@@ -142,7 +142,7 @@ suite('PEM', () => {
   });
 });
 
-test('the names in a certificate are returned unmodified', () => {
+test("a certificate's subject alternative names are returned unmodified", () => {
   const text = openssl(['req', '-x509', '-subj', '/CN=x'], ecKey);
   const [block] = pemBlocks(text);
   assert.ok(block);
@@ -169,7 +169,7 @@ test('weak keys are rejected for pod certificates', () => {
   );
 });
 
-test('an email address has a local part and a domain', () => {
+test('an email address is only valid with a local part and a domain', () => {
   for (const right of ['a@b', 'a.b+c@d.example', 'Jane <jane@d.example>', '"a b"@c'])
     assert.ok(isEmailAddress(right), right);
   for (const wrong of ['', 'a', '@b', 'a@', 'a b@c', 'a@b@c', 'a..b@c', '<a@b'])

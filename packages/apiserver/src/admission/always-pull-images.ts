@@ -1,6 +1,6 @@
 import { type AdmissionPlugin, writtenPod } from './plugin.ts';
 
-/** Always pulls images, so that each pod needs credentials for a private image, even if the node has it already. */
+/** Forces `imagePullPolicy: Always`, so that every pod needs credentials for a private image, even if the image is cached on the node. */
 export const alwaysPullImages: AdmissionPlugin = {
   name: 'AlwaysPullImages',
   admit(attributes) {

@@ -17,7 +17,10 @@ const CLIENT_SIGNER = 'kubernetes.io/kube-apiserver-client';
 
 const GROUP = 'certificates.k8s.io';
 
-/** Sets the name of the requesting user, which the approver needs. This is not a plugin, so it cannot be disabled. */
+/**
+ * Records the requesting user in a new CertificateSigningRequest, for the approver to check. This is not an optional plugin, so it cannot
+ * be disabled.
+ */
 export const certificateRequester: AdmissionPlugin = {
   name: 'CertificateRequester',
   admit(attributes) {
@@ -34,7 +37,7 @@ export const certificateRequester: AdmissionPlugin = {
   },
 };
 
-/** Sets the times of conditions that clients leave out when they approve, deny or sign. */
+/** Fills in the condition timestamps that clients omit when they approve, deny or sign a CertificateSigningRequest. */
 export function certificateConditionTimes(clock: Clock): AdmissionPlugin {
   return {
     name: 'CertificateConditionTimes',

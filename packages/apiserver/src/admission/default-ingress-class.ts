@@ -5,7 +5,7 @@ import { type AdmissionPlugin } from './plugin.ts';
 const IS_DEFAULT = 'ingressclass.kubernetes.io/is-default-class';
 const CLASS_ANNOTATION = 'kubernetes.io/ingress.class';
 
-/** Sets the default class of an Ingress without one. */
+/** Assigns the default IngressClass to a new Ingress that does not specify a class. */
 export function defaultIngressClass({ lookup, upToDate }: DefaultClassDeps): AdmissionPlugin {
   return {
     name: 'DefaultIngressClass',

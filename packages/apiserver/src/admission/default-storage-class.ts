@@ -8,7 +8,10 @@ const IS_DEFAULT = [
 ];
 const CLASS_ANNOTATION = 'volume.beta.kubernetes.io/storage-class';
 
-/** Sets the default class of a claim without one. An empty name is kept, because it means that no class is wanted. */
+/**
+ * Assigns the default StorageClass to a new claim that does not specify a class. An empty `storageClassName` is preserved, because it
+ * explicitly requests no class.
+ */
 export function defaultStorageClass({ lookup, upToDate }: DefaultClassDeps): AdmissionPlugin {
   return {
     name: 'DefaultStorageClass',

@@ -5,7 +5,10 @@ import { type AdmissionPlugin, writtenPod } from './plugin.ts';
 const NOT_READY = 'node.kubernetes.io/not-ready';
 const UNREACHABLE = 'node.kubernetes.io/unreachable';
 
-/** Sets how long a pod stays on a node that is not ready or unreachable, if the pod does not have such a toleration. */
+/**
+ * Adds tolerations for the not-ready and unreachable taints, unless the pod already has them. They limit how long the pod stays on such a
+ * node.
+ */
 export function defaultTolerationSeconds(flags: ApiServerFlags): AdmissionPlugin {
   return {
     name: 'DefaultTolerationSeconds',

@@ -97,7 +97,7 @@ suite('default admission plugins', () => {
     );
   });
 
-  test('a new node is tainted, and its zone label is copied to pods that are bound to it', async () => {
+  test('a new node gets the not-ready taint, and its topology labels are copied to pods bound to it', async () => {
     const labels = { 'topology.kubernetes.io/zone': 'east-1', 'topology.kubernetes.io/region': 'east' };
     const node = await api.make('/api/v1/nodes', { metadata: { name: 'n1', labels } });
     await api.ask('GET /api/v1/nodes');

@@ -1,7 +1,7 @@
 import type { Service } from '@kubelab/api';
 import { type AdmissionPlugin, isCore, refused } from './plugin.ts';
 
-/** An external IP lets a Service intercept traffic to that address, so a Service may keep its external IPs but not add new ones. */
+/** Rejects new `externalIPs`, because they let a Service intercept traffic to those addresses. Existing external IPs may remain. */
 export const denyServiceExternalIPs: AdmissionPlugin = {
   name: 'DenyServiceExternalIPs',
   validate(attributes) {

@@ -10,7 +10,7 @@ const byStoragePrefix = oncePer((kinds: readonly ServedResource[]) => {
   return Map.groupBy(stored, ({ storagePrefix }) => storagePrefix);
 });
 
-/** The other versions of the resource. */
+/** Returns the other served versions of the resource. */
 export function equivalentsOf(
   resource: ServedResource,
   kinds: readonly ServedResource[],
@@ -35,7 +35,10 @@ export async function changeThrough(view: Attributes, patched: KubeObject): Prom
   changeTo(requested, (await converted(view, patched, requested.resource)) ?? patched);
 }
 
-/** Subresource bodies, such as a Scale, are the same in every version and are not converted. */
+/**
+ * Converts an object to the version `to`. Subresource bodies such as Scale are returned unchanged, because they are the same in every
+ * version.
+ */
 async function converted(
   { resource: from, subresource, operation }: Attributes,
   object: KubeObject | undefined,
@@ -49,7 +52,7 @@ async function converted(
   return to.conversion === undefined ? stored : (await to.conversion.fromStored([stored]))[0];
 }
 
-/** Applies the result of a webhook or policy to the object in place, in the canonical form of its kind and with defaults. */
+/** Replaces the request's object, in place, with the result of a webhook or policy, after canonicalizing and defaulting that result. */
 function changeTo({ object, resource, subresource }: Attributes, patched: KubeObject): void {
   if (object === undefined) return;
   const view = resource.subresources.find(({ name }) => name === subresource);

@@ -23,7 +23,7 @@ export interface EventLimit {
   readonly cacheSize?: number;
 }
 
-/** Throws an Error if the limits are invalid. */
+/** Parses the limits in the EventRateLimit configuration. Throws if they are invalid. */
 export function eventLimitsOf(value: unknown): readonly EventLimit[] {
   const { limits = [] } = (value ?? {}) as { readonly limits?: readonly EventLimit[] };
   const fail = (path: string, found: unknown, why: string) => {
@@ -67,7 +67,7 @@ class Buckets {
     this.#clock = clock;
   }
 
-  /** Returns the reason if the event is rejected. */
+  /** Takes a token for the event. Returns an error message if the bucket is empty. */
   take(attributes: Attributes): string | undefined {
     const { type, qps, burst, cacheSize } = this.#limit;
     const key = KEYS[type]?.(attributes) ?? '';

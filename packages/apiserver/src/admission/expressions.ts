@@ -103,7 +103,7 @@ export function compileAll(environment: Environment, list: readonly Variable[] =
   return list.map(({ name, expression }) => ({ name, program: environment.compile(expression) }));
 }
 
-/** The expression needs an authorization decision that has not been fetched yet. */
+/** Thrown when an expression needs an authorization decision that has not been fetched yet. */
 class DecisionPending extends Error {
   readonly question: AuthorizerQuestion;
   constructor(question: AuthorizerQuestion) {
@@ -112,7 +112,7 @@ class DecisionPending extends Error {
   }
 }
 
-/** The expressions of one write have exceeded their total cost budget. */
+/** Thrown when the expressions evaluated for one write exceed their combined cost budget. */
 export class OutOfBudgetError extends EvaluationError {
   constructor() {
     super('validation failed due to running out of cost budget, no further validation rules will be run');
@@ -135,7 +135,7 @@ export class ExpressionInput {
     this.#namespace = namespace;
   }
 
-  /** The standard variables, plus the policy's own variables in `named`. */
+  /** Returns the standard CEL variables, plus the policy-defined variables in `named`. */
   variables(params?: unknown, named: readonly CompiledVariables[] = []): Variables {
     const { object, old, resource, subresource, namespace, name } = this.#attributes;
     const ask = (question: AuthorizerQuestion) => this.#answer(question);
@@ -206,7 +206,7 @@ export class ExpressionInput {
   }
 }
 
-/** `variables.x`: evaluated on first use. */
+/** The CEL `variables` object. Each variable is evaluated on first use. */
 class NamedValues extends CelStruct {
   readonly type = structOf('variables', () => DYN);
   readonly #programs: ReadonlyMap<string, Program>;

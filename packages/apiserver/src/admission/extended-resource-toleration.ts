@@ -1,6 +1,9 @@
 import { type AdmissionPlugin, writtenPod } from './plugin.ts';
 
-/** Adds a toleration for each extended resource that a pod requests, because nodes with such hardware are often tainted with its name. */
+/**
+ * Adds a toleration for each extended resource that a pod requests, because nodes with such hardware are often tainted with the resource
+ * name.
+ */
 export const extendedResourceToleration: AdmissionPlugin = {
   name: 'ExtendedResourceToleration',
   admit(attributes) {

@@ -23,7 +23,10 @@ const ANSWERS_MAX = 1024;
 const TTL_MAX_MS = 30 * 60_000;
 const BACKOFF_MAX_MS = 5 * 60_000;
 
-/** `readFile` returns the content of the kubeconfig and of the files that it names. Throws Error for invalid values. */
+/**
+ * Parses the ImagePolicyWebhook configuration, and throws if it is invalid. `readFile` is used to read the kubeconfig and the files that it
+ * references.
+ */
 export function imagePolicyConfigOf(value: unknown, readFile: (path: string) => Buffer): ImagePolicyConfig {
   const { imagePolicy } = (value ?? {}) as { readonly imagePolicy?: Readonly<Record<string, unknown>> };
   const path = imagePolicy?.['kubeConfigFile'];

@@ -26,7 +26,7 @@ export function limitRanger(lookup: Lookup): AdmissionPlugin {
     const isPod = isCore(attributes, 'pods') && (subresource === '' || subresource === 'resize');
     const isClaim = isCore(attributes, 'persistentvolumeclaims') && subresource === '';
     if ((!isPod && !isClaim) || object === undefined || operation === 'DELETE') return [];
-    // The resources of a running pod can only be changed by `resize`.
+    // Skip ordinary pod updates, because a pod's resources can only be changed through the `resize` subresource.
     if (isPod && operation === 'UPDATE' && subresource === '') return [];
     return lookup.list(LimitRange, namespace);
   };
@@ -139,7 +139,7 @@ function amount(quantity: string | number | undefined): number {
   return quantity === undefined ? 0 : Number(parseQuantity(quantity).nanos) / 1e9;
 }
 
-/** Only the claim's storage request is checked against the limits. */
+/** Returns the claim's LimitRange violations. Only the storage request is checked. */
 function claimViolations({ type, min, max }: LimitRangeItem, claim: PersistentVolumeClaim): string[] {
   if (type !== 'PersistentVolumeClaim') return [];
   const request = claim.spec?.resources?.requests?.['storage'];

@@ -51,7 +51,7 @@ export async function matchedAs(
   return isSelected ? resource : undefined;
 }
 
-/** Matches by the rules only, ignoring selectors. Earlier rules take precedence. */
+/** Returns the resource version that matches the rules, ignoring selectors. Earlier rules take precedence. */
 export function matchRules(
   attributes: Attributes,
   { rules, matchPolicy }: Pick<Matching, 'rules' | 'matchPolicy'>,
@@ -81,7 +81,10 @@ function ruleMatches(rule: Rule, attributes: Attributes): boolean {
   );
 }
 
-/** `pods`, `pods/status`, `pods/*`, `*`/scale, `*` (everything except subresources), `*`/`*` (everything). */
+/**
+ * Matches a resource against a rule pattern such as `pods`, `pods/status`, `pods/*`, `*`/scale, `*` (everything except subresources) or
+ * `*`/`*` (everything).
+ */
 function resourceMatches(pattern: string, resource: string, subresource: string): boolean {
   const [wanted = '', sub = ''] = pattern.split('/', 2);
   return (wanted === '*' || wanted === resource) && (sub === '*' || sub === subresource);

@@ -74,7 +74,7 @@ export class AdmissionMetrics {
     );
   }
 
-  /** The metrics in Prometheus' text format; empty if no webhook was called yet. */
+  /** Returns the metrics in the Prometheus text format, or an empty string if nothing has been recorded yet. */
   text(): string {
     const lines: string[] = [];
     for (const [name, samples] of this.#counters) {
@@ -98,7 +98,7 @@ export class AdmissionMetrics {
   }
 }
 
-/** Upstream also counts a failed validation as an error. */
+/** Returns the value of the `error_type` label. As in upstream, a failed validation also counts as an error. */
 function errorTypeOf(problem: string | undefined): string {
   if (problem === undefined) return 'no_error';
   if (problem.startsWith('compilation')) return 'compile_error';

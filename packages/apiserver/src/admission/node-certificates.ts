@@ -1,4 +1,4 @@
-/** The certificates that a kubelet may ask for: its own, and those of pods on its node. */
+/** Restricts a kubelet to requesting certificates for itself and for the pods on its node. */
 import {
   type CertificateSigningRequest,
   isMirrorPod,
@@ -18,7 +18,7 @@ const KUBELET_SIGNERS = new Set([
   'kubernetes.io/kube-apiserver-client-kubelet',
 ]);
 
-/** The signer checks everything else about the request. */
+/** Checks that the common name in a kubelet's CSR is `system:node:<node>`. The signer validates the rest of the request. */
 export function nodeCertificateRequest(attributes: Attributes, node: string): void {
   if (attributes.operation !== 'CREATE') return;
   const { signerName, request } = (attributes.object as CertificateSigningRequest).spec;
@@ -38,7 +38,7 @@ export interface NodeDeps {
   readonly authorizer: Authorizer;
 }
 
-/** The request must describe a pod that runs on the node, with the identity that the pod really has. */
+/** Checks that a PodCertificateRequest references a pod on the requesting node, and matches that pod's actual identity. */
 export async function podCertificateRequest(
   attributes: Attributes,
   node: string,
@@ -81,7 +81,7 @@ export async function podCertificateRequest(
   const request = permission(attributes.user, 'request-serviceaccounts-podcertificate-signer', {
     group: 'certificates.k8s.io',
     version: attributes.resource.version,
-    // Resource names in RBAC rules cannot contain slashes.
+    // Replace slashes with colons, because resource names in RBAC rules cannot contain slashes.
     resource: spec.signerName.replaceAll('/', ':'),
     namespace,
     name: spec.serviceAccountName,

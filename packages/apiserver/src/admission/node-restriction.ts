@@ -233,7 +233,7 @@ function resourceSlice(attributes: Attributes, node: string): void {
   throw refused(attributes, `can only ${verb} ResourceSlice with the same NodeName as the requesting node`);
 }
 
-/** Checks objects that must have the same name as the node. */
+/** Restricts a kubelet to the object that has the same name as its node. */
 function sameName(attributes: Attributes, node: string, namespace?: string): void {
   if (namespace !== undefined && attributes.namespace !== namespace) {
     throw refused(attributes, `can only access leases in the "${namespace}" system namespace`);

@@ -6,8 +6,8 @@ import type { NodeDeps } from './node-certificates.ts';
 import { type Attributes, refused } from './plugin.ts';
 
 /**
- * A kubelet only gets tokens for audiences that the pod's volumes or their CSI drivers request. Other audiences need the permission
- * `request-serviceaccounts-token-audience`.
+ * Checks that a kubelet only requests a token for an audience that the pod's volumes or their CSI drivers use. Other audiences require the
+ * `request-serviceaccounts-token-audience` permission.
  */
 export async function checkTokenAudience(
   attributes: Attributes,

@@ -89,7 +89,7 @@ suite('admission plugins that are off by default', () => {
     await assert.rejects(having(t, 'EventRateLimit'), /limits: Invalid value: \[\]: must not be empty/);
   });
 
-  test('a rate limit refills at its rate, up to its burst', async () => {
+  test("EventRateLimit's token bucket refills at the configured qps, up to the burst", async () => {
     const clock = new FakeClock();
     const plugin = eventRateLimit(clock, [{ type: 'Server', qps: 1, burst: 2 }]);
     const event = { operation: 'CREATE', resource: { kind: 'Event' }, object: {} } as unknown as Attributes;

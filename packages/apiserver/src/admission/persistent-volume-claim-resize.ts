@@ -2,7 +2,7 @@ import { compareQuantities, type PersistentVolumeClaim, StorageClass } from '@ku
 import type { Lookup } from '../registry/lookup.ts';
 import { type AdmissionPlugin, isCoreObject, refused } from './plugin.ts';
 
-/** A claim can only be enlarged if it is bound and its class allows that. */
+/** Rejects expanding a claim unless it is bound and its StorageClass sets `allowVolumeExpansion`. */
 export function persistentVolumeClaimResize(lookup: Lookup): AdmissionPlugin {
   return {
     name: 'PersistentVolumeClaimResize',

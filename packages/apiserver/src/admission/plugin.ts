@@ -5,7 +5,7 @@ import type { Amendment } from '../registry/objects.ts';
 import type { RequestTracer } from '../trace/request-tracer.ts';
 import { Round } from './round.ts';
 
-/** The attributes of a write that admission plugins get. */
+/** The request attributes that are passed to admission plugins. */
 export interface Attributes {
   readonly operation: 'CREATE' | 'UPDATE' | 'DELETE' | 'CONNECT';
   readonly resource: ServedResource;
@@ -13,7 +13,7 @@ export interface Attributes {
   readonly namespace: string;
   /** Empty for a create request whose name has not been generated yet. */
   readonly name: string;
-  /** The verb of the request, as authorizers get it. */
+  /** The request verb, as passed to authorizers. */
   readonly verb: string;
   /** The object to be stored (or the body of the subresource, or the options of a connection). Plugins may change it. Absent for DELETE. */
   readonly object: KubeObject | undefined;
@@ -41,7 +41,10 @@ export interface Charge {
   settle(): void;
 }
 
-/** An admission plugin. `admit` may change the object; `validate` gets its final state. Both reject the write by throwing an ApiError. */
+/**
+ * An admission plugin. `admit` may mutate the object, and `validate` receives the final object. Either can reject the write by throwing an
+ * ApiError.
+ */
 export interface AdmissionPlugin {
   /** Upstream's name, which `--enable-admission-plugins` uses. */
   readonly name: string;
@@ -105,12 +108,12 @@ export function writtenPod(attributes: Attributes): Pod | undefined {
   return isCoreObject(attributes, 'pods') ? (attributes.object as Pod | undefined) : undefined;
 }
 
-/** The error for a request that a plugin rejects, in upstream's format. */
+/** Builds the error for a request that a plugin rejects, in upstream's format. */
 export function refused(attributes: Attributes, why: string, causes?: StatusCause[]): ApiError {
   return errors.forbidden(attributes.resource, shownName(attributes), why, causes);
 }
 
-/** The name to use in messages. It is `generateName` if the name has not been generated yet. */
+/** Returns the object name to use in messages, falling back to `generateName` if the name has not been generated yet. */
 export function shownName({ name, object }: Attributes): string {
   return name || object?.metadata?.name || object?.metadata?.generateName || 'Unknown';
 }

@@ -64,7 +64,7 @@ interface PluginDeps extends AdmissionDeps {
 
 interface Entry {
   readonly name: string;
-  /** Whether it is enabled unless `--disable-admission-plugins` names it. */
+  /** Whether the plugin is enabled by default. It can still be turned off with `--disable-admission-plugins`. */
   readonly isDefault: boolean;
   readonly make: (deps: PluginDeps) => AdmissionPlugin;
   /** The feature gate that the plugin requires. */
@@ -135,7 +135,7 @@ export const PLUGINS: readonly Entry[] = [
   off('AlwaysDeny', () => alwaysDeny),
 ];
 
-/** The enabled plugins. Throws an Error for an unknown name, and for one that is both enabled and disabled. */
+/** Returns the enabled plugins. Throws if a plugin name is unknown, or is both enabled and disabled. */
 export function admissionPlugins(given: Omit<AdmissionDeps, 'kinds' | 'upToDate'>): AdmissionPlugin[] {
   const { flags, objects, served } = given;
   const deps: PluginDeps = {

@@ -10,7 +10,10 @@ const isWrite = (attributes: Attributes, operation: Attributes['operation'], res
   attributes.subresource === '' &&
   qualifiedResource(attributes.resource) === resource;
 
-/** Adds a finalizer to a new PodGroup, so that it remains while it has pods. A controller removes it afterwards. */
+/**
+ * Adds a finalizer to a new PodGroup, so that it is not deleted while it has pods. A controller removes the finalizer when the pods are
+ * gone.
+ */
 export const podGroupProtection: AdmissionPlugin = {
   name: 'PodGroupProtection',
   admit(attributes) {

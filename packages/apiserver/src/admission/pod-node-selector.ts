@@ -4,7 +4,7 @@ import { type AdmissionPlugin, isCoreObject, refused } from './plugin.ts';
 
 const ANNOTATION = 'scheduler.alpha.kubernetes.io/node-selector';
 
-/** Restricts a namespace's pods to the nodes that its annotation selects. */
+/** Restricts pods to the nodes that match the node selector annotation of their namespace. */
 export function podNodeSelector(lookup: Lookup): AdmissionPlugin {
   return {
     name: 'PodNodeSelector',

@@ -13,7 +13,7 @@ export function podResizeValidator(lookup: Lookup): AdmissionPlugin {
   };
 }
 
-/** The new version of the pod, if the request changes the resources of a pod that is bound to a node. */
+/** Returns the updated pod if the request resizes a pod that is bound to a node, and undefined otherwise. */
 export function resizedPod(attributes: Attributes): Pod | undefined {
   if (attributes.subresource !== 'resize' || !isCore(attributes, 'pods')) return undefined;
   const pod = attributes.object as Pod;
@@ -21,7 +21,7 @@ export function resizedPod(attributes: Attributes): Pod | undefined {
   return isChanged && pod.spec.nodeName ? pod : undefined;
 }
 
-/** Rejects the request if the pod's node does not exist. */
+/** Returns the pod's node. Rejects the request if the node does not exist. */
 export async function nodeOf({ spec }: Pod, attributes: Attributes, lookup: Lookup): Promise<Node> {
   const node = await lookup.fresh(Node, spec.nodeName ?? '');
   if (node === undefined) throw refused(attributes, `node "${spec.nodeName}" not found`);

@@ -23,7 +23,7 @@ export function podTolerationDefaultsOf(value: unknown): PodTolerationDefaults {
   return { default: given, whitelist };
 }
 
-/** Gives pods the default tolerations of their namespace, and rejects tolerations that it does not allow. */
+/** Adds the namespace's default tolerations to pods, and rejects tolerations that the namespace does not allow. */
 export function podTolerationRestriction(
   lookup: Lookup,
   cluster: PodTolerationDefaults = podTolerationDefaultsOf(undefined),

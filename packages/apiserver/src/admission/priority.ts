@@ -60,7 +60,7 @@ async function setPriority(attributes: Attributes, lookup: Lookup): Promise<void
   }
 }
 
-/** If there are several default classes (created at the same time), the one with the lowest value counts. */
+/** Returns the default PriorityClass. If concurrent writes created several defaults, returns the class with the lowest value. */
 function defaultClass(lookup: Lookup): PriorityClass | undefined {
   return lookup
     .list(PriorityClass)

@@ -22,7 +22,7 @@ interface Plugin {
 
 type Read = (value: unknown, readFile: (path: string) => Buffer) => AdmissionConfiguration;
 
-/** By the plugin's name. */
+/** Configuration parsers, keyed by plugin name. */
 const READERS: Readonly<Record<string, Read>> = {
   EventRateLimit: (value) => ({ eventLimits: eventLimitsOf(value) }),
   ImagePolicyWebhook: (value, readFile) => ({ imagePolicy: imagePolicyConfigOf(value, readFile) }),
@@ -31,8 +31,8 @@ const READERS: Readonly<Record<string, Read>> = {
 };
 
 /**
- * Paths in the file are relative to the file's directory. Throws an Error if the file is invalid, or names a plugin that cannot be
- * configured in kubelab.
+ * Reads an AdmissionConfiguration file. Paths in the file are relative to its directory. Throws an Error if the file is invalid or lists a
+ * plugin that cannot be configured in kubelab.
  */
 export function readAdmissionConfiguration(file: string | undefined): AdmissionConfiguration {
   if (file === undefined) return {};

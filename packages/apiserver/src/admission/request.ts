@@ -26,7 +26,7 @@ export function admissionRequest(attributes: Attributes): Record<string, unknown
 
 const nameOf = ({ group, version, resource }: Attributes['resource']) => ({ group, version, resource });
 
-/** The kind of the body, which may differ from the resource's kind for a subresource. */
+/** Returns the group, version and kind of the request body. For a subresource, these may differ from the parent resource's. */
 function kindOf({ object, resource, subresource }: Attributes): Record<string, string> {
   const view = resource.subresources.find((one) => one.name === subresource);
   if (view?.kind) return { group: view.group, version: view.version, kind: view.kind };

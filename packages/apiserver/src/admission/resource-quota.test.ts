@@ -106,7 +106,7 @@ test('an update that moves a pod into a scope is charged', async (t) => {
   assert.match((await limit('b', 60)).json.message, /exceeded quota: terminating/);
 });
 
-test('a write waits for the status of a new or changed quota, and after one timeout later writes do not wait', async (t) => {
+test("a write waits for a new or changed quota's status, but later writes skip the wait after a timeout", async (t) => {
   let sleeps = 0;
   let aheadMs = 0;
   const api = await Harness.start({

@@ -85,7 +85,7 @@ export function resourceQuotaAdmission(deps: {
       const settle = await locks.take(namespace);
       try {
         await upToDate();
-        // envtest has no controllers.
+        // Do not wait under envtest, which runs no quota controller.
         if (!flags.envtest) await waitForStatus(attributes);
         const related = {
           deviceClasses: () => lookup.list(DeviceClass),

@@ -13,14 +13,14 @@ export class Round {
     this.#isChanged = true;
   }
 
-  /** The reinvocation state of a plugin that calls webhooks or policies. */
+  /** Returns the reinvocation state of a plugin that calls webhooks or policies. */
   repeatsOf(plugin: string): Repeats {
     const known = this.#repeats.get(plugin) ?? new Repeats(this);
     this.#repeats.set(plugin, known);
     return known;
   }
 
-  /** Starts a second pass and returns true, if one is needed. */
+  /** Starts a second pass if the first pass changed the object. Returns whether it started one. */
   beginSecond(): boolean {
     if (this.isSecond || !this.#isChanged) return false;
     this.isSecond = true;

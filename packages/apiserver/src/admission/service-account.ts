@@ -10,7 +10,7 @@ const TOKEN_SECONDS = 3607;
 const DEFAULT_ACCOUNT_ATTEMPTS = 20;
 const DEFAULT_ACCOUNT_PAUSE_MS = 100;
 
-/** Every pod gets a service account, and a volume with a token, the API's CA and the namespace. */
+/** Assigns a service account to each new pod, and mounts a volume with the token, the API server's CA certificate and the namespace. */
 export function serviceAccountAdmission(deps: {
   readonly lookup: Lookup;
   readonly random: Random;
@@ -40,7 +40,7 @@ export function serviceAccountAdmission(deps: {
   };
 }
 
-/** A mirror pod represents a static pod, which may not use the API. */
+/** Rejects a mirror pod that references a service account or a secret, because static pods may not use the API. */
 function refuseMirrorPod(attributes: Attributes, pod: Pod): void {
   if (pod.spec.serviceAccountName) {
     throw refused(attributes, 'a mirror pod may not reference service accounts');

@@ -3,7 +3,7 @@ import { type AdmissionPlugin, isCoreObject } from './plugin.ts';
 
 const NOT_READY = { key: 'node.kubernetes.io/not-ready', effect: 'NoSchedule' } as const;
 
-/** A new node gets a taint, so that no pod is scheduled to it before it is ready. */
+/** Adds the `not-ready` taint to new nodes, so that no pod is scheduled to a node before it is ready. */
 export const taintNodesByCondition: AdmissionPlugin = {
   name: 'TaintNodesByCondition',
   admit(attributes) {

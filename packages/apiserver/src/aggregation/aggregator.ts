@@ -74,7 +74,7 @@ export class Aggregator {
     this.#documents = new RemoteDocuments(deps.objects.clock);
   }
 
-  /** Creates the APIServices of this server's own group versions. After `start`, they are kept up to date. */
+  /** Creates the APIServices for the locally served group versions. After `start`, the aggregator keeps them up to date. */
   async register(): Promise<void> {
     await this.#registerOwn();
     await this.#deps.objects.upToDate();
@@ -110,7 +110,7 @@ export class Aggregator {
     return this.#documents.all;
   }
 
-  /** The OpenAPI v3 document of `apis/<group>/<version>`, if this server has to convert it from version 2. */
+  /** Returns the OpenAPI v3 document for `apis/<group>/<version>` if it was converted from the aggregated server's v2 document. */
   convertedDocument(path: string): string | undefined {
     const [, group, version] = path.split('/');
     return this.#documents.converted(`${version}.${group}`)?.text;
@@ -140,7 +140,7 @@ export class Aggregator {
     return this.#serviceFor(path) !== undefined;
   }
 
-  /** Upgrades a connection to the server that is responsible for the path. */
+  /** Proxies an upgrade request to the aggregated API server that serves the path. */
   async upgrade(request: ApiRequest, path: string, user: User): Promise<Upgraded | Refusal> {
     const apiService = this.#serviceFor(path);
     if (apiService === undefined) throw errors.noSuchPath();
@@ -154,7 +154,7 @@ export class Aggregator {
     try {
       return await ask();
     } catch (error) {
-      // The server may be down, so its availability is checked at once.
+      // The aggregated server may be down, so recheck its availability immediately.
       void this.#pass();
       throw errors.serviceUnavailable(`error trying to reach service: ${errorMessage(error)}`);
     }
@@ -239,7 +239,7 @@ export class Aggregator {
       .catch(ignoring('NotFound'));
   }
 
-  /** Checks whether the server is available, and records the resources that it serves. */
+  /** Checks whether the aggregated API server is available, and records the resources that it serves. */
   async #examine(apiService: APIService): Promise<Availability> {
     const { lookup, backends } = this.#deps;
     const { name } = apiService.metadata;
@@ -261,7 +261,7 @@ export class Aggregator {
 
   #remember(name: string, found: RemoteVersion): void {
     const old = this.#remote.get(name);
-    // The resources of a server that is down stay known, and are marked as stale.
+    // If the aggregated server is down, retain its last known resources and mark them as stale.
     const next = found.isAvailable || old === undefined ? found : { ...old, isAvailable: false };
     if (JSON.stringify(old) === JSON.stringify(next)) return;
     this.#remote.set(name, next);

@@ -63,8 +63,8 @@ export class Backends {
   #options(apiService: APIService, { method, path, headers, body, signal }: BackendRequest): RequestOptions {
     const { namespace = '', name = '' } = apiService.spec?.service ?? {};
     const host = `${name}.${namespace}.svc`;
-    // Node adds no Content-Length for DELETE and OPTIONS. The backend would then parse the body as a second request, which could claim to
-    // be from any user.
+    // Set Content-Length explicitly, because Node omits it for DELETE and OPTIONS. Without it, the backend would parse the body as a second
+    // request, which could claim to be from any user.
     const length = body === undefined ? {} : { 'content-length': body.length };
     const agent = this.#agent(apiService);
     return {
@@ -113,7 +113,7 @@ export function userHeaders({ name, uid, groups, extra }: User): Record<string, 
   return headers;
 }
 
-/** Headers that concern a single connection, or contain the client's credentials, are not forwarded. */
+/** Headers that are not forwarded: hop-by-hop headers and the client's credentials. */
 const WITHHELD = new Set(
   (
     'authorization connection content-length expect host http2-settings keep-alive proxy-authorization te trailer ' +
@@ -122,7 +122,7 @@ const WITHHELD = new Set(
 );
 const isWithheld = (name: string): boolean => WITHHELD.has(name) || /^(:|impersonate-|x-remote-)/.test(name);
 
-/** The headers of a request or response that are forwarded. */
+/** Returns the request or response headers that may be forwarded. */
 export function endToEnd(
   headers: Readonly<Record<string, string | readonly string[] | undefined>>,
 ): Record<string, string> {

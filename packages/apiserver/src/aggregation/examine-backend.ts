@@ -9,7 +9,7 @@ export interface RemoteResource {
   readonly [field: string]: unknown;
 }
 
-/** The APIService's condition `Available`. */
+/** The APIService's `Available` condition. */
 export interface Availability {
   readonly status: 'True' | 'False';
   readonly reason: string;
@@ -18,7 +18,7 @@ export interface Availability {
 
 export interface Examination {
   readonly availability: Availability;
-  /** What the server offers, if it is available. */
+  /** The aggregated server's resources and OpenAPI paths. Only set if the server is available. */
   readonly found?: {
     readonly resources: readonly RemoteResource[];
     /** The URLs of its OpenAPI v3 documents by path. Undefined if the server did not return an index. */

@@ -1,4 +1,4 @@
-/** The APIServices of this server's own group versions, like those that upstream registers. */
+/** Builds the APIServices for locally served group versions, like those that upstream registers. */
 import { type APIService, groupVersion, type KubeObject, parseGroupVersion } from '@kubelab/api';
 import { groupPriority, type ServedResource, versionPriority } from '@kubelab/api/server';
 import type { Availability } from './examine-backend.ts';
@@ -14,7 +14,7 @@ export const LOCAL_AVAILABILITY: Availability = {
   message: 'Local APIServices are always available',
 };
 
-/** Keyed by name: `v1.apps`. */
+/** Returns an APIService for each locally served group version, keyed by name, such as `v1.apps`. */
 export function localServices(
   served: readonly ServedResource[],
   now: string,

@@ -4,7 +4,7 @@ import { type APIGroup, groupVersion } from '@kubelab/api';
 import type { RemoteVersion } from './aggregator.ts';
 import type { RemoteResource } from './examine-backend.ts';
 
-/** `GET /apis`: all groups with their versions. */
+/** Adds the groups and versions of aggregated API servers to the `GET /apis` response. */
 export function withRemoteGroups(list: object, remote: readonly RemoteVersion[]): object {
   const { groups, ...rest } = list as { groups: APIGroup[] };
   const merged = new Map(groups.map((group) => [group.name, group]));
@@ -19,7 +19,7 @@ export function withRemoteGroups(list: object, remote: readonly RemoteVersion[])
   return { ...rest, groups: [...merged.values()].sort((a, b) => inOrder(a.name, b.name)) };
 }
 
-/** The response to `GET /apis/<group>`, if an aggregated API server provides at least one version of the group. */
+/** Returns the response to `GET /apis/<group>`, if an aggregated API server provides at least one version of the group. */
 export function remoteGroup(
   name: string,
   own: object | undefined,

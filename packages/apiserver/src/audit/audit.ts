@@ -15,7 +15,7 @@ export interface AuditSink {
   close(): void;
 }
 
-/** What the log says about a response. */
+/** A response, as passed to the audit log. */
 export type AuditedResponse = ApiResponse | { readonly kind: 'upgraded'; readonly code: number };
 
 /** Information about a request, set as soon as it is known. */
@@ -44,7 +44,7 @@ export class Audit {
     this.#deps = deps;
   }
 
-  /** Returns undefined if the policy requires no events for this request. */
+  /** Creates the audit record for a request. Returns undefined if the policy's level for the request is `None`. */
   recordOf(request: ApiRequest, about: AuditedRequest): AuditRecord | undefined {
     const rule = this.#deps.policy.ruleFor(about.user, about.info);
     return rule.level === 'None' ? undefined : new AuditRecord(request, about, rule, this.#deps);
@@ -74,12 +74,15 @@ export class AuditRecord {
     this.#deps = deps;
   }
 
-  /** Sets the user that the request acts as. */
+  /** Records the impersonated user. */
   impersonate(impersonated: Impersonated): void {
     this.#impersonated = impersonated;
   }
 
-  /** A wrapper of the request for the handlers to use. It records the body as it is read, because the body identifies the object. */
+  /**
+   * Returns a wrapped request for the handlers to use. The wrapper records the body when it is read, because the body identifies the
+   * object.
+   */
   get observed(): ApiRequest {
     const request = this.#request;
     const body = async () => (this.#sent = await request.body());
@@ -126,7 +129,7 @@ export class AuditRecord {
   }
 
   #json(bytes: Uint8Array): unknown {
-    // The log is JSON, so a YAML body is left out.
+    // Omit a YAML body, because the audit log is JSON.
     const value = attempt(() => objectIn(bytes));
     if (this.#rule.omitManagedFields)
       for (const object of objectsIn(value)) delete object.metadata?.managedFields;
@@ -151,7 +154,7 @@ function userInfo({ name, uid, groups, extra }: User): object {
   return { username: name, uid, groups, extra };
 }
 
-/** For create and update requests, the body identifies the object. */
+/** Builds the audit event's `objectRef`. For create and update requests, it also uses the metadata in the body. */
 function objectRef(info: RequestInfo, sent: unknown): object {
   const isWhole = info.verb === 'create' || info.verb === 'update';
   const metadata =
@@ -169,7 +172,7 @@ function objectRef(info: RequestInfo, sent: unknown): object {
   return Object.fromEntries(Object.entries(all).filter(([, text]) => Boolean(text)));
 }
 
-/** The addresses from proxy headers, which a client can forge, followed by the connection's remote address. */
+/** Returns the addresses from proxy headers, which a client can forge, followed by the connection's remote address. */
 function sourceIPs({ headers, peer }: ApiRequest): string[] {
   const forwarded = `${headers['x-forwarded-for'] ?? ''},${headers['x-real-ip'] ?? ''}`.split(',');
   const addresses = [...new Set(forwarded.map((text) => text.trim()).filter((text) => isIP(text) !== 0))];
@@ -184,7 +187,7 @@ function userAgent({ headers }: ApiRequest): string | undefined {
     : text;
 }
 
-/** Rejected requests and deletions return a Status. */
+/** Builds the audit event's `responseStatus`. For errors and deletions, it copies the fields of the Status in the response body. */
 function statusOf(response: AuditedResponse, verb: string): object {
   const { code } = response;
   if (response.kind !== 'body' || (code < 400 && !verb.startsWith('delete'))) return { metadata: {}, code };

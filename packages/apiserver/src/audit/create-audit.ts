@@ -8,7 +8,7 @@ import { LogFile } from './log-file.ts';
 import { AuditPolicy } from './policy.ts';
 import { AuditWebhook } from './webhook.ts';
 
-/** The audit log goes to a file, a webhook, or both. Returns undefined if there is no policy or no destination. */
+/** Creates an audit log that writes to a file, a webhook, or both. Returns undefined if there is no policy or no destination. */
 export function createAudit(context: Context<ApiServerFlags>): Audit | undefined {
   const { flags, clock, released } = context;
   const { policy, file, webhook } = released?.security?.audit ?? auditOf(flags) ?? {};

@@ -40,12 +40,12 @@ export class LogFile {
     [this.#descriptor, this.#bytes] = this.#open();
   }
 
-  /** Synchronous, so that no request is answered before it is in the log. */
+  /** Appends a line synchronously, so that no response is sent before its request is logged. */
   write(line: string): void {
     const bytes = Buffer.from(`${line}\n`);
     const { maxSize, path } = this.#options;
     const isFull = maxSize > 0 && this.#bytes > 0 && this.#bytes + bytes.length > maxSize * 1024 * 1024;
-    // Rotation renames the path, which must not happen to a device, a pipe or a link such as /dev/stdout.
+    // Only rotate regular files. Rotation renames the path, which must not happen to a device, a pipe or a symlink such as /dev/stdout.
     if (isFull && path !== '-' && lstatSync(path, { throwIfNoEntry: false })?.isFile() === true)
       this.#rotate();
     for (let at = 0; at < bytes.length; ) at += writeSync(this.#descriptor, bytes, at);

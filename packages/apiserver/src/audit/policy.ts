@@ -42,11 +42,11 @@ export interface AuditRule {
 
 const NOTHING: AuditRule = { level: 'None', omitStages: new Set(), omitManagedFields: false };
 
-/** The policy of `--audit-policy-file` (audit.k8s.io/v1 Policy). The first matching rule counts. */
+/** The policy from `--audit-policy-file` (audit.k8s.io/v1 Policy). The first matching rule applies. */
 export class AuditPolicy {
   readonly #rules: readonly { readonly rule: Rule; readonly outcome: AuditRule }[];
 
-  /** Throws an Error that names the invalid field. */
+  /** Parses the policy. Throws an Error that identifies the invalid field. */
   constructor(text: string) {
     const policy = (parse(text) ?? {}) as {
       apiVersion?: string;
@@ -121,7 +121,10 @@ function matches(rule: Rule, user: User, info: RequestInfo): boolean {
   return !rule.resources?.length || rule.resources.some((one) => resourceMatches(one, info));
 }
 
-/** `pods` matches only pods, `pods/log` that subresource, `pods/*` pods and all their subresources, and `*` everything. */
+/**
+ * Returns whether the rule matches the request's resource. `pods` matches only pods, `pods/log` matches that subresource, `pods/*` matches
+ * pods and all their subresources, and `*` matches everything.
+ */
 function resourceMatches(
   { group = '', resources = [], resourceNames = [] }: NonNullable<Rule['resources']>[number],
   info: RequestInfo,

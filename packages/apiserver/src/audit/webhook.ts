@@ -43,7 +43,7 @@ export class AuditWebhook implements AuditSink {
     else this.#timer ??= this.#deps.clock.setTimer(this.#options.maxWaitMs, () => void this.#send());
   }
 
-  /** Tries once to send the waiting events, and stops. */
+  /** Makes one attempt to send the buffered events, then closes the client. */
   close(): void {
     this.#timer?.cancel();
     const last = this.#waiting.splice(0);

@@ -65,7 +65,7 @@ const other = generateKeyPairSync('ec', {
   publicKeyEncoding: { type: 'spki', format: 'pem' },
 }).privateKey;
 
-/** A token signed with the *public* key as if it were a shared secret: an algorithm confusion attack. */
+/** Returns a token for an algorithm confusion attack, signed with the *public* key as if it were a shared secret. */
 function confused(): string {
   const part = (value: object) => Buffer.from(JSON.stringify(value)).toString('base64url');
   const payload = {
@@ -229,7 +229,7 @@ test("a TokenRequest's metadata must match the service account in the path", asy
   );
 });
 
-test('impersonation needs permission, and gives exactly the requested identity', async () => {
+test('impersonation requires permission, and results in exactly the requested identity', async () => {
   const headers = { 'impersonate-user': 'alice', 'impersonate-group': 'cn=team-a,ou=x\nteam-b' };
   const refused = await api.ask(whoAmI, { body: {}, as: 'bob', headers });
   assert.equal(refused.code, 403);

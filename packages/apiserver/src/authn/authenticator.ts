@@ -24,7 +24,7 @@ export interface AuthenticatedToken {
   readonly audiences: readonly string[];
 }
 
-/** Which requests without credentials are treated as anonymous. All others are rejected. */
+/** Specifies which requests without credentials are treated as anonymous. Other requests without credentials are rejected. */
 export interface AnonymousRule {
   readonly enabled: boolean;
   /** Limits anonymous access to these paths. If there are none, all paths are allowed. */
@@ -33,9 +33,9 @@ export interface AnonymousRule {
 
 /** A proxy in front of the server, which has authenticated the user itself. */
 export interface FrontProxy {
-  /** The CA of its client certificate, in PEM. */
+  /** The PEM-encoded CA that signs the proxy's client certificate. */
   readonly ca: string;
-  /** Undefined if the request does not come from the proxy, or names no user. */
+  /** Returns the user from the proxy's headers, or undefined if the request is not from the proxy or specifies no user. */
   userOf(request: Pick<ApiRequest, 'peer' | 'headers' | 'valuesOf'>): User | undefined;
 }
 
@@ -47,7 +47,7 @@ export interface FrontProxy {
 export class Authenticator {
   /** The API's own audiences. */
   readonly audiences: readonly string[];
-  /** The kinds of tokens, in the order in which they are tried. */
+  /** The token authenticators, in the order in which they are tried. */
   readonly tokens: TokenAuthenticator[] = [];
   frontProxy: FrontProxy | undefined;
   anonymous: AnonymousRule = { enabled: false };
@@ -81,7 +81,10 @@ export class Authenticator {
     return enabled && (conditions.length === 0 || conditions.some((condition) => condition.path === path));
   }
 
-  /** The user of a token that is valid for at least one of the audiences (default: the API server's own). */
+  /**
+   * Authenticates a token. Returns undefined unless it is valid for at least one of `audiences`, which default to the API server's
+   * audiences.
+   */
   async token(token: string, audiences: readonly string[]): Promise<AuthenticatedToken | undefined> {
     const wanted = audiences.length === 0 ? this.audiences : audiences;
     for (const authenticator of this.tokens) {

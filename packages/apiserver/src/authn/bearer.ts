@@ -4,7 +4,10 @@ import type { ApiRequest } from '../core/messages.ts';
 const TOKEN_LENGTH_MAX = 16 * 1024;
 export const BEARER_PROTOCOL = 'base64url.bearer.authorization.k8s.io.';
 
-/** The token of a request; undefined if there is none. Other types of authorization cannot be verified, and lead to a 401. */
+/**
+ * Returns the request's bearer token, or undefined if there is none. Throws 401 for other authorization schemes, because they cannot be
+ * verified.
+ */
 export function bearerToken({
   headers,
   isUpgrade,
@@ -18,7 +21,9 @@ export function bearerToken({
   return token;
 }
 
-/** Browsers cannot set headers on a WebSocket, so they send the token as the name of a protocol. */
+/**
+ * Extracts the token from `Sec-WebSocket-Protocol`. Browsers send it as a subprotocol name, because they cannot set headers on a WebSocket.
+ */
 function tokenOfProtocols(protocols: string | undefined): string | undefined {
   const found = protocols
     ?.split(',')

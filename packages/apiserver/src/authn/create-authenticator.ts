@@ -7,7 +7,7 @@ import { Authenticator } from './authenticator.ts';
 import { LegacyServiceAccountTokens } from './legacy-token.ts';
 import { ServiceAccountTokens } from './service-account.ts';
 
-/** Client certificates and service account tokens are always supported. Other authenticators are added by `optional/`. */
+/** Creates the authenticator. Client certificates and service account tokens are always supported; `optional/` adds other methods. */
 export function createAuthenticator(context: Context<ApiServerFlags> & { readonly lookup: Lookup }) {
   const { flags, clock } = context;
   const issuer = flags['service-account-issuer'];

@@ -11,7 +11,9 @@ import { Harness, TEST_CONFIG } from '../testing/harness.ts';
 const DAY_MS = 86_400_000;
 const HOUR_SECONDS = 3600;
 
-/** The expected status: the first credential to be checked decides, and an invalid one is never ignored. */
+/**
+ * Returns the expected status code. The first credential that is checked determines the result, and an invalid credential is never ignored.
+ */
 function expected(certificate: 'none' | 'right' | 'wrong', token: 'none' | 'right' | 'wrong'): number {
   if (certificate !== 'none') return certificate === 'right' ? 201 : 401;
   if (token !== 'none') return token === 'right' ? 201 : 401;

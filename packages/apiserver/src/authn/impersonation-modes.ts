@@ -15,9 +15,9 @@ import {
 export interface Mode {
   readonly constraint: string | undefined;
   appliesTo(wanted: User, requester: User): boolean;
-  /** All permissions that the requester must have. Throws ApiError 403 for identities that can never be impersonated. */
+  /** Returns the permissions that the requester must have. Throws ApiError 403 for identities that can never be impersonated. */
   needs(wanted: User, access: AccessRequest): Iterable<AccessRequest>;
-  /** The default groups of the impersonated user, if the request specifies none. */
+  /** Returns the impersonated user's default groups, which apply if the request specifies no groups. */
   groupsOf(wanted: User): readonly string[];
 }
 
@@ -35,7 +35,7 @@ function nodeNameOf({ name }: User): string | undefined {
 const hasOnlyName = ({ uid, groups, extra }: User): boolean =>
   uid === undefined && groups.length === 0 && extra === undefined;
 
-/** A service account may act as the node that its pod runs on. */
+/** Returns whether the requester is a service account whose pod runs on the node that it wants to impersonate. */
 function isNodeOf(wanted: User, requester: User): boolean {
   const nodes = requester.extra?.[NODE_NAME] ?? [];
   return serviceAccountOf(requester) !== undefined && nodes.length === 1 && nodes[0] === nodeNameOf(wanted);
@@ -86,7 +86,7 @@ const associatedNode: Mode = {
   },
 };
 
-/** In upstream's order. */
+/** The constrained impersonation modes, in upstream's order. */
 export const MODES: readonly Mode[] = [
   associatedNode,
   constrained('arbitrary-node', (wanted) => hasOnlyName(wanted) && nodeNameOf(wanted) !== undefined),
@@ -97,7 +97,7 @@ export const MODES: readonly Mode[] = [
   ),
 ];
 
-/** The `impersonate` verb allows every request that the impersonated user may make. */
+/** The legacy mode, in which the `impersonate` verb allows every request that the impersonated user may make. */
 export const legacyMode: Mode = {
   constraint: undefined,
   appliesTo: () => true,

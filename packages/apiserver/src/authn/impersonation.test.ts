@@ -41,7 +41,7 @@ suite('impersonation', () => {
   const constrained = (...allowed: string[]) =>
     new Impersonation(allowing(...allowed), { isConstrained: true });
 
-  test('constrained impersonation needs permissions for both the user and the request', async () => {
+  test('constrained impersonation requires both the impersonate and the impersonate-on permission', async () => {
     const both = ['impersonate:user-info users/jane', 'impersonate-on:user-info:list pods/'];
     const found = await constrained(...both).of(access, as('jane'));
     assert.deepEqual(found?.user.groups, ['system:authenticated']);

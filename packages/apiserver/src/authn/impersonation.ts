@@ -14,7 +14,7 @@ const EXTRA_PREFIX = 'impersonate-extra-';
 
 export interface Impersonated {
   readonly user: User;
-  /** The verb that allowed the impersonation, if it was a constrained one. */
+  /** The verb that allowed the impersonation. Only set for constrained impersonation. */
   readonly constraint?: string | undefined;
 }
 
@@ -30,7 +30,10 @@ export class Impersonation {
     this.#modes = isConstrained ? [...MODES, legacyMode] : [legacyMode];
   }
 
-  /** `access` is the request of the authenticated user. Returns undefined if the request impersonates nobody. Throws ApiError. */
+  /**
+   * Authorizes the impersonation and returns the impersonated user, or undefined if there are no impersonation headers. `access` describes
+   * the authenticated user's request. Throws ApiError.
+   */
   async of(access: AccessRequest, headers: Headers): Promise<Impersonated | undefined> {
     const wanted = wantedUser(headers);
     if (wanted === undefined) return undefined;
@@ -51,7 +54,10 @@ export class Impersonation {
     throw refusal;
   }
 
-  /** Returns the groups that the user will have. Throws ApiError 403 for the first missing permission. */
+  /**
+   * Checks the permissions that the mode requires, and returns the impersonated user's groups. Throws ApiError 403 for the first missing
+   * permission.
+   */
   async #check(mode: Mode, wanted: User, access: AccessRequest): Promise<readonly string[]> {
     for (const needed of mode.needs(wanted, access)) {
       const { allowed, reason } = await this.#authorizer.authorize(needed);

@@ -22,7 +22,10 @@ interface Named {
   readonly context?: { readonly cluster?: string; readonly user?: string };
 }
 
-/** `readFile` reads files to which the kubeconfig refers. Throws an Error if it contains no server. */
+/**
+ * Reads the server URL and credentials from a kubeconfig, using `readFile` for the files that it references. Throws an Error if the
+ * kubeconfig contains no server.
+ */
 export function remoteOf(kubeconfig: string, readFile: (path: string) => Buffer): Remote {
   const config = parse(kubeconfig) as Record<string, unknown> | null;
   const list = (name: string) => (config?.[name] ?? []) as readonly Named[];

@@ -20,8 +20,8 @@ export interface LegacyTokensOptions {
 }
 
 /**
- * Tokens in Secrets of type `kubernetes.io/service-account-token`, which the controller manager signs. They do not expire.
- * S3 a token is valid as long as the Secret that contains it and its service account exist, compared by content and uid, not by name
+ * Authenticates the non-expiring tokens in Secrets of type `kubernetes.io/service-account-token`, which the controller manager signs. S3 a
+ * token is valid as long as its Secret and its service account exist; they are matched by content and uid, not by name
  */
 export class LegacyServiceAccountTokens implements TokenAuthenticator {
   readonly #options: LegacyTokensOptions;

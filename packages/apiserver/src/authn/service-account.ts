@@ -34,7 +34,7 @@ export interface ServiceAccountTokensOptions {
   readonly random: Random;
 }
 
-/** The token of a deleted pod stays valid for this time, so that the pod can finish its work. */
+/** How long a deleted pod's token stays valid, so that the pod can finish its work. */
 const DELETION_LEEWAY_MS = 60_000;
 
 /**
@@ -98,7 +98,7 @@ export class ServiceAccountTokens implements TokenAuthenticator {
     return { user: userOf(claims, verified.id), audiences: good };
   }
 
-  /** The response to `/openid/v1/jwks`. */
+  /** Returns the JSON Web Key Set that is served at `/openid/v1/jwks`. */
   async jwks(): Promise<object> {
     const { exportJWK } = await import('jose');
     const keys = await Promise.all(

@@ -32,8 +32,8 @@ function algorithmOf(key: KeyObject): Algorithm {
 }
 
 /**
- * The claims of a token that was signed by one of the keys and is valid now; undefined for any other. The key determines the algorithm
- * (S1).
+ * Returns the token's claims if it was signed by one of the keys and is currently valid, and undefined otherwise. The key determines the
+ * algorithm (S1).
  */
 export async function verifyToken(
   keys: readonly VerificationKey[],

@@ -16,12 +16,13 @@ interface Policy {
 const READING = new Set(['get', 'list', 'watch']);
 
 /**
- * `--authorization-policy-file`: one JSON object per line, each of which allows something (upstream: `abac.authorization.kubernetes.io`).
+ * The ABAC authorizer. `--authorization-policy-file` contains one JSON policy per line, and each policy grants some access (upstream:
+ * `abac.authorization.kubernetes.io`).
  */
 export class Abac implements Authorizer {
   readonly #policies: readonly Policy[];
 
-  /** Throws an Error with the number of an invalid line. */
+  /** Parses the policy file. Throws an Error with the line number if a line is invalid. */
   constructor(text: string) {
     this.#policies = text.split('\n').flatMap((line, index) => {
       const trimmed = line.trim();

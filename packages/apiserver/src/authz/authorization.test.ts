@@ -43,7 +43,7 @@ test('S2 a RoleBinding applies only in its namespace, and a ClusterRoleBinding e
   );
 });
 
-test('S2 a role with the aggregation label is immediately part of the view role', async () => {
+test('S2 a ClusterRole labelled aggregate-to-view is immediately aggregated into the view role', async () => {
   await api.make(`${RBAC}/namespaces/a/rolebindings`, binding('RoleBinding', 'view-agg', 'view', 'agnes'));
   assert.equal(await may('agnes', 'get', 'widgets', 'a', 'example.com'), false);
   const labels = { 'rbac.authorization.k8s.io/aggregate-to-view': 'true' };

@@ -14,7 +14,7 @@ export interface AccessRequest {
   /** Empty for all namespaces, or for a cluster-scoped resource. */
   readonly namespace: string;
   readonly name: string;
-  /** For requests without a resource. */
+  /** The URL path of a non-resource request. */
   readonly path: string;
   /** The field selector of a list or watch as text. */
   readonly selector: string | undefined;
@@ -46,7 +46,7 @@ export interface ListedRules {
 const PROBES = new Set(['/healthz', '/livez', '/readyz']);
 
 /**
- * Asks each authorizer in turn, until one allows the request. If none does, the request is forbidden, and the error includes each
+ * Calls each authorizer in turn until one allows the request. If none does, the request is forbidden, and the error includes each
  * authorizer's reason. Members of `system:masters` may do anything. Before a request is denied, the caches are synced once with etcd,
  * because a role binding may have just been created through another API server.
  */
@@ -123,7 +123,7 @@ export function accessRequestOf(user: User, info: RequestInfo, query: URLSearchP
   };
 }
 
-/** A 403 with upstream's text. */
+/** Builds a 403 Forbidden error with upstream's message. */
 export function forbiddenError(request: AccessRequest, reason: string): Error {
   const who = `User ${JSON.stringify(request.user.name)} cannot ${request.verb}`;
   const why = reason === '' ? '' : `: ${reason}`;

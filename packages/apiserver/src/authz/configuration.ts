@@ -19,7 +19,7 @@ import { checkConfiguration, type Shape } from '../core/unknown-fields.ts';
 import { AUTHORIZATION_MODES, type AuthorizationMode } from './modes.ts';
 import type { WebhookAuthorizerConfig } from './webhook.ts';
 
-/** One authorizer of the chain; they are asked in order. */
+/** One authorizer in the chain. Authorizers are called in order. */
 export type AuthorizerEntry =
   | { readonly type: Exclude<AuthorizationMode, 'Webhook'> }
   | { readonly type: 'Webhook'; readonly webhook: WebhookAuthorizerConfig };

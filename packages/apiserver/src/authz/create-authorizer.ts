@@ -16,7 +16,7 @@ import { WebhookAuthorizer } from './webhook.ts';
 
 const WEBHOOK_TIMEOUT_MS = 30_000;
 
-/** The configured authorizers in their order. They are replaced when `--authorization-config` changes. */
+/** Creates the chain of configured authorizers. The chain is replaced when the `--authorization-config` file changes. */
 export function createAuthorizer(context: Context<ApiServerFlags> & Storage) {
   const { flags, lookup, objects } = context;
   const rbac = new Rbac(lookup, { aggregates: !flags.envtest });

@@ -62,7 +62,7 @@ test(`S2 no sequence of edits escalates a user's permissions (seed ${SEED}, ESCA
   assert.ok(accepted > SEQUENCES, 'some edits are allowed, or this shows nothing');
 });
 
-/** One attempt by the user to write a role or a binding. */
+/** Tries to write a random role or binding as the user. */
 async function anyEdit(api: Harness, random: Random, user: string, subjects: object[]): Promise<number> {
   const pick = <T>(list: readonly T[]): T => list[random.int(list.length)] as T;
   const name = `${user}-${random.int(4)}`;

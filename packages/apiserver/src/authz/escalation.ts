@@ -20,7 +20,8 @@ export function escalationGuard(rbac: Rbac, authorizer: Authorizer, lookup: Look
       const { resource, user, object, old, operation, namespace } = attributes;
       if (resource.group !== RBAC_GROUP || object === undefined || operation === 'DELETE') return;
       if (user.groups.includes(GROUP_MASTERS)) return;
-      // Only changes to owners and finalizers skip the check. Label changes do not, because labels can aggregate a role into other roles.
+      // Skip the check if only owner references or finalizers change. Label changes are checked, because labels can aggregate a role into
+      // other roles.
       if (old !== undefined && changesOnlyOwners(object, old)) return;
       switch (resource.resource) {
         case 'roles':
@@ -51,7 +52,7 @@ export function escalationGuard(rbac: Rbac, authorizer: Authorizer, lookup: Look
     },
   };
 
-  /** The role must exist, because the permissions of a role that is created later are unknown. Throws ApiError 404. */
+  /** Throws ApiError 404 if the role does not exist, because the permissions of a role that is created later cannot be checked. */
   async function expectRole({ kind, name }: RoleRef, namespace: string): Promise<void> {
     const found = await (kind === 'Role'
       ? lookup.fresh(Role, `${namespace}/${name}`)

@@ -14,7 +14,7 @@ export const alwaysDeny: Authorizer = {
 export const AUTHORIZATION_MODES = ['Node', 'RBAC', 'ABAC', 'Webhook', 'AlwaysAllow', 'AlwaysDeny'] as const;
 export type AuthorizationMode = (typeof AUTHORIZATION_MODES)[number];
 
-/** Throws an Error for an unknown or repeated name. */
+/** Parses `--authorization-mode`. Throws an Error for an unknown or repeated mode. */
 export function modesOf(names: readonly string[]): AuthorizationMode[] {
   if (names.length === 0) throw new Error('at least one authorization-mode must be passed');
   return names.map((name, index) => {

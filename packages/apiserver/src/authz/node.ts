@@ -63,7 +63,7 @@ export class NodeAuthorizer implements Authorizer {
     }
   }
 
-  /** The list is incomplete, because a kubelet's permissions depend on the pods on its node. */
+  /** Returns no rules, and marks the list as incomplete for a kubelet, whose permissions depend on the pods on its node. */
   listRules(user: User): ListedRules {
     const isNode = nodeOf(user) !== undefined;
     return { rules: [], ...(isNode && { problem: 'node authorizer does not support user rule resolution' }) };
@@ -128,7 +128,10 @@ export class NodeAuthorizer implements Authorizer {
     return allowedIfRelated(this.#lookup.get(ResourceSlice, name)?.spec.nodeName === node, node);
   }
 
-  /** A kubelet may only read its own pods. What it may write is decided by NodeRestriction, which has the object. */
+  /**
+   * A kubelet may only read the pods on its node. Writes are restricted by the NodeRestriction admission plugin, which can inspect the
+   * object.
+   */
   #pods(request: AccessRequest, node: string): Decision {
     const { verb, name, namespace, subresource } = request;
     if (verb === 'list' || verb === 'watch') {
@@ -142,7 +145,10 @@ export class NodeAuthorizer implements Authorizer {
   }
 }
 
-/** A kubelet must select its node's PodCertificateRequests with a field selector. NodeRestriction checks the contents of new ones. */
+/**
+ * A kubelet may only list or watch PodCertificateRequests with a field selector for its node. NodeRestriction checks the body of a create
+ * request.
+ */
 function ownCertificateRequests({ verb, subresource, selector }: AccessRequest, node: string): Decision {
   if (subresource !== '') return refused('cannot access subresources of this type');
   if (verb === 'create' || verb === 'get') return allowed;
@@ -173,7 +179,10 @@ function ownLease(request: AccessRequest, node: string): Decision {
   return ownObject(request, node, ['get', 'create', 'update', 'patch', 'delete']);
 }
 
-/** Allows the object that has the node's name. A create request has no name in its path, so NodeRestriction checks the body. */
+/**
+ * Allows access only to the object that is named after the node. A create request has no name in its path, so NodeRestriction checks the
+ * body.
+ */
 function ownObject(
   { verb, name, subresource }: AccessRequest,
   node: string,
@@ -192,7 +201,7 @@ function selectsNode(selector: string | undefined, node: string): boolean {
   return attempt(() => parseFieldSelector(selector).exact('spec.nodeName')) === node;
 }
 
-/** All secrets to which the pod refers in any field. */
+/** Returns the names of all Secrets that the pod references in any field. */
 export function secretsOf(pod: Pod): Set<string> {
   const { imagePullSecrets = [], volumes = [] } = pod.spec;
   return setOfNames([
@@ -214,7 +223,7 @@ function setOfNames(names: readonly (string | undefined)[]): Set<string> {
   return new Set(names.filter((name): name is string => Boolean(name)));
 }
 
-/** Returns the first kind of API object that the pod refers to. Mirror pods must not refer to any. */
+/** Returns the resource type of the first API object that the pod references. Mirror pods must not reference API objects. */
 export function apiReferenceOf(pod: Pod): string | undefined {
   const { serviceAccountName, resourceClaims = [], volumes = [] } = pod.spec;
   const sources = volumes.flatMap(({ projected }) => projected?.sources ?? []);
@@ -240,7 +249,7 @@ function claimsOf(pod: Pod): Set<string> {
   return names;
 }
 
-/** The ResourceClaims that the pod names, and those that were generated for it. */
+/** Returns the names of the ResourceClaims that the pod references or that were generated for it. */
 function resourceClaimsOf({ spec, status }: Pod): Set<string | undefined> {
   const claims = [...(spec.resourceClaims ?? []), ...(status?.resourceClaimStatuses ?? [])];
   const extended = status?.extendedResourceClaimStatus?.resourceClaimName;

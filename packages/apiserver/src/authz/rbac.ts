@@ -35,7 +35,7 @@ export class Rbac implements Authorizer {
   #aggregated = new Map<string, readonly Rule[]>();
   #aggregatedAt = -1;
 
-  /** Adds indexes, so it must be called before the caches are loaded. */
+  /** The constructor adds cache indexes, so it must be called before the caches are loaded. */
   constructor(lookup: Lookup, { aggregates = true } = {}) {
     this.#aggregates = aggregates;
     const caches = {
@@ -80,7 +80,7 @@ export class Rbac implements Authorizer {
     return { rules: [...this.rulesFor(user, namespace)].flatMap(({ rules }) => rules) };
   }
 
-  /** All of the user's rules that apply in the namespace. An empty namespace gives the cluster-wide rules. */
+  /** Yields all of the user's rules that apply in the namespace. If `namespace` is empty, yields only the cluster-wide rules. */
   *rulesFor(user: User, namespace: string): Generator<BoundRules> {
     const { clusterRoleBindings, roleBindings } = this.#caches;
     const keys = [`User:${user.name}`, ...user.groups.map((group) => `Group:${group}`)];
@@ -128,7 +128,9 @@ export class Rbac implements Authorizer {
   }
 }
 
-/** An aggregated role may include other aggregated ones: `admin` includes `edit`, which includes `view`. */
+/**
+ * Collects the rules of an aggregated role recursively, because aggregation can be nested: `admin` includes `edit`, which includes `view`.
+ */
 function aggregatedRules(
   role: ClusterRole,
   clusterRoles: ResourceCache,

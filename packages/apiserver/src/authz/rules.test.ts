@@ -67,7 +67,7 @@ const REQUESTS: readonly AccessRequest[] = [
   ]),
 ];
 
-/** A simple implementation of the rules in upstream's documentation, to compare with. */
+/** A simple reference implementation of rule matching, based on upstream's documentation. */
 function reference(rule: Rule, request: AccessRequest): boolean {
   const has = (list: readonly string[] | undefined, word: string) =>
     (list ?? []).some((w) => w === '*' || w === word);

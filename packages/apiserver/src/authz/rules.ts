@@ -15,7 +15,10 @@ export function ruleAllows(rule: Rule, request: AccessRequest): boolean {
   );
 }
 
-/** `pods`, `pods/log`, `*` (everything), `*`/scale (that subresource of everything). */
+/**
+ * Returns whether any pattern matches the resource. A pattern is `pods`, `pods/log`, `*` (everything), or `*`/scale (that subresource of
+ * any resource).
+ */
 function resourceMatches(
   resources: readonly string[] | undefined,
   resource: string,
@@ -32,7 +35,7 @@ function nameMatches(names: readonly string[] | undefined, name: string): boolea
   return names === undefined || names.length === 0 || names.includes(name);
 }
 
-/** A path, or a prefix that ends with `*`. */
+/** Returns whether `path` matches `pattern`, which is an exact path or a prefix followed by `*`. */
 export function pathMatches(pattern: string, path: string): boolean {
   if (pattern === '*' || pattern === path) return true;
   return pattern.endsWith('*') && path.startsWith(pattern.slice(0, -1).replace(/\*+$/, ''));
@@ -42,7 +45,7 @@ export function hasOrAll(list: readonly string[] | undefined, wanted: string): b
   return list !== undefined && (list.includes('*') || list.includes(wanted));
 }
 
-/** The parts of `wanted` that `held` does not cover. */
+/** Returns the permissions in `wanted` that `held` does not cover. */
 export function uncovered(held: readonly Rule[], wanted: readonly Rule[]): Rule[] {
   return wanted.flatMap(atoms).filter((atom) => !held.some((rule) => covers(rule, atom)));
 }

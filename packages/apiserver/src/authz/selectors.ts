@@ -1,4 +1,4 @@
-/** Selectors of a request to list objects, as text in the request and as requirements in an access review. */
+/** Converts field and label selectors between the text in a list request and the requirements in an access review. */
 import type { FieldSelectorAttributes, LabelSelectorAttributes, ResourceAttributes } from '@kubelab/api';
 import {
   FieldMatcher,
@@ -41,7 +41,7 @@ const REVIEW_OPERATORS: Readonly<Partial<Record<LabelOperator, string>>> = {
   '!': 'DoesNotExist',
 };
 
-/** The selectors for an access review, omitting any that cannot be parsed. */
+/** Converts a request's selectors for an access review, omitting any that cannot be parsed. */
 export function selectorAttributes({
   selector,
   labelSelector,

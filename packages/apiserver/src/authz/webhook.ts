@@ -21,7 +21,7 @@ export interface WebhookAuthorizerConfig {
 
 const DECISIONS_MAX = 10_000;
 
-/** Asks another service by SubjectAccessReview, and caches the answer. */
+/** Sends a SubjectAccessReview to a webhook, and caches the decision. */
 export class WebhookAuthorizer implements Authorizer {
   readonly #config: WebhookAuthorizerConfig;
   readonly #client: JsonClient;
@@ -80,7 +80,7 @@ export class WebhookAuthorizer implements Authorizer {
     return decision;
   }
 
-  /** Returns false if any condition is false. Otherwise returns undefined if one cannot be evaluated. */
+  /** Evaluates the match conditions. Returns false if any is false, or else undefined if any cannot be evaluated, or else true. */
   #matches(spec: SubjectAccessReview['spec']): boolean | undefined {
     const request = fromJson(spec);
     let isKnown = true;
@@ -98,7 +98,7 @@ export class WebhookAuthorizer implements Authorizer {
 
 function reviewOf(spec: SubjectAccessReview['spec'], version: ReviewVersion): object {
   const { groups, ...rest } = spec;
-  // In the older version, the field with the groups is called `group`.
+  // In v1beta1, the `groups` field is called `group`.
   const shaped = version === 'v1' ? spec : { ...rest, group: groups };
   return { apiVersion: `authorization.k8s.io/${version}`, kind: 'SubjectAccessReview', spec: shaped };
 }

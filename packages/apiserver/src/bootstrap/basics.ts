@@ -22,10 +22,10 @@ const PRIORITY_CLASSES = [
   },
 ] as const;
 
-/** The name of the ServiceCIDR object for the range in the server's flag. */
+/** The name of the ServiceCIDR object for `--service-cluster-ip-range`. */
 const DEFAULT_SERVICE_CIDR = 'kubernetes';
 
-/** Objects that every cluster needs: namespaces, priority classes and levels, and the range of Service addresses. */
+/** Returns the objects that every cluster needs: namespaces, priority classes, priority levels and the ServiceCIDR. */
 export function wantedBasics(context: Context<ApiServerFlags>): Wanted[] {
   const flowControl = 'flowcontrol.apiserver.k8s.io';
   const levels = must(findResource(flowControl, 'v1', 'prioritylevelconfigurations'));
@@ -68,7 +68,7 @@ export interface Authorities {
   readonly frontProxyCa: string | undefined;
 }
 
-/** The ConfigMap that tells aggregated API servers which CAs to trust. */
+/** Returns the ConfigMap that lists the CAs that aggregated API servers should trust. */
 export function wantedAuthentication({ clientCa, frontProxyCa }: Authorities): Wanted[] {
   const data: Record<string, string> = {
     'client-ca-file': clientCa,

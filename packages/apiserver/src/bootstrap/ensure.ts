@@ -1,4 +1,4 @@
-/** Creates the server's own objects directly, without a request by a user. */
+/** Creates bootstrap objects by writing them directly, without an API request. */
 import { type KubeObject, objectKey } from '@kubelab/api';
 import { applyDefaults, prepareForCreate, prepareForUpdate, type ServedResource } from '@kubelab/api/server';
 import { rfc3339 } from '@kubelab/component-base';
@@ -89,7 +89,7 @@ function prepared<T extends KubeObject>(
   fresh.metadata.creationTimestamp = rfc3339(objects.clock.now());
   applyDefaults(resource, fresh);
   prepareForCreate(resource, fresh);
-  // The server may set the status directly, unlike a user's request.
+  // Restore the status, because bootstrap objects may be created with one, unlike objects from users.
   if ('status' in object) Object.assign(fresh, { status: structuredClone(object.status) });
   return fresh;
 }

@@ -27,7 +27,7 @@ const RECONCILE_MS = 10_000;
 const RETRY_MS = 1_000;
 
 export interface MasterServiceOptions {
-  /** The Service's address, the first one of the range. */
+  /** The Service's cluster IP, which is the first address in the Service IP range. */
   readonly clusterIP: string;
   /** The address at which this server can be reached. */
   readonly address: string;
@@ -41,9 +41,9 @@ export interface MasterServiceOptions {
 }
 
 /**
- * Maintains the Service `default/kubernetes`, whose endpoints are all running API servers. Each server has a key with a lease, and writes
- * the endpoints according to the keys that exist (upstream: the lease endpoint reconciler). A server removes its key when it stops. If it
- * crashes, the key expires with its lease.
+ * Maintains the `default/kubernetes` Service, whose endpoints are all running API servers. Each server holds a leased etcd key, and derives
+ * the endpoints from the keys that exist (upstream: the lease endpoint reconciler). A server deletes its key when it stops. If it crashes,
+ * the key expires with its lease.
  */
 export class MasterService {
   readonly #options: MasterServiceOptions;
@@ -63,7 +63,7 @@ export class MasterService {
   }
 
   async stop(): Promise<void> {
-    // A server that failed to start because its port was in use must not remove the key of the server on that port.
+    // If this server failed to start because its port was in use, the key belongs to the server on that port, so do not delete it.
     if (!this.#isRunning) return;
     this.#isRunning = false;
     this.#timer?.cancel();
@@ -158,7 +158,7 @@ export class MasterService {
     await this.#write(EndpointSlice, slice);
   }
 
-  /** Only writes if something differs. */
+  /** Creates or updates the object. Skips the write if nothing would change. */
   async #write(type: ResourceType, wanted: KubeObject): Promise<void> {
     const { objects, clock, random } = { ...this.#options, random: this.#options.objects.random };
     await objects.update(served(type), `${NAMESPACE}/${NAME}`, (current) => {
@@ -192,7 +192,7 @@ export class MasterService {
   }
 }
 
-/** The rest of the metadata is set when the object is created. */
+/** Builds the name, namespace and labels. The rest of the metadata is set when the object is created. */
 function meta(labels: Record<string, string>): KubeObject['metadata'] {
   return { name: NAME, namespace: NAMESPACE, labels } as unknown as KubeObject['metadata'];
 }
@@ -207,7 +207,7 @@ function groupByPort(alive: readonly string[]): Record<string, string[]> {
   return groups;
 }
 
-/** The configured address, or else the listen address, or else the first address that is not loopback. */
+/** Returns `--advertise-address` if it is set, or else a specific `--bind-address`, or else the first non-loopback address. */
 export function advertiseAddress(flags: ApiServerFlags): string {
   const configured = flags['advertise-address'];
   if (configured !== undefined) return configured;

@@ -15,7 +15,7 @@ const AUTOUPDATE = 'rbac.authorization.kubernetes.io/autoupdate';
 type RoleLike = KubeObject & { rules?: PolicyRule[] | null; aggregationRule?: unknown };
 type BindingLike = KubeObject & { roleRef: RoleRef; subjects?: Subject[] };
 
-/** The bootstrap roles and bindings. Missing rules and subjects are added to existing ones, and nothing is removed. */
+/** Returns the bootstrap roles and bindings. If they already exist, missing rules and subjects are added, and nothing is removed. */
 export function wantedPolicy(): Wanted[] {
   const clusterRoles = rbac('clusterroles');
   const clusterRoleBindings = rbac('clusterrolebindings');

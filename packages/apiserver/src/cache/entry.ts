@@ -42,7 +42,9 @@ export class CacheEntry {
     this.#managed = text.managed;
   }
 
-  /** Makes an entry from a stored value, which does not contain the resourceVersion. Throws SyntaxError if it is not a JSON object. */
+  /**
+   * Creates an entry from a stored value, which does not contain the resourceVersion. Throws SyntaxError if the value is not a JSON object.
+   */
   static fromStored(key: string, revision: number, stored: Uint8Array, type: WatchEventType): CacheEntry {
     const head = HEADS[type];
     const whole = forNow([head, ...spliceRevision(stored, revision), TAIL]);
@@ -66,7 +68,7 @@ export class CacheEntry {
     return this.#object;
   }
 
-  /** `bytes` including the managed fields, in several pieces. */
+  /** Like `bytes`, but includes the managed fields and is split into several buffers. */
   get wholeBytes(): readonly Buffer[] {
     return this.#piecesFrom(HEADS[this.#frameType].length);
   }
@@ -95,13 +97,13 @@ export class CacheEntry {
     return this.#managed?.list;
   }
 
-  /** `metadata.managedFields`, parsed with each call. */
+  /** Parses and returns `metadata.managedFields`. The result is not cached. */
   owners(): KubeObject['metadata']['managedFields'] {
     if (this.#managed === undefined) return undefined;
     return JSON.parse(this.#managed.list.toString()) as KubeObject['metadata']['managedFields'];
   }
 
-  /** A copy including the managed fields. */
+  /** Returns a copy of the object, including its managed fields. */
   whole(): KubeObject {
     const object = this.copy();
     const managedFields = this.owners();
@@ -109,7 +111,7 @@ export class CacheEntry {
     return object;
   }
 
-  /** A copy that the caller may change, without managed fields. If the copy is written back, the stored managed fields are kept. */
+  /** Returns a mutable copy of the object without managed fields. If the copy is written back, the stored managed fields are preserved. */
   copy(): KubeObject {
     return parseWithoutNulls(this.bytes.toString());
   }
@@ -123,12 +125,12 @@ export class CacheEntry {
     return this.key.slice(this.key.indexOf('/') + 1);
   }
 
-  /** The complete watch frame of this version for an event of this type. */
+  /** Returns this version of the object as a complete watch frame with the given event type. */
   frame(type: WatchEventType): Buffer {
     return type === this.#frameType ? this.#frame : frameOf(type, [this.bytes]);
   }
 
-  /** `frame` including the managed fields. */
+  /** Like `frame`, but includes the managed fields. */
   wholeFrame(type: WatchEventType): Buffer {
     return this.#managed === undefined ? this.frame(type) : frameOf(type, this.wholeBytes);
   }
@@ -150,7 +152,7 @@ export class CacheEntry {
     return this.#labels;
   }
 
-  /** The values of the selectable fields, which depend on the version. They are cached for the next reader of the same version. */
+  /** Returns the values of the selectable fields, which depend on the API version. The result for the most recent API version is cached. */
   fields(
     apiVersion: string,
     compute: (object: KubeObject) => Record<string, string>,
@@ -160,7 +162,7 @@ export class CacheEntry {
     return this.#fields.values;
   }
 
-  /** The complete object as an item of a protobuf list. It is encoded on first use and then cached. */
+  /** Returns the complete object encoded as a protobuf list item. The result is cached. */
   protobuf(schema: string): Buffer {
     if (this.#protobuf?.of !== schema)
       this.#protobuf = { of: schema, item: encodeProtobufItem(schema, this.whole()) };
@@ -202,7 +204,7 @@ function frameOf(type: WatchEventType, parts: readonly Uint8Array[]): Buffer {
   return joined([HEADS[type], ...parts, TAIL]);
 }
 
-/** Uses separate memory, because a buffer from Node's pool would keep the whole pool in memory. */
+/** Concatenates the parts into an unpooled buffer, because a buffer from Node's pool would keep the whole pool in memory. */
 function joined(parts: readonly Uint8Array[]): Buffer {
   let length = 0;
   for (const part of parts) length += part.length;
@@ -240,8 +242,8 @@ const VERSION_KEY = Buffer.from('"resourceVersion":"');
 const METADATA_WITHIN_BYTES = 256;
 
 /**
- * The stored JSON with `"resourceVersion":"N",` inserted as the first field of the metadata. In a dry run the object is never stored: its
- * revision is 0, and it has no resourceVersion.
+ * Returns the stored JSON with `"resourceVersion":"N",` inserted as the first metadata field. In a dry run the object is never stored, so
+ * its revision is 0 and no resourceVersion is inserted.
  */
 export function spliceRevision(stored: Uint8Array, revision: number): Uint8Array[] {
   if (revision === 0) return [stored];
@@ -257,7 +259,9 @@ export function spliceRevision(stored: Uint8Array, revision: number): Uint8Array
   ];
 }
 
-/** Whether only `kind` and `apiVersion` precede `metadataAt`, which proves that it is the object's top-level `metadata`. */
+/**
+ * Returns whether only `kind` and `apiVersion` precede `metadataAt`, which proves that this offset is the object's top-level `metadata`.
+ */
 function isPlainHead(head: Buffer, metadataAt: number): boolean {
   const text = head.toString('latin1', 0, metadataAt);
   return /^\{"kind":"[\w.]+","apiVersion":"[\w./-]+",$/.test(text);
@@ -281,8 +285,8 @@ function replaceRevision(bytes: Buffer, revision: number): Uint8Array[] {
 }
 
 /**
- * The text to store: kind, apiVersion and metadata first (see `spliceRevision`), without the resourceVersion, which the store determines.
- * If the object has no `managedFields`, it keeps the managed fields of `before`; an empty list removes them.
+ * Serializes an object for etcd. Writes kind, apiVersion and metadata first (see `spliceRevision`), and omits the resourceVersion, which
+ * etcd assigns. If the object has no `managedFields`, the managed fields of `before` are preserved; an empty list removes them.
  */
 export function encodeForStore(object: KubeObject, before?: CacheEntry): Buffer {
   const { kind, apiVersion, metadata, ...rest } = withNulls(object);

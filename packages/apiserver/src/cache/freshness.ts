@@ -2,7 +2,7 @@ import type { WatchCache } from './watch-cache.ts';
 
 const CATCH_UP_TIMEOUT_MS = 3000;
 
-/** The reason why the cache could not be updated in time. */
+/** Thrown if the cache is not synced or does not catch up with etcd in time. */
 export class NotFreshError extends Error {
   readonly kind: 'not-synced' | 'behind';
   constructor(kind: NotFreshError['kind']) {

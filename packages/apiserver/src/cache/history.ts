@@ -1,6 +1,6 @@
 import type { CacheEntry } from './entry.ts';
 
-/** One change of one object. `entry` is the state after it; for a deletion it is the last state, with the deletion's revision. */
+/** One change to an object. `entry` is the state after the change; for a deletion it is the last state, with the deletion's revision. */
 export interface CacheEvent {
   readonly type: 'put' | 'delete';
   readonly revision: number;
@@ -20,7 +20,7 @@ export const EVENTS_MIN = 64;
 /** The recent changes to one resource. They allow a watch to start from an earlier resourceVersion. */
 export class History {
   #events: CacheEvent[] = [];
-  /** Index of the first valid event, so that dropping events need not move the others each time. */
+  /** The index of the first valid event. It avoids shifting the array each time an event is dropped. */
   #first = 0;
   #floor: number;
 
@@ -53,7 +53,7 @@ export class History {
   }
 
   // #region history
-  /** All changes after `revision`, oldest first; undefined if some were dropped. */
+  /** Returns all changes after `revision`, oldest first, or undefined if some have been dropped. */
   since(revision: number): readonly CacheEvent[] | undefined {
     if (revision < this.#floor) return undefined;
     let low = this.#first;

@@ -45,7 +45,7 @@ test('a cache entry can return an arbitrary object both with and without its man
       const later = entry.atRevision(123_456, 'DELETED');
       const { type, object: shown } = JSON.parse(later.wholeFrame('DELETED').toString());
       assert.deepEqual([type, shown.metadata.managedFields], ['DELETED', whole.metadata.managedFields]);
-      // A write without managed fields keeps them.
+      // A write that omits managed fields preserves the stored ones.
       const kept = CacheEntry.fromStored('x', 8, encodeForStore(entry.copy(), entry), 'MODIFIED');
       assert.deepEqual(kept.owners(), whole.metadata.managedFields);
     }),

@@ -1,6 +1,6 @@
 /**
- * Finds `metadata.managedFields` in the text of an object. They are half of a pod's size and seldom read, so the cache stores them
- * separately and only adds them for readers of the complete object.
+ * Finds `metadata.managedFields` in an object's JSON text. Managed fields make up half of a pod's size and are seldom read, so the cache
+ * stores them separately and only adds them for readers that need the complete object.
  */
 const KEY = Buffer.from('"managedFields":[');
 const METADATA = Buffer.from('"metadata":{');
@@ -23,13 +23,13 @@ export interface Span {
   readonly cutEnd: number;
 }
 
-/** The position of the object's own managed fields; undefined if it has none. */
+/** Returns the byte range of the top-level `metadata.managedFields`, or undefined if the object has none. */
 export function findManagedFields(json: Buffer): Span | undefined {
   const metadata = json.indexOf(METADATA);
   const key = json.indexOf(KEY, metadata);
   if (metadata < 0 || key < 0) return undefined;
   const inside = metadata + METADATA.length;
-  // Templates inside the object have metadata of their own.
+  // Ignore a match in nested metadata, such as a pod template's.
   if (!isSameDepth(json, inside, key)) return undefined;
   const start = key + KEY.length - 1;
   const end = endOfValue(json, start);
@@ -43,7 +43,7 @@ export function findManagedFields(json: Buffer): Span | undefined {
   };
 }
 
-/** Whether both positions have the same nesting: no bracket between them is left open or unmatched. */
+/** Returns whether both offsets are at the same nesting level, with no unmatched bracket between them. */
 function isSameDepth(json: Buffer, from: number, to: number): boolean {
   let depth = 0;
   for (let at = from; at < to; at++) {
@@ -55,7 +55,7 @@ function isSameDepth(json: Buffer, from: number, to: number): boolean {
   return depth === 0;
 }
 
-/** The position after the bracketed value that starts at `start`. */
+/** Returns the offset just past the bracketed value that begins at `start`. */
 function endOfValue(json: Buffer, start: number): number {
   let depth = 0;
   for (let at = start; at < json.length; at++) {
@@ -67,7 +67,7 @@ function endOfValue(json: Buffer, start: number): number {
   return json.length;
 }
 
-/** The position of the closing quote of the string that starts at `start`. */
+/** Returns the offset of the closing quote of the string that begins at `start`. */
 function endOfString(json: Buffer, start: number): number {
   let at = start + 1;
   while (at < json.length && json[at] !== QUOTE) at += json[at] === BACKSLASH ? 2 : 1;

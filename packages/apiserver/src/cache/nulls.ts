@@ -27,7 +27,7 @@ const PLACES: Readonly<Record<string, Places>> = {
   'discovery.k8s.io/v1 EndpointSlice': { endpoints: true, ports: true },
 };
 
-/** The object is not changed. */
+/** Returns the object with `null` in the unset fields that Go serializes as `null`. Does not modify its argument. */
 export function withNulls(object: KubeObject): KubeObject {
   const places = PLACES[`${object.apiVersion} ${object.kind}`];
   return places === undefined ? object : (filled(object, places) as KubeObject);

@@ -9,7 +9,7 @@ export type IndexFunction = (object: KubeObject) => readonly string[];
 const SAMPLES_MAX = 10;
 const EVERY_CHANGE = '';
 
-/** All objects of one resource as of the newest event, and its open watches. */
+/** Caches all objects of one resource as of the latest event, and tracks the resource's open watches. */
 export class ResourceCache {
   readonly #entries = new Map<string, CacheEntry>();
   readonly #keys = new SortedKeys();
@@ -32,7 +32,7 @@ export class ResourceCache {
     return this.#version;
   }
 
-  /** Must be called before the first load. */
+  /** Adds an index. Must be called before the first load. */
   addIndex(name: string, values: IndexFunction): void {
     this.#indexFunctions.set(name, values);
   }
@@ -65,12 +65,12 @@ export class ResourceCache {
     return this.#history.floor;
   }
 
-  /** Whether nothing has changed since `revision`. Also false if the history no longer goes back that far. */
+  /** Returns true if nothing has changed since `revision`. Returns false if the history no longer goes back that far. */
   isUnchangedSince(revision: number): boolean {
     return this.#history.since(revision)?.length === 0;
   }
 
-  /** The entries whose keys start with `prefix`, ordered by key. */
+  /** Returns the entries whose keys start with `prefix`, sorted by key. */
   list(prefix = ''): CacheEntry[] {
     return this.#entriesOf(this.#keys.withPrefix(prefix));
   }
@@ -122,7 +122,7 @@ export class ResourceCache {
     this.closeWatchers('expired');
   }
 
-  /** The reason why a value under `prefix` cannot be read; undefined if all can. */
+  /** Returns the reason why a value under `prefix` cannot be read, or undefined if all values are readable. */
   unreadableUnder(prefix: string): string | undefined {
     for (const [key, reason] of this.#unreadable) if (key.startsWith(prefix)) return reason;
     return undefined;
@@ -167,7 +167,7 @@ export class ResourceCache {
     this.#publish({ type: 'delete', revision, entry, previous, topics: this.#removeFromIndexes(key), atMs });
   }
 
-  /** Starts a watch for changes after `revision`; undefined if its history was dropped. */
+  /** Starts a watch for changes after `revision`. Returns undefined if the history no longer goes back that far. */
   watchFrom(
     revision: number,
     filter: WatchFilter,
@@ -183,7 +183,7 @@ export class ResourceCache {
     return watcher;
   }
 
-  /** Starts a watch that begins with all existing objects (ADDED), as of the cache's own revision. */
+  /** Starts a watch that first sends an ADDED event for each existing object, as of the cache's current revision. */
   watchFromNow(
     revision: number,
     filter: WatchFilter,
@@ -234,7 +234,7 @@ export class ResourceCache {
     event.entry.releaseObject();
   }
 
-  /** Returns the entry's topics. */
+  /** Adds the entry to all indexes, and returns its index values (topics). */
   #addToIndexes(entry: CacheEntry): readonly string[] {
     const topics: string[] = [];
     for (const [name, values] of this.#indexFunctions)
@@ -245,7 +245,7 @@ export class ResourceCache {
     return topics;
   }
 
-  /** Returns the index values (topics) under which the key was indexed. */
+  /** Removes the key from all indexes, and returns the index values (topics) under which it was indexed. */
   #removeFromIndexes(key: string): readonly string[] {
     const topics = this.#topicsByKey.get(key) ?? [];
     this.#topicsByKey.delete(key);

@@ -11,12 +11,12 @@ export class SortedKeys {
     if (this.#keys[at] === key) this.#keys.splice(at, 1);
   }
 
-  /** Replaces the content by unsorted keys. */
+  /** Replaces the contents with `keys`, which need not be sorted. */
   reset(keys: Iterable<string>): void {
     this.#keys = [...keys].toSorted((a, b) => (a < b ? -1 : 1));
   }
 
-  /** The keys that start with `prefix`. */
+  /** Returns the keys that start with `prefix`. */
   withPrefix(prefix: string): readonly string[] {
     if (prefix === '') return this.#keys;
     const from = this.lowerBound(prefix);
@@ -24,7 +24,7 @@ export class SortedKeys {
     return this.#keys.slice(from, to);
   }
 
-  /** Index of the first key that is not less than `key`. */
+  /** Returns the index of the first key that is not less than `key`. */
   lowerBound(key: string): number {
     let low = 0;
     let high = this.#keys.length;

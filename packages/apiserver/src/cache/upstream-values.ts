@@ -9,12 +9,12 @@ import { encodeForStore } from './entry.ts';
 const NEWLINE = 0x0a;
 const ENCRYPTED = 'k8s:enc:';
 
-/** Whether the value begins with `k8s`, as protobuf and encrypted values do. */
+/** Returns whether the value begins with `k8s`, as protobuf and encrypted values do. */
 export function hasEnvelope(value: Uint8Array): boolean {
   return value[0] === 0x6b && value[1] === 0x38 && value[2] === 0x73;
 }
 
-/** Converts a value to the form in which this server stores it, or returns the reason why it cannot be read. */
+/** Converts a value to this server's storage format. If the value cannot be read, the result's `unreadable` field contains the reason. */
 export function inOwnForm(kv: KeyValue): KeyValue {
   const { key, value } = kv;
   if (!hasEnvelope(value) && value.at(-1) !== NEWLINE) return kv;
@@ -23,7 +23,7 @@ export function inOwnForm(kv: KeyValue): KeyValue {
   } catch (error) {
     if (!(error instanceof DecodeError || error instanceof SyntaxError || error instanceof TypeError))
       throw error;
-    // Anything else is not an API object, and the cache skips it.
+    // A value without the `k8s` prefix that fails to decode is not an API object. Return it unchanged; the cache skips it.
     if (!hasEnvelope(value)) return kv;
     return {
       ...kv,
@@ -63,7 +63,10 @@ interface OldDefinitionSpec extends OldVersion {
   readonly conversion?: Fields;
 }
 
-/** Upstream still stores CRDs as v1beta1, where fields that all versions share are at the top of the spec. */
+/**
+ * Converts a v1beta1 CRD to v1. Upstream still stores CRDs as v1beta1, in which fields that all versions share are at the top level of the
+ * spec.
+ */
 function fromOldDefinition(object: KubeObject): KubeObject {
   if (object.apiVersion !== 'apiextensions.k8s.io/v1beta1') return object;
   const { spec } = object as KubeObject & { readonly spec: OldDefinitionSpec };
@@ -78,7 +81,7 @@ function fromOldDefinition(object: KubeObject): KubeObject {
   }));
   const { strategy, webhookClientConfig: clientConfig, conversionReviewVersions } = spec.conversion ?? {};
   const conversion = { strategy, webhook: clientConfig && { clientConfig, conversionReviewVersions } };
-  // The fields that v1 does not have are dropped with all other unknown ones.
+  // Fields that exist only in v1beta1 are dropped later, along with all other unknown fields.
   return Object.assign(object, {
     apiVersion: 'apiextensions.k8s.io/v1',
     spec: { ...spec, versions, conversion },

@@ -61,7 +61,7 @@ function summary(events: readonly OutEvent[]): string[] {
   });
 }
 
-test('CACHE-2 the cache has objects written before and after it started, with their resourceVersion', async () => {
+test('CACHE-2 the cache contains objects written before and after it started, with their resourceVersions', async () => {
   const { store, cache, pods } = await fixture();
   await put(store, 'a');
   await cache.start();

@@ -101,12 +101,12 @@ export class WatchCache {
     return this.#revision > 0;
   }
 
-  /** Called after each batch of changes, and after each reload. */
+  /** Registers a listener that is called after each batch of changes and after each reload. */
   onChange(listener: () => void): void {
     this.#listeners.push(listener);
   }
 
-  /** Starts to load and resolves after the first load. Retries until `stop` is called. */
+  /** Starts loading the cache, and resolves after the first load. Retries until `stop` is called. */
   async start(): Promise<void> {
     this.#bookmarkTimer = this.#clock.setTimer(BOOKMARK_EVERY_MS, () => this.#tendCaches());
     await this.#loadWithRetries();
@@ -135,7 +135,7 @@ export class WatchCache {
     this.#waiters.clear();
   }
 
-  /** Ends all watches of clients, without stopping the cache itself. */
+  /** Closes all client watches without stopping the cache. */
   closeWatchers(): void {
     for (const cache of this.#caches) cache.closeWatchers('stopped');
   }
@@ -161,14 +161,14 @@ export class WatchCache {
     return revision;
   }
 
-  /** Whether this revision dates from before etcd was restored, and no longer exists. */
+  /** Returns whether the revision was lost when etcd was restored from a snapshot. */
   isLost(revision: number): boolean {
     return revision > this.#revision && revision <= this.#lostRevision;
   }
 
   /**
-   * Whether this revision is newer than etcd's. A client can only have such a revision if etcd was restored from a snapshot and this server
-   * did not notice the restore.
+   * Returns whether the revision is newer than etcd's current revision. A client can only have such a revision if etcd was restored from a
+   * snapshot and this server did not notice the restore.
    */
   async isAheadOfStore(revision: number): Promise<boolean> {
     return revision > this.#revision && revision > (await this.storeRevision().catch(() => revision));
@@ -225,7 +225,10 @@ export class WatchCache {
     this.#advanced();
   }
 
-  /** The value is copied, because it is part of a larger reply, which would stay in memory. */
+  /**
+   * Stores a key that has no cache in `#rest`. Copies the value, because it is a slice of a larger response that would otherwise stay in
+   * memory.
+   */
   #leave(kv: KeyValue): void {
     this.#rest.set(kv.key, { ...kv, value: Uint8Array.from(kv.value) });
   }
@@ -289,7 +292,7 @@ export class WatchCache {
     at?.cache.putUnreadable(at.key, unreadable ?? '');
   }
 
-  /** A value that is not an object was written by another program. It is logged and left out. */
+  /** Parses a stored value. If it is not an API object, another program wrote it, so it is logged and skipped. */
   #parse<T>(storeKey: string, read: () => T): T | undefined {
     try {
       return read();

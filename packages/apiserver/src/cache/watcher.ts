@@ -12,7 +12,7 @@ export type WatchEnd = 'too-slow' | 'expired' | 'stopped';
 
 /** The source from which a listener reads the events of a watch. */
 export interface EventSource {
-  /** Undefined until the watch has ended. */
+  /** Why the watch ended, or undefined while it is open. */
   readonly ended: WatchEnd | undefined;
   /** Returns the next events; empty if there are none yet. */
   take(): OutEvent[];
@@ -52,15 +52,15 @@ export interface WatchFilter {
 }
 
 /**
- * Number of events that may wait for a slow reader. Beyond it the watch is closed, and the client starts again from its last
- * resourceVersion.
+ * The maximum number of events that are buffered for a slow reader. If it is exceeded, the watch is closed, and the client resumes from its
+ * last resourceVersion.
  */
 export const WATCH_BUFFER_EVENTS_MAX = 2000;
 const BATCH_EVENTS_MAX = 500;
 
 /**
- * One open watch. The cache offers events, and the listener takes them in batches at its own speed. Only changes after `#after` are
- * accepted, because earlier ones are part of the state with which the watch began.
+ * An open watch. The cache queues events, and the listener reads them in batches at its own pace. Changes up to `#after` are ignored,
+ * because they are already part of the watch's initial state.
  */
 export class Watcher implements EventSource {
   readonly wantsBookmarks: boolean;
@@ -97,7 +97,7 @@ export class Watcher implements EventSource {
     return this.#ended;
   }
 
-  /** Offers a change of the resource; changes must be in order of revision. */
+  /** Queues an event if the change matches the watch's filter. Changes must be passed in revision order. */
   offer(event: Change): void {
     if (this.#ended !== undefined || event.revision <= this.#after) return;
     const { key, keyPrefix } = this.#filter;
@@ -180,7 +180,10 @@ export class Change {
     this.#isDeletion = type === 'delete';
   }
 
-  /** With selectors, an object that starts to match is ADDED, and one that stops matching is DELETED with its last matching state. */
+  /**
+   * Returns the event for a watch with this filter, if any. An object that starts to match is ADDED, and an object that stops matching is
+   * DELETED with its last matching state.
+   */
   seenBy(filter: Pick<WatchFilter, 'matches'>): OutEvent | undefined {
     const { entry, revision } = this;
     const previous = this.#previous;

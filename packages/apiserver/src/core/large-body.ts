@@ -39,13 +39,13 @@ export class LargeBody {
 
 const ONE_PIECE_BYTES_MAX = 64 * 1024;
 
-/** A small body is joined at once. */
+/** Builds a response body from its parts. Concatenates them immediately if the body is small, and otherwise returns a LargeBody. */
 export function bodyOfParts(parts: readonly Uint8Array[]): Buffer | LargeBody {
   const body = new LargeBody(parts);
   return body.length <= ONE_PIECE_BYTES_MAX ? body.whole() : body;
 }
 
-/** The body in one piece, for readers that need all of it. */
+/** Returns the body as a single buffer. */
 export function wholeBody(body: Uint8Array | LargeBody): Uint8Array {
   return body instanceof LargeBody ? body.whole() : body;
 }

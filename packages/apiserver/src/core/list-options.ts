@@ -97,7 +97,7 @@ function fromText(text: string): VersionRule {
   return { type: 'not-older', revision: revisionOf(text) };
 }
 
-/** Parses a resourceVersion, which consists of digits here. */
+/** Parses a resourceVersion. Throws 400 unless it consists of digits. */
 export function revisionOf(text: string): number {
   if (!/^\d{1,16}$/.test(text))
     throw errors.badRequest(`invalid resource version: ${JSON.stringify(text.slice(0, 40))}`);
@@ -107,7 +107,7 @@ export function revisionOf(text: string): number {
 function wholeNumber(query: URLSearchParams, name: string): number | undefined {
   const text = query.get(name);
   if (text === null || text === '') return undefined;
-  // A negative number counts as unset, as in upstream.
+  // Treat a negative number as unset, as upstream does.
   if (/^-\d{1,15}$/.test(text)) return undefined;
   if (!/^\d{1,15}$/.test(text)) {
     throw errors.badRequest(

@@ -31,7 +31,7 @@ export interface Forms {
 
 const EVERY_FORM: Forms = { hasMessages: true, hasTable: true };
 
-/** The acceptable format that the client prefers; undefined leads to a 406. */
+/** Returns the supported format that the client prefers. Returns undefined if there is none, which results in a 406 response. */
 export function negotiate(accept: string | undefined, forms = EVERY_FORM): Negotiated | undefined {
   if (accept === undefined || accept.trim() === '') return JSON_OBJECT;
   for (const clause of acceptedClauses(accept)) {
@@ -41,7 +41,10 @@ export function negotiate(accept: string | undefined, forms = EVERY_FORM): Negot
   return undefined;
 }
 
-/** The types in an `Accept` header, sorted by descending `q`, then specific types before wildcards. `q=0` excludes a type. */
+/**
+ * Returns the media types in an `Accept` header, sorted by descending `q` and then with specific types before wildcards. Types with `q=0`
+ * are omitted.
+ */
 export function acceptedClauses(accept: string): MediaType[] {
   const weightOf = ({ params: { q = '1' } }: MediaType) => (Number.isNaN(Number(q)) ? 1 : Number(q));
   const wildcardsOf = ({ type }: MediaType) => type.split('*').length;
@@ -62,7 +65,7 @@ export interface MediaType {
   readonly params: Readonly<Record<string, string>>;
 }
 
-/** Parses `application/json;as=Table;v=v1`, with the type in lower case. */
+/** Parses a media type such as `application/json;as=Table;v=v1`, and lowercases the type. */
 export function parseMediaType(text: string): MediaType {
   const [type = '', ...rest] = text.split(';');
   const params: Record<string, string> = Object.create(null) as Record<string, string>;
@@ -113,7 +116,7 @@ function formatOf(type: string): Negotiated['format'] | undefined {
   }
 }
 
-/** The supported types, for error messages. */
+/** Returns the supported media types, for use in error messages. */
 export function acceptedTypes(hasMessages: boolean): readonly string[] {
   const { json, yaml, protobuf } = TYPE_OF_FORMAT;
   return hasMessages ? [json, yaml, protobuf] : [json, yaml];

@@ -11,14 +11,14 @@ export interface ApiRequest {
   /** Percent-encoded and without the query. */
   readonly path: string;
   readonly query: URLSearchParams;
-  /** The names are in lower case. */
+  /** The request headers, with lowercase names. */
   readonly headers: Readonly<Record<string, string | undefined>>;
-  /** All values of a repeated header, which `headers` has joined by commas. */
+  /** Returns the individual values of a repeated header. `headers` contains them joined by commas. */
   readonly valuesOf?: (name: string) => readonly string[];
   readonly peer: Peer;
   /** Reads the body when it is called. Throws ApiError 413 if it is too large. */
   body(): Promise<Uint8Array>;
-  /** The body as a stream, to forward it; only for REST requests that have one. */
+  /** The body as a stream, for proxying. Only set for REST requests that have a body. */
   readonly stream?: Readable;
   /** Aborted when the client has disconnected. */
   readonly signal: AbortSignal;
@@ -28,7 +28,7 @@ export interface ApiRequest {
   readonly omitsManagedFields?: boolean;
 }
 
-/** Information about the client from the transport. */
+/** Transport-level information about the client. */
 export interface Peer {
   readonly address: string;
   /**
@@ -45,9 +45,9 @@ export interface ClientCertificate {
   readonly organizations: readonly string[];
   /** The user's uid, if the subject has one. */
   readonly uid?: string | undefined;
-  /** The SHA-256 digest of the certificate as hexadecimal digits, by which the audit log tells certificates apart. */
+  /** The certificate's SHA-256 digest in hex, which identifies the certificate in the audit log. */
   readonly fingerprint?: string | undefined;
-  /** Wall-clock time in ms. It is checked for each request, because a connection may last longer than its certificate. */
+  /** The certificate's expiry time, in wall-clock ms. It is checked on each request, because a connection may outlive its certificate. */
   readonly notAfterMs: number;
 }
 
@@ -76,9 +76,9 @@ export interface WatchResponse extends ResponseBase {
 
 /** Encodes the events of one watch. */
 export interface WatchEncoder {
-  /** A complete frame: `{"type":…,"object":…}` and a newline. */
+  /** Encodes the event as a complete frame: `{"type":…,"object":…}` and a newline. */
   frame(event: OutEvent): Uint8Array;
-  /** Only the object. */
+  /** Encodes only the event's object. */
   object(event: OutEvent): Uint8Array;
 }
 

@@ -1,7 +1,8 @@
 import { type KubeObject, semanticEqual } from '@kubelab/api';
 
 /**
- * Whether only ownerReferences and finalizers differ. The garbage collector changes these even on objects that it cannot otherwise write.
+ * Returns whether the objects differ only in ownerReferences and finalizers. The garbage collector changes these fields even on objects
+ * that it cannot otherwise write.
  */
 export function changesOnlyOwners(object: KubeObject, old: KubeObject): boolean {
   const { ownerReferences, finalizers, managedFields, resourceVersion } = old.metadata;

@@ -1,6 +1,7 @@
 /**
- * Removed versions that old tutorials and manifests still use. The response is upstream's 404 with a warning that names the successor.
- * kubectl learns from discovery that the version does not exist and sends no request, so only other clients get the warning.
+ * Removed API versions that old tutorials and manifests still use. Requests for them receive upstream's 404, plus a warning with the
+ * replacement version. kubectl never sees the warning, because it finds out from discovery that the version does not exist and sends no
+ * request.
  */
 const REMOVED: Readonly<Record<string, readonly [since: string, successor: string, resources: string]>> = {
   'admissionregistration.k8s.io/v1beta1': [
@@ -34,7 +35,7 @@ const REMOVED: Readonly<Record<string, readonly [since: string, successor: strin
   ],
 };
 
-/** The hint for a request to a removed version. */
+/** Returns the warning for a request to a removed API version, or undefined for any other request. */
 export function removedVersionHint(info: {
   readonly group: string;
   readonly version: string;

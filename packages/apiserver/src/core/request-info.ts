@@ -99,12 +99,12 @@ function collectionVerb(verb: string, query: URLSearchParams): string {
   return verb;
 }
 
-/** A list that is restricted by `metadata.name=x` is authorized like a get of that object. */
+/** Returns the name from a `metadata.name=x` field selector, so that such a list is authorized like a get of that object. */
 function nameFromSelector(verb: string, query: URLSearchParams): string {
   if (verb !== 'list' && verb !== 'watch' && verb !== 'deletecollection') return '';
   const selector = query.get('fieldSelector') ?? '';
   if (!selector.includes('metadata.name')) return '';
-  // The handler of the list reports an invalid selector.
+  // Ignore an invalid selector, because the list handler reports it later.
   return attempt(() => parseFieldSelector(selector).exact('metadata.name')) ?? '';
 }
 
@@ -120,7 +120,7 @@ function splitPath(path: string): string[] {
 
 const LONG_RUNNING = new Set(['exec', 'attach', 'portforward', 'log', 'proxy']);
 
-/** Long-running requests use no flow control seats and ignore `?timeout=`. */
+/** Returns whether the request is long-running. Such requests use no flow control seats and ignore `?timeout=`. */
 export function isLongRunning({ verb, subresource }: RequestInfo): boolean {
   return verb === 'watch' || LONG_RUNNING.has(subresource);
 }

@@ -15,7 +15,7 @@ export const GROUP_SERVICE_ACCOUNTS = 'system:serviceaccounts';
 
 export const anonymous: User = { name: ANONYMOUS, groups: [GROUP_UNAUTHENTICATED] };
 
-/** Adds the group of all authenticated users. */
+/** Returns the user with the `system:authenticated` group added. */
 export function authenticated(user: User): User {
   if (user.groups.includes(GROUP_AUTHENTICATED)) return user;
   return { ...user, groups: [...user.groups, GROUP_AUTHENTICATED] };
@@ -42,7 +42,7 @@ export function userInfo({ name, uid, groups, extra }: User): object {
   };
 }
 
-/** Returns undefined if the user is not a service account. */
+/** Returns the namespace and name of a service account user, or undefined for any other user. */
 export function serviceAccountOf(
   user: User,
 ): { readonly namespace: string; readonly name: string } | undefined {
@@ -51,7 +51,7 @@ export function serviceAccountOf(
   return namespace && name && rest.length === 0 ? { namespace, name } : undefined;
 }
 
-/** Returns the node's name if the user is a kubelet. Both group and name must match. */
+/** Returns the node name if the user is a kubelet, which requires both the `system:nodes` group and the `system:node:` name prefix. */
 export function nodeOf(user: User): string | undefined {
   if (!user.groups.includes(GROUP_NODES) || !user.name.startsWith(NODE_PREFIX)) return undefined;
   const node = user.name.slice(NODE_PREFIX.length);

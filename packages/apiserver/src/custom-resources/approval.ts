@@ -12,7 +12,7 @@ export interface Approval {
   readonly message: string;
 }
 
-/** Returns undefined for groups that need no approval. */
+/** Checks the CRD's API approval annotation. Returns undefined if its group needs no approval. */
 export function approvalOf({ metadata, spec }: CustomResourceDefinition): Approval | undefined {
   if (!COMMUNITY_GROUP.test(spec.group)) return undefined;
   const text = metadata.annotations?.[APPROVAL_ANNOTATION] ?? '';

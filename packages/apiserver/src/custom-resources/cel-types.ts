@@ -32,7 +32,7 @@ const RESOURCE: Schema = {
 
 const known = new WeakMap<Schema, CelType | null>();
 
-/** Returns undefined if nothing is known about the value, so that expressions cannot access it. */
+/** Returns the CEL type for a schema. Returns undefined if the type is unknown, in which case expressions cannot access the value. */
 export function celTypeOf(schema: Schema, isResource = isEmbedded(schema)): CelType | undefined {
   const found = known.get(schema);
   if (found !== undefined) return found ?? undefined;

@@ -26,7 +26,7 @@ export class Cleanup {
     this.#deps = deps;
   }
 
-  /** Each definition has its own loop, so that a slow conversion webhook does not delay the others. */
+  /** Requests cleanup of a CRD. Each CRD has its own cleanup loop, so that a slow conversion webhook does not delay other CRDs. */
   request(name: string): void {
     this.#requested.add(name);
     if (!this.#running.has(name)) void this.#run(name);

@@ -19,7 +19,7 @@ const AGE: CustomResourceColumnDefinition = {
   jsonPath: '.metadata.creationTimestamp',
 };
 
-/** A resource without custom columns gets an Age column. */
+/** Returns the table printer for a custom resource. If the CRD defines no columns, an Age column is used. */
 export function printerOf(columns: readonly CustomResourceColumnDefinition[] = []): TablePrinter<KubeObject> {
   const shown = columns.length === 0 ? [AGE] : columns;
   const paths = shown.map(({ jsonPath }) => parseJsonPath(jsonPath) ?? ((): unknown[] => []));
@@ -44,7 +44,9 @@ function columnOf({
   return { name, type: type as ColumnDefinition['type'], format, description: text, priority };
 }
 
-/** Returns null if there is no value of the column's type; kubectl leaves the cell empty. */
+/**
+ * Converts the first matched value to a table cell. Returns null if there is no value of the column's type; kubectl leaves the cell empty.
+ */
 function cellOf(type: string, values: readonly unknown[], nowMs: number): Cell {
   const nothing = null as unknown as Cell;
   const [value] = values;

@@ -1,4 +1,4 @@
-/** Determines the conditions of a CustomResourceDefinition, depending on all definitions of its group. */
+/** Computes a CustomResourceDefinition's conditions, which also depend on the other CRDs in its group. */
 import {
   type CustomResourceDefinition,
   type CustomResourceDefinitionCondition,

@@ -45,7 +45,7 @@ export class CustomResources {
   constructor(deps: CustomResourcesDeps) {
     this.#deps = deps;
     const { group, version, resource } = CustomResourceDefinition;
-    // `--runtime-config` may hide the kind from clients.
+    // Fall back to the built-in resource, because `--runtime-config` may have disabled CRDs for clients.
     this.#definition = deps.served.find(group, version, resource) ?? servedBuiltIn(CustomResourceDefinition);
     this.#cache = deps.objects.of(this.#definition);
     this.#cleanup = new Cleanup({
@@ -57,7 +57,7 @@ export class CustomResources {
     deps.objects.cache.onChange(() => this.#sync());
   }
 
-  /** Starts to write the status and to delete objects. */
+  /** Starts updating CRD statuses and deleting the objects of deleted CRDs. */
   start(): void {
     this.#work();
   }
@@ -67,7 +67,10 @@ export class CustomResources {
     this.#cleanup.stop();
   }
 
-  /** Runs synchronously with cache changes, so that a client that sees an established CRD can use its resources immediately. */
+  /**
+   * Updates the served resources from the cached CRDs. It runs synchronously on cache changes, so that a client that sees an established
+   * CRD can use its resources immediately.
+   */
   #sync(): void {
     if (this.#cache.version !== this.#seenVersion) {
       this.#seenVersion = this.#cache.version;
@@ -122,7 +125,7 @@ export class CustomResources {
     const prefix = `/registry/${spec.group}/${spec.names.plural}`;
     this.#deps.objects.open(prefix);
     const kind = servedKind(crd, entry.revision, this.#deps.callWebhook);
-    // No objects can be created for a definition that is being deleted.
+    // Remove the `create` verb while the CRD is being deleted.
     const resources = isBeingDeleted
       ? kind.resources.map((one) => ({ ...one, verbs: one.verbs.filter((verb) => verb !== 'create') }))
       : kind.resources;

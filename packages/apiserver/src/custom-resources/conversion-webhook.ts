@@ -14,7 +14,7 @@ import type { Json } from './schema.ts';
 export type CallWebhook = (config: WebhookConfig, review: (uid: string) => object) => Promise<unknown>;
 export type WebhookConfig = NonNullable<NonNullable<CustomResourceConversion['webhook']>['clientConfig']>;
 
-/** Converts objects, none of which is already in the desired version. The result is in the same order. */
+/** Calls the webhook to convert the objects, and returns them in the same order. No object may already be in the desired version. */
 export async function convertByWebhook(
   crd: CustomResourceDefinition,
   objects: readonly KubeObject[],
@@ -54,7 +54,10 @@ export async function convertByWebhook(
   });
 }
 
-/** `uid` is undefined for v1beta1 reviews, whose responses need neither a version nor a uid. */
+/**
+ * Validates a ConversionReview response and returns its converted objects. `uid` is undefined for v1beta1 reviews, whose responses need
+ * neither a version nor a uid.
+ */
 function convertedObjectsOf(answer: unknown, uid: string | undefined): readonly unknown[] {
   const { apiVersion, kind, response } = isObject(answer) ? answer : {};
   if (uid !== undefined && (apiVersion !== 'apiextensions.k8s.io/v1' || kind !== 'ConversionReview')) {
@@ -75,7 +78,8 @@ function convertedObjectsOf(answer: unknown, uid: string | undefined): readonly 
 }
 
 /**
- * A webhook may change labels, annotations and content, but not the object's identity. All other metadata is restored from the original.
+ * Validates a converted object and restores its original metadata, except for labels and annotations. A webhook must not change the
+ * object's identity.
  */
 function restored(original: KubeObject, converted: unknown, apiVersion: string): KubeObject {
   if (!isObject(converted)) throw new Error(`Object 'Kind' is missing in '${JSON.stringify(converted)}'`);

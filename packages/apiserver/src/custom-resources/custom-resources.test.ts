@@ -112,7 +112,7 @@ suite('custom resources', () => {
   });
   after(() => api.stop());
 
-  test('a CRD gets accepted names, conditions and stored versions', async () => {
+  test("a new CRD's status reports acceptedNames, conditions and storedVersions", async () => {
     const { spec, status } = await established('crontabs.stable.example.com');
     assert.deepEqual(
       [spec.names.singular, spec.names.listKind, spec.conversion],
@@ -370,7 +370,7 @@ suite('custom resources', () => {
     await api.make(CRDS, definition('drains', 'Drain', { versions }));
   });
 
-  test('a name that another CRD uses is not accepted', async () => {
+  test("a CRD's names are not accepted if they conflict with another CRD's", async () => {
     await api.make(
       CRDS,
       definition('crops', 'CronTab', { names: { plural: 'crops', kind: 'CronTab', shortNames: ['cr'] } }),

@@ -22,7 +22,7 @@ const definitionRules: KindRules<CustomResourceDefinition> = {
   validate: validateDefinition,
 };
 
-/** Adds a finalizer, which the controller removes when all objects are deleted. */
+/** Marks the CRD as terminating and adds the cleanup finalizer, which the controller removes once all custom objects are deleted. */
 function markDefinition(crd: CustomResourceDefinition, deletionTimestamp: string): CustomResourceDefinition {
   const finalizers = [...new Set([...(crd.metadata.finalizers ?? []), CLEANUP_FINALIZER])];
   const message = 'CustomResourceDefinition marked for deletion; CustomResource deletion will begin soon';
@@ -31,7 +31,7 @@ function markDefinition(crd: CustomResourceDefinition, deletionTimestamp: string
   return { ...crd, metadata: { ...crd.metadata, deletionTimestamp, finalizers }, status };
 }
 
-/** The string formats in a CRD that Kubernetes does not recognize. */
+/** Returns the string formats in a CRD that Kubernetes does not recognize. */
 function unknownFormats(crd: CustomResourceDefinition | undefined): Set<string> {
   const found = new Set<string>();
   const visit = (schema: Schema): void => {
@@ -53,7 +53,7 @@ function applyDefaults({ spec }: CustomResourceDefinition): void {
   if (service !== undefined) service.port ??= 443;
 }
 
-/** `status.storedVersions` contains all versions that stored objects may have. */
+/** Adds the current storage version to `status.storedVersions`, which lists every version in which objects may be stored. */
 function rememberStorage(crd: CustomResourceDefinition): void {
   const storage = crd.spec.versions.find((version) => version.storage)?.name;
   const stored = crd.status?.storedVersions ?? [];

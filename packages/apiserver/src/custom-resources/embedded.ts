@@ -37,7 +37,7 @@ export function* embeddedErrors(schema: Schema, value: unknown, path: string): G
   }
 }
 
-/** The checks that upstream applies to every embedded object. If a value has the wrong type, no other errors are reported. */
+/** Validates an embedded object as upstream does. If a value has the wrong type, no other errors are reported. */
 export function* objectErrors(value: Json, path: string): Generator<FieldError> {
   const typeFields = ['apiVersion', 'kind'] as const;
   for (const name of typeFields) {

@@ -40,7 +40,7 @@ const FORMATS: Readonly<Record<string, Test>> = {
   uuid5: matching(/^[\da-f]{8}-?[\da-f]{4}-?5[\da-f]{3}-?[89ab][\da-f]{3}-?[\da-f]{12}$/i),
 };
 
-/** Returns true if the text does not have the format. */
+/** Returns true if `value` is invalid for the format. */
 export function formatError(format: string, value: string): boolean {
   return Object.hasOwn(FORMATS, format) && FORMATS[format]?.(value) === false;
 }
@@ -52,7 +52,7 @@ const OTHER_FORMATS = new Set(
   ),
 );
 
-/** Dashes in the format's name are ignored. */
+/** Returns whether Kubernetes recognizes the format. Dashes in the format name are ignored. */
 export function isKnownFormat(format: string): boolean {
   const name = format.replaceAll('-', '');
   return Object.hasOwn(FORMATS, name) || OTHER_FORMATS.has(name);

@@ -14,7 +14,7 @@ const PART = new RegExp(
   'y',
 );
 
-/** Returns undefined if the path is invalid or not supported. The function returns all matching values. */
+/** Compiles a JSONPath into a function that returns all matching values. Returns undefined if the path is invalid or unsupported. */
 export function parseJsonPath(text: string): ((object: unknown) => unknown[]) | undefined {
   const path = text
     .replace(/^\{(.*)\}$/s, '$1')
@@ -39,7 +39,7 @@ function stepOf(match: RegExpExecArray): Find {
   if (key === '*' || index === '*') return (values) => values.flatMap(childrenOf);
   if (key !== undefined)
     return (values) => values.flatMap((value) => memberOf(value, key.replaceAll('\u0000', '.')));
-  // Empty brackets mean the first item.
+  // Empty brackets select the first item.
   if (index !== undefined)
     return (values) =>
       values.flatMap((value) => (Array.isArray(value) ? [value.at(Number(index))] : []).filter(isThere));

@@ -9,7 +9,7 @@ function propertiesOf(schema: Schema): Record<string, Json> {
   return openapiSchema(schema, gvk, {})['properties'] as Record<string, Json>;
 }
 
-test('an int-or-string value lists its two types exactly once', () => {
+test('the schema of an int-or-string field lists integer and string exactly once', () => {
   const both = [{ type: 'integer' }, { type: 'string' }];
   const extension = { 'x-kubernetes-int-or-string': true };
   const { plain, spelled, limited } = propertiesOf({

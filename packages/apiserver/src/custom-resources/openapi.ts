@@ -13,14 +13,14 @@ export interface Kind {
   readonly kind: string;
 }
 
-/** The schema of the kind itself. `x-kubernetes-*` extensions are kept, although only the server evaluates them. */
+/** Builds the OpenAPI schema for the kind. `x-kubernetes-*` extensions are preserved, although only the server evaluates them. */
 export function openapiSchema(schema: Schema, gvk: Kind, fields: Json): Json {
   const completed = complete(schema);
   const properties = { ...(completed['properties'] as Json | undefined), ...objectFields() };
   return { ...completed, properties, 'x-kubernetes-group-version-kind': [gvk], ...fields };
 }
 
-/** The schema of the list kind. `id` is the OpenAPI name of the item's kind. */
+/** Builds the OpenAPI schema for the list kind. `id` is the OpenAPI name of the item kind. */
 export function openapiList(id: string, gvk: Kind, plural: string, fields: Json): Json {
   const { apiVersion, kind, listMetadata } = objectDescriptions();
   const listKind = { ...gvk, kind: `${gvk.kind}List` };
@@ -39,7 +39,7 @@ export function openapiList(id: string, gvk: Kind, plural: string, fields: Json)
   };
 }
 
-/** Tells clients which field selectors the version supports. */
+/** Returns the `x-kubernetes-selectable-fields` extension, which lists the field selectors that the version supports. */
 export function selectableFieldsOf({ selectableFields = [] }: CustomResourceDefinitionVersion): Json {
   if (selectableFields.length === 0) return {};
   const fields = selectableFields.map(({ jsonPath }) => ({ fieldPath: jsonPath.replace(/^\./, '') }));
@@ -48,7 +48,7 @@ export function selectableFieldsOf({ selectableFields = [] }: CustomResourceDefi
 
 const INT_OR_STRING = [{ type: 'integer' }, { type: 'string' }];
 
-/** Spells out what two extensions imply: the types of int-or-string values, and the fields of embedded objects. */
+/** Expands `x-kubernetes-int-or-string` and `x-kubernetes-embedded-resource` into the types and fields that they imply. */
 function complete(schema: Schema): Json {
   const result: Json = { ...schema };
   const [items, values] = [itemsOf(schema), valuesOf(schema)];
@@ -78,7 +78,7 @@ function withObjectFields({ properties }: Json, required: readonly string[] = []
   };
 }
 
-/** The fields that every object has. */
+/** Returns the schemas for `apiVersion`, `kind` and `metadata`. */
 function objectFields(): Json {
   const { apiVersion, kind, metadata } = objectDescriptions();
   return {
@@ -88,7 +88,7 @@ function objectFields(): Json {
   };
 }
 
-/** The reference is inside `allOf`, because a description beside a plain `$ref` would be ignored. */
+/** Builds a reference to a meta type. The `$ref` is wrapped in `allOf`, because a description next to a plain `$ref` would be ignored. */
 function reference(name: string, description: string): Json {
   return { description, allOf: [{ $ref: `${REF}${META}.${name}` }] };
 }

@@ -13,7 +13,7 @@ function versions(rules: readonly object[]): object[] {
   return [{ name: 'v1', served: true, storage: true, schema, subresources: { status: {} } }];
 }
 
-test('a rule that fails for an unchanged value gives a warning, in spec and status', async (t) => {
+test('a failing rule only causes a warning if the value is unchanged, in both spec and status', async (t) => {
   const api = await Harness.start();
   t.after(() => api.stop());
   const patch = (path: string, body: object) =>

@@ -1,4 +1,4 @@
-/** `x-kubernetes-validations`: compiled once for each schema, and evaluated for each object. */
+/** Compiles `x-kubernetes-validations` rules once per schema, and evaluates them for each object. */
 import {
   type FieldError,
   fieldErrorMessage,
@@ -42,7 +42,7 @@ const MESSAGE_BYTES_MAX = 5 * 1024;
 
 export interface CompiledRule {
   readonly rule: ValidationRule;
-  /** Undefined if the rule does not compile; `error` has the reason. */
+  /** The compiled rule, or undefined if it does not compile, in which case `error` contains the reason. */
   readonly program: Program | undefined;
   readonly error: string | undefined;
   readonly message: Program | undefined;
@@ -52,7 +52,7 @@ export interface CompiledRule {
 
 const compiled = new WeakMap<Schema, readonly CompiledRule[]>();
 
-/** The rules of this schema itself, without those of nested ones. */
+/** Compiles the rules of this schema, excluding the rules of nested schemas. */
 export function compileRules(schema: Schema, isResource = isEmbedded(schema)): readonly CompiledRule[] {
   const rules = schema['x-kubernetes-validations'] ?? [];
   if (rules.length === 0) return [];
@@ -100,7 +100,7 @@ function compileRule(rule: ValidationRule, type: CelType | undefined): CompiledR
   };
 }
 
-/** Whether this schema or a nested one has rules. */
+/** Returns whether this schema or any nested schema has validation rules. */
 export const hasRules = oncePer((schema: Schema): boolean => {
   if ((schema['x-kubernetes-validations'] ?? []).length > 0) return true;
   const parts = [...Object.values(schema.properties ?? {}), itemsOf(schema), valuesOf(schema)];
@@ -135,7 +135,7 @@ interface Place {
 class Judge {
   readonly errors: FieldError[] = [];
   readonly ratcheted: FieldError[] = [];
-  /** When the budget is used up, no more rules are evaluated. */
+  /** The remaining CEL cost budget. When it is used up, no more rules are evaluated. */
   #budget = COST_PER_OBJECT_MAX;
 
   check(schema: Schema, place: Place): void {
@@ -221,7 +221,9 @@ class Judge {
     );
   }
 
-  /** Returns undefined if the expression's result cannot be used; the fixed message is used instead. */
+  /**
+   * Evaluates the rule's `messageExpression`. Returns undefined if the result cannot be used, so that the static `message` is used instead.
+   */
   #message({ message }: CompiledRule, variables: Readonly<Record<string, CelValue>>): string | undefined {
     if (message === undefined) return undefined;
     try {

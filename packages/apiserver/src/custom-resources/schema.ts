@@ -9,7 +9,7 @@ export function itemsOf({ items }: Schema): Schema | undefined {
   return isObject(items) ? items : undefined;
 }
 
-/** The schema of a map's values. */
+/** Returns the schema of a map's values. */
 export function valuesOf({ additionalProperties }: Schema): Schema | undefined {
   return isObject(additionalProperties) ? additionalProperties : undefined;
 }
@@ -23,11 +23,11 @@ export const preservesUnknown = (schema: Schema): boolean =>
 export const isEmbedded = (schema: Schema): boolean => schema['x-kubernetes-embedded-resource'] === true;
 export const isIntOrString = (schema: Schema): boolean => schema['x-kubernetes-int-or-string'] === true;
 
-/** The path of a part: `spec.containers[0].image`, or `spec.labels[app]` for a map's key. */
+/** Appends a field name to a path. Paths look like `spec.containers[0].image`, or `spec.labels[app]` for a map key. */
 export function childPath(path: string, name: string): string {
   return path === '' ? name : `${path}.${name}`;
 }
 export const indexPath = (path: string, index: number): string => `${path}[${index}]`;
 export const keyPath = (path: string, key: string): string => `${path}[${key}]`;
-/** Upstream's text for the path of the whole object. */
+/** Formats a path for error messages. As in upstream, the root path is shown as `<nil>`. */
 export const shownPath = (path: string): string => (path === '' ? '<nil>' : path);

@@ -38,7 +38,10 @@ export interface ServedKind {
   readonly definitions: ReadonlyMap<string, () => Definition>;
 }
 
-/** `revision` is the CRD's revision. Objects written before it may not follow the current schema. */
+/**
+ * Builds the resources that a CRD serves. `revision` is the CRD's revision; objects written before it may not conform to the current
+ * schema.
+ */
 export function servedKind(
   crd: CustomResourceDefinition,
   revision: number,
@@ -111,7 +114,7 @@ function servedVersion(
   };
 }
 
-/** The deprecation warning recommends a newer served version, if there is one. */
+/** Returns the deprecation warning for a version. The warning recommends a newer served version, if there is one. */
 function deprecationOf({ spec: { group, names, versions } }: CustomResourceDefinition, name: string): string {
   const [better] = versions
     .filter((one) => one.served && one.deprecated !== true && compareVersions(one.name, name) < 0)
@@ -212,7 +215,7 @@ function textAt(jsonPath: string): (object: KubeObject) => string | undefined {
   };
 }
 
-/** The `/status` of a custom resource changes no metadata. */
+/** Restores the old metadata, because a write to a custom resource's `/status` must not change metadata. */
 function keepMetadata(object: WithStatus, old: KubeObject): void {
   const { managedFields, resourceVersion } = object.metadata;
   object.metadata = { ...old.metadata, managedFields, resourceVersion };

@@ -8,11 +8,11 @@ export class Served {
   readonly #catchUp: () => Promise<unknown>;
   readonly #custom = new Map<string, ServedKind>();
   readonly #byPlural = new Map<string, ServedResource>();
-  /** A cache that is cleared by each change and rebuilt on demand. */
+  /** The cached list of all resources. It is cleared on each change and rebuilt on demand. */
   #all: readonly ServedResource[] | undefined;
   #version = 0;
 
-  /** `catchUp` resolves when the cache has everything that etcd had at the time of the call. */
+  /** `catchUp` resolves once the cache has caught up with etcd as of the time of the call. */
   constructor(builtIn: readonly ServedResource[], catchUp: () => Promise<unknown>) {
     this.#builtIn = builtIn;
     this.#catchUp = catchUp;
@@ -30,12 +30,12 @@ export class Served {
     return this.#all;
   }
 
-  /** Finds a resource by the elements of a path. */
+  /** Finds a resource by its group, version and plural name. */
   find(group: string, version: string, plural: string): ServedResource | undefined {
     return this.#byPlural.get(`${groupVersion(group, version)}/${plural}`);
   }
 
-  /** Updates the cache first, because the definition may have just been established through another server. */
+  /** Like `find`, but syncs the cache and retries on a miss, because the CRD may have just been established through another API server. */
   async findFresh(group: string, version: string, plural: string): Promise<ServedResource | undefined> {
     const known = this.find(group, version, plural);
     if (known !== undefined || !group.includes('.')) return known;
@@ -43,7 +43,7 @@ export class Served {
     return this.find(group, version, plural);
   }
 
-  /** Sets the resources that a CRD serves. Undefined removes them. */
+  /** Sets the resources that a CRD serves, or removes them if `kind` is undefined. */
   set(definition: string, kind: ServedKind | undefined): void {
     const old = this.#custom.get(definition);
     if (old === undefined && kind === undefined) return;

@@ -16,7 +16,10 @@ import {
 const UNKNOWN_MAX = 100;
 const TYPE_FIELDS = new Set(['apiVersion', 'kind']);
 
-/** Throws DecodeError for metadata of the wrong type. The result shares no parts with the input. */
+/**
+ * Returns a deep copy of the object without unknown fields, and a list of those fields. Throws DecodeError if a metadata field has the
+ * wrong type.
+ */
 export function shape(schema: Schema, object: Readonly<Json>): Conformed {
   const unknown: string[] = [];
   return { object: shapeObject(schema, object, '', true, unknown), unknown };
@@ -76,7 +79,7 @@ export function applySchemaDefaults(schema: Schema, value: unknown): void {
   if (!isObject(value)) return;
   for (const [name, property] of Object.entries(schema.properties ?? {})) {
     if (property.default === undefined) {
-      // A null that is neither allowed nor replaced by a default is removed.
+      // Remove a null if the field is not nullable and has no default.
       if (ownValue(value, name) === null && property.nullable !== true) delete value[name];
     } else if (isMissing(property, ownValue(value, name))) value[name] = structuredClone(property.default);
   }

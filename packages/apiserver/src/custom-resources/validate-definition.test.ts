@@ -191,7 +191,7 @@ test('a CRD update is not rejected for errors in unchanged fields', () => {
   ]);
 });
 
-test('conditions report an invalid CA bundle and the approval status of a Kubernetes-owned group', () => {
+test("a CRD's conditions report an invalid CA bundle and whether a Kubernetes API group is approved", () => {
   const conditionOf = (changes: Changes, type: string): object => {
     const { conditions = [] } = planStatus(definition(changes), [], '2026-01-01T00:00:00Z');
     const { status, reason } = conditions.find((condition) => condition.type === type) ?? {};

@@ -88,7 +88,7 @@ function* defaultErrors(schema: Schema, { path, noDefaults, metaPath }: SchemaPl
     const embedded = [...embeddedErrors(schema, value, '')];
     if (embedded.length > 0) return yield* below(at, embedded);
     const { unknown } = shape({ type: 'object', properties: { value: schema } }, { value });
-    // Unknown fields of metadata are left out silently.
+    // Unknown metadata fields are not reported as errors.
     if (unknown.some((text) => !/[".]metadata\./.test(text)))
       yield invalid(at, value, 'must not have unknown fields');
   }

@@ -195,7 +195,7 @@ function keysOf(schema: Schema, item: unknown): string {
   );
 }
 
-/** Finds duplicate items in sets and lists with keys. */
+/** Finds duplicate items in lists whose `x-kubernetes-list-type` is `set` or `map`. */
 export function* duplicatesIn(schema: Schema, value: unknown, path: string): Generator<FieldError> {
   if (Array.isArray(value)) {
     const type = schema['x-kubernetes-list-type'];

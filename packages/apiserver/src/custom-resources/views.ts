@@ -1,4 +1,4 @@
-/** Converts stored objects to the version of a request. */
+/** Converts stored objects to the requested API version. */
 import { ApiError, errors, type KubeObject } from '@kubelab/api';
 import type { ServedResource } from '@kubelab/api/server';
 import { errorMessage } from '@kubelab/component-base';
@@ -29,7 +29,7 @@ function hasVersion(entry: CacheEntry, apiVersion: string): boolean {
   return entry.bytes.toString('latin1', 0, TYPE_WITHIN_BYTES).includes(`"apiVersion":"${apiVersion}"`);
 }
 
-/** Whether the object is stored in a version other than the current storage version. */
+/** Returns whether the object is stored in a version other than the current storage version. */
 export function isStoredInOldVersion({ conversion }: ServedResource, stored: CacheEntry): boolean {
   const today = conversion?.storedApiVersion;
   return today !== undefined && !hasVersion(stored, today);
@@ -119,7 +119,7 @@ export async function entryAs(resource: ServedResource, entry: CacheEntry): Prom
   return isCurrent(entry, resource) ? entry : ((await entriesAs(resource, [entry]))[0] ?? entry);
 }
 
-/** Converts an object from any version to the stored one. */
+/** Converts an object from any version to the storage version. */
 export async function toStored({ conversion }: ServedResource, object: KubeObject): Promise<KubeObject> {
   if (conversion === undefined) return object;
   const isReset = object.metadata.managedFields?.length === 0;

@@ -107,7 +107,7 @@ const SCHEMAS: readonly Row[] = [
   ['catch-all', 'catch-all', 10_000, 'ByUser', allUsers],
 ];
 
-/** Upstream's flow schemas, which assign requests to priority levels. */
+/** Returns upstream's default FlowSchemas, which assign requests to priority levels. */
 export function defaultFlowSchemas(): FlowSchema[] {
   return SCHEMAS.map(([name, level, matchingPrecedence, by, subjects, rule = everything]) => ({
     kind: 'FlowSchema',

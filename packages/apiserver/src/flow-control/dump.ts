@@ -72,7 +72,7 @@ function timeText(ms: number | undefined): string {
   return ms === undefined ? '0001-01-01T00:00:00Z' : new Date(ms).toISOString();
 }
 
-/** Columns are separated by commas too, so that programs can read the table. */
+/** Formats an aligned table. Columns are also separated by commas, so that programs can parse it. */
 function table(header: string, rows: readonly Row[]): string {
   const columns = header.split(' ');
   const cells = [columns, ...rows].map((row) =>

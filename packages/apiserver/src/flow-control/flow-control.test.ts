@@ -36,7 +36,7 @@ test('A4 a client that floods the server gets 429, while other users, lease rene
   await clock.advance(0);
   assert.equal(order, 'ann', 'one of the next free seats is not the flooder’s');
 
-  // A request that waits for too long is rejected with the reason.
+  // A request that waits too long is rejected, and the error includes the reason.
   await clock.advance(15_000);
   const outcomes = await Promise.all(flood);
   assert.ok(outcomes.filter((one) => one instanceof Error).length > 1900);
@@ -80,7 +80,7 @@ test('the debug endpoints show the requests of each priority level', async (t) =
   assert.match(shown.text, /^exempt, /m);
 });
 
-test('a list takes seats in proportion to its size, and releases them all', async (t) => {
+test('a list request occupies seats in proportion to its size, and releases all of them afterwards', async (t) => {
   const api = await Harness.start();
   t.after(() => api.stop());
   const listBytes = () => 350_000;

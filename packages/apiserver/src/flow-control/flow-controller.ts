@@ -19,9 +19,9 @@ export interface FlowControlOptions {
 
 /** Permission for one request to run. */
 export interface Seat {
-  /** Headers for the response that name the flow schema and the priority level. */
+  /** Response headers that identify the FlowSchema and the priority level. */
   readonly headers: Readonly<Record<string, string>>;
-  /** Ends the request and lets a waiting one run. */
+  /** Releases the seat, so that a waiting request can run. */
   leave(): void;
 }
 
@@ -89,14 +89,14 @@ export class FlowController {
     return this.#wait(request);
   }
 
-  /** Values by metric label. */
+  /** Returns the given count for each priority level, keyed by metric label. */
   counts(what: 'inUse' | 'waitingCount' | 'nominal'): Record<string, number> {
     return Object.fromEntries(
       [...this.#levels.values()].map((level) => [`priority_level="${level.name}"`, level[what]]),
     );
   }
 
-  /** The priority levels by name. */
+  /** The priority levels, sorted by name. */
   get levels(): readonly Level[] {
     this.#refresh();
     return [...this.#levels.values()].toSorted((a, b) => (a.name < b.name ? -1 : 1));
@@ -106,7 +106,10 @@ export class FlowController {
     return Object.fromEntries(this.#rejected);
   }
 
-  /** The number of seats that the request takes. It is capped, so that a single request always fits into its level. */
+  /**
+   * Returns the number of seats that the request occupies. The number is capped, so that a single request always fits in its priority
+   * level.
+   */
   #widthOf(level: Level, info: RequestInfo): number {
     if (info.verb !== 'list' || info.name !== '') return 1;
     const seats = Math.ceil((this.#options.listBytes?.(info) ?? 0) / BYTES_PER_SEAT);
@@ -163,7 +166,10 @@ export class FlowController {
     });
   }
 
-  /** A level can always use its own seats, and can borrow those that other levels are lending. */
+  /**
+   * Returns whether the level has `width` seats available. A level can always use its nominal seats, and can borrow seats that other levels
+   * lend.
+   */
   #hasRoom(level: Level, width: number): boolean {
     if (level.inUse + width <= level.nominal) return true;
     if (level.inUse + width > level.seatsMax) return false;
@@ -197,7 +203,7 @@ export class FlowController {
       const isSame = level !== undefined && level.specText === JSON.stringify(configuration.spec);
       levels.set(configuration.metadata.name, isSame ? level : new Level(configuration));
     }
-    // Requests that are queued at a removed or changed level must not wait forever.
+    // Start the requests that are queued at a removed or changed level, so that they do not wait forever.
     for (const [name, level] of this.#levels) {
       if (levels.get(name) === level) continue;
       for (let start = level.next(); start !== undefined; start = level.next()) start();

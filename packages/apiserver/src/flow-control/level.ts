@@ -8,12 +8,12 @@ export interface RequestRecord {
   readonly flow: string;
   readonly user: string;
   readonly info: RequestInfo;
-  /** Number of seats that it takes. */
+  /** The number of seats that the request occupies. */
   readonly width: number;
   readonly arrivedMs: number;
-  /** Undefined while it waits. */
+  /** When the request started running, or undefined while it is queued. */
   startedMs?: number;
-  /** -1 if it did not have to wait. */
+  /** The index of the request's queue, or -1 if the request was never queued. */
   queueIndex: number;
 }
 
@@ -30,8 +30,8 @@ interface Queue {
 }
 
 /**
- * One priority level, which limits the number of concurrent requests and queues the others. Each flow uses a few of the queues, so a flow
- * with too many requests fills only its own.
+ * A priority level, which limits the number of concurrent requests and queues the excess. Each flow uses only a few of the queues, so a
+ * flow with too many requests cannot fill the other queues.
  */
 export class Level {
   readonly name: string;
@@ -110,7 +110,7 @@ export class Level {
    * Adds the request to the shortest of its flow's queues, and returns a function that removes it. Returns undefined if that queue is full.
    */
   enqueue(request: RequestRecord, start: () => void): (() => void) | undefined {
-    // Flows of several schemas may have the same user or namespace.
+    // Include the FlowSchema in the key, because flows of different schemas may have the same user or namespace.
     const flow = `${request.schema}/${request.flow}`;
     const queue = this.#hand(flow).toSorted((a, b) => a.waiting.length - b.waiting.length)[0];
     if (queue === undefined || queue.waiting.length >= this.#lengthMax) return undefined;
@@ -151,7 +151,10 @@ export class Level {
     return chosen;
   }
 
-  /** A flow's queues, chosen by shuffle sharding: a flow always gets the same queues, and two flows rarely share all of theirs. */
+  /**
+   * Returns a flow's queues, chosen by shuffle sharding: a flow always maps to the same queues, and two flows rarely share all their
+   * queues.
+   */
   #hand(flow: string): Queue[] {
     const hand = new Set<Queue>();
     const bytes = Buffer.from(flow);

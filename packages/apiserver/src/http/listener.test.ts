@@ -126,7 +126,7 @@ test('an HTTP/2 request may have hundreds of headers that total more than 64 KiB
   assert.equal(code, 200);
 });
 
-test('HTTP/2 responses without a body end with their headers', async (t) => {
+test('an HTTP/2 response without a body ends the stream after its headers', async (t) => {
   const session = connect(`https://127.0.0.1:${port}`, { ca: ca.cert, cert: admin.cert, key: admin.key });
   t.after(() => session.close());
   const ask = async (headers: OutgoingHttpHeaders) => {

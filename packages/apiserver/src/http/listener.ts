@@ -42,12 +42,12 @@ const GONE = new Error('the client is gone');
 const REQUEST_TIMEOUT_MS = 60_000;
 const CONCURRENT_STREAMS_MAX = 250;
 /**
- * Limit for data that waits to be sent on one connection, beyond which new streams are refused. It has to be enough for several concurrent
- * lists of ten thousand pods.
+ * The maximum amount of unsent data on one connection, beyond which new streams are refused. It must be enough for several concurrent lists
+ * of ten thousand pods.
  */
 const SESSION_MEMORY_MAX_MB = 256;
 const DRAIN_MS = 2_000;
-/** Impersonation uses one header for each of the user's groups. */
+/** The limit is high because impersonation uses one header for each of the user's groups. */
 const HEADERS_MAX = 10_000;
 
 /**
@@ -69,8 +69,8 @@ const HTTP2_LIMITS = {
 };
 
 /**
- * The REST API over one TLS port, with HTTP/1.1 and HTTP/2. Client certificates are requested but optional, because tokens can be used too.
- * Sessions are not resumed, so that a certificate is verified in each connection's own handshake.
+ * Serves the REST API on one TLS port, over HTTP/1.1 and HTTP/2. Client certificates are requested but optional, because clients can also
+ * use tokens. TLS session resumption is disabled, so that the certificate is verified in every connection's handshake.
  */
 export class RestListener {
   readonly #options: RestListenerOptions;
@@ -96,10 +96,11 @@ export class RestListener {
       minVersion: 'TLSv1.2',
       secureOptions: constants.SSL_OP_NO_TICKET,
     });
-    // By default, Node silently drops HTTP/1.1 headers after the first thousand. The limit on their total size is enough.
+    // Remove the header count limit, because by default Node silently drops HTTP/1.1 headers after the first thousand. The limit on their
+    // total size is enough.
     Object.assign(this.#server, { maxHeadersCount: 0 });
     this.#server.on('request', (request, response) => {
-      // `AnyResponse` says why this cast is safe.
+      // See `AnyResponse` for why this cast is safe.
       void this.#serve(request, response as unknown as AnyResponse);
     });
     this.#server.on(
@@ -131,7 +132,7 @@ export class RestListener {
     return (this.#server.address() as AddressInfo).port;
   }
 
-  /** Accepts no more connections, lets requests in progress finish for a while, and then closes all connections. */
+  /** Stops accepting connections, waits up to `DRAIN_MS` for in-flight requests, and then closes all connections. */
   async close(): Promise<void> {
     const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));
     for (const session of this.#sessions) session.close();

@@ -14,7 +14,7 @@ const shown = (subject: object) => {
   }).certificate;
 };
 
-test("a client certificate gives the user and the certificate's fingerprint", () => {
+test("the user info from a client certificate includes the identity and the certificate's fingerprint", () => {
   const certificate = shown({ CN: 'jane', O: ['a', 'b'], '1.3.6.1.4.1.57683.2': '7' });
   assert.ok(typeof certificate === 'object');
   assert.deepEqual(userOfCertificate(certificate, 0), {

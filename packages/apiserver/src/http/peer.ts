@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
 import type { ClientCertificate, Peer } from '../core/messages.ts';
 
-/** The client's identity according to the TLS handshake. */
+/** Returns the client's identity from the TLS handshake. */
 export function peerOfSocket(
   socket: Pick<TLSSocket, 'authorized' | 'getPeerCertificate' | 'remoteAddress' | 'remotePort'>,
   authorities?: Authorities,
@@ -56,7 +56,7 @@ interface NodeCertificate {
 function subjectOf(certificate: NodeCertificate): ClientCertificate | undefined {
   const { CN, O, [UID]: uid } = certificate.subject ?? {};
   const notAfterMs = Date.parse(certificate.valid_to);
-  // A subject with several common names counts as having none, because it would not be clear which one identifies the client.
+  // Treat a subject with several common names as having none, because it is unclear which name identifies the client.
   if (typeof CN !== 'string' || CN === '' || Number.isNaN(notAfterMs)) return undefined;
   if (Array.isArray(uid) || uid === '') return undefined;
   const organizations = O === undefined ? [] : Array.isArray(O) ? O : [O];

@@ -32,7 +32,7 @@ async function acceptWebSocket({ raw, socket, head }: Upgraded): Promise<WebSock
   return new Promise((resolve) => server.handleUpgrade(raw, socket, head, resolve));
 }
 
-/** Extracts the error from a response that has a Status instead of the expected stream. */
+/** Extracts the error from a response that contains a Status instead of the expected stream. */
 function errorOf(response: ApiResponse): ApiError {
   const status =
     response.kind === 'body' ? (JSON.parse(Buffer.from(wholeBody(response.body)).toString()) as Status) : {};
@@ -86,7 +86,7 @@ export async function logOverWebSocket(
     const piece = Buffer.from(chunk);
     const message = client.protocol === BASE64_PROTOCOL ? piece.toString('base64') : piece;
     const sent = new Promise((resolve) => client.send(message, resolve));
-    // Waits for a slow reader.
+    // Apply backpressure: if the client reads slowly, wait until this message has been sent.
     if (client.bufferedAmount > WAITING_BYTES_MAX) await sent;
     if (client.readyState !== client.OPEN) return;
   }

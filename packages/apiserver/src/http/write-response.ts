@@ -7,7 +7,7 @@ import { pumpWatch } from '../respond/pump-watch.ts';
 
 const PIECE_BYTES = 256 * 1024;
 
-/** A response of either protocol. Node's HTTP/2 response has the same methods, although its declared type differs. */
+/** An HTTP/1.1 or HTTP/2 response. Node's HTTP/2 response has the same methods as ServerResponse, although its declared type differs. */
 export type AnyResponse = ServerResponse;
 
 type Headers = Readonly<Record<string, string | string[]>>;
@@ -107,7 +107,7 @@ async function writeWatch(
 }
 
 async function writeStream(to: AnyResponse, { body }: StreamResponse, signal: AbortSignal): Promise<void> {
-  // If the source is cut off, this throws, so that the client does not mistake the response for a complete one.
+  // If the source stream is cut off, the loop throws, so that the client does not mistake a truncated response for a complete one.
   for await (const chunk of body) {
     if (signal.aborted) return;
     if (!to.write(chunk)) await drained(to, signal);

@@ -41,7 +41,10 @@ export class KubeletClient {
     this.members = membersEndpoint(flags['member-logs-endpoint']);
   }
 
-  /** Sends a GET request. Resolves when a successful response has begun. Throws an ApiError with the kubelet's message. */
+  /**
+   * Sends a GET request, and resolves when the headers of a 2xx response arrive. For any other status, throws an ApiError with the
+   * kubelet's message.
+   */
   async get(kubelet: KubeletAddress, path: string, signal: AbortSignal): Promise<IncomingMessage> {
     const url = `https://${kubelet.host}:${kubelet.port}${path}`;
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
@@ -103,7 +106,7 @@ export class KubeletClient {
   }
 }
 
-/** Sends a request that asks for an upgrade. `unreachable` makes the error for a connection that fails. */
+/** Sends an HTTP upgrade request. If the connection fails, `unreachable` converts the error before it is thrown. */
 export function askForUpgrade(
   request: ClientRequest,
   unreachable = (error: Error) => error,
@@ -121,7 +124,7 @@ export function askForUpgrade(
   });
 }
 
-/** The text of an error response. */
+/** Reads the body of an error response as text, up to ERROR_TEXT_BYTES_MAX bytes. */
 export async function textOf(response: IncomingMessage): Promise<string> {
   const chunks: Buffer[] = [];
   let length = 0;
@@ -133,7 +136,10 @@ export async function textOf(response: IncomingMessage): Promise<string> {
   return Buffer.concat(chunks).toString().trim();
 }
 
-/** The endpoint's certificate is issued either to the lab's control service or to the process that has the container engine's socket. */
+/**
+ * Converts `url` to a KubeletAddress. The endpoint's certificate is issued either to the lab's control service or to the process that holds
+ * the container engine's socket.
+ */
 function membersEndpoint(url: string | undefined): KubeletAddress | undefined {
   if (url === undefined) return undefined;
   const { hostname, port } = new URL(url);

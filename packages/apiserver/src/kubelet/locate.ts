@@ -22,7 +22,7 @@ export function kubeletOf(nodeName: string, lookup: Lookup): KubeletAddress {
   return { host, port: node.status?.daemonEndpoints?.kubeletEndpoint?.Port || PORT_DEFAULT, nodeName };
 }
 
-/** The pod of a request. Throws 404. */
+/** Returns the requested pod. Throws 404 if it does not exist. */
 export async function podOf(
   lookup: Lookup,
   key: { readonly namespace: string; readonly name: string },
@@ -32,7 +32,9 @@ export async function podOf(
   return pod;
 }
 
-/** The name of the requested container. Throws 400 if it does not exist, or if none is given and the pod has several. */
+/**
+ * Returns the name of the requested container. Throws 400 if the container does not exist, or if none is specified and the pod has several.
+ */
 export function containerOf({ metadata, spec }: Pod, asked: string | null): string {
   const all = [...spec.containers, ...(spec.initContainers ?? []), ...(spec.ephemeralContainers ?? [])].map(
     ({ name }) => name,

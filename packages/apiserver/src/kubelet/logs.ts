@@ -24,7 +24,7 @@ export async function podLog(call: Call, kubelets: KubeletClient, lookup: Lookup
   const pod = await podOf(lookup, info);
   const container = containerOf(pod, query.get('container'));
   const { nodeName } = pod.spec;
-  // The log of a built-in component is part of its node's log. A hollow node runs no such component.
+  // A built-in component writes to its node's log, so its log is fetched from `kubelets.members`. Hollow nodes run no built-in components.
   const isBuiltIn =
     builtInContainer(pod) === container &&
     kubelets.members !== undefined &&

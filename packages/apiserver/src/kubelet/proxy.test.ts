@@ -40,7 +40,7 @@ before(async () => {
       Date.now(),
     );
   admin = await pair('admin', ['client'], ['admin'], ['system:masters']);
-  // Its certificate contains the node's name and no address.
+  // The kubelet's certificate contains the node's name but no IP address.
   kubelet = fakeKubelet(await pair('system:node:node-1', ['server'], ['node-1']));
   await new Promise<void>((resolve) => kubelet.listen(0, '127.0.0.1', resolve));
   const identity = await pair('kube-apiserver-kubelet-client', ['client'], ['x'], ['kubeadm:cluster-admins']);
@@ -220,7 +220,7 @@ test("S1 a kubelet's certificate is verified against its node name, not its addr
   assert.match(refused.text, /Hostname\/IP does not match certificate's altnames|altnames/);
 });
 
-test("exec is passed through once the kubelet has switched protocols, without the client's credentials", async () => {
+test("exec is proxied after the kubelet switches protocols, and the client's credentials are stripped", async () => {
   const done = await upgrade(
     '/api/v1/namespaces/ns/pods/web/exec?command=ls&command=-l&stdin=true&stdout=true&tty=true',
     'hello',
@@ -271,7 +271,7 @@ for (const [title, path, code, message] of REFUSED) {
   });
 }
 
-test('the API server itself handles port-forward to a pod that represents a component, and reports if it has no address', async () => {
+test("port-forward to a component's pod is handled by the API server, which reports a missing address", async () => {
   const pods = '/api/v1/namespaces/ns/pods';
   await api.make(pods, pod('member', { nodeName: 'control-plane', schedulerName: MEMBERS_SCHEDULER }));
   const url = `wss://127.0.0.1:${port}${pods}/member/portforward?ports=10259`;

@@ -82,7 +82,7 @@ function target(call: Call, pod: Pod): { path: string; nodeName: string } {
       `cannot exec into a container in a completed pod; current phase is ${pod.status?.phase ?? ''}`,
     );
   }
-  // Ports belong to the pod and not to a container.
+  // Port forwarding needs no container name, because ports belong to the pod.
   const container = isForward ? [] : [containerOf(pod, query.get('container'))];
   const place = [info.namespace, info.name, ...container].map((part) => encodeURIComponent(part)).join('/');
   const options = kubeletOptions(query, isForward).toString();
@@ -123,7 +123,7 @@ function passedHeaders(raw: IncomingMessage): Record<string, string | string[]> 
   return headers;
 }
 
-/** The kubelet's 101 response, unchanged. */
+/** Serializes the kubelet's 101 Switching Protocols response, with its headers unchanged. */
 function switching(response: IncomingMessage): string {
   const lines = [`HTTP/1.1 101 ${response.statusMessage ?? 'Switching Protocols'}`];
   for (let i = 0; i + 1 < response.rawHeaders.length; i += 2)

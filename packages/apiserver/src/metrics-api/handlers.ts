@@ -20,7 +20,9 @@ const HOLLOW_RUNTIME = 'hollow://';
 /** The `window` of a metrics object: the interval over which the kubelets measure usage. */
 const WINDOW = '10s';
 
-/** The metrics API for `kubectl top` and autoscalers, which in other clusters is provided by the metrics server. */
+/**
+ * Returns the handlers of the metrics API, which `kubectl top` and autoscalers use. In other clusters, metrics-server provides this API.
+ */
 export function metricsHandlers(deps: { readonly lookup: Lookup; readonly usage: UsageReader }): Handlers {
   const { lookup, usage } = deps;
   const isHollow = (node: Node | undefined) =>
@@ -106,7 +108,7 @@ function containersOf(summary: Summary | undefined, { metadata }: Pod, by: 'name
   });
 }
 
-/** Returns undefined if there is no measurement yet. */
+/** Converts the kubelet's CPU and memory statistics to the metrics API's format. Returns undefined if there is no measurement yet. */
 function usageOf({ cpu, memory }: Usage) {
   if (cpu?.usageNanoCores === undefined || memory?.workingSetBytes === undefined) return undefined;
   return {

@@ -19,7 +19,7 @@ export interface Usage {
   readonly memory?: { readonly workingSetBytes?: number };
 }
 
-/** Requests within this time share one result. */
+/** How long a kubelet's summary is cached. Requests within this time share the result. */
 const KEPT_MS = 1_000;
 const TIMEOUT_MS = 4_000;
 /** Limits concurrency. If a thousand kubelets were queried at once, most would time out. */
@@ -39,12 +39,12 @@ export class UsageReader {
     this.#deps = deps;
   }
 
-  /** The usage of the lab's own processes, which appear as pods. Undefined if their service does not respond. */
+  /** Returns the resource usage of the lab's own processes, which appear as pods, or undefined if their service does not respond. */
   ofMembers(): Promise<Summary | undefined> {
     return this.#shared('', () => this.#deps.kubelets.members);
   }
 
-  /** Returns undefined if the kubelet does not answer. */
+  /** Returns the node's usage summary, or undefined if its kubelet does not respond. */
   of(nodeName: string): Promise<Summary | undefined> {
     return this.#shared(nodeName, () => kubeletOf(nodeName, this.#deps.lookup));
   }

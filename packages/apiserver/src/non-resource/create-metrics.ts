@@ -10,7 +10,7 @@ interface MetricsDeps extends Context<unknown>, Storage {
   readonly admissionMetrics: AdmissionMetrics;
 }
 
-/** Everything that `/metrics` shows. */
+/** Creates all metrics that `/metrics` exposes. */
 export function createMetrics({
   served,
   objects,

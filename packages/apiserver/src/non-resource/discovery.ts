@@ -16,7 +16,10 @@ import type { Served } from '../custom-resources/served.ts';
 import { body, jsonBody, withHeaders } from '../respond/body.ts';
 import type { NonResourceRoute } from './handler.ts';
 
-/** `/api`, `/apis` and the paths directly below: separate lists, or a single document for clients that accept it. */
+/**
+ * Returns the discovery routes: `/api`, `/apis` and the paths directly below them. They serve the legacy lists, or one aggregated document
+ * to clients that accept it.
+ */
 export function discoveryRoutes(
   serverAddress: () => string,
   served: Served,

@@ -7,7 +7,8 @@ const ETCD_TIMEOUT_MS = 2000;
 /** Maps each startup step to the upstream post-start hooks that it replaces. A hook's check passes once its step is done. */
 const HOOKS = {
   /**
-   * One cache replaces all of upstream's informers, and admission reads from it. Existing custom resources are served once it has loaded.
+   * A single cache replaces all of upstream's informers, and admission reads from it. Existing custom resources are served once the cache
+   * has loaded.
    */
   cache: [
     'start-apiserver-admission-initializer',
@@ -39,7 +40,7 @@ const HOOKS = {
 };
 
 export class ServerState {
-  /** The steps of the startup that are done. */
+  /** The startup steps that have completed. */
   readonly done = new Set<keyof typeof HOOKS>();
   isStopping = false;
 }
@@ -66,7 +67,10 @@ export function healthChecks(
   ];
 }
 
-/** A linearizable read, which fails without a quorum. Concurrent checks share one read, because anonymous clients can run them. */
+/**
+ * Returns a probe that does a linearizable read, which fails without a quorum. Concurrent probes share one read, because anonymous clients
+ * can trigger them.
+ */
 function etcdProbe({ objects, clock }: Context<unknown> & Storage): () => Promise<boolean> {
   let running: Promise<boolean> | undefined;
   return () =>

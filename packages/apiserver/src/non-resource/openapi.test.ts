@@ -25,7 +25,10 @@ before(async () => {
 });
 after(() => api.stop());
 
-/** The longest time for which the event loop was blocked. Only the CPU time of this thread counts, not that of other processes. */
+/**
+ * Runs `work` and returns the longest time, in milliseconds, that the event loop was blocked. Measures only this thread's CPU time, so
+ * other processes do not affect the result.
+ */
 async function longestTurn(work: () => Promise<void>): Promise<number> {
   let longest = 0;
   let last = process.threadCpuUsage();
@@ -77,7 +80,7 @@ test('building the document for hundreds of CRDs does not block other requests',
   }
 });
 
-test('the document is compressed on request, also when it is cached', async () => {
+test('the document is gzipped if the client accepts gzip, even when it is served from the cache', async () => {
   const { text } = await api.ask('GET /openapi/v2');
   for (const _ of ['new', 'kept']) {
     const response = await api.raw('GET /openapi/v2', { headers: { 'accept-encoding': 'gzip' } });

@@ -12,7 +12,7 @@ import type { NonResourceRoute } from './handler.ts';
 
 const IMMUTABLE_SECONDS = 31_536_000;
 
-/** `/openapi/v3` with an index and one document for each group version, and `/openapi/v2` with a single document. */
+/** Returns the routes for `/openapi/v3` (an index, and one document per group version) and `/openapi/v2` (a single document). */
 export function openapiRoutes(
   clock: { now(): number },
   served: Served,
@@ -119,7 +119,7 @@ class KnownDocuments {
     return known !== undefined && this.isCurrent(known) ? known : undefined;
   }
 
-  /** Does nothing if something has changed since `state` was read. */
+  /** Caches a document, unless the served resources or the aggregated documents have changed since `state` was read. */
   set(form: string, state: State, { etag, zipped = this.get(form)?.zipped }: Known): void {
     if (this.isCurrent(state)) this.#known.set(form, { ...state, etag, zipped });
   }
@@ -135,8 +135,8 @@ class KnownDocuments {
 }
 
 /**
- * Writes a document in pieces and lets other requests run in between, because it takes seconds if there are many custom resources. If the
- * served resources change meanwhile, it starts again. Only the changed pieces have to be rebuilt.
+ * Builds a document in chunks and lets other requests run in between, because building takes seconds if there are many custom resources.
+ * Restarts if the served resources change meanwhile; only the changed chunks are rebuilt.
  */
 async function written(
   served: Served,
@@ -156,7 +156,7 @@ async function written(
 
 const PART_BYTES_MAX = 1 << 20;
 
-/** Hashing is also done in pieces. */
+/** Computes the SHA-512 hash in chunks, yielding to the event loop between them. */
 async function digest(bytes: Uint8Array): Promise<string> {
   const hash = createHash('sha512');
   for (let at = 0; at < bytes.length; at += PART_BYTES_MAX) {
@@ -166,7 +166,7 @@ async function digest(bytes: Uint8Array): Promise<string> {
   return hash.digest('hex').toUpperCase();
 }
 
-/** Copying tens of megabytes takes time, so this is also done in pieces. */
+/** Concatenates the buffers, yielding to the event loop periodically, because copying tens of megabytes is slow. */
 async function joined(parts: readonly Buffer[]): Promise<Buffer> {
   const all = Buffer.allocUnsafe(parts.reduce((sum, { length }) => sum + length, 0));
   let at = 0;

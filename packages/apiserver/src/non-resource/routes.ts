@@ -25,7 +25,7 @@ export interface RoutesDeps extends Context<ApiServerFlags>, Storage {
   readonly state: ServerState;
 }
 
-/** These are not listed at `/`, as in upstream. */
+/** Returns the debug routes of API Priority and Fairness. As in upstream, they are not listed at `/`. */
 function flowControlRoutes(limiter: FlowController): NonResourceRoute[] {
   const at = '/debug/api_priority_and_fairness';
   return [
@@ -67,7 +67,7 @@ export function nonResourceRoutes(deps: RoutesDeps): NonResourceRoute[] {
   return [...routes, ...flowControlRoutes(limiter), { path: '/', handle: () => jsonBody(200, { paths }) }];
 }
 
-/** The documents with which others can verify service account tokens (OpenID discovery). */
+/** Returns the routes for the OpenID discovery document and the JWKS, which other services use to verify service account tokens. */
 function issuerRoutes(
   tokens: ServiceAccountTokens,
   issuer: string,

@@ -1,12 +1,12 @@
 import { jsonBody } from '../respond/body.ts';
 import type { NonResourceRoute } from './handler.ts';
 
-/** The version in the format that clients parse. The build metadata names kubelab. */
+/** The server version in the format that clients parse. The build metadata (`+kubelab`) identifies kubelab. */
 export const VERSION = {
   major: '1',
   minor: '36',
   gitVersion: 'v1.36.0+kubelab',
-  // Clients expect a hexadecimal number. All zeros is git's name for no commit.
+  // Clients expect a hexadecimal commit hash. In git, all zeros means no commit.
   gitCommit: '0'.repeat(40),
   gitTreeState: 'clean',
   buildDate: '1970-01-01T00:00:00Z',

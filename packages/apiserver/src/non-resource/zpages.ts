@@ -11,7 +11,7 @@ const GROUP = 'config.k8s.io';
 const NO_INTERFACE =
   'This endpoint is not meant to be machine parseable, has no formatting compatibility guarantees ' +
   'and is for debugging purposes only.';
-/** The API's own paths, which are not useful for troubleshooting. */
+/** API paths that `/statusz` does not list, because they are not useful for troubleshooting. */
 const WITHOUT_STATUS = new Set(['/apis', '/api', '/openid', '/openapi', '/.well-known']);
 
 export interface StatuszFacts {
@@ -51,7 +51,7 @@ export function statuszRoute({ now, startedMs, paths }: StatuszFacts): NonResour
   };
 }
 
-/** No flag is redacted, because secrets are only passed as file paths. */
+/** Returns the `/flagz` route. No flag is redacted, because secrets are only passed as file paths. */
 export function flagzRoute(flags: Readonly<Record<string, string>>): NonResourceRoute {
   const sorted = Object.entries(flags).toSorted(([a], [b]) => (a < b ? -1 : 1));
   const lines = sorted.map(([name, value]) => `${name}=${value}`);
@@ -61,7 +61,7 @@ export function flagzRoute(flags: Readonly<Record<string, string>>): NonResource
   };
 }
 
-/** The emulated minor version, such as `1.36`. */
+/** Returns the emulated minor version, such as `1.36`. */
 function emulated(version: string): string {
   return version.split('.', 2).join('.');
 }
@@ -70,7 +70,10 @@ function twoDigits(number: number): string {
   return String(number).padStart(2, '0');
 }
 
-/** Returns an object only if the client asks for its kind, because the format may change between versions. Otherwise returns text. */
+/**
+ * Builds a plain text response, or a JSON object if the `Accept` header explicitly requests its kind, because the object's format may
+ * change between versions.
+ */
 function answer(
   { headers }: ApiRequest,
   kind: 'Statusz' | 'Flagz',

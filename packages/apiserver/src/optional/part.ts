@@ -20,10 +20,10 @@ export interface OptionalPart<F = object> {
     authenticator: Authenticator,
     context: Context<F> & { readonly lookup: Lookup },
   ): Promise<void>;
-  /** A per-user check on writes that no flag can disable. */
+  /** Returns an admission plugin that checks writes per user and that no flag can disable. */
   guard?(context: Context<F> & { readonly lookup: Lookup; readonly authorizer: Authorizer }): AdmissionPlugin;
   /** An API group that is only served if this part's guard is installed. */
   readonly guardedGroup?: string;
-  /** Whether the pod's kubelet may ask for a token with this audience, because the volume needs one. */
+  /** Reports whether the volume needs a token with this audience, in which case the pod's kubelet may request one. */
   needsToken?(volume: Volume, pod: Pod, audience: string, lookup: Lookup): Promise<boolean>;
 }

@@ -28,7 +28,7 @@ interface Target {
   readonly port: string;
 }
 
-/** Parses `web`, `web:8080` or `https:web:8443`. Throws 400. */
+/** Parses `web`, `web:8080` or `https:web:8443`. Throws 400 if the target is invalid. */
 export function parseTarget(text: string, kind: string): Target {
   const parts = text.split(':');
   const [scheme = '', name = '', port = ''] = parts.length === 3 ? parts : ['', ...parts];
@@ -37,7 +37,7 @@ export function parseTarget(text: string, kind: string): Target {
   return { scheme: scheme === 'https' ? 'https' : 'http', name, port };
 }
 
-/** The pod, Service or node whose `…/proxy` is requested. Throws an ApiError if there is no backend. */
+/** Returns the backend for a `…/proxy` request to a pod, Service or node. Throws an ApiError if there is no backend. */
 export function backendOf({ info }: Call, deps: BackendDeps): Promise<Backend> {
   const target = parseTarget(info.name, info.resource.replace(/s$/, ''));
   if (info.resource === 'pods') return podBackend(info.namespace, target, deps);
@@ -83,7 +83,7 @@ async function serviceBackend(namespace: string, target: Target, deps: BackendDe
   );
 }
 
-/** The API server presents its client certificate to the node's kubelet port, but not to other ports. */
+/** Returns the backend for a node. The API server presents its client certificate to the kubelet port, but not to other ports. */
 function nodeBackend(
   { scheme, name, port }: Target,
   asked: string,
@@ -97,7 +97,10 @@ function nodeBackend(
   return throughTls(scheme, (signal) => dialAddress(kubelet.host, number, signal));
 }
 
-/** The certificates of pods and Services are not verified, because the API server does not know which ones to trust. */
+/**
+ * Wraps `dial` in TLS if the scheme is https. Pod and Service certificates are not verified, because the API server does not know which
+ * certificates to trust.
+ */
 function throughTls(scheme: 'http' | 'https', dial: Backend['connect']): Backend {
   if (scheme === 'http') return { connect: dial };
   return {

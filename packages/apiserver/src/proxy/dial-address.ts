@@ -5,7 +5,10 @@ import { type DeepReadonly, errors, type Pod } from '@kubelab/api';
 
 const CONNECT_TIMEOUT_MS = 10_000;
 
-/** Upstream rejects these addresses too, because they would expose services that are local to the API server's machine. */
+/**
+ * Loopback, link-local, multicast and unspecified addresses. Upstream rejects them too, because they would expose services that are local
+ * to the API server's machine.
+ */
 const FORBIDDEN_ADDRESS = /^(127\.|0\.|169\.254\.|22[4-9]\.|23\d\.|::1?$|fe[89ab].:|ff)/i;
 
 export async function dialAddress(host: string, port: number, signal: AbortSignal): Promise<Duplex> {

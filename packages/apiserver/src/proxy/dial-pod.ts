@@ -9,8 +9,8 @@ import { dialMember } from './dial-address.ts';
 export type DialPod = (pod: DeepReadonly<Pod>, port: number, signal: AbortSignal) => Promise<Duplex>;
 
 /**
- * Opens connections to pods. API servers have no route to them, so a connection is a port-forward by the pod's kubelet. Later errors are
- * reported by the stream.
+ * Returns a function that connects to pods. API servers have no route to pods, so each connection is port-forwarded through the pod's
+ * kubelet. Errors after connecting are emitted on the stream.
  */
 export function podDialer(deps: { readonly kubelets: KubeletClient; readonly lookup: Lookup }): DialPod {
   return async (pod, port, signal) => {

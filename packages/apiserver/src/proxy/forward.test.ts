@@ -103,7 +103,7 @@ const LINKS: [string, string][] = [
 for (const [html, want] of LINKS) {
   test(`links are rewritten to the proxy path where needed in ${html}`, async () => {
     assert.equal(rewriteLinks(html, '/p', 'lab'), want);
-    // The result must not depend on how the page is split.
+    // The result must not depend on how the HTML is split into chunks.
     assert.equal(
       await text(
         Readable.from(html.split('').map((one) => Buffer.from(one))).pipe(linkRewriter('/p', 'lab')),

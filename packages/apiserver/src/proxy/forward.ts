@@ -61,7 +61,8 @@ export async function forwardRequest(request: ApiRequest, backend: Backend): Pro
 async function* nothing(): AsyncGenerator<Uint8Array> {}
 
 /**
- * Node only frames a body automatically for POST, PUT and PATCH. With other methods, the backend would read the body as the next request.
+ * Returns the Content-Length or Transfer-Encoding header for the request body. Node only adds these automatically for POST, PUT and PATCH;
+ * with other methods, the backend would read the body as the next request.
  */
 function framingOf({ stream, headers }: ApiRequest): Record<string, string> {
   const length = headers['content-length'];
@@ -131,7 +132,7 @@ function endToEnd(headers: IncomingMessage['headers']): Record<string, string | 
   );
 }
 
-/** Returns undefined for an unsupported compression. */
+/** Returns the decompressed response body, or undefined if its Content-Encoding is not supported. */
 function decompressed(response: IncomingMessage): Readable | undefined {
   switch (response.headers['content-encoding'] ?? 'identity') {
     case 'identity':

@@ -34,12 +34,12 @@ const URL_ATTRIBUTES: Readonly<Record<string, readonly string[]>> = {
 const START_TAG = /<([a-zA-Z][a-zA-Z0-9]*)((?:\s|\/)(?:[^>"']|"[^"]*"|'[^']*')*)>/g;
 const WHOLE_TAG = /^<(?:[^>"']|"[^"]*"|'[^']*')*>/;
 const ATTRIBUTE = /([\w-]+)(\s*=\s*)(?:"([^"]*)"|'([^']*)'|([^\s"'>]+))/g;
-/** Longer tags are not changed. */
+/** Tags longer than this are not rewritten. */
 const TAG_LENGTH_MAX = 64 * 1024;
 
 /**
- * Converts an absolute path of the backend to one that leads through the proxy. Relative ones already do, and URLs of other hosts are not
- * changed.
+ * Rewrites an absolute path on the backend so that it goes through the proxy. Relative paths, which already do, and URLs on other hosts are
+ * returned unchanged.
  */
 export function proxiedUrl(url: string, prefix: string, host: string): string {
   const [, , authority, rest = ''] = /^(https?:)?\/\/([^/?#]*)(.*)$/i.exec(url) ?? [url, '', undefined, url];
@@ -67,7 +67,10 @@ export function rewriteLinks(html: string, prefix: string, host: string): string
   });
 }
 
-/** Rewrites a page while it is streamed. Latin-1 preserves every byte, whatever the page's encoding. */
+/**
+ * Returns a stream that rewrites the links in an HTML page. It decodes the page as Latin-1, which preserves every byte regardless of the
+ * actual encoding.
+ */
 export function linkRewriter(prefix: string, host: string): Transform {
   let pending = '';
   return new Transform({

@@ -13,7 +13,7 @@ export interface Allocator {
    * ApiError if no value is left.
    */
   allocate(object: KubeObject, old: KubeObject | undefined, avoid: ReadonlySet<string>): RelatedKeys;
-  /** The reservations that a deletion releases. */
+  /** Returns the reservations to release when the object is deleted. */
   release(object: KubeObject): RelatedKeys;
   /** Returns the error to report if the taken value was requested by the user. Returns undefined if another value can be tried. */
   refusal(object: KubeObject, taken: ClaimTakenError): Error | undefined;

@@ -56,13 +56,13 @@ export async function applyObject(call: Call, registry: Registry, patch: unknown
       const entry = await storeNew(call, registry, object, 'applied');
       return { kind: 'entry', code: 201, entry };
     } catch (error) {
-      // Another client has just created the object, so this is an update.
+      // AlreadyExists means that another client has just created the object, so retry as an update.
       if (!isStatus(error, 'AlreadyExists') || attempt > ATTEMPTS_MAX) throw error;
     }
   }
 }
 
-/** Uses the wording that deployment tools look for in the message. */
+/** Formats unknown fields as `field not declared in schema` errors, because deployment tools look for that wording. */
 function undeclared(unknown: readonly string[]): string {
   const lines = unknown.map((text) =>
     text.replace(/^unknown field "(.*)"$/s, '.$1: field not declared in schema'),

@@ -60,7 +60,7 @@ export function checkUnknown(
   for (const text of decoded.unknown) warnings.add(text);
 }
 
-/** `dryRun=All` means that nothing is stored. Any other value is an error, because the request must not write by mistake. */
+/** Reports whether `dryRun=All` is set. Throws for any other value, so that an intended dry run never writes by mistake. */
 export function isDryRun(values: readonly string[], optionsKind = 'CreateOptions'): boolean {
   const asked = values.filter((value) => value !== '');
   const wrong = asked.find((value) => value !== 'All');

@@ -9,7 +9,7 @@ export interface Call {
   readonly request: ApiRequest;
   readonly info: RequestInfo;
   readonly resource: ServedResource;
-  /** Undefined for the object itself. */
+  /** The requested subresource, or undefined if the request is for the object itself. */
   readonly subresource: ServedSubresource | undefined;
   readonly user: User;
   readonly query: URLSearchParams;

@@ -21,7 +21,7 @@ export interface Storage {
   readonly objects: Objects;
   /** Typed reads from the same cache. */
   readonly lookup: Lookup;
-  /** The resources that exist now, built-in and custom ones. */
+  /** The resources that are currently served, both built-in and custom. */
   readonly served: Served;
   readonly gated: GatedRules;
 }

@@ -55,7 +55,7 @@ export async function storeNew(
   const { objects, admission } = registry;
   const attributes = attributesOf(call, 'CREATE', object, undefined);
   const applied = takeManagedFields(object);
-  // This is called before admission, because fields that admission adds have no manager.
+  // Field managers are computed before admission, because fields that admission adds have no manager.
   const findManagers = () =>
     owners === 'applied' ? applied : trackCreate(resource, object, trackingOf(call, objects.clock));
   const store = attributes.isDryRun ? dryRunCreate : createCharged;
@@ -76,8 +76,8 @@ export async function storeNew(
 }
 
 /**
- * Rejects a new object that has a resourceVersion, except for 0, which kubeadm sends. Upstream does this check in its storage layer, so, as
- * there, the Status has no `reason` and a dry run skips the check.
+ * Rejects a new object that has a resourceVersion other than 0, which kubeadm sends. To match upstream, which checks this in its storage
+ * layer, the Status has no `reason` and a dry run skips the check.
  */
 function dropVersion({ metadata }: { metadata: Partial<KubeObject['metadata']> }, dryRun: boolean): void {
   if (!dryRun && Number(metadata.resourceVersion) > 0) {
@@ -124,7 +124,7 @@ function keyOf(resource: ServedResource, { metadata }: KubeObject): string {
   return resource.namespaced ? `${metadata.namespace}/${metadata.name}` : metadata.name;
 }
 
-/** A dry run fails whenever the real write would, but stores nothing. */
+/** Simulates a create: fails whenever the real write would, but stores nothing. */
 async function dryRunCreate(
   { objects, admission }: Registry,
   attributes: Attributes,
@@ -163,7 +163,7 @@ async function createCharged(
   }
 }
 
-/** `subresource` determines which differences from `old` are allowed. */
+/** Validates the object, and throws 422 if it is invalid. `subresource` determines which changes from `old` are allowed. */
 export function refuseInvalid(
   { gated, objects }: Registry,
   { resource, old, subresource, warn }: Attributes,
@@ -205,7 +205,10 @@ export function attributesOf(
 
 const OPTIONS_KINDS = { CREATE: 'CreateOptions', UPDATE: 'UpdateOptions', DELETE: 'DeleteOptions' };
 
-/** Converts the query to the options that webhooks get. A patch has CreateOptions or UpdateOptions, depending on what it does. */
+/**
+ * Converts the query to the options that are sent to webhooks. A patch uses CreateOptions or UpdateOptions, depending on whether it creates
+ * the object.
+ */
 function requestOptions(
   { query }: Call,
   operation: Attributes['operation'],
@@ -222,7 +225,10 @@ function requestOptions(
   return options;
 }
 
-/** Checks that the namespace in the object is that of the path. For a cluster-scoped object it is ignored, because many clients set one. */
+/**
+ * Checks that the object's namespace matches the request path. On a cluster-scoped object the namespace is dropped instead, because many
+ * clients set it.
+ */
 export function checkPlace(call: Call, object: KubeObject): void {
   const { metadata } = object;
   const { namespace } = call.info;
@@ -248,7 +254,10 @@ function giveIdentity({ objects }: Registry, { metadata }: KubeObject): void {
   metadata.creationTimestamp = rfc3339(objects.clock.now());
 }
 
-/** Adds the warnings about a valid object to the response: those of Kubernetes, then those about fields that kubelab does not implement. */
+/**
+ * Adds the warnings for a valid object to the response: first the standard Kubernetes warnings, then warnings about fields that kubelab
+ * does not implement.
+ */
 export function addWarnings(
   { resource, subresource, warnings }: Call,
   { gaps }: Registry,

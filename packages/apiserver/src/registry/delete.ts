@@ -41,7 +41,7 @@ export async function deleteObject(call: Call, registry: Registry): Promise<Outc
     kind: resource,
     uid: entry.object.metadata.uid,
   };
-  // The Status of a deletion has no code.
+  // Omit `code` from the Status that a deletion returns.
   const { code: _, ...status } = successStatus(details);
   return { kind: 'object', code: 200, object: status };
 }
@@ -130,7 +130,7 @@ export function checkPreconditions(
   const { name, uid, resourceVersion } = object.metadata;
   const refuse = (field: string, asked: string, found: string | undefined, why: string) => {
     const difference = `the ${field} in the precondition (${asked}) does not match the ${field} in record (${found})`;
-    // Upstream names the kind here, not the resource.
+    // Upstream's error message contains the kind, not the resource name.
     const kind = { group: resource.group, resource: resource.kind };
     return errors.conflict(kind, name, `${difference}. The object might have been ${why}`);
   };

@@ -37,7 +37,7 @@ export async function dispatch(call: Call, registry: Registry, handlers: Handler
     return handler(call);
   }
   const verbs = subresource === undefined ? resource.verbs : subresource.verbs;
-  // Objects can only be created at the collection's path, and only be changed at their own path.
+  // Creates must use the collection's path, and changes must use the object's path.
   const isWrongPath =
     subresource === undefined &&
     (((info.name === '') !== ON_COLLECTION.has(info.verb) && !MAY_SELECT.has(info.verb)) ||

@@ -3,7 +3,7 @@ import { errors, type FieldError, invalid, type KubeObject } from '@kubelab/api'
 import { allowsUnconditionalUpdate } from '@kubelab/api/server';
 import type { Call } from './call.ts';
 
-/** Throws ApiError 400 unless the object has the name in the path. */
+/** Throws ApiError 400 unless the object's name matches the name in the request path. */
 export function checkName({ info }: Pick<Call, 'info'>, name: string | undefined): void {
   if (!name) {
     const what = `the name of the object (${info.name} based on URL) was undeterminable`;
@@ -14,7 +14,10 @@ export function checkName({ info }: Pick<Call, 'info'>, name: string | undefined
   throw errors.badRequest(what);
 }
 
-/** An update without a resourceVersion (or with 0) is unconditional, which some kinds do not allow. */
+/**
+ * Fills in the stored resourceVersion if an update omits it or sets it to 0. Throws 422 instead if the kind does not allow such
+ * unconditional updates.
+ */
 export function settleVersion({ resource, info }: Call, { metadata }: KubeObject, old: KubeObject): void {
   if (metadata.resourceVersion && metadata.resourceVersion !== '0') return;
   if (!allowsUnconditionalUpdate(resource)) {
@@ -44,7 +47,7 @@ export function refuseDeletionMarks(
   if (problems.length > 0) throw errors.invalid(resource, info.name, problems);
 }
 
-/** The error message for an update that specifies a uid when the object no longer exists. */
+/** Returns the error message for an update that specifies a uid when the object no longer exists. */
 export function noSuchUid(uid: string): string {
   return `uid mismatch: the provided object specified uid ${uid}, and no existing object was found`;
 }

@@ -16,11 +16,11 @@ export class Lookup {
   }
 
   cache(type: BuiltIn | ServedResource): ResourceCache {
-    // Custom resources are not in the scheme, so the caller must have the served resource.
+    // Custom resources are not in the scheme, so for them the caller must pass the ServedResource.
     return this.#objects.of('storagePrefix' in type ? type : served(type));
   }
 
-  /** Read-only; undefined if the cache does not have the object. */
+  /** Returns the cached object, which must not be modified, or undefined if it is not in the cache. */
   get<T extends KubeObject>(type: ResourceType<T>, key: string): T | undefined {
     // The cast is safe, because a resource's cache only holds objects of that resource's type.
     return this.cache(type).get(key)?.object as T | undefined;
@@ -49,7 +49,7 @@ export class Lookup {
 
 type BuiltIn = Pick<ResourceType, 'group' | 'version' | 'resource'>;
 
-/** The served resource of a built-in type. It is cached, because admission looks it up many times in each request. */
+/** Returns the ServedResource for a built-in type. The result is memoized, because admission looks it up many times per request. */
 export const served = oncePer(
   (type: BuiltIn): ServedResource =>
     must(findResource(type.group, type.version, type.resource), type.resource),

@@ -43,10 +43,10 @@ export interface Amendment {
   readonly value: Uint8Array;
 }
 
-/** An amended key was changed concurrently, so the write must be recomputed. */
+/** Thrown if an amended key was changed concurrently, in which case the write must be recomputed. */
 export class AmendmentConflictError extends Error {}
 
-/** Combines both into one transaction. */
+/** Adds the amendments to `relatedKeys`, so that both are written in one transaction. */
 export function withAmendments(
   relatedKeys: RelatedKeys | undefined,
   amend: readonly Amendment[] | undefined,
@@ -55,7 +55,7 @@ export function withAmendments(
   return { claim: relatedKeys?.claim ?? [], release: relatedKeys?.release ?? [], amend };
 }
 
-/** Another object has claimed the key already. */
+/** Thrown if another object has already claimed the key. */
 export class ClaimTakenError extends Error {
   readonly key: string;
   constructor(key: string) {
@@ -130,7 +130,7 @@ export class Objects {
     return cache;
   }
 
-  /** Number of objects of each resource, by metric label. */
+  /** Returns the number of cached objects per resource, keyed by metric label. */
   counts(): Record<string, number> {
     const counts: Record<string, number> = {};
     for (const [prefix, cache] of this.#caches)
@@ -144,8 +144,8 @@ export class Objects {
   }
 
   /**
-   * Like `upToDate`, for callers that can continue with a stale cache. Returns true if the cache is newer than before. Only throws before
-   * the first load.
+   * Like `upToDate`, for callers that can continue with a stale cache. Returns true if the cache has advanced. Throws only if the cache has
+   * never been loaded.
    */
   async catchUp(): Promise<boolean> {
     if (!this.cache.isLoaded) throw new NotFreshError('not-synced');
@@ -209,7 +209,7 @@ export class Objects {
     }
   }
 
-  /** Stores all of the new objects, or none and returns false if one of them exists. */
+  /** Stores all of the new objects atomically. If any of them already exists, stores nothing and returns false. */
   async createAll(
     items: readonly {
       readonly resource: ServedResource;
@@ -229,9 +229,9 @@ export class Objects {
   }
 
   /**
-   * Reads the object, calls `decide` to get the change, and writes it only if the object has not changed in between; otherwise it retries.
-   * So `decide` may run several times. It gets undefined if the object does not exist. If it throws for a cached state, the object is read
-   * from etcd before the error is passed on.
+   * Reads the object, calls `decide` to compute the change, and writes the change if the object has not been modified in between. Otherwise
+   * it retries, so `decide` may run several times. `decide` receives undefined if the object does not exist. If `decide` throws for a
+   * cached object, the object is reread from etcd before the error is propagated.
    */
   update(resource: ServedResource, key: string, decide: Decide): Promise<Changed> {
     return this.updateFor({}, resource, key, decide);
@@ -328,7 +328,9 @@ export class Objects {
     return { current: found && entryOf(key, found, 'MODIFIED') };
   }
 
-  /** The entry of a successful write. The cache already has it if etcd's watch event arrived before the reply. */
+  /**
+   * Returns the cache entry for a successful write. The entry is already cached if etcd's watch event arrived before the write's response.
+   */
   #written(
     resource: ServedResource,
     key: string,
@@ -354,7 +356,7 @@ export class Objects {
   }
 }
 
-/** Throws ApiError 500 for a value that cannot be read, because no decision can be based on it. */
+/** Converts a stored value to a cache entry. Throws ApiError 500 if the value is unreadable, because no decision can be based on it. */
 function entryOf(key: string, stored: KeyValue, type: WatchEventType): CacheEntry {
   const kv = inOwnForm(stored);
   if (kv.unreadable !== undefined) throw settled(errors.internalError(kv.unreadable));
@@ -370,7 +372,7 @@ function alreadyExists(resource: ServedResource, key: string, existing: KeyValue
   return errors.alreadyExists(resource, nameOf(key), isBeingDeleted);
 }
 
-/** The object in the version of the request. */
+/** Converts the object to the requested API version. */
 async function viewOf(resource: ServedResource, current: CacheEntry): Promise<CacheEntry> {
   if (resource.conversion === undefined) return current;
   const view = await entryAs(resource, current);
@@ -385,7 +387,7 @@ export function isOutdated(entry: CacheEntry): boolean {
   return OUTDATED.has(entry);
 }
 
-/** An error that `decide` has thrown for a state from the cache. */
+/** Wraps an error that `decide` threw for a cached object. */
 class Refusal {
   readonly type = 'refusal';
   readonly error: unknown;

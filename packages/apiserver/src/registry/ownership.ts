@@ -15,7 +15,7 @@ export function takeManagedFields(object: KubeObject): ManagedFields {
   return managedFields;
 }
 
-/** A shallow copy with these managed fields; `undefined` keeps the stored ones. */
+/** Returns a shallow copy of the object with these managed fields. Pass `undefined` to retain the stored managed fields. */
 export function withManagedFields(object: KubeObject, managedFields: ManagedFields): KubeObject {
   if (managedFields === undefined) return object;
   return { ...object, metadata: { ...object.metadata, managedFields } };

@@ -9,7 +9,7 @@ import { type Call, keyOfCall } from './call.ts';
 import type { Objects } from './objects.ts';
 import { type Selection, selectionOf } from './selection.ts';
 
-/** Time that a reader waits for a revision that this server does not have yet. */
+/** How long a read waits for a revision that this server has not reached yet. */
 const FUTURE_VERSION_WAIT_MS = 3000;
 
 export async function getObject(call: Call, objects: Objects): Promise<CacheEntry> {
@@ -26,7 +26,7 @@ export function refuseUnreadable(reason: string | undefined): void {
   if (reason !== undefined) throw errors.internalError(reason);
 }
 
-/** Waits until the cache is as new as the rule requires. Throws 504 if that version does not arrive in time. */
+/** Waits until the cache is recent enough for the resourceVersion rule. Throws 504 if the cache does not reach that version in time. */
 export async function reach(objects: Objects, rule: VersionRule): Promise<void> {
   switch (rule.type) {
     case 'most-recent':

@@ -19,7 +19,7 @@ import { type Change, isOutdated, type RelatedKeys, settled, withAmendments } fr
 import { ownersAfterUpdate, takeManagedFields, trackingOf, withManagedFields } from './ownership.ts';
 import type { Registry } from './registry.ts';
 
-/** `applied`: the new object already contains its managed fields. */
+/** How a write's managed fields are tracked. `applied` means that the new object already contains them. */
 type Tracking = 'updated' | 'applied';
 
 /** Builds the new object. `old` is a copy of the stored object without managed fields, and `current` is its cache entry, which has them. */
@@ -123,13 +123,16 @@ function releaseOf(call: Call, registry: Registry, object: KubeObject): RelatedK
   return registry.allocators.find((candidate) => candidate.handles(call.resource))?.release(object);
 }
 
-/** Checks the resourceVersion first, because a client with a stale object must get a Conflict and retry, whatever else differs. */
+/**
+ * Checks the resourceVersion and uid preconditions. The resourceVersion comes first, because a client with a stale object must receive a
+ * Conflict and retry, whatever else differs.
+ */
 function checkPreconditions(call: Call, object: KubeObject, current: CacheEntry): void {
   const { resource, info } = call;
   const { resourceVersion, uid } = object.metadata;
   if (resourceVersion && resourceVersion !== String(current.revision)) {
     const refusal = errors.conflict(resource, info.name);
-    // Versions only increase, so one that is older than the cache's is certainly outdated.
+    // Resource versions only increase, so if the request's is older than the cached one, the conflict is final.
     throw Number(resourceVersion) < current.revision ? settled(refusal) : refusal;
   }
   // Upstream returns 422 for a patch. kubelab returns Conflict for patches too, which tells the client that the name now belongs to another

@@ -24,7 +24,7 @@ export interface Selection extends WatchFilter {
   readonly matchesView?: ((view: CacheEntry) => boolean) | undefined;
 }
 
-/** Throws ApiError 400 for selectors that are invalid or name an unknown field. */
+/** Builds a Selection from the label and field selectors. Throws ApiError 400 if a selector is invalid or references an unknown field. */
 export function selectionOf(
   resource: ServedResource,
   namespace: string,

@@ -9,7 +9,7 @@ import { checkName, noSuchUid, settleVersion } from './identity.ts';
 import type { Registry } from './registry.ts';
 import { replace } from './replace.ts';
 
-/** PUT of an object, its status or another subresource. */
+/** Handles a PUT of an object, its status or another subresource. */
 export async function updateObject(call: Call, registry: Registry): Promise<Outcome> {
   const body = await objectOfBody(call, call.resource);
   checkName(call, body.metadata.name);
@@ -28,7 +28,7 @@ export async function updateObject(call: Call, registry: Registry): Promise<Outc
   });
 }
 
-/** PATCH with a json, merge or strategic patch. */
+/** Handles a PATCH: a JSON patch, merge patch, strategic merge patch or server-side apply. */
 export async function patchObject(call: Call, registry: Registry): Promise<Outcome> {
   const patch = await patchOfBody(call);
   if (patch.kind === 'apply') return applyObject(call, registry, patch.value);

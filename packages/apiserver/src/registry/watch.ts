@@ -67,7 +67,7 @@ async function open(
   return watcher;
 }
 
-/** By default 30 to 60 minutes at random, so that clients do not reconnect all at the same time. */
+/** Returns the watch timeout. The default is a random 30 to 60 minutes, so that clients do not all reconnect at once. */
 function timeoutOf(options: ListOptions, { random }: Objects): number {
   const seconds = options.timeoutSeconds;
   if (seconds !== undefined && seconds > 0) return Math.min(seconds, WATCH_TIMEOUT_MAX_SECONDS) * 1000;

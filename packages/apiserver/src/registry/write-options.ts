@@ -10,7 +10,10 @@ const OPTIONS_OF_VERB: Readonly<Record<string, string>> = {
   patch: 'PatchOptions',
 };
 
-/** Throws ApiError 422. `contentType` distinguishes an apply from other patches. */
+/**
+ * Validates the query options of a write, and throws ApiError 422 if any are invalid. `contentType` distinguishes an apply from other
+ * patches.
+ */
 export function checkWriteOptions(
   verb: string,
   query: URLSearchParams,
@@ -29,7 +32,7 @@ export function checkWriteOptions(
 
 function patchProblems(query: URLSearchParams, contentType: string | undefined): FieldError[] {
   const isApply = (contentType ?? '').split(';', 1)[0]?.trim().toLowerCase() === APPLY_TYPE;
-  // The manager's name must be the same in the next apply, which a default cannot guarantee.
+  // An apply requires `fieldManager`, because later applies must use the same name, which a default cannot guarantee.
   if (isApply)
     return query.get('fieldManager') ? [] : [required('fieldManager', 'is required for apply patch')];
   return query.has('force') ? [forbidden('force', 'may not be specified for non-apply patch')] : [];

@@ -97,7 +97,7 @@ async function respondList(
   }
 }
 
-/** The JSON of a list is assembled from the bytes of its objects. */
+/** Builds a list's JSON by concatenating the already encoded bytes of its objects. */
 function listBytes(head: object, entries: readonly CacheEntry[], projection: Projection): Buffer | LargeBody {
   const { kind, apiVersion } = projection.resource;
   const parts: Uint8Array[] = [Buffer.from(`${JSON.stringify(head).slice(0, -1)},"items":[`)];
@@ -112,7 +112,10 @@ function listBytes(head: object, entries: readonly CacheEntry[], projection: Pro
   return bodyOfParts(parts);
 }
 
-/** Whether list items include their `kind`. As in upstream, only custom resources do, except in responses to kubelab's own components. */
+/**
+ * Reports whether list items include their `kind`. As in upstream, only custom resources do, but responses to kubelab's own components
+ * always include it.
+ */
 function hasTypedItems({ resource, omitsManagedFields }: Projection): boolean {
   return omitsManagedFields || resource.rules.isCustom === true;
 }
@@ -137,7 +140,7 @@ const LIST_END = Buffer.from(']}');
 
 function table(entries: readonly CacheEntry[], meta: ListMeta, projection: Projection): object {
   const includeObject = includeObjectOf(projection.query);
-  // If rows only contain metadata, managed fields are left out, because they would be most of the table.
+  // If rows contain only metadata, omit managed fields, because they would make up most of the table.
   const objects: KubeObject[] = entries.map((entry) =>
     includeObject === 'Object' ? objectFor(entry, projection) : entry.object,
   );
@@ -159,7 +162,7 @@ async function text(code: number, object: object, { output }: Projection): Promi
   return jsonBody(code, object, { contentType: typeFor(object, output) });
 }
 
-/** A Status is always sent as plain JSON, even if the client asked for a table or for metadata only. */
+/** Returns the response's Content-Type. A Status is always plain JSON, even if the client requested a Table or only metadata. */
 function typeFor(object: object, output: Negotiated): string {
   return 'kind' in object && object.kind === 'Status' ? 'application/json' : output.contentType;
 }

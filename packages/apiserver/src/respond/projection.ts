@@ -17,7 +17,7 @@ export function includeObjectOf(query: URLSearchParams): 'Metadata' | 'Object' |
   throw errors.badRequest(`unrecognized includeObject value: ${JSON.stringify(text.slice(0, 40))}`);
 }
 
-/** An object without its spec and status, for clients that only need the metadata. */
+/** Converts an object to PartialObjectMetadata, for clients that only need the metadata. */
 export function partialMetadata(object: KubeObject, version: string): object {
   return { kind: 'PartialObjectMetadata', apiVersion: `meta.k8s.io/${version}`, metadata: object.metadata };
 }

@@ -30,7 +30,7 @@ export function protobufEntry(entry: CacheEntry, projection: Projection): Buffer
   return protobufBody(typeOf(projection), messageOfItem(itemOf(entry, projection)));
 }
 
-/** As with JSON, the body is assembled from each object's encoded bytes. */
+/** Encodes a list as protobuf. As with JSON, the body is assembled from each object's encoded bytes. */
 export async function protobufList(
   entries: readonly CacheEntry[],
   meta: ListMeta,
@@ -50,7 +50,7 @@ function itemOf(entry: CacheEntry, { output, resource }: Projection): Buffer {
   return encodeProtobufItem('v1.PartialObjectMetadata', partialMetadata(entry.whole(), output.version));
 }
 
-/** The apiVersion and kind of the objects in a response. */
+/** Returns the apiVersion and kind of the objects in a response. */
 export function typeOf({ output, resource }: Projection): Pick<ResourceType, 'apiVersion' | 'kind'> {
   return output.as === 'metadata'
     ? { apiVersion: `meta.k8s.io/${output.version}`, kind: 'PartialObjectMetadata' }

@@ -3,8 +3,7 @@ import type { OutEvent } from '../cache/watcher.ts';
 import type { WatchResponse } from '../core/messages.ts';
 
 /**
- * Passes the events of a watch to `write` in batches, as fast as it accepts them, until the watch ends, its time is over, or the client
- * disconnects.
+ * Passes watch events to `write` in batches, as fast as `write` accepts them, until the watch ends or times out, or the client disconnects.
  */
 export async function pumpWatch(
   { watcher, timeoutMs }: WatchResponse,

@@ -5,7 +5,7 @@ import type { WatchEncoder } from '../core/messages.ts';
 import { includeObjectOf, partialMetadata, type Projection } from './projection.ts';
 import { protobufEntry, typeOf } from './protobuf.ts';
 
-/** The annotation of the bookmark after the initial events. */
+/** The annotation on the bookmark that marks the end of the initial events. */
 export const INITIAL_EVENTS_END = 'k8s.io/initial-events-end';
 
 type Bookmark = Extract<OutEvent, { type: 'BOOKMARK' }>;
@@ -14,7 +14,7 @@ type Change = Exclude<OutEvent, { type: 'ERROR' }>;
 /** Caches each event's encoded frames by format. An event is shared by all watches that see it, and is freed once they have all sent it. */
 const frames = new WeakMap<OutEvent, Map<string, Uint8Array>>();
 
-/** Creates the encoder for a watch. Errors are a Status, whatever the format of the objects. */
+/** Creates the encoder for a watch. Errors are always encoded as a Status, regardless of the requested object format. */
 export function watchEncoder(projection: Projection): WatchEncoder {
   const { format, as, version } = projection.output;
   const encoder = format === 'protobuf' ? protobufEncoder(projection) : jsonEncoder(projection);

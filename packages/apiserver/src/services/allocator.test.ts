@@ -113,7 +113,7 @@ test('node ports are allocated from the range until it is exhausted, and are rel
 });
 
 test('a dry run allocates nothing, but reports addresses that are already allocated', async () => {
-  // An address in the static band, which is not picked at random, so the Services above cannot have it.
+  // Use an address in the static band, which is not picked at random, so that the Services above cannot have taken it.
   const clusterIP = '10.96.0.9';
   const { json } = await api.ask(`POST ${PATH}?dryRun=All`, { body: service('dry', { clusterIP }) });
   assert.equal(json.spec.clusterIP, clusterIP);

@@ -21,7 +21,7 @@ export const IP_KEYS = '/registry/ranges/serviceips/';
 export const PORT_KEYS = '/registry/ranges/servicenodeports/';
 const HEADLESS = 'None';
 
-/** Name of the index by which the Services' cache finds the owner of a claim. */
+/** The name of the Service cache index that maps a claimed key to its Service. */
 const BY_CLAIM = 'claim';
 
 interface AllocatorDeps {
@@ -41,7 +41,7 @@ interface AllocatorDeps {
 export class ServiceAllocator implements Allocator {
   readonly #deps: AllocatorDeps;
 
-  /** Adds an index, so it must be created before the caches are loaded. */
+  /** Adds an index to the Service cache, so the allocator must be created before the caches are loaded. */
   constructor(deps: AllocatorDeps) {
     this.#deps = deps;
     deps.lookup.cache(Service).addIndex(BY_CLAIM, (object) => [...claimsOf((object as Service).spec)]);
@@ -113,7 +113,7 @@ export class ServiceAllocator implements Allocator {
   #pickAddress(family: IpFamily, avoid: ReadonlySet<string>): string {
     const address = this.#deps.ips.pick(
       family,
-      // An IPAddress with that name may have been created manually.
+      // Also skip an address whose IPAddress object was found to exist, because a user may have created it manually.
       (candidate) => this.#isTaken(ipKey(candidate), avoid) || avoid.has(ipAddressKey(candidate)),
       this.#deps.random,
     );
@@ -166,7 +166,7 @@ export class ServiceAllocator implements Allocator {
   }
 }
 
-/** The store keys for a Service's addresses and ports. */
+/** Returns the etcd keys that reserve a Service's cluster IPs and node ports. */
 export function claimsOf(spec: ServiceSpec): Set<string> {
   const keys = new Set<string>();
   const addresses = [spec.clusterIP, ...(spec.clusterIPs ?? [])];
@@ -180,7 +180,7 @@ export function claimValue({ metadata: { namespace, name, uid } }: Service): Buf
   return Buffer.from(JSON.stringify({ service: `${namespace}/${name}`, uid }));
 }
 
-/** Returns the same key for every spelling of an address. */
+/** Returns the etcd key for an IP address. The address is normalized, so all of its notations map to the same key. */
 function ipKey(address: string): string {
   const ip = parseIp(address);
   return IP_KEYS + (ip === undefined ? address : formatIp(ip));

@@ -24,7 +24,9 @@ export interface ServiceEndpoint {
 /** How long to wait for a direct connection to the endpoint before also trying to connect through its node. */
 const DIRECT_HEAD_START_MS = 100;
 
-/** Throws an Error that names what is missing: the Service, its port, or a ready endpoint. */
+/**
+ * Returns a ready endpoint for a Service port. Throws an Error that reports what is missing: the Service, the port, or a ready endpoint.
+ */
 export async function serviceEndpoint(
   service: { readonly namespace: string; readonly name: string; readonly port: number },
   { lookup, random }: { readonly lookup: Lookup; readonly random: Random },
@@ -52,7 +54,10 @@ export async function serviceEndpoint(
   return { host, port: picked.at, pod };
 }
 
-/** Tries to connect directly, and then also through the pod's node. The first connection is used. */
+/**
+ * Connects to an endpoint directly and, if that fails or is slow, also through the pod's node. Returns whichever connection is established
+ * first.
+ */
 export async function dialEndpoint(
   { host, port, pod }: ServiceEndpoint,
   signal: AbortSignal,
@@ -77,7 +82,7 @@ export async function dialEndpoint(
   return first;
 }
 
-/** The signal only aborts the connection attempt. It must not close a connection that is already established. */
+/** Opens a TCP connection. The signal only aborts the connection attempt, and must not close an established connection. */
 function tcp(host: string, port: number, signal: AbortSignal): Promise<Duplex> {
   return new Promise((resolve, reject) => {
     const socket = connect({ host, port, noDelay: true });

@@ -12,7 +12,7 @@ export function ipAddressKey(address: string): string {
   return KEYS + address;
 }
 
-/** The address in a key; undefined for other keys. */
+/** Extracts the IP address from an IPAddress object's etcd key. Returns undefined for other keys. */
 export function addressOfKey(key: string): string | undefined {
   return key.startsWith(KEYS) ? key.slice(KEYS.length) : undefined;
 }
@@ -20,7 +20,7 @@ export function addressOfKey(key: string): string | undefined {
 const MANAGED_BY = 'ipaddress.kubernetes.io/managed-by';
 const ALLOCATOR = 'ipallocator.k8s.io';
 
-/** Whether the object was made for a Service, and not by a user. */
+/** Reports whether an IPAddress with these labels was created by the Service allocator rather than by a user. */
 export function isAllocated(labels: Readonly<Record<string, string>> | undefined): boolean {
   return labels?.[MANAGED_BY] === ALLOCATOR;
 }
@@ -30,7 +30,7 @@ interface Deps {
   readonly random: Random;
 }
 
-/** The object to store in the transaction that assigns the address to the Service. */
+/** Returns the etcd key and value of the IPAddress object, to be stored in the transaction that assigns the address to the Service. */
 export function ipAddressOf(
   service: Service,
   address: string,

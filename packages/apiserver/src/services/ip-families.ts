@@ -51,7 +51,10 @@ export function settleFamilies(
   return [];
 }
 
-/** A PreferDualStack Service keeps its families if the cluster's families change, until the Service itself is changed. */
+/**
+ * Reports whether a PreferDualStack Service should retain its IP families. It retains them even if the cluster's families change, until the
+ * Service itself is changed.
+ */
 function isPreferenceKept({ spec }: Service, old: Service | undefined): boolean {
   return (
     old !== undefined &&
@@ -63,7 +66,7 @@ function isPreferenceKept({ spec }: Service, old: Service | undefined): boolean 
   );
 }
 
-/** Changing to `SingleStack` releases the secondary IP and family. No other change may remove them. */
+/** Releases the secondary IP and family when a Service changes to `SingleStack`. Returns errors if any other update removes them. */
 function settleReduction({ spec }: Service, { spec: old }: Service): FieldError[] {
   if (spec.ipFamilyPolicy === 'SingleStack') {
     if (semanticEqual(old.clusterIPs, spec.clusterIPs)) spec.clusterIPs = spec.clusterIPs?.slice(0, 1);

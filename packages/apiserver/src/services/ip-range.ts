@@ -16,13 +16,13 @@ const PICKED_MAX = 2 ** 31;
 const SMALLEST_BITS = 3;
 const LARGEST_BITS: Readonly<Record<IpFamily, number>> = { IPv4: 24, IPv6: 64 };
 
-/** A network that Services get their addresses from. */
+/** A CIDR range from which Service IPs are allocated. */
 export class IpRange {
   readonly family: IpFamily;
   readonly text: string;
   readonly #network: IpNetwork;
 
-  /** Throws Error if the text is not a network, or if the network is too small or too large. */
+  /** Throws an Error if `cidr` is not a valid CIDR, or if the range is too small or too large. */
   constructor(cidr: string) {
     const network = parseNetwork(cidr);
     const hostBits = network === undefined ? 0 : (network.family === 'IPv4' ? 32 : 128) - network.prefixBits;
@@ -35,7 +35,7 @@ export class IpRange {
     this.text = formatNetwork(network);
   }
 
-  /** The address of the Service `kubernetes`. */
+  /** The first usable address, which is the cluster IP of the `kubernetes` Service. */
   get first(): string {
     return addressAt(this.#network, 1);
   }
@@ -48,8 +48,8 @@ export class IpRange {
   }
 
   /**
-   * A random free address, first from the upper part. The lower part is reserved for users who choose addresses themselves (upstream:
-   * static and dynamic band). Undefined if none is left.
+   * Returns a random free address, or undefined if none is left. Prefers the upper part of the range (upstream's dynamic band), because the
+   * lower part (the static band) is reserved for users who choose their own addresses.
    */
   pick(isTaken: (address: string) => boolean, random: Random): string | undefined {
     const size = Math.min(Number(networkSize(this.#network)), PICKED_MAX);

@@ -27,7 +27,7 @@ export class PortRange {
   }
 }
 
-/** Returns the first free one of `count` candidates, starting at a random position. */
+/** Scans `count` candidates, starting at a random position, and returns the first that is free. */
 export function firstFree<T>(
   count: number,
   at: (index: number) => T,

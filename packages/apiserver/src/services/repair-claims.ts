@@ -5,8 +5,9 @@ import { prefixEnd, type Store } from '../store/store.ts';
 import { claimsOf, claimValue, IP_KEYS, PORT_KEYS } from './allocator.ts';
 
 /**
- * Restores SVC-1 in an etcd that upstream's API server has used, because upstream does not write kubelab's keys for IPs and ports. Missing
- * keys are created, and those without a Service are deleted. A key or Service that changes concurrently is skipped.
+ * Restores SVC-1 (each cluster IP and node port belongs to one Service) in an etcd that upstream's API server has used, because upstream
+ * does not write kubelab's reservation keys. Creates missing keys, and deletes keys that have no Service. Skips any key or Service that
+ * changes concurrently.
  */
 export async function repairClaims(store: Store, objects: Objects): Promise<void> {
   const ranges = await Promise.all(

@@ -9,11 +9,11 @@ import { IpRange } from './ip-range.ts';
  * and not being deleted.
  */
 export class ServiceRanges {
-  /** The first one is the default for Services. */
+  /** The ranges from `--service-cluster-ip-range`. The first is the default for Services. */
   readonly own: readonly IpRange[];
   readonly #lookup: Lookup;
 
-  /** `text` is `--service-cluster-ip-range`. Throws Error when it is not one or two ranges of different families. */
+  /** `text` is the value of `--service-cluster-ip-range`. Throws an Error unless it contains a single range, or one range per IP family. */
   constructor(text: string, lookup: Lookup) {
     this.own = splitList(text).map((cidr) => new IpRange(cidr));
     if (this.own.length === 0 || this.own.length > 2 || this.own[0]?.family === this.own[1]?.family)
@@ -29,7 +29,7 @@ export class ServiceRanges {
     return this.#all().some((range) => range.contains(address));
   }
 
-  /** The ranges of a family as text, for messages. */
+  /** Formats an IP family's ranges for use in messages. */
   describe(family: IpFamily): string {
     return this.#all(family)
       .map(({ text }) => text)
@@ -55,7 +55,10 @@ export class ServiceRanges {
   }
 }
 
-/** Cached objects never change, so the result is memoized. Ranges that are too large or too small to allocate from are skipped. */
+/**
+ * Parses a ServiceCIDR's ranges, skipping any that are too large or too small to allocate from. The result is memoized, because cached
+ * objects never change.
+ */
 const rangesOf = oncePer(({ spec }: ServiceCIDR) =>
   (spec?.cidrs ?? []).flatMap((cidr) => attempt(() => new IpRange(cidr)) ?? []),
 );

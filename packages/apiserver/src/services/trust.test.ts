@@ -53,7 +53,7 @@ suite('certificate verification for webhooks and aggregated servers', () => {
     assert.match(await verdict(pair, other.cert), /^UNABLE_TO_/);
   });
 
-  test('a common name does not replace a subjectAltName', async () => {
+  test('a certificate with a Common Name but no subjectAltName is rejected', async () => {
     assert.equal(
       await verdict(await issue('guard.ops.svc'), ca.cert),
       'certificate relies on legacy Common Name field, use SANs instead',

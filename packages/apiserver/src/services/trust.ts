@@ -19,14 +19,14 @@ import { certificatesIn } from '../http/peer.ts';
 const SELF_SIGNED = 'DEPTH_ZERO_SELF_SIGNED_CERT';
 const HANDSHAKE_TIMEOUT_MS = 10_000;
 
-/** Resolves with a connection whose server has proved its identity, unless `rejectUnauthorized` is false. */
+/** Opens a TLS connection and verifies the server's certificate, unless `rejectUnauthorized` is false. */
 export function connectTrusted(options: ConnectionOptions, nowMs: () => number): Promise<TLSSocket> {
   return new Promise((resolve, reject) => {
     const socket = connect({
       ...options,
       rejectUnauthorized: false,
       allowPartialTrustChain: true,
-      // `refusal` checks the name.
+      // Skip Node's host name check, because `refusal` performs it.
       checkServerIdentity: () => undefined,
     });
     socket.setTimeout(HANDSHAKE_TIMEOUT_MS, () =>
@@ -43,7 +43,7 @@ export function connectTrusted(options: ConnectionOptions, nowMs: () => number):
   });
 }
 
-/** Returns the reason for which the server is not trusted, with OpenSSL's code. */
+/** Returns an error if the server's certificate is untrusted (with OpenSSL's error code) or does not match the host name. */
 function refusal(socket: TLSSocket, options: ConnectionOptions, nowMs: number): Error | undefined {
   const { authorized, authorizationError: code } = socket;
   const failed = authorized ? undefined : String(code);

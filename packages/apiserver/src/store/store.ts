@@ -5,7 +5,7 @@ export interface Store {
   /** Grants a lease for `ttlSeconds`. Keys that were written with its id are deleted when it expires. */
   leaseGrant(ttlSeconds: number): Promise<LeaseId>;
   compact(revision: number): Promise<void>;
-  /** Calls the handlers in order of revision, and continues after lost connections. */
+  /** Starts a watch that calls the handlers in revision order, and resumes after a lost connection. */
   watch(request: StoreWatchRequest, handlers: StoreWatchHandlers): StoreWatch;
   close(): void;
   /** False while a KMS plugin is unavailable. */
@@ -85,13 +85,13 @@ export type StoreEvent =
   | { readonly type: 'delete'; readonly key: string; readonly modRevision: number };
 
 export interface StoreWatchHandlers {
-  /** All events of a revision are in one call. `revision` is the newest revision of the store at that time. */
+  /** Receives watch events. All events of one revision arrive in the same call. `revision` is the store's latest revision at that time. */
   onEvents(events: readonly StoreEvent[], revision: number): void;
-  /** All events up to `revision` were delivered. */
+  /** Called when all events up to `revision` have been delivered. */
   onProgress(revision: number): void;
-  /** The watch has reached a member of the store, for the first time or again. That member is at `revision`. */
+  /** Called when the watch connects or reconnects to an etcd member. `revision` is that member's current revision. */
   onConnected?(revision: number): void;
-  /** The watch cannot continue, because its start was compacted or it was rejected. */
+  /** Called when the watch cannot continue, because its start revision was compacted or the watch was rejected. */
   onClosed(reason: 'compacted' | 'failed', error?: Error): void;
 }
 
@@ -101,7 +101,7 @@ export interface StoreWatch {
   close(): void;
 }
 
-/** A failed call. With the reason `unavailable` it certainly had no effect; with `unknown` it may have had one. */
+/** An error from a store call. If `kind` is `unavailable`, the call had no effect; if it is `unknown`, the call may have taken effect. */
 export class StoreError extends Error {
   readonly kind: 'unavailable' | 'unknown' | 'compacted' | 'future-revision' | 'refused';
   constructor(kind: StoreError['kind'], message: string, options?: ErrorOptions) {
@@ -111,7 +111,7 @@ export class StoreError extends Error {
   }
 }
 
-/** The first key after all keys with this prefix. */
+/** Returns the range end for a prefix: the first key that sorts after all keys with this prefix. */
 export function prefixEnd(prefix: string): string {
   const last = prefix.charCodeAt(prefix.length - 1);
   return prefix.slice(0, -1) + String.fromCharCode(last + 1);

@@ -16,7 +16,7 @@ import { attributesOf } from '../registry/create.ts';
 import type { Registry } from '../registry/registry.ts';
 import { served } from '../registry/lookup.ts';
 
-/** POST pods/x/binding, or bindings: assigns a node to a pod, which is only possible once. */
+/** Handles POST to pods/x/binding or to bindings: assigns a pod to a node. A pod can only be bound once. */
 export async function bindPod(call: Call, registry: Registry): Promise<Outcome> {
   const { objects, admission } = registry;
   const binding = await bodyAs<Binding & KubeObject>(call, 'Binding');
@@ -44,7 +44,7 @@ export async function bindPod(call: Call, registry: Registry): Promise<Outcome> 
     if (binding.metadata?.labels)
       pod.metadata.labels = { ...binding.metadata.labels, ...pod.metadata.labels };
     const condition = { type: 'PodScheduled', status: 'True' };
-    // The nominated node is no longer relevant.
+    // Clear `nominatedNodeName`, which is irrelevant once the pod is bound.
     const { nominatedNodeName: _, ...status } = pod.status ?? {};
     pod.status = {
       ...status,

@@ -30,7 +30,7 @@ const DISRUPTED_PODS_MAX = 2000;
 const RETRY_SECONDS = 10;
 const VIOLATION = "Cannot evict pod as it would violate the pod's disruption budget.";
 
-/** POST pods/x/eviction: a deletion that respects the pod's disruption budgets. */
+/** Handles POST pods/x/eviction: deletes the pod if its PodDisruptionBudgets allow it. */
 export async function evictPod(call: Call, registry: Registry, lookup: Lookup): Promise<Outcome> {
   const eviction = await bodyAs<Eviction & KubeObject>(call, 'Eviction');
   const { namespace, name } = call.info;
@@ -146,7 +146,7 @@ function unreadyMayGo({ spec, status }: PodDisruptionBudget): boolean {
 
 const SPENT = { type: 'DisruptionAllowed', status: 'False', reason: 'InsufficientPods', message: '' };
 
-/** Uses one allowed disruption of the budget before the pod is deleted. Throws 429 if none is left. */
+/** Decrements the budget's `disruptionsAllowed` before the pod is deleted. Throws 429 if no disruption is allowed. */
 async function spend(
   budget: PodDisruptionBudget,
   pod: Pod,

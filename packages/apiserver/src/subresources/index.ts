@@ -21,7 +21,9 @@ const PROXIED = ['nodes', 'pods', 'services'];
 const PROXY_VERBS = ['get', 'create', 'update', 'patch', 'delete', 'options'];
 const UPGRADED = ['exec', 'attach', 'portforward'];
 
-/** Subresources with their own logic. The others (status, finalize, approval, …) are views of the object. */
+/**
+ * Returns the handlers for subresources that need special logic. The others (status, finalize, approval, …) are just views of the object.
+ */
 export function subresourceHandlers(deps: SubresourceDeps): Handlers {
   const { registry, lookup, kubelets, clock } = deps;
   const scale = {

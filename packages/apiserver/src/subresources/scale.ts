@@ -56,7 +56,7 @@ export async function patchScale(call: Call, registry: Registry): Promise<Outcom
   });
 }
 
-/** Applying a Scale is treated as applying the parent object with only its replicas. */
+/** Handles server-side apply of a Scale by applying a parent object that sets only the replica count. */
 async function applyScale(call: Call, registry: Registry, patch: unknown): Promise<Outcome> {
   const { apiVersion, kind, spec } = (patch ?? {}) as Partial<Scale & KubeObject>;
   if (apiVersion !== 'autoscaling/v1' || kind !== 'Scale') {
@@ -82,7 +82,7 @@ async function applyScale(call: Call, registry: Registry, patch: unknown): Promi
   return answer(entry, resource);
 }
 
-/** Passes the Scale to webhooks and policies. */
+/** Returns a registry whose admission webhooks and policies receive the Scale instead of the parent object. */
 function withScaleAdmission(registry: Registry, resource: ServedResource): Registry {
   const view = {
     scaleOf: (object: KubeObject) => scaleOf(object, resource),
@@ -144,7 +144,7 @@ function scaleOf(object: KubeObject, resource: ServedResource): Scale {
   };
 }
 
-/** Patches need the schema of their target, but Scale is not a resource itself. */
+/** Returns a stand-in ServedResource for Scale, because patching needs the target's schema and Scale is not a resource itself. */
 function scaleResource(): ServedResource {
   return {
     ...served(Deployment),

@@ -35,7 +35,7 @@ export interface TokenDeps {
   readonly flags: ApiServerFlags;
 }
 
-/** POST serviceaccounts/x/token: a token for the account, optionally bound to a pod, secret or node. */
+/** Handles POST serviceaccounts/x/token: issues a service account token, optionally bound to a pod, Secret or node. */
 export async function createToken(call: Call, deps: TokenDeps): Promise<Outcome> {
   const request = await bodyAs<TokenRequest & KubeObject>(call, 'TokenRequest');
   const { namespace, name } = call.info;

@@ -47,7 +47,7 @@ const PATCHES = [
 
 const pick = <T>(random: Rng, list: readonly T[]): T => list[random(list.length)] as T;
 
-/** A valid object in which some fields, at any depth, have other values that the schema allows. */
+/** Returns a valid sample object with a few fields, at any depth, set to random values that the schema allows. */
 function nearlyValid(resource: ServedResource, random: Rng): Fields {
   const sample = SAMPLES[qualifiedResource(resource)] ?? {};
   const object = structuredClone({ metadata: { name: pick(random, NAMES) }, ...sample }) as Fields;
@@ -119,7 +119,7 @@ export async function sendGenerated(options: {
   readonly seed: number;
   readonly count: number;
 }): Promise<void> {
-  // No controller writes the status of quotas here, so a fast clock shortens the wait for it.
+  // No controller writes ResourceQuota status in this test, so use a fast clock to shorten the wait for that status.
   const api = await Harness.start({ clock: { ...realClock, monotonic: () => realClock.monotonic() * 50 } });
   await api.make('/api/v1/namespaces/default/serviceaccounts', { metadata: { name: 'default' } });
   const random = randomFrom(options.seed);

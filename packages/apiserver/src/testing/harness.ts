@@ -120,7 +120,7 @@ export class Harness {
     return this.server.pipeline.handle(this.request(line, asked, signal));
   }
 
-  /** Makes a request as a listener would. */
+  /** Builds an ApiRequest as a listener would. */
   request(line: string, asked: Asked = {}, signal: AbortSignal = new AbortController().signal): ApiRequest {
     const [method = 'GET', url = '/'] = line.split(/ (.*)/s);
     const mark = url.indexOf('?');

@@ -228,7 +228,7 @@ export async function kubectlVersions(wanted: readonly string[]): Promise<string
   return wanted.filter((version) => names.includes(`kubectl.${version}`));
 }
 
-/** Certificates of a CA that the lab does not trust. */
+/** Issues a client certificate from a CA that the lab does not trust. */
 export async function foreignCertificate(
   commonName: string,
   organizations: readonly string[],

@@ -39,7 +39,7 @@ export class MemoryStore implements Store {
   readonly #changes: Change[] = [];
   readonly #watches = new Set<MemoryWatch>();
   #leaseCount = 0;
-  /** Watch events that wait while `heldBack` is set. */
+  /** Watch events that are queued while `heldBack` is set. */
   #pending: (() => void)[] = [];
   #heldBack = false;
 
@@ -94,7 +94,7 @@ export class MemoryStore implements Store {
     return {
       requestProgress: () =>
         this.#soon(() => {
-          // Delivers waiting events first, because a progress notice never overtakes an event.
+          // Deliver pending events first, because a progress notification must never overtake an event.
           this.#deliver(watch);
           if (this.#watches.has(watch)) handlers.onProgress(this.revision);
         }),
@@ -118,7 +118,7 @@ export class MemoryStore implements Store {
     for (const watch of this.#watches) this.#end(watch);
   }
 
-  /** While this is set, watch events and progress notices are not delivered, so that the cache falls behind. */
+  /** Pauses or resumes the delivery of watch events and progress notifications. Pausing makes the cache fall behind. */
   holdBack(held: boolean): void {
     this.#heldBack = held;
     if (held) return;

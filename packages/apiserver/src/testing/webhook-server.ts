@@ -82,7 +82,7 @@ export class WebhookServer {
   }
 }
 
-/** The response of a mutating webhook. */
+/** Builds a mutating webhook's response that contains these JSON Patch operations. */
 export function patch(...operations: object[]): object {
   const encoded = Buffer.from(JSON.stringify(operations)).toString('base64');
   return { allowed: true, patchType: 'JSONPatch', patch: encoded };

@@ -20,12 +20,12 @@ import type { TraceRing } from './ring.ts';
 
 const WRITES = new Set(['create', 'update', 'patch', 'delete', 'deletecollection']);
 const LEFT_OUT = new Set(['coordination.k8s.io/leases', '/events', 'events.k8s.io/events']);
-/** Controllers routinely get these codes when their cache is stale. */
+/** Status codes that controllers routinely receive when their cache is stale. */
 const ROUTINE_ERROR_CODES = new Set([404, 409]);
 
 /**
- * Writes are traced, and so are REST watches of custom resources, which probably come from operators.
- * TRACE-3: Leases and Events are not traced, because they would push all other steps out of the ring.
+ * Reports whether to trace a request. Writes are traced, and so are REST watches of custom resources, which probably come from operators.
+ * TRACE-3: Leases and Events are not traced, because they would push all other steps out of the ring buffer.
  */
 export function isTraced(
   { verb, group, resource }: RequestInfo,
@@ -98,7 +98,7 @@ export class RequestTracer {
     };
   }
 
-  /** Operators send no trace header, so record each change after `revision` when it is delivered to their watch. */
+  /** Wraps a watch's event source to record each change after `revision` as it is delivered, because operators send no trace header. */
   watching(resource: ServedResource, source: EventSource, revision: number): EventSource {
     const { user, request } = this.#of;
     const watcher = `${user.name} ${agentOf(request)} ${resource.storagePrefix}`;
@@ -181,7 +181,10 @@ function tenths(ms: number): number {
   return Math.round(ms * 10) / 10;
 }
 
-/** A short summary of an object's state after a write, to tell the steps of a trace apart. It contains no user-supplied text. */
+/**
+ * Returns a short summary of an object's state after a write, to distinguish the steps of a trace. The summary contains no user-supplied
+ * text.
+ */
 function stateSummary(
   group: string,
   resource: string,

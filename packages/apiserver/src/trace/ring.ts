@@ -35,7 +35,10 @@ export class TraceRing {
     }
   }
 
-  /** Whether this revision is new to the watcher. A program with many watches gets only one step per revision. */
+  /**
+   * Reports whether this revision is new to the watcher, and marks it as seen, so that a program with many watches records only one step
+   * per revision.
+   */
   isNewTo(watcher: string, revision: number): boolean {
     if (revision <= (this.#sent.get(watcher) ?? 0)) return false;
     if (this.#sent.size >= WATCHERS_MAX) this.#sent.clear();

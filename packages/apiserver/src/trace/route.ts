@@ -10,7 +10,10 @@ import type { TraceRing } from './ring.ts';
 
 const SERVICES = { group: '', resource: 'services', kind: 'Service' } as const;
 
-/** `/debug/traces`. Readers need the `get` permission on this path. kube-proxy needs `post`, because its work results in no API write. */
+/**
+ * Returns the `/debug/traces` route. Readers need the `get` permission on this path. kube-proxy needs `post` to report its work, which
+ * results in no API write.
+ */
 export function traceRoute(ring: TraceRing, authorizer: Authorizer, clock: Clock): NonResourceRoute {
   return {
     path: TRACES_PATH,
@@ -31,7 +34,7 @@ export function traceRoute(ring: TraceRing, authorizer: Authorizer, clock: Clock
     },
   };
 
-  /** TRACE-4: a reader gets only the steps about objects that it may list. */
+  /** TRACE-4: returns only the steps for objects that the user is allowed to list. */
   async function read(since: string, user: User): Promise<TraceRingPart> {
     const { steps: all, cursor } = ring.since(since);
     const verdicts = new Map<string, boolean>();

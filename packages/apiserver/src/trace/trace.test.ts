@@ -66,7 +66,7 @@ suite("the API server's trace ring", () => {
     );
   });
 
-  test('a write that changes only labels or annotations is marked', async () => {
+  test('the trace records whether a write changed only labels or annotations', async () => {
     const metadata = { name: 'noted', annotations: { a: '1' } };
     await api.make(MAPS, { metadata: { name: 'noted' } });
     const steps = await stepsOf(async () => {
@@ -80,7 +80,7 @@ suite("the API server's trace ring", () => {
     );
   });
 
-  test('a rejected request with a trace header is recorded without its message', async () => {
+  test('a rejected request with a trace header is traced without the error message', async () => {
     const body = { metadata: { name: 'bad' }, data: { 'no key': 'secret' } };
     const steps = await stepsOf(async () => {
       await api.ask(`POST ${MAPS}`, { body });

@@ -11,7 +11,7 @@ export interface Gap {
   readonly fields: readonly string[];
   /** Set if only some values of the field are unimplemented. The condition must not match the field's default value. */
   readonly when?: Condition;
-  /** What happens instead. */
+  /** What happens instead of the field's normal effect. */
   readonly instead: string;
   /** The reason of the Event or pod status that also reports the unimplemented field to the user. */
   readonly event?: string;
@@ -24,7 +24,7 @@ export interface Gap {
 export interface Condition {
   /** The text that follows "kubelab does not implement this field". */
   readonly text: string;
-  /** `parent` is the object that has the field. */
+  /** Reports whether this value of the field is unimplemented. `parent` is the object that contains the field. */
   matches(value: unknown, parent: Readonly<Record<string, unknown>>): boolean;
 }
 

@@ -14,7 +14,7 @@ const containers = [{ name: 'c', image: 'c' }];
 const hugePages = { name: 'pages', emptyDir: { medium: 'HugePages' } };
 const windows = { windowsOptions: { runAsUserName: 'a' } };
 
-/** The paths of the fields that a successful request reports as not implemented. */
+/** Sends a request that must succeed, and returns the field paths that its warnings report as not implemented. */
 async function gaps(line: string, body: object, type?: string, server = api): Promise<string[]> {
   const { code, text, warnings } = await server.ask(line, { body, ...(type && { type }) });
   equal(code < 300, true, text);
@@ -52,7 +52,7 @@ test('there is no warning for a field that some nodes support, or for one that t
   deepEqual(await dryRun(PODS, { spec }), []);
 });
 
-test('a condition can depend on the other fields of the object', async () => {
+test("whether a field causes a warning can depend on the object's other fields", async () => {
   const classes = '/apis/storage.k8s.io/v1/storageclasses';
   const parameters = { type: 'ssd' };
   deepEqual(await dryRun(classes, { provisioner: 'node.storage.kubelab.dev', parameters }), ['parameters']);

@@ -1,4 +1,4 @@
-/** Finds the fields of an object that kubelab does not implement. It visits only the parts of the object in which a gap can occur. */
+/** Finds the fields of an object that kubelab does not implement. Visits only the parts of the object that can contain such a field. */
 import { type KubeObject, semanticEqual } from '@kubelab/api';
 import { definitionOf, everyResource, type Field, type ServedResource } from '@kubelab/api/server';
 import type { FeatureGates } from '@kubelab/component-base/feature-gates';
@@ -33,7 +33,7 @@ export class GapWarnings {
     );
   }
 
-  /** An update warns only about the fields that it sets or changes. */
+  /** Returns warnings for the object's unimplemented fields. An update only warns about the fields that it sets or changes. */
   of(resource: ServedResource, object: KubeObject, old?: KubeObject): string[] {
     if (!BUILT_IN.has(resource.schema)) return [];
     const plan = this.#kinds.get(resource.schema) ?? this.#planFor(storedVersionOf(resource).schema);
@@ -84,7 +84,10 @@ function collect(plan: Plan, object: object, prefix: string, found: Map<string, 
   }
 }
 
-/** Charts often write `windowsOptions: {}` or `mountOptions: []`, which have no effect. */
+/**
+ * Reports whether a value is an empty string, object or list. Helm charts often set `windowsOptions: {}` or `mountOptions: []`, which have
+ * no effect.
+ */
 function isEmpty(value: unknown): boolean {
   return value === '' || (typeof value === 'object' && Object.keys(value as object).length === 0);
 }

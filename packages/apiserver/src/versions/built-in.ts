@@ -41,7 +41,7 @@ export function withStoredVersions(enabled: readonly ServedResource[]): readonly
   });
 }
 
-/** Converts an object of any version of a built-in kind. */
+/** Converts an object of a built-in kind from any version to the storage version. */
 export function toStoredVersion(resource: ServedResource, object: KubeObject): KubeObject {
   const stored = storedVersionOf(resource);
   return stored === resource ? object : conversionOf(resource, stored).toStored(object);
@@ -66,7 +66,7 @@ export function storedVersionOf(resource: ServedResource): ServedResource {
 const isSameResource = (a: ServedResource, b: ServedResource): boolean =>
   a.group === b.group && a.resource === b.resource;
 
-/** The conversion between versions that differ only in name. */
+/** Returns the conversion between two versions that differ only in name. */
 function sameShape(resource: ServedResource, stored: ServedResource): Conversion {
   const named = (to: ServedResource, object: KubeObject): KubeObject => ({
     ...(conform(to.schema, object).object as unknown as KubeObject),
@@ -85,7 +85,7 @@ function versionConversion(conversion: Conversion, storedApiVersion: string): Ve
   };
 }
 
-/** The kind's rules for this version. Rules that inspect objects are applied after converting to the stored version. */
+/** Returns the kind's rules for this version. Rules that inspect objects are applied after converting to the storage version. */
 function rulesThrough({ rules }: ServedResource, stored: ServedResource, conversion: Conversion): KindRules {
   const toStored = (object: KubeObject): KubeObject => conversion.toStored(structuredClone(object));
   /** Converts the object to the storage version, applies `change`, and converts the result back in place. */

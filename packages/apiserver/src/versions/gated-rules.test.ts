@@ -41,7 +41,7 @@ async function start(t: { after(end: () => Promise<void>): void }, featureGates:
   return api;
 }
 
-test('fields of a disabled gate are dropped, unless the object already has them', async (t) => {
+test('fields behind a disabled feature gate are dropped, unless the stored object already has them', async (t) => {
   const api = await start(t, ['HostnameOverride=false']);
   const made = await api.make(sets, statefulSet);
   equal(made.spec.updateStrategy.rollingUpdate.maxUnavailable, undefined);

@@ -74,7 +74,7 @@ const remove: Found = (parent, field) => {
   delete parent[field];
 };
 
-/** Calls `found` for each field at the path, and returns whether there was one. */
+/** Calls `found` for each field that matches the path, and reports whether any field matched. */
 function visit(value: unknown, path: readonly Segment[], found: Found, depth = 0): boolean {
   const segment = path[depth];
   if (segment === undefined || typeof value !== 'object' || value === null) return false;

@@ -11,8 +11,8 @@ import { selectionOf } from '../registry/selection.ts';
 const DEPRECATED = 'v1 ComponentStatus is deprecated in v1.19+';
 
 /**
- * `kubectl get componentstatuses`. etcd is checked with a request, and the other components through their leader election Leases. Upstream
- * probes localhost instead, but the components may run on other machines.
+ * Returns the handlers for `kubectl get componentstatuses`. They check etcd with a request, and the other components through their leader
+ * election Leases. Upstream probes localhost instead, but the components may run on other machines.
  */
 export function componentStatusHandlers(deps: {
   readonly objects: Objects;

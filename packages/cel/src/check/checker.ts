@@ -40,7 +40,7 @@ import { Bindings, moreGeneral } from './unify.ts';
 export interface Scope {
   readonly variables: ReadonlyMap<string, CelType>;
   readonly functions: ReadonlyMap<string, readonly Overload[]>;
-  /** Returns the type that a literal such as `Object.spec{…}` names, or undefined. */
+  /** Returns the type of a struct literal such as `Object.spec{…}`, or undefined if the name is unknown. */
   readonly structType?: ((name: string) => CelType | undefined) | undefined;
 }
 
@@ -57,7 +57,7 @@ class Checker {
   readonly #scope: Scope;
   readonly #locals: Map<string, CelType>[] = [];
   #bindings = new Bindings();
-  /** Greater than 0 within the arguments of `format`, the only function whose list may contain different types. */
+  /** Greater than 0 while checking the arguments of `format`, the only function that accepts a list literal with mixed types. */
   #mayMix = 0;
 
   constructor(scope: Scope) {
@@ -109,7 +109,7 @@ class Checker {
     );
   }
 
-  /** The name of a type is a value: `type(x) == int`. */
+  /** Resolves a type name that is used as a value, such as `int` in `type(x) == int`. */
   #namedType(name: string): CelType | undefined {
     const type = TYPE_NAMES.get(name) ?? this.#scope.structType?.(name);
     return type === undefined ? undefined : typeOf(type);
@@ -302,7 +302,7 @@ const TYPE_NAMES: ReadonlyMap<string, CelType> = new Map<string, CelType>([
   ...['net.IP', 'net.CIDR'].map((name): [string, CelType] => [name, opaque(name)]),
 ]);
 
-/** `a.b.c`, if the node only consists of names. */
+/** Returns the dotted name, such as `a.b.c`, if the node is an identifier or a chain of field selections on an identifier. */
 function qualifiedName(node: Expression): string | undefined {
   if (node.kind === 'identifier') return node.name;
   if (node.kind !== 'select' || node.isTest) return undefined;
@@ -310,7 +310,7 @@ function qualifiedName(node: Expression): string | undefined {
   return prefix === undefined ? undefined : `${prefix}.${node.field}`;
 }
 
-/** Copies the types with new type parameters. */
+/** Copies the types, replacing each type parameter with a fresh one. */
 function freshen(types: readonly CelType[]): readonly CelType[] {
   if (!types.some(hasParameter)) return types;
   const renamed = new Map<string, CelType>();
@@ -351,7 +351,7 @@ export function childrenOf(node: Expression): readonly Expression[] {
   }
 }
 
-/** Whether the variable is used anywhere in the tree, except where the expression itself defines the same name. */
+/** Reports whether the expression references the variable anywhere that it is not shadowed by a comprehension variable. */
 export function namesVariable(node: Expression, variable: string): boolean {
   if (node.kind === 'identifier') return node.name === variable;
   if (node.kind === 'select' && node.qualifiedName === variable) return true;

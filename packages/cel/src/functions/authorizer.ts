@@ -61,12 +61,12 @@ class Decision extends Opaque {
   }
 }
 
-/** The value of the variable `authorizer`, which checks the permissions of the user who sent the request. */
+/** Returns the value of the `authorizer` variable, which checks the permissions of the user who sent the request. */
 export function authorizerValue(ask: AskAuthorizer): Opaque {
   return new Check('Authorizer', ask, {});
 }
 
-/** `authorizer.requestResource`: a check that already refers to the object of the request. */
+/** Returns the value of `authorizer.requestResource`: an authorization check that is preconfigured with the request's resource. */
 export function resourceCheckValue(ask: AskAuthorizer, about: Partial<AuthorizerQuestion>): Opaque {
   return new Check('ResourceCheck', ask, about);
 }

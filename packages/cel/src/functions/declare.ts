@@ -26,12 +26,18 @@ export interface Overload {
 /** The checker guarantees that each implementation gets values of the types in its signature. */
 type Implementation = (...args: never[]) => CelValue;
 
-/** `declare('size(string) int', …)`: a function called as `size(x)`, or as `sets.contains(a, b)` where the name has a dot. */
+/**
+ * Declares a global function. For example, `declare('size(string) int', …)` is called as `size(x)`. The name may contain a dot, as in
+ * `sets.contains(a, b)`.
+ */
 export function declare(signature: string, run: Implementation, id = ''): Overload {
   return overload(signature, run, id, false);
 }
 
-/** `declareMember('startsWith(string, string) bool', …)`: called as `x.startsWith(y)`; the first type is the target's. */
+/**
+ * Declares a member function. For example, `declareMember('startsWith(string, string) bool', …)` is called as `x.startsWith(y)`. The first
+ * parameter type is the type of the target.
+ */
 export function declareMember(signature: string, run: Implementation, id = ''): Overload {
   return overload(signature, run, id, true);
 }
@@ -79,7 +85,7 @@ function splitTypes(text: string): string[] {
   return last === '' ? parts : [...parts, last];
 }
 
-/** Whether the value has the expected type. Only checks the outermost type. */
+/** Reports whether the value has the expected type. Only the outermost type is checked. */
 export function accepts(type: CelType, value: CelValue): boolean {
   switch (type.kind) {
     case 'dyn':

@@ -29,7 +29,7 @@ function total(list: readonly bigint[]): bigint {
   return result;
 }
 
-/** `sign` is 1 for the maximum and -1 for the minimum. */
+/** Returns the largest item of the list if `sign` is 1, or the smallest if it is -1. */
 function extreme(list: List, sign: 1 | -1): CelValue {
   const [first, ...rest] = list;
   if (first === undefined) throw new EvaluationError(`${sign === 1 ? 'max' : 'min'} called on empty list`);

@@ -12,7 +12,7 @@ const patterns = new Map<string, RE2JS>();
 export function compilePattern(pattern: string): RE2JS {
   const known = patterns.get(pattern);
   if (known !== undefined) return known;
-  // The library is loaded with the first pattern, because it is large and many servers never get one.
+  // Load re2js on first use, because it is large and many servers never compile a pattern.
   const library = createRequire(import.meta.url)('re2js') as { readonly RE2JS: typeof RE2JS };
   const compiled = library.RE2JS.compile(pattern);
   const oldest = patterns.keys().next().value;
@@ -29,7 +29,7 @@ function compile(pattern: string): RE2JS {
   }
 }
 
-/** Whether the pattern matches anywhere in the text. */
+/** Reports whether the pattern matches anywhere in the text. */
 export function matches(text: string, pattern: string): boolean {
   return compile(pattern).matcher(text).find();
 }

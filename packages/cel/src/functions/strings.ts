@@ -14,7 +14,7 @@ import {
 import { declare, declareMember, type Overload } from './declare.ts';
 import { formatDouble } from './standard.ts';
 
-/** Positions are counted in code points. */
+/** Splits a string into code points, because CEL string indexes are in code points. */
 const characters = (text: string): string[] => Array.from(text);
 
 function position(index: bigint, length: number): number {
@@ -86,7 +86,7 @@ const quote = (text: string): string =>
     .map((char) => QUOTED[char] ?? char)
     .join('')}"`;
 
-/** CEL's variant of printf: `%s %d %f %e %b %x %X %o`. */
+/** Formats `args` like printf. The supported verbs are `%s %d %f %e %b %x %X %o`. */
 function format(template: string, args: readonly CelValue[]): string {
   let next = 0;
   return template.replaceAll(

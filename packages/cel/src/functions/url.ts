@@ -25,7 +25,7 @@ class UrlValue extends Opaque {
   }
 }
 
-/** Parses an absolute URI or an absolute path like Go's `net/url`; undefined for anything else. */
+/** Parses an absolute URI or an absolute path like Go's `net/url`. Returns undefined for any other input. */
 function readUrl(text: string): UrlParts | undefined {
   // oxlint-disable-next-line no-control-regex -- control characters are what it looks for
   if (/[\0-\x1f\x7f]/.test(text)) return undefined;
@@ -49,7 +49,7 @@ function parse(text: string): UrlValue {
   return new UrlValue(text, parts);
 }
 
-/** The error text for an invalid URI, for the format check; undefined if it is valid. */
+/** Returns the format check's error message for an invalid URI, or undefined if the URI is valid. */
 export function uriError(text: string): string | undefined {
   return readUrl(text) === undefined ? `parse "${text}": invalid URI for request` : undefined;
 }

@@ -12,7 +12,7 @@ export interface Token {
   readonly value?: Literal;
 }
 
-/** Thrown by the lexer and the parser. The environment converts it to a CompileError, which has the source. */
+/** Thrown by the lexer and the parser. The environment converts it to a CompileError, which includes the source text. */
 export class SyntaxIssue extends Error implements Issue {
   override readonly name = 'SyntaxIssue';
   readonly position: number;
@@ -83,7 +83,7 @@ export function tokenize(source: string): Token[] {
   return tokens;
 }
 
-/** Whether the word may be used for fields but not for variables. */
+/** Reports whether the word is reserved. A reserved word may be a field name, but not a variable name. */
 export function isReserved(word: string): boolean {
   return RESERVED.has(word);
 }

@@ -45,7 +45,7 @@ interface Fold {
   readonly result?: Expression;
 }
 
-/** `rest` has the arguments after the variables. */
+/** Builds the loop that a macro expands to. `rest` contains the arguments that follow the loop variables. */
 type Make = (rest: readonly Expression[], args: readonly Expression[], position: number) => Fold;
 
 const all: Make = ([predicate], _args, at) => ({
@@ -141,7 +141,10 @@ function bind([variable, value, result]: readonly (Expression | undefined)[], po
   };
 }
 
-/** `x.optMap(v, f(v))`: an empty optional stays empty. Otherwise its value is bound to `v` and the expression is evaluated. */
+/**
+ * Expands a macro such as `x.optMap(v, f(v))`. If `x` is empty, the result is empty. Otherwise the value of `x` is bound to `v` and `f(v)`
+ * is evaluated.
+ */
 function optionalMap(
   { target, args: [variable, transform], position }: CallNode,
   wrap: (value: Expression) => Expression,

@@ -7,7 +7,7 @@ const DEPTH_MAX = 250;
 /** Limit for the length of an expression (cel-go's default). */
 const CHARACTERS_MAX = 100_000;
 
-/** In ascending order of precedence. All of them are left-associative. */
+/** The binary operators in ascending order of precedence. All of them are left-associative. */
 const BINARY_LEVELS: readonly (readonly string[])[] = [
   ['||'],
   ['&&'],
@@ -183,7 +183,10 @@ class Parser {
     return { kind: 'identifier', position, name: token.text };
   }
 
-  /** For `Object.spec{…}`: looks ahead for a brace after dots and names, and only consumes them if there is one. */
+  /**
+   * Parses the type name of a struct literal such as `Object.spec{…}`. If no `{` follows the dotted name, returns undefined and consumes no
+   * tokens.
+   */
   #structName(first: string): string | undefined {
     let at = this.#next;
     let name = first;

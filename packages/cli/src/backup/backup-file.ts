@@ -43,7 +43,7 @@ interface Contents {
   readonly header: BackupHeader;
   /** The folder that holds the snapshot. The header is written beside it. */
   readonly scratch: string;
-  /** Further folders in the scratch folder that belong to the backup. */
+  /** Additional subfolders of `scratch` to include in the backup. */
   readonly scratchFolders?: readonly string[] | undefined;
   readonly labFolder: string;
   /** Folders relative to the lab's folder. Missing ones are left out. */
@@ -85,7 +85,7 @@ export async function writeBackup(path: string, contents: Contents): Promise<str
   }
 }
 
-/** Throws an error if the file is not a backup that this version can read. */
+/** Reads the header of a backup. Throws if the file is not a backup that this version can read. */
 export async function readHeader(path: string): Promise<BackupHeader> {
   const text = await readFirstEntry(path);
   const header = attempt(
@@ -104,7 +104,7 @@ async function readFirstEntry(path: string): Promise<string | undefined> {
   let readError: Error | undefined;
   // An error later in the pipeline also destroys the source. Only a system call error means that the file could not be read.
   source.once('error', (error) => (readError = 'syscall' in error ? error : undefined));
-  // Fails as soon as the first entry has been read, because the rest of the file is not needed.
+  // Ignore the pipeline's error. The pipeline is aborted after the first entry, because the rest of the file is not needed.
   const feeding = pipeline(source, createGunzip(), entries).catch(() => undefined);
   try {
     for await (const entry of entries) {
@@ -151,7 +151,8 @@ export async function unpackBackup(path: string, folder: string): Promise<void> 
   const exact = isGnuTar() ? EXACT.extract : [];
   const tar = runTar(['--extract', ...exact, '--preserve-permissions', '--file', '-', '-C', folder]);
   const [, { code, lines }] = await Promise.all([
-    // tar ends at the archive's end mark and may leave the padding after it unread, so only tar's own exit code counts.
+    // Ignore pipeline errors and rely on tar's exit code, because tar exits at the end-of-archive marker and may not read the padding after
+    // it.
     pipeline(createReadStream(path), createGunzip(), tar.child.stdin).catch(() => undefined),
     tar.ended,
   ]);
@@ -186,7 +187,10 @@ async function validateBackup(path: string, folder: string): Promise<void> {
   }
 }
 
-/** macOS has no GNU tar. The GNU options are not needed on macOS, because volume data is archived inside containers there. */
+/**
+ * Reports whether the host's tar is GNU tar. On macOS it is not, but the GNU options are not needed there, because volume data is archived
+ * inside containers.
+ */
 function isGnuTar(): boolean {
   return spawnSync('tar', ['--version'], { encoding: 'utf8' }).stdout?.includes('GNU tar');
 }
@@ -207,8 +211,8 @@ function runTar(words: readonly string[]) {
 }
 
 /**
- * The folders with the data of persistent volumes, relative to the lab's folder: the volumes of each node, and the volumes that all nodes
- * share.
+ * Returns the folders that contain persistent volume data, relative to the lab's folder: one for each node, and one for the volumes that
+ * all nodes share.
  */
 export function volumeFolders(plan: LabPlan): string[] {
   return [

@@ -18,7 +18,7 @@ function tarOf(entries: readonly Entry[]): Promise<Buffer> {
   return buffer(tar);
 }
 
-/** The header of a file, without its content. */
+/** Returns the tar header for a file of the given size, without the file's content. */
 const huge = async (size: number) =>
   (await tarOf([{ name: 'big', pax: { size: String(size) } }])).subarray(0, 1536);
 const symlink = (name: string, linkname: string): Entry => ({ name, linkname, type: 'symlink' });
@@ -84,7 +84,7 @@ suite('untrusted archives', () => {
     assert.deepEqual(await readdir(join(target, CLAIM)), ['a', 'b', 'c']);
   });
 
-  test('extended attributes are restored, and are in the next backup', {
+  test('extended attributes are restored, and are included in the next backup', {
     skip: process.platform !== 'linux',
   }, async () => {
     const file = { name: `${CLAIM}/a`, pax: { 'SCHILY.xattr.user.colour': 'green' } };

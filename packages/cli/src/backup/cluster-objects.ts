@@ -57,7 +57,7 @@ const MANAGED_ANNOTATIONS = [
   'pv.kubernetes.io/provisioned-by',
 ];
 
-/** Whether users can create objects of this resource. */
+/** Reports whether users can create objects of this resource. */
 export function isUsersResource({ resource, group }: { resource: string; group: string }): boolean {
   return !FACTS.has(group === '' ? resource : `${resource}.${group}`);
 }
@@ -72,7 +72,7 @@ export function builtInKind({ apiVersion, kind }: Manifest): string | undefined 
   return BUILT_IN_GROUPS.test(apiVersion) ? kind : undefined;
 }
 
-/** Whether a user created the object, judging only by the object itself. */
+/** Reports whether a user created the object, based only on the object's own fields. */
 export function isUsersObject(object: Manifest): boolean {
   const { metadata } = object;
   const kind = builtInKind(object);
@@ -81,7 +81,7 @@ export function isUsersObject(object: Manifest): boolean {
   if (ownerReferences.some(({ controller }) => controller === true)) return false;
   if (DEFAULTS.has(`${kind} ${namespace === undefined ? '' : `${namespace}/`}${name}`)) return false;
   if (MANAGED_ANNOTATIONS.some((key) => annotations[key] !== undefined)) return false;
-  // User-created EndpointSlices also have this label, but with a different value.
+  // User-created EndpointSlices also have a managed-by label, so its value is checked too.
   if (MANAGED_LABELS.some((key) => labels[key] !== undefined && !isForeignSlice(labels[key]))) return false;
   switch (kind) {
     case 'ConfigMap':
@@ -99,7 +99,7 @@ export function isUsersObject(object: Manifest): boolean {
   }
 }
 
-/** The Corefile that every new lab has. */
+/** Reports whether the ConfigMap data contains the default Corefile of a new lab. */
 function isUnedited(data: unknown): boolean {
   const { Corefile = '' } = (data ?? {}) as { Corefile?: string };
   const words = 'kubernetes \\S+ in-addr.arpa ip6.arpa forward . /etc/resolv.conf cache 30';
@@ -114,7 +114,7 @@ function isForeignSlice(manager: string | undefined): boolean {
 
 const GATEWAYS = 'gateway.networking.k8s.io';
 
-/** Every lab has the Gateway API's CRDs. They are only exported if users have created objects of those kinds. */
+/** Drops the Gateway API CRDs, which every lab has, unless users have created Gateway API objects. */
 export function withoutUnusedGateways(objects: readonly Manifest[]): Manifest[] {
   const isUsed = objects.some(({ apiVersion }) => apiVersion.startsWith(`${GATEWAYS}/`));
   return objects.filter(

@@ -14,7 +14,7 @@ const LAST = '4-last';
 /** File systems limit names to 255 bytes, and an object name can have up to 253 characters. */
 const NAME_MAX = 240;
 
-/** The path of an object's file, relative to the export's folder. */
+/** Returns the path of an object's file, relative to the export folder. */
 export function fileOf({ apiVersion, kind, metadata }: Manifest, resource: string): string {
   const group = apiVersion.includes('/') ? apiVersion.slice(0, apiVersion.indexOf('/')) : '';
   const folder = group === '' || isBuiltIn(group) ? resource : `${resource}.${group}`;
@@ -42,7 +42,7 @@ function stepOf(group: string, kind: string, namespace: string | undefined): str
   return namespace === undefined ? CLUSTER : NAMESPACES;
 }
 
-/** Built-in resources are named without their group. */
+/** Reports whether the API group is built in. Folder names for built-in resources omit the group. */
 function isBuiltIn(group: string): boolean {
   return !group.includes('.') || group.endsWith('.k8s.io');
 }

@@ -11,7 +11,7 @@ export function manifestText(object: Manifest): string {
   const document = new Document(object, {
     version: '1.1',
     aliasDuplicateObjects: false,
-    // Objects contain no merge keys, so "<<" is text.
+    // Disable the merge tag, because "<<" in an API object is an ordinary string and not a YAML merge key.
     customTags: (tags) => tags.filter((tag) => typeof tag === 'string' || tag.tag !== MERGE),
   });
   visit(document, {

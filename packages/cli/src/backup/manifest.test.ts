@@ -14,7 +14,7 @@ function manifest(kind: string, fields: Partial<Manifest> = {}, apiVersion = 'v1
 }
 
 suite('objects as manifests for another cluster', () => {
-  test('a Service loses the fields that the cluster assigned, and keeps those that its author set', () => {
+  test('exporting a Service removes the fields that the cluster assigned, but not those that its author set', () => {
     const spec = {
       clusterIP: '10.96.0.7',
       clusterIPs: ['10.96.0.7'],
@@ -32,7 +32,7 @@ suite('objects as manifests for another cluster', () => {
     assert.deepEqual(headless.spec, { clusterIP: 'None' });
   });
 
-  test('a pod loses its nodeName, its token volume and the default tolerations', () => {
+  test('exporting a pod removes its nodeName, its token volume and the default tolerations', () => {
     const toleration = { key: 'node.kubernetes.io/not-ready', tolerationSeconds: 30 };
     const own = { key: 'node.kubernetes.io/not-ready', tolerationSeconds: 7 };
     const spec = {
@@ -49,14 +49,14 @@ suite('objects as manifests for another cluster', () => {
     });
   });
 
-  test('a Job loses its generated selector', () => {
+  test('exporting a Job removes its generated selector', () => {
     const labels = { 'batch.kubernetes.io/controller-uid': '1', 'job-name': 'web', app: 'a' };
     const spec = { selector: { matchLabels: {} }, template: { metadata: { labels }, spec: {} } };
     const job = portable(manifest('Job', { spec }, 'batch/v1'), LAB);
     assert.deepEqual(job.spec, { template: { metadata: { labels: { app: 'a' } }, spec: {} } });
   });
 
-  test('a claim loses its volumeName unless its author set it', () => {
+  test('exporting a claim removes its volumeName, unless its author set it', () => {
     const spec = { volumeName: 'pvc-1', storageClassName: 'standard', accessModes: [] };
     const annotations = { 'pv.kubernetes.io/bound-by-controller': 'yes' };
     const bound = manifest('PersistentVolumeClaim', { spec, metadata: { name: 'web', annotations } });
@@ -65,7 +65,7 @@ suite('objects as manifests for another cluster', () => {
     assert.equal(named.spec?.volumeName, 'pvc-1');
   });
 
-  test('a custom resource only loses its status, even if its kind has the name of a built-in one', () => {
+  test('exporting a custom resource removes only its status, even if its kind is named like a built-in kind', () => {
     const spec = { clusterIP: 'mine', nodeName: null };
     const own = manifest('Service', { spec, status: {} }, 'example.com/v1');
     assert.deepEqual(portable(own, LAB), manifest('Service', { spec }, 'example.com/v1'));

@@ -18,7 +18,7 @@ export interface LabDefaults {
   readonly tolerationSeconds: readonly number[];
 }
 
-/** Annotations in which controllers keep their own state. Controllers of another cluster write their own. */
+/** Annotations in which controllers store their state. They are not exported, because the target cluster's controllers set them again. */
 const CONTROLLER_ANNOTATIONS = [
   'kubectl.kubernetes.io/last-applied-configuration',
   'deployment.kubernetes.io/revision',
@@ -42,7 +42,7 @@ const JOB_LABELS = [
 ];
 const NODE_FAILURE_TAINTS = ['node.kubernetes.io/not-ready', 'node.kubernetes.io/unreachable'];
 
-/** The object as its author wrote it, without the additions of this cluster, so that another cluster accepts it as new. Pure. */
+/** Returns the object without the fields that this cluster added, so that it can be created in another cluster. Pure. */
 export function portable(object: Manifest, defaults: LabDefaults): Manifest {
   const { status: _, metadata, spec, ...rest } = object;
   const cleanSpec = spec === undefined ? undefined : specOf({ ...object, spec }, defaults);
@@ -61,13 +61,13 @@ export function portable(object: Manifest, defaults: LabDefaults): Manifest {
   }) as Manifest;
 }
 
-/** Whether users have given the object labels or annotations. */
+/** Reports whether users have added labels or annotations to the object. */
 export function isMarked({ metadata: { labels = {}, annotations = {} } }: Manifest): boolean {
   const keys = Object.keys({ ...labels, ...annotations });
   return keys.some((key) => key !== 'kubernetes.io/metadata.name' && !CONTROLLER_ANNOTATIONS.includes(key));
 }
 
-/** A warning if the object refers to something that only exists in a lab. */
+/** Returns a warning if the object refers to something that only exists in a lab. */
 export function boundToLab({ kind, metadata: { name }, spec, provisioner }: Manifest): string | undefined {
   if (kind === 'StorageClass' && String(provisioner).endsWith('.storage.kubelab.dev'))
     return `StorageClass ${name} uses the lab's provisioner: change it to one that the target cluster has`;
@@ -78,7 +78,7 @@ export function boundToLab({ kind, metadata: { name }, spec, provisioner }: Mani
 
 function specOf(object: Manifest & { readonly spec: Fields }, defaults: LabDefaults): Fields | undefined {
   const { spec, metadata } = object;
-  // A kind of the same name from a CustomResourceDefinition is not changed.
+  // Match on apiVersion too, so that a custom resource with the same kind name is not changed.
   switch (`${object.apiVersion} ${object.kind}`) {
     case 'v1 Namespace':
       return undefined;
@@ -173,7 +173,7 @@ function listOf(value: unknown): Fields[] {
   return Array.isArray(value) ? (value as Fields[]) : [];
 }
 
-/** Clients in Go write `creationTimestamp: null` into templates. */
+/** Removes `creationTimestamp: null`, which Go clients write into templates. */
 function withoutNulls(object: Fields): Fields {
   return JSON.parse(
     JSON.stringify(object, (key, value: unknown) =>

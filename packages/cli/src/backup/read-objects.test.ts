@@ -3,7 +3,10 @@ import { test } from 'node:test';
 import { filesOf } from './export-layout.ts';
 import { readUsersObjects } from './read-objects.ts';
 
-/** Reads from a server that has the given lists. Keys are `group/version/resource/Kind`, with better versions first. */
+/**
+ * Calls `readUsersObjects` against a fake server that serves the given lists. Keys are `group/version/resource/Kind`, with preferred
+ * versions first.
+ */
 function readFrom(lists: Record<string, object[] | Error>) {
   const served = Object.entries(lists).map(([key, items]) => {
     const [group = '', version, name, kind] = key.split('/');
@@ -39,7 +42,7 @@ test('each resource is exported once, from the best version that can be read', a
   assert.deepEqual(failures, []);
 });
 
-test('resources that cannot be read are reported, including a definition without a served version', async () => {
+test('resources that cannot be read are reported, including a CRD without a served version', async () => {
   const status = { conditions: [{ type: 'Established', status: 'True' }] };
   const { failures } = await readFrom({
     'a.io/v1/hooks/Hook': new Error('conversion webhook failed'),

@@ -21,7 +21,7 @@ const CLAIMS = 'kubelet/volumes';
 interface ClaimData {
   readonly archive: string;
   readonly volume: string;
-  /** The part of the volume that contains the data. */
+  /** The subfolder of the volume that contains the data. */
   readonly part: string;
 }
 
@@ -41,7 +41,7 @@ export async function saveClaims(lab: DriverLab, folder: string): Promise<void> 
   await mkdir(folder, { recursive: true });
   for (const { archive, volume, part } of claimData(lab.plan)) {
     const place = await placeOf(lab, volume);
-    // A node that never had a claim has no such folder.
+    // Create the folder first, because it does not exist on a node that never had a claim.
     await runAt(place, ['mkdir', '-p', `${place.path}/${part}`]);
     await pack(place, [part], join(folder, archive));
   }
@@ -62,7 +62,7 @@ export async function loadStoreData(lab: DriverLab, member: MemberPlan, folder: 
   await unpack(await placeOf(lab, dataVolumeName(lab.plan, member)), [], `${folder}.tar`);
 }
 
-/** Commands run in a container that mounts the volume. Docker creates the volume if it is missing. */
+/** Returns a Place whose commands run in a container that mounts the volume. Docker creates the volume if it is missing. */
 async function placeOf(lab: DriverLab, volume: string): Promise<Place> {
   const mount = volumeMount(volume, '/data', await labLabels(lab));
   const image = (await imageInUse(lab.plan)) ?? (await ensureImage(() => undefined, describeLab(lab.plan)));

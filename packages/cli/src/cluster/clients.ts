@@ -12,7 +12,7 @@ export function adminKubeconfig({ folder, plan }: DriverLab): string {
   return folder.kubeconfig;
 }
 
-/** A client of the API as the lab's administrator. With `using`, it is closed at the end of the block. */
+/** Returns an API client with the lab administrator's credentials. Declare it with `using` to close it at the end of the block. */
 export async function adminClient(lab: DriverLab): Promise<KubeClient & Disposable> {
   const { loadKubeconfig } = await import('@kubelab/client');
   return apiClient(await loadKubeconfig(adminKubeconfig(lab), { userAgent: 'kubelab' }));
@@ -23,7 +23,7 @@ export async function apiClient(config: ClientConfig): Promise<KubeClient & Disp
   return disposable(createClient(config, { clock: realClock, random: realRandom, log: silentLogger }));
 }
 
-/** An etcd client with the administrator's credentials. */
+/** Returns an etcd client with the administrator's credentials. */
 export function storeClient(lab: DriverLab): Promise<EtcdClient & Disposable> {
   return clientOfStore(storeAccess(lab));
 }

@@ -4,7 +4,7 @@ import type { DriverLab } from '@kubelab/lab';
 import { membersOf, pageUrl } from '@kubelab/lab/plan';
 import { makeKey, visitSecret } from '@kubelab/ui-common/access-key';
 
-/** The dashboard's URL with a new access key. Undefined if the lab has no dashboard. */
+/** Returns the dashboard's URL with a new access key, or undefined if the lab has no dashboard. */
 export async function dashboardUrl({ folder, plan }: DriverLab): Promise<string | undefined> {
   const member = membersOf(plan, 'dashboard')[0];
   if (member === undefined) return undefined;

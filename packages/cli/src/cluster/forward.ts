@@ -22,7 +22,7 @@ export interface Forward {
 
 const CONNECT_MS = 10_000;
 
-/** Listens on loopback and forwards every connection to a pod, which is chosen for each connection. */
+/** Listens on loopback and forwards each connection to the pod that `choose` returns for it. */
 export async function openForward(
   lab: DriverLab,
   localPort: number,

@@ -15,7 +15,7 @@ const HOSTNAME = 'kubernetes.io/hostname';
 /** The name suffix of kubelab's built-in storage provisioners. */
 const LAB_PROVISIONERS = '.storage.kubelab.dev';
 
-/** The volumes whose data is on this node and nowhere else, whether or not they still have a claim. */
+/** Returns the volumes whose data is stored only on this node, whether or not they still have a claim. */
 export async function volumesOnlyOn(client: KubeClient, name: string): Promise<PersistentVolume[]> {
   const [{ items: volumes }, { items: nodes }, { items: pods }] = await Promise.all([
     client.list(PersistentVolume),
@@ -28,7 +28,7 @@ export async function volumesOnlyOn(client: KubeClient, name: string): Promise<P
   });
 }
 
-/** The nodes that hold a volume's data. For a `hostPath` volume without node affinity, these are the nodes where its pods run. */
+/** Returns the nodes that store a volume's data. For a `hostPath` volume without node affinity, these are the nodes where its pods run. */
 function placesOf(volume: PersistentVolume, nodes: readonly Node[], pods: readonly Pod[]): string[] {
   const { nodeAffinity, hostPath, claimRef } = volume.spec ?? {};
   const terms = nodeAffinity?.required?.nodeSelectorTerms;
@@ -55,7 +55,7 @@ function isNamedBy(
   return lists.length > 0 && lists.every(({ key, values = [] }) => values.includes(labels[key] ?? ''));
 }
 
-/** Whether the volume's claim is gone and its data is about to be deleted anyway. */
+/** Reports whether the volume is Released and its data is about to be deleted by its reclaim policy. */
 function isBeingReclaimed({ spec, status }: PersistentVolume): boolean {
   return status?.phase === 'Released' && spec?.persistentVolumeReclaimPolicy !== 'Retain';
 }
@@ -63,7 +63,7 @@ function isBeingReclaimed({ spec, status }: PersistentVolume): boolean {
 /** A short timeout, because a stopped lab never responds and still has to be removed. */
 const ANSWER_MS = 1500;
 
-/** The claims whose data is deleted with the lab, as `namespace/name`. These are the ones with a volume that the lab provisioned. */
+/** Returns the claims whose data is deleted with the lab, as `namespace/name`. These are the claims whose volumes the lab provisioned. */
 export async function claimsWithData(lab: DriverLab): Promise<string[]> {
   try {
     using client = await adminClient(lab);
@@ -80,7 +80,7 @@ export function isOfLab({ metadata }: PersistentVolume): boolean {
   return provisioner.endsWith(LAB_PROVISIONERS);
 }
 
-/** The name of the volume's claim, or of the volume itself if it is not bound. */
+/** Returns the name of the volume's claim, or the volume's name if it is not bound. */
 export function claimNameOf({ metadata, spec, status }: PersistentVolume): string {
   if (status?.phase !== 'Bound') return `volume ${metadata.name}`;
   return `${spec?.claimRef?.namespace}/${spec?.claimRef?.name}`;
@@ -88,7 +88,7 @@ export function claimNameOf({ metadata, spec, status }: PersistentVolume): strin
 
 /** Deletes the volumes' claims. They stay in Terminating while a pod uses them, and a StatefulSet then recreates them. */
 export async function deleteClaims(client: KubeClient, volumes: readonly PersistentVolume[]): Promise<void> {
-  // A Released volume is skipped, because its claimRef may by now name a different claim.
+  // Skip Released volumes, because their claimRef may now refer to a different claim.
   for (const { spec } of volumes.filter(({ status }) => status?.phase === 'Bound')) {
     const { namespace, name = '' } = spec?.claimRef ?? {};
     await client.delete(PersistentVolumeClaim, { namespace, name }).catch(ignoring('NotFound'));

@@ -9,7 +9,7 @@ import { commandFirst } from '../core/leading-flags.ts';
 import { contextNamespace } from '../kubeconfig/context-namespace.ts';
 import { findSubject, OBJECT_FLAGS, parseObject } from './object-arguments.ts';
 
-test('the namespace flag has the forms that kubectl accepts, before or after the command', async () => {
+test('the namespace flag is accepted in the same forms as in kubectl, before or after the command', async () => {
   const parse = async (line: string) => {
     let parsed = '';
     const [, ...rest] = commandFirst(line.split(' '));

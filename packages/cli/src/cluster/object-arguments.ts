@@ -1,4 +1,4 @@
-/** The arguments that name an object, in the forms that kubectl accepts. `why` and `trace` share them. */
+/** Parses the arguments that identify an object, in the forms that kubectl accepts. Used by `why` and `trace`. */
 import { ignoring } from '@kubelab/api';
 import { discoverResources } from '@kubelab/api/discovery';
 import type { KubeClient } from '@kubelab/client';
@@ -18,7 +18,7 @@ export const OBJECT_FLAGS = {
 } as const satisfies FlagSpecs;
 
 export interface ObjectWords {
-  /** As it was typed, such as `deploy`. */
+  /** The kind as the user typed it, such as `deploy`. */
   readonly kind: string;
   readonly name: string;
 }
@@ -34,7 +34,7 @@ export function parseObject(words: readonly string[]): ObjectWords {
   return { kind, name };
 }
 
-/** The value in `outputs` that `--output` or `--json` selects. */
+/** Returns the entry of `outputs` that is selected by `--output` or `--json`. */
 export function chooseOutput<T>(
   flags: { output: string; json: boolean },
   outputs: Readonly<Record<string, T>>,
@@ -48,14 +48,17 @@ export function chooseOutput<T>(
   );
 }
 
-/** As with kubectl, an empty `--namespace=` means the same as none. */
+/**
+ * Returns the namespace from the flag, the kubeconfig context, or `default`, in that order. As in kubectl, an empty `--namespace=` is
+ * ignored.
+ */
 export async function chooseNamespace(lab: DriverLab, flag: string | undefined): Promise<string> {
   return flag || (await contextNamespace(adminKubeconfig(lab))) || 'default';
 }
 
 export class UnknownKindError extends Error {}
 
-/** Looks the kind up in the server's discovery. */
+/** Resolves the kind that the user typed, using API discovery. */
 export async function findSubject(
   read: Read,
   { kind: word, name }: ObjectWords,
@@ -76,7 +79,7 @@ export async function findSubject(
   throw new UnknownKindError(lines.filter(Boolean).join('\n'));
 }
 
-/** Reads API paths, and returns undefined for objects that do not exist. */
+/** Returns a function that reads an API path, and returns undefined if the object does not exist. */
 export function readerOf(client: KubeClient): Read {
   return <T>(path: string) => client.raw<T>('get', path).catch(ignoring('NotFound', 'Expired', 'Gone'));
 }

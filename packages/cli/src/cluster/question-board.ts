@@ -3,7 +3,7 @@ import { ConfigMap, ignoring } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import { type QuestionBoard, QUESTIONS_PATH } from '@kubelab/inspect/placement';
 
-/** The ConfigMap that is used to request placement tables from the scheduler. */
+/** Returns an accessor for the ConfigMap that is used to request placement tables from the scheduler. */
 export function boardOf(client: KubeClient): QuestionBoard {
   return {
     async read() {

@@ -54,12 +54,12 @@ interface Run {
   readonly pod: string;
   readonly container: string;
   readonly restarts: number;
-  /** Identifies the container's run. A restart has another id. */
+  /** Identifies one run of the container. The ID changes on each restart. */
   readonly id: string;
   readonly previousId: string | undefined;
 }
 
-/** Containers that have started at least once. */
+/** Lists the containers of matching pods that have started at least once. */
 async function runsOf(client: KubeClient, { selector, namespace }: AllLogsOptions): Promise<Run[]> {
   const { items } = await client.list(Pod, { labelSelector: selector, namespace });
   // Pods that represent members are skipped, because "kubelab logs MEMBER" shows their logs.
@@ -100,7 +100,7 @@ async function* linesOf(lab: OpenLab, run: Run, query: Record<string, string>): 
   }
 }
 
-/** The logs that nodes retain from deleted pods and from earlier container runs. */
+/** Returns the logs that nodes retain from deleted pods and from earlier container runs. */
 async function removedLogs(
   lab: OpenLab,
   client: KubeClient,
@@ -135,7 +135,7 @@ async function* keptLines(
       yield { ...line, from: `${pod.namespace}/${pod.name} ${container}` };
 }
 
-/** Prints lines as they are written, also of pods that are created later. */
+/** Prints log lines as they are written, including those of pods that are created later. */
 async function followAll(
   lab: OpenLab,
   client: KubeClient,
@@ -151,7 +151,7 @@ async function followAll(
   };
   for (;;) {
     for (const run of await runsOf(client, options).catch(() => [])) {
-      // A container may have started and exited between two polls.
+      // Also fetch the previous run's log, because a container may have started and exited between two polls.
       if (run.previousId !== undefined) start(run, run.previousId, { previous: 'true' });
       start(run, run.id, { follow: 'true' });
     }
@@ -174,7 +174,7 @@ async function followRun(
   let last: LogLine | undefined;
   for (;;) {
     try {
-      // The API only accepts whole seconds, so lines that were already printed are left out here.
+      // `sinceTime` is only precise to the second, so skip lines that were already printed.
       for await (const line of openLines(lab, run, { ...query, sinceTime: last?.time ?? startedAt })) {
         if (last === undefined ? isBefore(line, { time: startedAt, text: '' }) : !isBefore(last, line))
           continue;

@@ -25,7 +25,7 @@ export const backup = defineCommand({
     const lab = await openLab(flags.name);
     requireCapability(lab.plan, 'canBeBackedUp');
     if (isTaken(file)) throw new UsageError(`${file} already exists`, 'choose another file name');
-    // The lab's saves go into the file, and must not change meanwhile.
+    // Lock the lab's saves, because they are included in the backup and must not change while it is written.
     await using _turn = await takeTurn(new SaveFolder(lab.folder.images).path);
     await using scratch = await mkdtempDisposable(join(tmpdir(), 'kubelab-backup-'));
     await saveSnapshot(lab, join(scratch.path, SNAPSHOT));
@@ -55,7 +55,7 @@ export const backup = defineCommand({
   },
 });
 
-/** A backup only needs etcd, so this must not fail or hang while the API is down. */
+/** Lists what the backup does not include. A backup only needs etcd, so this must not fail or hang while the API server is down. */
 async function leftOut(lab: OpenLab): Promise<string[]> {
   using client = await adminClient(lab);
   const unknown = [

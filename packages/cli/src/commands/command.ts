@@ -11,7 +11,7 @@ import { FILES, labs, type Suggestions } from '../completion/suggestions.ts';
 
 /** A subcommand of `kubelab`. */
 export interface Command {
-  /** The exit code. */
+  /** Runs the command and returns its exit code. */
   run(argv: readonly string[]): Promise<number>;
   /** For shell completion. Without it, the shell completes file names. */
   readonly syntax?: Syntax;
@@ -53,7 +53,7 @@ export interface CommandInput<S extends FlagSpecs> {
   readonly rest: readonly string[];
 }
 
-/** A flag that is off unless it is given. */
+/** Defines a boolean flag that defaults to false. */
 export function toggle(description: string) {
   return { type: 'boolean', default: false, description } as const;
 }

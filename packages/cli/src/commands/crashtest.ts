@@ -167,7 +167,7 @@ export const crashtest = defineCommand({
         );
       const lacksFile = fault !== undefined && /not found|no such file|does not exist/i.test(stopped);
       const hint = error instanceof UsageError ? error.hint : undefined;
-      // Exit code 1 is reserved for findings.
+      // Throw a UsageError, because exit code 1 is reserved for findings.
       if (signal === undefined) throw new UsageError(stopped, hint ?? (lacksFile ? REPLAY_HINT : undefined));
       process.stderr.write('Interrupted. The operator and the lab were removed.\n');
       return 128 + system.signals[signal];

@@ -36,7 +36,7 @@ async function runOnContainerd(lab: OpenLab, node: MemberPlan, args: readonly st
   }
 }
 
-/** The server's first line is the path of its socket. */
+/** Returns the path of the server's socket, which the server prints as its first line of output. */
 function socketOf(server: ChildProcess, node: MemberPlan): Promise<string> {
   return new Promise((resolve, reject) => {
     let problem = '';

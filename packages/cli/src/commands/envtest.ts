@@ -40,7 +40,8 @@ export const envtest = defineCommand({
 });
 
 /**
- * The script uses `exec`, so that envtest's signals reach the component. It has the full path of Node, which may not be on the test's PATH.
+ * Returns a shell script that starts a component. The script uses `exec`, so that envtest's signals reach the component. It calls Node.js
+ * by its full path, because Node.js may not be on the test's PATH.
  */
 function memberScript(words: readonly string[]): string {
   const { command, args } = kubelabCommand(words);
@@ -56,14 +57,17 @@ function memberScript(words: readonly string[]): string {
   ].join('\n');
 }
 
-/** This script is only needed by tests that call envtest's `Kubectl()`. */
+/** Returns a wrapper script for kubectl. It is only needed by tests that call envtest's `Kubectl()`. */
 async function kubectlScript(): Promise<string> {
   const path = (await findProgram('kubectl')) ?? [keptKubectl()].find(existsSync);
   if (path !== undefined) return `exec ${shellQuote(path)} "$@"`;
   return `echo 'kubectl was not found: install it and run "kubelab envtest" again, or set TEST_ASSET_KUBECTL' >&2\nexit 127`;
 }
 
-/** The folder name is derived from its content, so different flags or another kubelab version cannot change a running test's programs. */
+/**
+ * Writes the scripts to a folder that is named after their hash, so that different flags or another kubelab version cannot change a running
+ * test's programs.
+ */
 async function writeScripts(scripts: Readonly<Record<string, string>>): Promise<string> {
   const hash = createHash('sha256').update(JSON.stringify(scripts)).digest('hex');
   const folder = join(userCache(), 'envtest', hash.slice(0, 12));

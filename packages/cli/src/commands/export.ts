@@ -51,7 +51,7 @@ const exportObjects = defineCommand({
   },
 });
 
-/** The folder must be empty, because `kubectl apply` would also apply any files that are already in it. */
+/** Throws unless the folder is empty or missing, because `kubectl apply` would also apply any files that are already in it. */
 async function requireEmpty(folder: string): Promise<void> {
   const entries = await readdir(folder).catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return [];
@@ -100,7 +100,10 @@ function skippedLines(skipped: readonly FoundObject[]): string[] {
   ];
 }
 
-/** kubectl only finds the kinds of custom resources once their definitions are established. */
+/**
+ * Returns the kubectl commands that apply the export. CRDs are applied first, because kubectl can only create custom resources once their
+ * CRDs are established.
+ */
 function applyLines(folder: string, hasDefinitions: boolean): string[] {
   const all = `  kubectl apply -R -f ${shellQuote(folder)}`;
   if (!hasDefinitions) return [all];

@@ -175,7 +175,7 @@ async function requireNamespaces(): Promise<readonly Gap[]> {
   return probe.gaps ?? [];
 }
 
-/** Whether the lab's network is on this machine. */
+/** Reports whether the joined lab's network is on this machine. */
 async function hasNetworkOf(joined: JoinInfo): Promise<boolean> {
   const { switch: bridge, uplink } = networkNames({ ...joined, name: joined.lab });
   const namespaces = (await tryRun(['ip', 'netns', 'list'])) ?? '';

@@ -40,7 +40,7 @@ const HANDLERS: Readonly<Record<CommandName, (input: Input) => Promise<void> | v
   async 'delete clusters'({ flags, words, report }) {
     if (flags.all !== true && words.length === 0) throw new Error('no cluster names provided');
     const deleted: string[] = [];
-    // kind reports a cluster that it cannot delete, continues, and exits with 0.
+    // Like kind, report any cluster that cannot be deleted, continue with the rest, and exit with 0.
     for (const cluster of flags.all === true ? await clusterNames() : words)
       await deleteCluster(cluster, flags.kubeconfig, report).then(
         () => deleted.push(`"${cluster}"`),
@@ -93,7 +93,7 @@ export const kind: Command = {
   syntax: KIND_SYNTAX,
   async run(argv) {
     const terminal = terminalReporter(process.stderr, partlyCreated);
-    // Even a quiet command asks before it installs packages.
+    // Even in quiet mode, ask for confirmation before installing packages.
     const report = isQuiet(argv) ? { ...SILENT, ask: terminal.ask } : terminal;
     let verbosity = 0;
     try {
@@ -111,7 +111,7 @@ export const kind: Command = {
   },
 };
 
-/** Callers parse kind's stdout, so it carries nothing but results. Everything else goes to stderr. */
+/** Prints a result to stdout. All other output goes to stderr, because callers parse kind's stdout. */
 function answer(text: string): void {
   process.stdout.write(`${text}\n`);
 }

@@ -27,7 +27,7 @@ export const helm = clientCommand(
   },
 );
 
-/** A command that runs a client with the lab's kubeconfig. `provide` finds the client for a machine that has none. */
+/** Defines a command that runs a client with the lab's kubeconfig. `provide` is called to obtain the client if it is not installed. */
 function clientCommand(
   name: ToolName,
   summary: string,

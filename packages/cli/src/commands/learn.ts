@@ -241,7 +241,7 @@ async function verify(words: readonly string[], options: LessonLabOptions, waitM
   const labs = new Map<string, string[]>();
   for (const folder of folders) {
     const [lesson] = ifValid(folder);
-    // In a course, a lesson that cannot run here fails when its turn comes.
+    // Ignore errors for now. In a course, a lesson that cannot run on this machine fails later, when it is verified.
     const { name } = lesson === undefined ? options : await labFor(lesson, options).catch(() => options);
     labs.set(name, [...(labs.get(name) ?? []), folder]);
   }
@@ -252,7 +252,7 @@ async function verify(words: readonly string[], options: LessonLabOptions, waitM
   return failed.length === 0 ? 0 : 1;
 }
 
-/** Returns the folders of the lessons that failed. */
+/** Verifies the lessons in one lab, and returns the folders of those that failed. */
 async function verifyInLab(
   folders: readonly string[],
   options: LessonLabOptions,
@@ -271,7 +271,10 @@ async function verifyInLab(
   return failed;
 }
 
-/** An invalid lesson needs no consent, because it fails before anything runs. */
+/**
+ * Returns the lesson in a list, or an empty list if it is invalid. An invalid lesson needs no consent, because it fails before anything
+ * runs.
+ */
 function ifValid(folder: string): Lesson[] {
   return attempt(() => [readLesson(folder)]) ?? [];
 }

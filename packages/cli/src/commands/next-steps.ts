@@ -55,7 +55,7 @@ function nextSteps(
   ].join('\n');
 }
 
-/** How to load your own images and reach the applications that they run. */
+/** Returns the help rows that explain how users can load their own images and reach their applications. */
 function ownApplicationRows(plan: LabPlan): [string, string][] {
   if (!describeLab(plan).hasContainers) return [];
   const registry = membersOf(plan, 'images')[0]?.published.registry;
@@ -70,9 +70,9 @@ function ownApplicationRows(plan: LabPlan): [string, string][] {
   return rows;
 }
 
-/** Instructions for installing a CNI plugin. */
+/** Returns instructions for installing a CNI plugin. */
 export function cniNextSteps(plan: LabPlan, waiting: readonly string[], kubectl: string): string[] {
-  // Calico does not read the nodes' pod CIDRs.
+  // Calico ignores the nodes' pod CIDRs, so its IP pools have to be set explicitly.
   const pools = plan.clusterCidr
     .split(',')
     .map((cidr) => `CALICO_IPV${cidr.includes(':') ? 6 : 4}POOL_CIDR=${cidr}`);

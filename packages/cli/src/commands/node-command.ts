@@ -12,12 +12,12 @@ import {
 
 interface NodeCommandSpec<S extends CommandFlags>
   extends Pick<CommandSpec<S>, 'usage' | 'summary' | 'flags'> {
-  /** The hint for a member that is not a node. */
+  /** Returns the hint to show if the argument is a member that is not a node. */
   hint(lab: OpenLab, member: MemberPlan): string;
   run(lab: OpenLab, node: MemberPlan, input: CommandInput<S>): Promise<number>;
 }
 
-/** A command whose only argument is a node. */
+/** Defines a command whose only argument is a node. */
 export function defineNodeCommand<const S extends CommandFlags>(spec: NodeCommandSpec<S>): Command {
   return defineCommand<S>({
     ...spec,

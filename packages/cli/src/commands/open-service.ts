@@ -57,7 +57,7 @@ export async function openService(lab: DriverLab, request: ServiceRequest): Prom
   if (!describeLab(lab.plan).hasContainers)
     throw new Error('pods on hollow nodes run no containers, so the Service cannot respond');
   if (port.protocol === 'UDP') throw new Error('only TCP ports can be forwarded');
-  // Reports a Service without endpoints now rather than with the first connection.
+  // Check for endpoints now, so that a Service without any fails immediately instead of on the first connection.
   await chooseEndpoint(client, service, port);
   const forward = await openForward(
     lab,
@@ -151,7 +151,7 @@ async function reachableOf(ways: readonly ServiceAddress[]): Promise<ServiceAddr
 }
 
 async function accepts({ host, port, protocol }: ServiceAddress): Promise<boolean> {
-  // UDP ports cannot be probed.
+  // Only TCP ports can be probed, so assume that other ports are reachable.
   return protocol !== 'TCP' || canConnect({ host, port, timeout: TRY_MS });
 }
 

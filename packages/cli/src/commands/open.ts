@@ -65,7 +65,7 @@ function openBrowser(url: string): void {
         ? ['cmd', '/c', 'start', '', url]
         : ['xdg-open', url];
   const child = spawn(command, args, { detached: true, stdio: 'ignore' });
-  // If the command is missing, the printed address is enough.
+  // Ignore the error if the browser command is missing. The user can still open the printed URL.
   child.once('error', () => undefined);
   child.unref();
 }

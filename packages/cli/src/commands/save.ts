@@ -84,7 +84,7 @@ function rowOf({ name, madeAt, revision, objectCount, volumes, nodes, bytes }: S
   };
 }
 
-/** The name may come before or after `--`. */
+/** Returns the save name from the arguments. The name may come before or after `--`. */
 export function saveNameOf([name, surplus]: readonly string[]): string | undefined {
   if (surplus !== undefined) throw new UsageError(`unexpected argument "${surplus}"`);
   return name;

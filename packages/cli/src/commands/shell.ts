@@ -49,7 +49,10 @@ export const cp = defineCommand({
 
 const READ = 'tar -C "$(dirname -- "$1")" -cf - "./$(basename -- "$1")"';
 
-/** Unpacks into a temporary folder first, because a tar keeps the file's original name. The three patterns also match hidden names. */
+/**
+ * Unpacks into a temporary folder first, because the archive stores the file under its original name. The three glob patterns together also
+ * match hidden files.
+ */
 const WRITE = `
 target=$1; shift
 case "$target" in */) mkdir -p -- "$target" ;; *) mkdir -p -- "$(dirname -- "$target")" ;; esac
@@ -72,7 +75,7 @@ function parsePlace(lab: OpenLab, text: string): Place {
     : { member: requireMember(lab.plan, member).name, path: `${rootOf(lab, member)}${path}` };
 }
 
-/** A hollow node has no file system of its own except its data folder. */
+/** Returns the prefix for paths on a member. For a hollow node this is its data folder, because it has no file system of its own. */
 function rootOf(lab: OpenLab, member: string): string {
   return describeLab(lab.plan).hasContainers ? '' : lab.folder.data(member);
 }

@@ -84,7 +84,10 @@ async function subjectOf(lab: DriverLab, words: ObjectWords, namespace: string):
   return { ...subject, metadata: object?.metadata };
 }
 
-/** Finds the trace of the write at `revision`, or else of the object's last change. Throws an error that explains why if there is none. */
+/**
+ * Finds the trace of the write at `revision`, or by default of the object's last change. If there is no trace, throws an error that
+ * explains why.
+ */
 async function findTrace(
   lab: DriverLab,
   subject: TraceSubject,

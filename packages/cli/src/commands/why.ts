@@ -75,7 +75,7 @@ export const why = defineCommand({
     );
     const key = [subject.namespace ?? [], subject.name].flat().join('/');
     const isPod = subject.group === '' && subject.kind === 'Pod';
-    // The diagnosis is useful without the scheduler's table, and a table may still exist for a deleted pod.
+    // The scheduler's table is optional, so errors are not fatal. It is requested even for a deleted pod, because it may still exist.
     const table = !isPod
       ? undefined
       : await tableOf(lab, client, key).catch((error: unknown) => {
@@ -92,7 +92,7 @@ export const why = defineCommand({
   },
 });
 
-/** Besides kubectl's forms, one word can name a pod as `NAMESPACE/NAME`. */
+/** Resolves the object to diagnose. In addition to kubectl's forms, a pod can be given as `NAMESPACE/NAME`. */
 async function subjectOf(
   read: Read,
   object: ObjectWords,
@@ -128,7 +128,7 @@ async function withUnits(
   const problem = group === '' && kind === 'Node' ? await examineUnits(lab, name) : undefined;
   if (problem === undefined) return diagnosis;
   const known = diagnosis.explanation?.cause === 'node' ? diagnosis.explanation : undefined;
-  // If a running kubelet does not report its status, the cause is in its log, unless the node is cut off.
+  // If a running kubelet does not report its status, the cause is in its log, unless the node is disconnected from the network.
   const isSilent = known?.next.includes('kubelab reconnect') === true;
   if (!problem.isDown && (!isSilent || (await lab.driver.status(lab)).get(name)?.isCut === true))
     return diagnosis;

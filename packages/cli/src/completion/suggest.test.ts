@@ -80,7 +80,7 @@ for (const [line, expected] of CASES)
   test(`"kubelab ${line}" offers ${expected || 'nothing'}`, async () =>
     assert.equal(await offered(line), expected));
 
-test('every command is offered, and so is each of its flags, on one line', async () => {
+test('completion offers every command and each of its flags, one per line', async () => {
   const names = (await offered('')).split(' ');
   assert.deepEqual(names, [...Object.keys(COMMANDS), 'help']);
   for (const [name, entry] of Object.entries(COMMANDS)) {

@@ -1,4 +1,4 @@
-/** Works out what the shell offers for a partly typed command line, from the declarations of the commands. */
+/** Computes shell completions for a partly typed command line from the command declarations. */
 import type { FlagSpec } from '@kubelab/component-base';
 import { COMPONENTS } from '@kubelab/lab/self';
 import { COMMON, type CommandFlags, type CommandTable, SHORT, type Syntax } from '../commands/command.ts';
@@ -18,8 +18,8 @@ interface Typed {
 }
 
 /**
- * One line for each match: the whole word, optionally followed by a tab and a description. `argv` holds the words after `kubelab`, and its
- * last one ends at the cursor.
+ * Returns one line for each completion: the whole word, optionally followed by a tab and a description. `argv` contains the words after
+ * `kubelab`; the last word ends at the cursor.
  */
 export async function suggest(commands: CommandTable, argv: readonly string[]): Promise<string[]> {
   const current = argv.at(-1) ?? '';
@@ -33,7 +33,7 @@ export async function suggest(commands: CommandTable, argv: readonly string[]): 
     return described(current, [
       ...Object.entries(commands).map(([each, { summary }]) => [each, summary] as const),
       ['help', 'list the commands'],
-      // Components are rarely run by hand, so they would only clutter the full list.
+      // Components are rarely run by hand, so suggest them only after the user has typed a prefix.
       ...(current === '' ? [] : COMPONENTS.map((each) => [each, 'run this component directly'] as const)),
     ]);
   const before = earlier.toSpliced(at, 1);
@@ -104,7 +104,8 @@ async function matches(
   const all: string[] = [];
   for (const each of suggestions)
     if (each !== FILES) all.push(...(typeof each === 'string' ? [each] : await each(lab, words)));
-  // A name from a user's file must not add a line to the output, or send an escape sequence to the terminal.
+  // Drop names with control characters, so that a name from a user's file cannot add an output line or send an escape sequence to the
+  // terminal.
   const found = [...new Set(all)].filter((word) => word.startsWith(start) && !/\p{Cc}/u.test(word));
   return found.length === 0 && suggestions.includes(FILES)
     ? [FILES_LINE]

@@ -6,7 +6,7 @@ import { isTree } from './kubeadm/documents.ts';
 import type { ParseYaml } from './kubeadm/patches.ts';
 import { readToml, type TomlSetting } from './toml.ts';
 
-/** The names of the CRI plugin in the versions of containerd's configuration. */
+/** Matches the CRI plugin's name in each version of containerd's configuration format. */
 const CRI_PLUGIN = /^(cri|io\.containerd\.(grpc\.v1\.cri|cri\.v1\.(images|runtime)))$/;
 
 /** CRI plugin settings, with the values that match how kubelab's nodes already behave. Both cgroup drivers enforce the same limits. */

@@ -29,7 +29,7 @@ export class Fields {
     return this.#values[name] ?? undefined;
   }
 
-  /** Numbers and booleans are accepted as text. */
+  /** Reads a string field. Numbers and booleans are converted to strings. */
   text(name: string): string | undefined {
     const value = this.raw(name);
     if (value === undefined || typeof value === 'string') return value;
@@ -63,7 +63,7 @@ export class Fields {
     );
   }
 
-  /** A list. A single value is accepted as a list of one. */
+  /** Reads a list field. A single value is treated as a list with one item. */
   list<T>(name: string, read: (value: unknown, path: string) => T): T[] | undefined {
     const value = this.raw(name);
     if (value === undefined) return undefined;
@@ -89,7 +89,7 @@ export class Fields {
     );
   }
 
-  /** A map whose entries become flags. Booleans are converted to lowercase, which flags require. */
+  /** Reads a map whose entries become flags. Booleans are converted to lowercase, as flags require. */
   flagPairs(name: string): Record<string, string> | undefined {
     const pairs = this.pairs(name);
     if (pairs === undefined) return undefined;
@@ -114,7 +114,7 @@ export class Fields {
   }
 }
 
-/** The booleans of YAML 1.1, which kind and kubectl accept. */
+/** Parses a YAML 1.1 boolean, as kind and kubectl do. Returns undefined for any other text. */
 export function booleanOf(text: string): boolean | undefined {
   if (/^(true|yes|y|on)$/i.test(text)) return true;
   return /^(false|no|n|off)$/i.test(text) ? false : undefined;

@@ -5,7 +5,7 @@ export function invalidValue(flag: string, value: string | number, hint: string)
   return new UsageError(`invalid argument "${value}" for "--${flag}" flag`, hint);
 }
 
-/** The value of a flag that takes one of `names`, or undefined if it was not given. */
+/** Returns the flag's value, or undefined if the flag was not given. Throws if the value is not one of `names`. */
 export function oneOf<const T extends string>(
   flag: string,
   text: string | undefined,

@@ -4,7 +4,10 @@ import { splitKubeletArg, usableKubeletArgs } from './kubelet-args.ts';
 import { CONTROL_PLANE, readMount, readPort } from './node-settings.ts';
 
 const KUBELET_ARG = '--kubelet-arg=';
-/** `all`, `loadbalancer`, `server:*`, `agent:0,1`, `agent:0-1`, `servers:0:direct`, and the older `server[0]` and `agent[0:1]`. */
+/**
+ * Matches a k3d node filter: `all`, `loadbalancer`, `server:*`, `agent:0,1`, `agent:0-1`, `servers:0:direct`, and the older `server[0]` and
+ * `agent[0:1]`.
+ */
 const FILTER = /^(all|loadbalancer|server|agent)s?(?:[:[](\*|[\d,]+|\d*[-:]\d*)\]?)?(?::(?:direct|proxy))?$/;
 const SERVERS_MAX = 9;
 const AGENTS_MAX = 91;
@@ -148,7 +151,7 @@ function readVolume(text: string, path: string) {
   return readMount({ hostPath, containerPath, readOnly: mode === 'ro' }, path);
 }
 
-/** `127.0.0.1:8080:80/tcp`, `8080:80`, `80` */
+/** Parses a port mapping such as `127.0.0.1:8080:80/tcp`, `8080:80` or `80`. */
 function readPublished(text: string, path: string) {
   const [places = '', protocol = 'tcp'] = text.split('/');
   const [containerPort, hostPort, listenAddress] = places.split(':').toReversed();

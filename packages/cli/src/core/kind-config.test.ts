@@ -190,7 +190,7 @@ suite('kubeadm patches', () => {
     assert.equal(notices.length, 8);
   });
 
-  test('a patch that sets an empty path, removes a field or lowers the minimum TLS version gives a notice', async () => {
+  test('a patch that sets an empty path, removes a field or lowers the minimum TLS version causes a notice', async () => {
     const { notices } = await patched(
       apiArgs("{requestheader-client-ca-file: '', tls-min-version: VersionTLS11}"),
       '{kind: KubeletConfiguration, evictionHard: null}',
@@ -221,7 +221,7 @@ suite('kubeadm patches', () => {
   for (const [patch, message] of rejected)
     test(`${patch} is rejected`, () => assert.rejects(patched(patch), message));
 
-  test('files reach a component through extraMounts and extraVolumes', async () => {
+  test('host files are mounted into a component through extraMounts and extraVolumes', async () => {
     const volumes = '[{hostPath: /node/a, mountPath: /pod}, {hostPath: /var/log/k8s, mountPath: /log}]';
     const args = '{audit-policy-file: /pod/policy.yaml, audit-log-path: /log/audit.log}';
     const { componentMounts, extraArgs, nodes } = await read({
@@ -290,7 +290,7 @@ suite('other settings of kind files', () => {
     );
   });
 
-  test("a mapping of the API server's port publishes the API, unless it conflicts with networking", async () => {
+  test("mapping the API server's port publishes the API, unless that conflicts with the networking settings", async () => {
     const mapped = async (port: object, networking = {}, role = 'control-plane') => {
       const extraPortMappings = [{ containerPort: 6443, hostPort: 7443, ...port }];
       const { apiAddress, apiPort, nodes, notices } = await read({
@@ -329,7 +329,7 @@ suite('other settings of kind files', () => {
     }
   });
 
-  test("a mount over the files of the node's runtime is left out and reported", async () => {
+  test("a mount that would hide the container runtime's files is skipped and reported", async () => {
     const dropped = [
       '/var/run/containerd/',
       '/run/containerd/containerd.sock',

@@ -101,12 +101,12 @@ export function readKindConfig(
   };
 }
 
-/** The message for an add-on that cannot be skipped. Only clusters created by `kubelab kind` can skip add-ons. */
+/** Returns the message for an add-on that cannot be skipped. Only clusters created by `kubelab kind` can skip add-ons. */
 export function cannotSkip(phase: string): string {
   return `${phase} cannot be turned off`;
 }
 
-/** A host name without a dot is usually the name of a container. */
+/** Reports whether the URL's host is probably a container name, meaning that it has no dot and is not localhost. */
 function namesContainer(url: string): boolean {
   return /^\w+:\/\/(?!localhost\b)[\w-]+(:|\/|$)/.test(url);
 }

@@ -69,7 +69,7 @@ export function readKindNode(value: unknown, path: string, reader: KindReader): 
 function readKindMount(value: unknown, path: string, { tell }: KindReader): NodeMount {
   const fields = new Fields(value, path);
   const propagation = fields.choice('propagation', ['None', 'HostToContainer', 'Bidirectional']) ?? 'None';
-  // Nodes run without SELinux labels, so they can read a mount that was not relabelled.
+  // Ignore `selinuxRelabel`: nodes run without SELinux labels, so they can read a mount that was not relabelled.
   const { selinuxRelabel: _, propagation: __, ...known } = value as Record<string, unknown>;
   const isEmpty = !fields.text('hostPath');
   const mount = readMount(isEmpty ? { ...known, hostPath: '.' } : known, path);
@@ -89,7 +89,7 @@ function readKindMount(value: unknown, path: string, { tell }: KindReader): Node
   return mount;
 }
 
-/** By default kind publishes a port on all interfaces, while a lab only publishes it on loopback. */
+/** Reads a port mapping. By default kind publishes a port on all interfaces, but a lab publishes it only on loopback. */
 function readKindPort(value: unknown, path: string, { tell, loopbackPorts }: KindReader): NodePort[] {
   const fields = new Fields(value, path);
   const name = `port ${fields.text('containerPort')}`;
@@ -123,7 +123,10 @@ export function apiMapping(
     );
 }
 
-/** kubeadm taints control plane nodes unless a patch sets their taints. kind removes that taint if the cluster has only one node. */
+/**
+ * Returns the lab settings for a kind node. Like kubeadm, it taints control plane nodes unless a patch sets their taints. Like kind, it
+ * removes that taint in a single-node cluster.
+ */
 export function nodeSettingsOf(
   { role, labels, mounts, ports }: KindNode,
   registration: Registration,

@@ -1,6 +1,6 @@
 /**
- * The feature gates and API versions of a kind file. The file may be written for another version of Kubernetes, so those that do not exist
- * in this one are reported instead of rejected. Pure.
+ * Checks the feature gates and API versions in a kind file. The file may target another Kubernetes version, so unknown gates and APIs are
+ * reported instead of rejected. Pure.
  */
 import { everyResource } from '@kubelab/api/server';
 import { UsageError } from '@kubelab/component-base';

@@ -28,7 +28,7 @@ export function flagProblem(specs: FlagSpecs, argv: readonly string[]): UsageErr
   }
 }
 
-/** The error for this kubelet flag, or undefined if it is valid. Pure. */
+/** Returns the usage error for a kubelet flag, or undefined if the flag is valid. Pure. */
 export function kubeletArgProblem(name: string, value: string): UsageError | undefined {
   if (OWN.has(name))
     return new UsageError(`the kubelet flag --${name} is managed by kubelab and cannot be set`);
@@ -67,7 +67,10 @@ export function readKubeletArgs(texts: readonly string[]): KubeletArgs {
   );
 }
 
-/** Whether the kubelet creates its own Node object. Otherwise the node is not part of the cluster until the user creates one. */
+/**
+ * Reports whether the kubelet registers its Node object (`--register-node`). If not, the node is not part of the cluster until the user
+ * creates that object.
+ */
 export function registersItself(args: KubeletArgs = {}): boolean {
   return args['register-node'] !== 'false';
 }

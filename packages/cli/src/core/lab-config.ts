@@ -91,7 +91,7 @@ function readStore(fields: Fields): LabConfig['store'] {
   return store.urls.length === 0 ? fields.fail('urls', 'the URLs of the etcd members are required') : store;
 }
 
-/** Either a number of identical nodes, or a list with the settings of each node. */
+/** Reads `nodes`, which is either a number of identical nodes or a list of per-node settings. */
 function readNodes(fields: Fields): NodeSettings[] | undefined {
   if (['number', 'string'].includes(typeof fields.raw('nodes')))
     return Array.from({ length: fields.number('nodes', 1, HOLLOW_NODES_MAX) ?? 0 }, () => ({}));
@@ -101,7 +101,7 @@ function readNodes(fields: Fields): NodeSettings[] | undefined {
   return nodes;
 }
 
-/** The keys have the same names as in kind's `networking` section. */
+/** Reads the network settings. The keys have the same names as in kind's `networking` section. */
 function readNetwork(fields: Fields | undefined): Pick<LabConfig, 'network' | 'ipFamily'> {
   if (fields === undefined) return {};
   const ipFamily = fields.choice('ipFamily', IP_FAMILIES);

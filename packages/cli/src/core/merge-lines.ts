@@ -28,7 +28,10 @@ export async function* mergeByTime<T extends LogLine>(logs: readonly AsyncIterab
   }
 }
 
-/** Container runtimes omit trailing zeros from timestamps, so `…:05Z` has to sort before `…:05.1Z`. */
+/**
+ * Reports whether line `a` is older than line `b`. Container runtimes omit trailing zeros from timestamps, so `…:05Z` has to sort before
+ * `…:05.1Z`.
+ */
 export function isBefore(a: LogLine, b: LogLine): boolean {
   return timeKey(a.time) < timeKey(b.time);
 }

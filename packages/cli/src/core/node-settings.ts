@@ -37,7 +37,7 @@ export function readNode(value: unknown, path: string): NodeSettings[] {
   return Array.from({ length: count }, () => node);
 }
 
-/** The flags of a node's kubelet, or of all of them. */
+/** Reads and validates `kubeletExtraArgs`, for one node or for all nodes. */
 export function kubeletExtraArgs(fields: Fields): KubeletArgs | undefined {
   const args = fields.flagPairs('kubeletExtraArgs');
   for (const [name, value] of Object.entries(args ?? {})) {
@@ -73,7 +73,7 @@ export function readPort(value: unknown, path: string): NodePort {
     fields.fail('containerPort', 'the port on the node is required');
   const port = {
     containerPort,
-    // kind also writes -1 for any free port.
+    // kind accepts both 0 and -1 to mean any free port.
     hostPort: Math.max(0, fields.number('hostPort', -1, PORT_MAX) ?? 0),
     listenAddress: fields.text('listenAddress') || '127.0.0.1',
     protocol: fields.choice('protocol', ['TCP', 'UDP']) ?? 'TCP',

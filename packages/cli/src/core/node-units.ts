@@ -22,13 +22,13 @@ export interface UnitProblem extends Explanation {
 const ERROR =
   /^(\w*Error|containerd): |"level":"(warn|error)"|level=fatal|Failed at step|: No such file|bad unit/;
 
-/** `text` is the output of `UNITS_SCRIPT`. If no unit is down, the result points to the kubelet's log. */
+/** Diagnoses a node from `text`, the output of `UNITS_SCRIPT`. If no unit is down, the result points to the kubelet's log. */
 export function explainUnits(node: string, text: string): UnitProblem | undefined {
   const [kubelet, runtime] = text
     .trim()
     .split('\n\n')
     .map((block) => explainUnit(node, block.split('\n')));
-  // A kubelet without a runtime exits, so the runtime is the cause.
+  // Report a stopped runtime first, because it also causes the kubelet to exit.
   return runtime?.isDown === true ? runtime : kubelet;
 }
 

@@ -14,7 +14,7 @@ const HERE: readonly (readonly [RegExp, string])[] = [
   [/^export logs\b/, 'use "kubelab export-logs" to write the logs to a folder'],
 ];
 
-/** A hint if the arguments are a command of kind or k3d. */
+/** Returns a hint with the kubelab equivalent if the arguments are a kind or k3d command. */
 export function hintForOtherTools(words: readonly string[]): string | undefined {
   const text = words.slice(0, 2).join(' ');
   return HERE.find(([pattern]) => pattern.test(text))?.[1];

@@ -3,11 +3,11 @@ import { hash } from 'node:crypto';
 import { UsageError } from '@kubelab/component-base';
 import type { Span, Trace } from '@kubelab/inspect/trace';
 
-/** The numbers of OTLP's enums. */
+/** Values of OTLP's SpanKind and StatusCode enums. */
 const KIND_INTERNAL = 1;
 const STATUS_ERROR = 2;
 
-/** The ID is derived from the write, so sending a trace again does not create a second one. */
+/** Derives the trace ID from the object's UID and revision, so that sending a trace again does not create a duplicate. */
 export function traceIdOf({ revision, spans }: Trace): string {
   return hexOf(`${spans[0]?.step?.uid} ${revision}`, 16);
 }

@@ -2,14 +2,14 @@
 import { UsageError } from '@kubelab/component-base';
 import type { Engine, Feature, Gap, LabRequest, Obstacle } from '@kubelab/lab/plan';
 
-/** Whether the engine's containers run on the same kernel, and with the same privileges, as nodes of the netns driver would. */
+/** Reports whether the engine's containers run on the same kernel, and with the same privileges, as nodes of the netns driver would. */
 export function sharesKernel(engine: Engine): boolean {
   return engine.state === 'running' && engine.isHere && engine.mode === 'rootful';
 }
 
 /**
- * Returns a reason to prefer the netns driver even though Docker is running, if there is one. Its nodes do not depend on Docker's cgroups
- * and firewall rules.
+ * Returns a reason, if any, to prefer the netns driver even though Docker is running. netns nodes do not depend on Docker's cgroups and
+ * firewall rules.
  */
 export function reasonAgainstDocker(gaps: readonly Gap[]): string | undefined {
   // These gaps do not affect the Docker driver: kubelab's image includes nft, and Docker's volumes are not in the labs' folder.
@@ -18,14 +18,12 @@ export function reasonAgainstDocker(gaps: readonly Gap[]): string | undefined {
   return gaps.find((gap) => !harmless(gap))?.why;
 }
 
-/**
- * Whether there are signs that the user meant to use Docker. If so, a missing engine is an error and not just a limitation of a sandbox.
- */
+/** Reports whether the user appears to intend to use Docker. If so, a missing engine is an error and not just a limitation of a sandbox. */
 export function expectsDocker({ state }: Pick<Engine, 'state'>, dockerHost: string | undefined): boolean {
   return Boolean(dockerHost) || state === 'waking' || state === 'denied';
 }
 
-/** What the user can do if neither of the drivers that run containers works. */
+/** Returns advice for the user when neither the Docker driver nor the netns driver works. */
 export function realNodesAdvice(
   docker: Pick<Obstacle, 'mend'>,
   netns: { readonly isRestricted?: boolean | undefined },

@@ -17,7 +17,7 @@ interface Job {
   readonly path?: string;
 }
 
-/** A Prometheus configuration that scrapes every process of the lab. Pure. */
+/** Returns a Prometheus configuration that scrapes every process of the lab. Pure. */
 export function scrapeConfig(plan: LabPlan, files: ScrapeFiles): Readonly<Record<string, unknown>> {
   const at = (kind: MemberPlan['kind'], port: string) =>
     membersOf(plan, kind)

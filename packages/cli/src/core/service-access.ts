@@ -18,7 +18,7 @@ export interface ServiceAddress {
 export interface LabAccess {
   readonly ingresses: readonly DeepReadonly<Ingress>[];
   readonly nodes: readonly DeepReadonly<Node>[];
-  /** The loopback ports that lead to the Ingresses. Absent if the lab has none. */
+  /** The loopback ports on which Ingresses are reachable. Absent if the lab has no such ports. */
   readonly webPorts?: { readonly plain: number; readonly tls: number } | undefined;
 }
 
@@ -27,7 +27,7 @@ const OTHER_PROTOCOLS = new Set([
   21, 22, 25, 53, 389, 1883, 2379, 3306, 5432, 5672, 6379, 9092, 11_211, 27_017,
 ]);
 
-/** All addresses of the port, the most convenient first. Pure. */
+/** Returns all addresses of the Service port, the most convenient first. Pure. */
 export function addressesOf(
   service: DeepReadonly<Service>,
   port: ServicePort,
@@ -53,7 +53,10 @@ export function addressesOf(
   ];
 }
 
-/** `http://host:80` is shortened to `http://host`. Addresses that are not for browsers have no scheme. */
+/**
+ * Formats an address for display. Default ports are omitted, so `http://host:80` becomes `http://host`. Addresses that are not for browsers
+ * have no scheme.
+ */
 export function addressOf(port: ServicePort, host: string, number: number): string {
   if ((port.protocol ?? 'TCP') !== 'TCP') return `${host}:${number}/${port.protocol?.toLowerCase()}`;
   const name = port.appProtocol ?? port.name ?? '';
@@ -68,7 +71,7 @@ function withPort(host: string, number: number, usual: number): string {
   return number === usual ? host : `${host}:${number}`;
 }
 
-/** The URLs of the Ingress rules for this port. Only hosts that end in `localhost` are included, because they need no DNS setup. */
+/** Returns the URLs of the Ingress rules for this port. Only hosts that end in `localhost` are included, because they need no DNS setup. */
 function ingressAddresses(
   service: DeepReadonly<Service>,
   port: ServicePort,

@@ -41,7 +41,10 @@ export class Progress implements Disposable {
     if (this.#timer !== undefined) process.stderr.write(CLEAR_LINE);
   }
 
-  /** The estimate uses the median, because trials with findings take much longer. */
+  /**
+   * Formats the trial count and the estimated time left. The estimate uses the median duration, because trials with findings take much
+   * longer.
+   */
   #counts(): string {
     const done = this.#durations.length;
     const median = this.#durations.toSorted((a, b) => a - b)[Math.floor((done - 1) / 2)];

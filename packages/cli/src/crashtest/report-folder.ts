@@ -1,4 +1,4 @@
-/** The files of `--report`. */
+/** Writes the files in the `--report` folder. */
 import { existsSync } from 'node:fs';
 import { mkdir, readdir, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -42,7 +42,7 @@ export async function keepEarlierReport(folder: string, isReplay: boolean): Prom
   return earlier;
 }
 
-/** The first call for a finding gives it a new folder, and later calls update its files. */
+/** Writes the files of a finding. The first call for a finding creates its folder, and later calls update the files. */
 export async function writeFinding(
   folder: string,
   prefix: 'finding' | 'intermittent',

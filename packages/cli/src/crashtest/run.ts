@@ -47,7 +47,7 @@ const JOBS_HINT =
   'With --jobs, copies of the operator and the workload run side by side, so they must not share ports or files. ' +
   'Tell them apart with $CRASHTEST_JOB, or use --shard on separate machines.';
 
-/** Once the trials have begun, an interruption or an error gives a partial report instead of an exception. */
+/** Runs the crash test. Once the trials have started, an interruption or an error results in a partial report instead of an exception. */
 export async function runCrashtest(test: Crashtest): Promise<Report> {
   const { subject, fault, shard, jobs, upstream, reportFolder, budgetMs, timeoutMs } = test;
   const { config, driver = 'hollow', settle: settleMs } = subject.options;
@@ -107,7 +107,7 @@ export async function runCrashtest(test: Crashtest): Promise<Report> {
       const cluster = lab.cluster({ driver, config, ...own }, !isUpstream, signal, job);
       const output = {
         tell: (line: string) => tell(count === 1 ? line : `Job ${job}: ${line}`),
-        // All jobs would give the same warnings, with other timestamps.
+        // Only the first job reports warnings, because the others would repeat them with different timestamps.
         warn: job === 0 ? addWarning : () => undefined,
         record: reportFolder === undefined ? undefined : () => record(job),
       };

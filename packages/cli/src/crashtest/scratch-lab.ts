@@ -34,7 +34,7 @@ export class ScratchLab implements AsyncDisposable {
   readonly #existing = new Set<string>();
 
   static async open(name: string, jobs = 1): Promise<ScratchLab> {
-    // The names are validated before there is anything to remove.
+    // Validate the names first, so that an invalid name leaves nothing to clean up.
     const names = Array.from(
       { length: jobs },
       (_, job) => new LabFolder(job === 0 ? name : `${name}-${job}`).name,
@@ -52,7 +52,10 @@ export class ScratchLab implements AsyncDisposable {
     this.#remover = spawn('/bin/sh', words, { detached: true, stdio: ['pipe', 'ignore', 'inherit'] });
   }
 
-  /** The lab that `up` creates with these settings. Without `canReset` it is recreated for each run. `signal` aborts its startup. */
+  /**
+   * Returns a Cluster for the lab that `up` creates with these settings. Unless `canReset` is set, the lab is recreated for each run.
+   * `signal` aborts its startup.
+   */
   cluster(settings: UpFlags, canReset: boolean, signal: AbortSignal, job = 0): Cluster {
     const name = this.#names[job] ?? '';
     const up = async (report: Reporter) =>
@@ -83,7 +86,8 @@ export class ScratchLab implements AsyncDisposable {
 }
 
 /**
- * Wraps the reporter so that `signal` only aborts the startup between steps. Nothing is then still being created when the lab is removed.
+ * Wraps the reporter so that `signal` only aborts the startup between steps. This ensures that nothing is still being created when the lab
+ * is removed.
  */
 function stoppingAt(signal: AbortSignal, report: Reporter): Reporter {
   return {

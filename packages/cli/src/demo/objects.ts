@@ -46,7 +46,10 @@ export async function demoState(client: KubeClient): Promise<'absent' | 'present
   return items[0].metadata.deletionTimestamp === undefined ? 'present' : 'terminating';
 }
 
-/** Deletes the demo, and must be called repeatedly. Returns a description of what is left, or undefined once the demo is gone. */
+/**
+ * Deletes the demo. Returns a description of what is left, or undefined once everything is deleted. Call it repeatedly until it returns
+ * undefined.
+ */
 export async function removeDemo(client: KubeClient): Promise<string | undefined> {
   const state = await demoState(client);
   if (state === 'absent') return undefined;
@@ -59,7 +62,7 @@ export async function removeDemo(client: KubeClient): Promise<string | undefined
   return pods.items.length > 0 ? 'its pods are terminating' : `the namespace ${namespace} is being deleted`;
 }
 
-/** Says which of the demo's pods is not ready, and why. Returns undefined when all are. */
+/** Returns a message that explains which demo pod is not ready and why, or undefined if all are ready. */
 export async function missingPods(client: KubeClient): Promise<string | undefined> {
   const [deployments, pods] = await Promise.all([client.list(Deployment, { namespace }), demoPods(client)]);
   for (const { metadata, spec } of deployments.items) {
@@ -71,7 +74,7 @@ export async function missingPods(client: KubeClient): Promise<string | undefine
   return undefined;
 }
 
-/** The demo's pods, without those that are being deleted or have ended. */
+/** Lists the demo's pods, excluding those that are being deleted or have failed. */
 export async function demoPods(client: KubeClient): Promise<Pod[]> {
   const { items } = await client.list(Pod, { namespace, labelSelector: 'app in (front,counter)' });
   return items.filter(

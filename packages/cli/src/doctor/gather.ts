@@ -86,7 +86,7 @@ export async function gatherFacts({ folder, plan, ...asked }: Subject): Promise<
     takenPorts,
     firewall,
     uplink,
-    // A container's user may have no name.
+    // Ignore errors, because a user in a container may have no user name.
     subordinateIds: mayBeRootless(engine) ? await subordinateIds().catch(() => undefined) : undefined,
     nameFlag: plan && nameFlag(plan),
     isFallback: plan?.isFallback,
@@ -112,7 +112,7 @@ async function readText(path: string): Promise<string> {
   return (await readFile(path, 'utf8').catch(() => '')).trim();
 }
 
-/** The output of a program, or undefined if it is missing, fails or hangs. */
+/** Runs a program and returns its output, or undefined if it is missing, fails or times out. */
 function ask(...words: readonly string[]): Promise<string | undefined> {
   return run(words, undefined, ANSWER_MS).catch(() => undefined);
 }

@@ -51,13 +51,16 @@ export async function ownKernel(folder: string, release: string): Promise<Kernel
   };
 }
 
-/** Whether this process is in a container or a user namespace. */
+/** Reports whether this process is in a container or a user namespace. */
 async function isConfined(): Promise<boolean> {
   const ids = await readFile('/proc/self/uid_map', 'utf8').catch(() => undefined);
   return ids?.includes('4294967295') === false || CONTAINER_MARKS.some((path) => existsSync(path));
 }
 
-/** The facts about the engine's virtual machine. Most of them need a container, so they are only available once kubelab's image exists. */
+/**
+ * Collects information about the kernel of the engine's virtual machine. Most of it is read from inside a container, so it is only
+ * available once kubelab's image exists.
+ */
 export async function engineKernel({ info }: RunningEngine): Promise<KernelFacts> {
   const [image] = (await tryDocker('images', '--quiet', 'kubelab'))?.split('\n') ?? [];
   const options = ['--rm', '--network', 'none', '--entrypoint', 'sh'];
@@ -71,7 +74,9 @@ export async function engineKernel({ info }: RunningEngine): Promise<KernelFacts
   };
 }
 
-/** Undefined if the kernel's module lists are missing, as in a container. */
+/**
+ * Returns the modules that are neither built in nor installed, or undefined if the kernel's module lists are missing, as in a container.
+ */
 export async function missingModules(
   folder: string,
   names: readonly string[] = MODULES,

@@ -18,7 +18,10 @@ export async function subordinateIds(): Promise<SubordinateIds> {
   };
 }
 
-/** `getsubids` also knows ranges that come from a directory service, but older systems do not have it. */
+/**
+ * Reads subordinate ID ranges from both the file and `getsubids`. `getsubids` also reports ranges from a directory service, but is missing
+ * on older systems.
+ */
 async function rangesOf(file: string, command: readonly string[], owners: readonly string[]) {
   const ofFile = readRanges(await readFile(file, 'utf8').catch(() => ''), owners);
   const counts = [...((await tryRun(command)) ?? '').matchAll(/ (\d+)$/gm)].map(([, count]) => Number(count));

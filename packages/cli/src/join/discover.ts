@@ -43,7 +43,7 @@ export async function discover(
 
 function ask(server: string): Promise<{ readonly text: string } & Omit<Discovered, 'ca'>> {
   return new Promise((resolve, reject) => {
-    // The certificate is verified afterwards against the signed CA.
+    // Skip TLS verification for this request. The server's certificate is verified afterwards against the CA in the signed `cluster-info`.
     const options = { rejectUnauthorized: false, timeout: ANSWER_MS };
     const outgoing = request(`https://${server}${INFO}`, options, (response) => {
       const plain = (ip = '127.0.0.1') => ip.replace(/^::ffff:/, '');

@@ -82,7 +82,7 @@ export async function writeClusterInfo(
   const ca = await readFile(join(folder.path, 'pki/ca.crt'), 'utf8');
   const inPublic = (name: string) => ({ name, namespace: 'kube-public', labels: LABELS });
   await ensureConfig(client, inPublic('cluster-info'), 'kubeconfig', clusterKubeconfig(server, ca));
-  // A new node has no certificate yet, so everybody may read the data that is signed with the token.
+  // A new node has no certificate yet, so allow anonymous users to read `cluster-info`, which is signed with the bootstrap token.
   await grant(
     client,
     inPublic('kubelab:cluster-info'),
@@ -152,7 +152,9 @@ async function ensure<T extends KubeObject>(
   await client.create(type, object).catch(ignoring('AlreadyExists'));
 }
 
-/** Other keys of the ConfigMap are kept, such as the signatures of the bootstrap signer. */
+/**
+ * Sets one key of a ConfigMap, creating the ConfigMap if necessary. Other keys, such as the bootstrap signer's signatures, are preserved.
+ */
 async function ensureConfig(
   client: KubeClient,
   metadata: Metadata,

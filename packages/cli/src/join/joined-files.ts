@@ -19,7 +19,8 @@ export interface JoinedFiles {
 }
 
 /**
- * Writes the credentials with which the processes of a joined node start. The kubelet gets a token for requesting its first certificate.
+ * Writes the initial credentials for the processes of a joined node. The kubelet gets a bootstrap token, which it uses to request its first
+ * certificate.
  */
 export async function writeJoinedFiles(client: KubeClient, files: JoinedFiles): Promise<void> {
   const { config, server, ca, token } = files;
@@ -41,7 +42,7 @@ export async function writeJoinedFiles(client: KubeClient, files: JoinedFiles): 
     );
     await write(`${component}.conf`, tokenKubeconfig(server, ca, status.token));
   }
-  // The certificate for Ingresses that have none of their own. Clients do not need to trust it.
+  // Create the default certificate for Ingresses that do not specify one. Clients do not need to trust it.
   const { createAuthority, issueCertificate } = await import('@kubelab/pki');
   const authority = await createAuthority('kubelab-ingress-ca', Date.now());
   const names = { commonName: 'kubelab-ingress', dnsNames: ['localhost', '*.kubelab.localhost'] };
@@ -51,6 +52,6 @@ export async function writeJoinedFiles(client: KubeClient, files: JoinedFiles): 
 }
 
 function tokenKubeconfig(server: string, ca: string, token: string): string {
-  // The API server's certificate is checked for this name, whatever address the node uses.
+  // Set tlsServerName, so that the API server's certificate is verified against the same name whichever address the node uses.
   return kubeconfigText({ cluster: 'lab', server, user: 'node', ca, token, tlsServerName: 'kubernetes' });
 }

@@ -11,11 +11,11 @@ export interface LinkRequest {
   readonly node: string;
   readonly machine: string;
   readonly memberCidr: string;
-  /** Addresses of the lab's present nodes. */
+  /** The addresses of the lab's existing nodes. */
   readonly taken: readonly string[];
 }
 
-/** Gives a node on another machine an address in the lab's network, and asks the lab for a link to it. */
+/** Allocates an address in the lab's network for a node on another machine, and requests a network link to that node. */
 export async function reserveLink(
   client: KubeClient,
   { node, machine, memberCidr, taken }: LinkRequest,
@@ -30,7 +30,7 @@ export async function reserveLink(
       await client.update(ConfigMap, { ...links, data: { ...others, [node]: JSON.stringify(link) } });
       return { ...link, index: free.index };
     } catch (error) {
-      // Another node has joined at the same moment.
+      // Retry on Conflict, which means that another node joined at the same time.
       if (!isStatus(error, 'Conflict') || tries === TRIES_MAX) throw error;
     }
   }

@@ -25,7 +25,7 @@ export async function nodeNames(cluster: string): Promise<string[]> {
   return lab === undefined ? [] : membersOf(lab.plan, 'node').map(({ name }) => name);
 }
 
-/** Succeeds if there is no such cluster. Its context is removed in either case. */
+/** Deletes a cluster. It is not an error if the cluster does not exist; its kubeconfig context is removed in either case. */
 export async function deleteCluster(
   cluster: string,
   kubeconfig: string | undefined,

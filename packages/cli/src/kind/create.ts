@@ -60,7 +60,7 @@ export async function createCluster(
   tell(`To see it in the dashboard, run "kubelab open --name ${folder.name}".`);
 }
 
-/** kind has no `--driver` flag, so hints name the environment variable instead. */
+/** Rewrites the hints of driver errors to mention the environment variable, because kind has no `--driver` flag. */
 function withKindHint(error: unknown): unknown {
   if (error instanceof WrongDriverError)
     return new UsageError(error.message, `set ${DRIVER_VARIABLE} to ${error.drivers.join(' or ')}`);
@@ -86,7 +86,7 @@ async function configText(path: string | undefined): Promise<string> {
       const reason = cause.code === 'ENOENT' ? `open ${path}: no such file or directory` : cause.message;
       throw new Error(`error reading file: ${reason}`, { cause });
     });
-  // /dev/stdin cannot be opened if the caller passes a socket.
+  // Read from process.stdin, because /dev/stdin cannot be opened if stdin is a socket.
   const bytes = await readAtMost(process.stdin, FILE_BYTES_MAX);
   if (bytes === undefined)
     throw new Error(`the configuration on stdin is larger than ${FILE_BYTES_MAX / 2 ** 20} MiB`);

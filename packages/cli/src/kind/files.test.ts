@@ -19,7 +19,7 @@ let home = '';
 const at = (name: string) => join(home, name);
 const read = async (name: string) => parse(await readFile(at(name), 'utf8')) as Kubeconfig;
 
-/** The files of a lab that is not running. */
+/** Writes the files of a lab without starting it. */
 async function writeLab(name: string, kindCluster?: string, driver = 'hollow'): Promise<DriverLab> {
   const folder = new LabFolder(name);
   const balancer = { name: 'lb-1', kind: 'lb', index: 1, ports: { rest: 6443 }, published: {} };
@@ -79,7 +79,7 @@ suite("a cluster in the user's kubeconfig", () => {
     assert.throws(() => kubeconfigTarget(undefined), /is the kubeconfig of a lab/);
   });
 
-  test('it is removed from every file, and then no context is current', async () => {
+  test('the cluster is removed from every kubeconfig file, and current-context is cleared', async () => {
     const lab = await writeLab('kind-dev', 'dev');
     await writeFile(at('a'), THEIRS);
     await addKindContext(lab, at('a'), false);
@@ -113,7 +113,7 @@ suite('--install', () => {
     );
   });
 
-  test('another program or a link is never replaced', async () => {
+  test('installing the wrapper never replaces another program or a symbolic link', async () => {
     for (const directory of ['real', 'link']) await mkdir(at(directory));
     await writeFile(at('real/kind'), '#!/bin/sh\n');
     await symlink(at('nowhere'), at('link/kind'));

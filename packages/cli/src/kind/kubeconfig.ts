@@ -1,4 +1,4 @@
-/** A cluster's entries in the user's kubeconfig, with kind's names and in the files that kind would change. */
+/** Manages a cluster's entries in the user's kubeconfig, using the same names and files as kind. */
 import { statSync } from 'node:fs';
 import { mkdir, readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
@@ -11,12 +11,12 @@ import { addContext, clusterIn, type Kubeconfig, removeContext } from '../kubeco
 import { changeKubeconfig, isOfLab, savedText } from '../kubeconfig/merge-kubeconfig.ts';
 import { contextOf } from './core/names.ts';
 
-/** The file to add a context to: the first in `$KUBECONFIG` that exists, or else the last. */
+/** Returns the file to add a context to: the first file in `$KUBECONFIG` that exists, or else the last. */
 export function kubeconfigTarget(explicit: string | undefined): string {
   const paths = kubeconfigPaths(explicit);
   const path =
     paths.find((each) => statSync(each, { throwIfNoEntry: false })?.isFile()) ?? paths.at(-1) ?? '';
-  // Writing to another file instead would leave the caller's kubectl pointing at the wrong cluster.
+  // Fail instead of writing to another file, which would leave the caller's kubectl pointing at the wrong cluster.
   if (isOfLab(path))
     throw new UsageError(
       `${path} is the kubeconfig of a lab, so no context can be added to it`,
@@ -25,7 +25,7 @@ export function kubeconfigTarget(explicit: string | undefined): string {
   return path;
 }
 
-/** A kubeconfig with only this cluster. */
+/** Returns a kubeconfig that contains only this cluster. */
 export async function kindKubeconfig(lab: DriverLab, isInternal: boolean): Promise<string> {
   return (await adding(lab, isInternal, 'kubeconfig'))('');
 }
@@ -53,8 +53,8 @@ export async function removeKindContext(
 }
 
 /**
- * The load balancer is only reachable on the lab's network. The name of an API server's container also resolves on the Docker network
- * `kind`.
+ * Returns the server address for an internal kubeconfig. On the Docker network `kind` this is an API server's container name, because the
+ * load balancer is only reachable on the lab's network.
  */
 async function internalServer(plan: DriverLab['plan']): Promise<object> {
   const [member] = membersOf(plan, plan.isOnKindNetwork === true ? 'apiserver' : 'lb');
@@ -76,7 +76,7 @@ async function adding({ folder, plan }: DriverLab, isInternal: boolean, file: st
     extensions: [markOf(folder)],
   };
   const name = contextOf(plan.kindCluster ?? '');
-  // After "kind delete cluster" no context is current, so that a script's next kubectl cannot reach some other cluster.
+  // Do not restore the previous context on "kind delete cluster", so that a script's next kubectl call cannot reach another cluster.
   return (text: string) =>
     addContext(text, file, { ...own, clusters: [{ cluster }] }, name, { restoresPrevious: false });
 }

@@ -71,7 +71,10 @@ export function updateCredentials(
   return config.toString();
 }
 
-/** Removes the entries with this name, and restores the previous current context. Undefined if there are none. */
+/**
+ * Removes the entries with this name, and restores the previous current context. Returns the new text, or undefined if there are no such
+ * entries.
+ */
 export function removeContext(text: string, file: string, name: string): string | undefined {
   // A file that does not mention the lab is not parsed, so it may even be invalid.
   if (!text.includes(name)) return undefined;
@@ -79,7 +82,7 @@ export function removeContext(text: string, file: string, name: string): string 
   return config.remove(name) ? config.toString() : undefined;
 }
 
-/** The cluster entry of this name. */
+/** Returns the cluster entry with this name. */
 export function clusterIn(text: string, file: string, name: string): Entry['cluster'] {
   const { clusters } = new KubeconfigText(text, file).value();
   return [clusters ?? []].flat().find((entry) => entry?.name === name)?.cluster;
@@ -123,13 +126,13 @@ class KubeconfigText {
   }
 
   setCurrent(name: string): void {
-    // Without quotes, a name such as "1" or "no" would not be a string.
+    // Quote names such as "1" or "no", which YAML would otherwise not parse as strings.
     const node = this.#document.createNode(name);
     if (/^([^a-z]|(y|n|yes|no|on|off|true|false|null|)$)/i.test(name)) node.type = 'QUOTE_DOUBLE';
     this.#set(CURRENT, node);
   }
 
-  /** Returns whether there was an entry of this name. */
+  /** Removes the entries with this name, and reports whether there were any. */
   remove(name: string): boolean {
     const lists = LISTS.flatMap((list) => this.#list(list) ?? []);
     const isNamed = (item: unknown) => isMap(item) && item.get('name') === name;

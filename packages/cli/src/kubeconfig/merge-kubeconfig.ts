@@ -45,7 +45,8 @@ export async function removeFromKubeconfig(plan: LabPlan): Promise<void> {
 }
 
 /**
- * Returns an empty string for an unreadable file, and for a device or pipe, because reading those could block and they store no contexts.
+ * Reads a kubeconfig file. Returns an empty string if it is unreadable, or if it is a device or pipe, which stores no contexts and could
+ * block when read.
  */
 export async function savedText(path: string): Promise<string> {
   return stat(path)
@@ -58,15 +59,15 @@ function contextName(plan: LabPlan): string {
 }
 
 /**
- * The file that kubectl uses: the first one in `$KUBECONFIG`, otherwise `~/.kube/config`. A lab's own kubeconfig, which `kubelab env` sets,
- * is never used.
+ * Returns the path of the user's kubeconfig: the first file in `$KUBECONFIG`, or else `~/.kube/config`. It never returns a lab's
+ * kubeconfig, which `kubelab env` puts in `$KUBECONFIG`.
  */
 function userKubeconfig(): string {
   const given = process.env.KUBECONFIG?.split(delimiter).find(Boolean);
   return given === undefined || isOfLab(given) ? join(homedir(), '.kube/config') : given;
 }
 
-/** Whether the file is in a lab's folder, where kubelab rewrites it. */
+/** Reports whether the file is in a lab's folder, where kubelab overwrites it. */
 export function isOfLab(path: string): boolean {
   return resolve(path).startsWith(resolve(labHome()) + sep) && existsSync(join(dirname(path), 'lab.json'));
 }
@@ -85,7 +86,7 @@ export async function changeKubeconfig(
 }
 
 /**
- * Applies `change` to the file. The original is only backed up if it contains no lab's private key, because the backup would keep that key
+ * Applies `change` to the file. The original is not backed up if it contains a lab's private key, because the backup would retain that key
  * after the lab is deleted.
  */
 async function rewrite(

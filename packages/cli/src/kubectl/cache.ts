@@ -15,7 +15,7 @@ export function cachedPath(name: ToolName, version: string, { platform, arch }: 
   return join(userCache(), `${name}-${version}-${platform}-${arch}`, name);
 }
 
-/** The path of a tool's release, which is downloaded if it is not in the cache. Undefined if the user does not agree. */
+/** Returns the path of a tool's release, downloading it if it is not cached. Returns undefined if the user declines the download. */
 export async function cachedRelease(
   name: ToolName,
   consent: Consent,
@@ -55,13 +55,15 @@ export async function keep(
   return path;
 }
 
-/** Says how to get a tool that the user has not agreed to download. */
+/** Returns a hint on how to download a tool, for a user who has not agreed to the download. */
 export function downloadHint(name: ToolName, action: string, platform: Platform = process): string {
   const { version, url } = releaseOf(name, process.env, platform);
   return `${action} to download ${version} from ${url}`;
 }
 
-/** Asks on the terminal. Nothing is written to stdout, which may be piped into a program that expects the tool's output. */
+/**
+ * Asks a yes/no question on the terminal. Nothing is written to stdout, which may be piped into a program that expects the tool's output.
+ */
 async function agrees(question: string): Promise<boolean> {
   if (!process.stdin.isTTY || !process.stderr.isTTY) return false;
   return /^(y|yes|)$/i.test(await ask(question, process.stderr).catch(() => 'no'));

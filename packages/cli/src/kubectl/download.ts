@@ -14,7 +14,7 @@ const REDIRECTS_MAX = 5;
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** Writes the file at `url` to `path`, and throws if its SHA-256 is not the one that is published beside it. */
+/** Downloads `url` to `path`, and throws if the file's SHA-256 does not match the published `.sha256` file. */
 export async function download(url: string, path: string, env: Environment): Promise<void> {
   const proxyEnv = proxiesOf(env);
   const hash = createHash('sha256');
@@ -35,7 +35,7 @@ export async function download(url: string, path: string, env: Environment): Pro
 /** Writes one file of a `.tar.gz` archive to `target`. Returns false if the archive has no such file. */
 export async function unpackEntry(archive: string, name: string, target: string): Promise<boolean> {
   const entries = (await import('tar-stream')).extract();
-  // The error is reported to the reader of the entries.
+  // Ignore the pipeline's error, because the loop over `entries` throws it too.
   pipeline(createReadStream(archive), createGunzip(), entries).catch(() => undefined);
   for await (const entry of entries) {
     if (entry.header.name === name && entry.header.type === 'file') {
@@ -47,7 +47,7 @@ export async function unpackEntry(archive: string, name: string, target: string)
   return false;
 }
 
-/** curl and Go accept a proxy without a scheme, but Node does not. */
+/** Reads the proxy environment variables. Adds `http://` to a proxy without a scheme, which curl and Go accept but Node.js does not. */
 function proxiesOf(env: Environment): Record<string, string> {
   const read = (name: string) => env[name] || env[name.toUpperCase()] || '';
   const url = (proxy: string) => (proxy === '' || proxy.includes('://') ? proxy : `http://${proxy}`);
@@ -77,7 +77,7 @@ async function get(start: string, proxyEnv: Record<string, string>): Promise<Inc
 function send(url: URL, proxyEnv: Record<string, string>): Promise<IncomingMessage> {
   const isTls = url.protocol === 'https:';
   const options = { proxyEnv, timeout: SILENCE_MS };
-  // A corporate proxy's CA is usually only in the system's trust store.
+  // Also trust the system's CAs, because a corporate proxy's CA is usually only in the system trust store.
   const agent = isTls
     ? new https.Agent({ ...options, ca: [...getCACertificates(), ...getCACertificates('system')] })
     : new http.Agent(options);

@@ -91,7 +91,7 @@ test("the release for the nodes' architecture is downloaded once, and only with 
   assert.deepEqual(requests, [`${HELM}.sha256`, HELM]);
 });
 
-test("the host's program is used only if it runs on the node", onLinux, async (t) => {
+test('a tool installed on the host is copied to a node only if it can run there', onLinux, async (t) => {
   const { lab, folder, bin, requests } = await machine(t, process.arch, {});
   await writeFile(join(bin, 'crictl'), program('echo installed'), { mode: 0o755 });
   await writeFile(join(bin, 'helm'), program('exec a-version-manager helm'), { mode: 0o755 });

@@ -10,7 +10,7 @@ export type NodeTool = (typeof NODE_TOOLS)[number];
 
 export interface InstallOptions {
   readonly consent: Consent;
-  /** The default is all nodes. Those that are not running are skipped. */
+  /** The nodes on which to install the tools. Defaults to all nodes; nodes that are not running are skipped. */
   readonly nodes?: readonly MemberPlan[] | undefined;
 }
 
@@ -29,7 +29,7 @@ const INSTALL = `mkdir -p /usr/local/bin && cd /usr/local/bin && new=$(mktemp ./
 trap 'rm -f "$new"' EXIT
 cat >"$new" && chmod 755 "$new" && "$new" "$1" >/dev/null && mv -f "$new" "$0"`;
 const VERSION_ARGUMENT: Readonly<Record<NodeTool, string>> = { crictl: '--version', helm: 'version' };
-/** Node's names for CPU architectures, where they differ from the kernel's. */
+/** Maps the kernel's CPU architecture names to those of Node.js, where they differ. */
 const PROCESSORS: Readonly<Record<string, string>> = { x86_64: 'x64', aarch64: 'arm64', ppc64le: 'ppc64' };
 
 /**
@@ -67,7 +67,7 @@ export async function installOnNodes(
   return [...problems.values()];
 }
 
-/** Returns the error output if the command fails. */
+/** Runs a command with the file at `path` as its stdin. Returns the error output if the command fails. */
 function runWithInput(words: readonly string[], path: string): Promise<string | undefined> {
   return run(['/bin/sh', '-c', 'exec "$@" <"$0"', path, ...words]).then(
     () => undefined,

@@ -11,7 +11,7 @@ import { RELEASE } from './releases.ts';
 /** The possible paths of kubectl in the members' image. */
 const IMAGE_PATHS = ['/usr/bin/kubectl', '/usr/local/bin/kubectl'];
 
-/** Earlier versions kept both the release and the image's kubectl here. */
+/** Returns the path at which earlier kubelab versions cached kubectl, whether it was downloaded or copied from the image. */
 function legacyPath(): string {
   return cachedPath('kubectl', `for-${RELEASE}`);
 }
@@ -29,8 +29,9 @@ export function keptKubectl(): string {
 }
 
 /**
- * The path of a kubectl for a machine that has none. If the user agrees, the release that matches the lab is downloaded. Otherwise the
- * older kubectl from the image is copied. It runs on the machine itself, so that files, editors and `port-forward` work.
+ * Provides kubectl on a machine where it is not installed, and returns its path. If the user agrees, the release that matches the lab is
+ * downloaded. Otherwise the older kubectl is copied from the image. kubectl runs on the host, so that local files, editors and
+ * `port-forward` work.
  */
 export async function provideKubectl(lab: OpenLab, mayFetch: boolean): Promise<string> {
   if (keptKubectl() === legacyPath())
@@ -57,12 +58,15 @@ export async function provideKubectl(lab: OpenLab, mayFetch: boolean): Promise<s
   return other;
 }
 
-/** Undefined if the program does not run on this machine. */
+/** Returns the client version of the kubectl at `path`, or undefined if it does not run on this machine. */
 async function versionOf(path: string): Promise<string | undefined> {
   return /v\d+\.\d+\.\d+/.exec((await tryRun([path, 'version', '--client'])) ?? '')?.[0];
 }
 
-/** Returns false if the lab has no container with a kubectl. The image's kubectl only runs on Linux. */
+/**
+ * Copies kubectl from one of the lab's containers to `target`. Returns false if the lab has no container with kubectl. The image's kubectl
+ * only runs on Linux.
+ */
 async function copyFromImage(lab: OpenLab, target: string): Promise<boolean> {
   if (process.platform !== 'linux' || !describeDriver(lab.plan.driver).needsEngine) return false;
   const [container] = [...(await lab.driver.status(lab)).values()].flatMap((each) => each.container ?? []);

@@ -11,7 +11,7 @@ export interface Platform {
 
 export interface Release {
   readonly version: string;
-  /** Its SHA-256 is published beside it, with the suffix `.sha256`. */
+  /** The download URL. The file's SHA-256 checksum is published at the same URL with the suffix `.sha256`. */
   readonly url: string;
   /** The program's path in the archive. Absent if the file is the program itself. */
   readonly entry?: string;
@@ -26,7 +26,10 @@ const HELM = 'v4.2.0';
 /** Go's names for CPU architectures, where they differ from Node's. */
 const PROCESSORS: Readonly<Record<string, string>> = { x64: 'amd64', ia32: '386', ppc64: 'ppc64le' };
 
-/** A tool's release for a platform, on the publisher's site or on the mirror in `KUBELAB_<TOOL>_MIRROR`. */
+/**
+ * Returns the version and download URL of a tool for a platform. The URL points to the publisher's site, or to `KUBELAB_<TOOL>_MIRROR` if
+ * that is set.
+ */
 export function releaseOf(
   name: ToolName,
   env: Readonly<Record<string, string | undefined>>,

@@ -22,7 +22,7 @@ export function isSystemdName(name: string): boolean {
   return name.endsWith(SUFFIX);
 }
 
-/** Removes the `-systemd` suffix, which gives the `--name` value that refers to both lesson labs. */
+/** Returns the lab name without its `-systemd` suffix. As a `--name` value, the result refers to both lesson labs. */
 export function baseName(name: string): string {
   return isSystemdName(name) ? name.slice(0, -SUFFIX.length) : name;
 }
@@ -35,7 +35,7 @@ export function currentLab<T extends Named>(options: T): T {
   return isOther ? { ...options, name: name + SUFFIX } : options;
 }
 
-/** Ends the lesson in the other lab, so that later commands act on this one. */
+/** Makes `name` the lesson lab that later commands act on, by ending the lesson in the other lesson lab. */
 export function makeCurrent(name: string): void {
   const other = attempt(() => new LabFolder(isSystemdName(name) ? baseName(name) : name + SUFFIX));
   if (other !== undefined) writePlace(other, undefined);
@@ -58,7 +58,7 @@ export async function labFor<T extends Named>(lesson: Lesson, options: T): Promi
 
 /** Throws a usage error if the lesson belongs in the other lab. LEARN-2: the dashboard and a lesson's terminal never start that lab. */
 export async function requireSuitable(lab: OpenLab, lesson: Lesson, { driver }: Named): Promise<void> {
-  // Killercoda's clusters have systemd, so their scenarios work with it even if they do not need it.
+  // Killercoda scenarios are written for clusters with systemd, so the systemd lab suits them even if they do not need systemd.
   if (describeLab(lab.plan).hasSystemd && (lesson.cluster !== undefined || needsSystemd(lesson))) return;
   const { name } = await labFor(lesson, { name: baseName(lab.plan.name), driver });
   if (name === lab.plan.name || (isSystemdName(lab.plan.name) && !describeLab(lab.plan).hasSystemd)) return;
@@ -69,14 +69,14 @@ export async function requireSuitable(lab: OpenLab, lesson: Lesson, { driver }: 
   );
 }
 
-/** Whether `--driver` is absent, or names a driver whose nodes are containers of an engine. */
+/** Reports whether `--driver` is unset or selects a driver that runs nodes in a container engine. */
 function allowsSystemd(driver: string | undefined): boolean {
   const able: readonly string[] = DRIVER_NAMES.filter((each) => describeDriver(each).needsEngine);
   return driver === undefined || able.includes(driver);
 }
 
 function needsSystemd(lesson: Lesson): boolean {
-  // A file that cannot be read is reported when the lesson is prepared.
+  // Ignore unreadable files. The error is reported later, when the lesson is prepared.
   return attempt(() => requirementsOf(lesson).systemd.length > 0) ?? false;
 }
 

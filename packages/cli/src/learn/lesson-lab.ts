@@ -28,12 +28,15 @@ export interface LessonLabOptions {
 const READY_MS = 180_000;
 const BROKEN_MS = 60_000;
 const POLL_MS = 200;
-/** Messages go to stderr, so that stdout has the lesson's text. */
+/** Messages go to stderr, so that stdout contains only the lesson's text. */
 const TO_STDERR: Reporter = { ...terminalReporter(), info: warn };
 const CONTROL_PLANE = { name: LESSON_NODES[0], labels: { 'node-role.kubernetes.io/control-plane': '' } };
 const WORKER = { name: LESSON_NODES[1] };
 
-/** The lab with this name, if there is one. A lab that was not created for lessons is rejected, because a lesson would reset it. */
+/**
+ * Opens the lab with this name, or returns undefined if it does not exist. Throws if the lab was not created for lessons, because a lesson
+ * would reset it.
+ */
 export async function findLessonLab({ name, driver }: LessonLabOptions): Promise<OpenLab | undefined> {
   const folder = new LabFolder(name);
   if ((await folder.read()) === undefined) return undefined;
@@ -72,7 +75,8 @@ export async function runningLab(
     return startNode(lab, node, report);
   report.info(`Starting the lab "${lab.plan.name}" for lessons. The first start takes the longest.`);
   await setDown(lab, () => []);
-  // The current lesson may have broken a kubelet or the control plane, and the learner still needs its terminal and checks.
+  // Tolerate a failed startup during a lesson. The lesson may have broken a kubelet or the control plane, and the learner still needs the
+  // terminal and the checks.
   const mayBeBroken = describeLab(lab.plan).hasSystemd && readPlace(lab.folder) !== undefined;
   const { bringUp } = await import('../operations/start.ts');
   await bringUp(lab, report, { waitMs: mayBeBroken ? BROKEN_MS : undefined }).catch(
@@ -91,7 +95,7 @@ async function startNode(lab: OpenLab, node: MemberPlan, report: Reporter): Prom
   await (await import('../operations/start.ts')).startMembers(lab, [node]);
   const machine = firstMachine(lab);
   const untilMs = performance.now() + READY_MS;
-  // Commands fail until the node's main process is running.
+  // Wait for the node's main process, because commands fail until it is running.
   while ((await machine?.isUsable().catch(() => false)) === false) {
     if (performance.now() > untilMs)
       throw new Error(`${node.name} did not start: see "kubelab logs ${node.name} --name ${lab.plan.name}"`);
@@ -111,7 +115,7 @@ export function hostOf(lab: OpenLab, options: LessonLabOptions): Host {
       if (!isRestart || !isWithinLesson()) await requireConsent([lesson], lab.plan.driver, yes);
     },
     async install(programs) {
-      // Anyone who repairs a node may want crictl, even if the lesson's solution does not use it.
+      // Always install crictl on systemd nodes. A learner who repairs a node may want it, even if the lesson's solution does not use it.
       const tools = NODE_TOOLS.filter((tool) =>
         tool === 'crictl' ? describeLab(lab.plan).hasSystemd : programs.includes(tool),
       );

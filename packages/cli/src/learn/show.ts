@@ -1,4 +1,4 @@
-/** What `kubelab learn` prints. */
+/** Formats and prints the output of `kubelab learn`. */
 import { oneLine, table, terminalText, WITHIN_LESSON } from '@kubelab/learn';
 import type { CourseRow, CurrentLesson, TextNode } from '@kubelab/ui-common/lesson';
 import { commandLines } from '../core/text.ts';
@@ -11,7 +11,7 @@ export function isWithinLesson(): boolean {
   return process.env[WITHIN_LESSON] !== undefined;
 }
 
-/** A `learn` command as the user has to type it, which differs inside and outside the lab. */
+/** Returns the command line that the user must type to run a `learn` subcommand. It differs inside and outside the lab. */
 export function learnCommand(lab: string, word: string): string {
   if (isWithinLesson()) return `kubelab learn ${word}`;
   const name = baseName(lab);

@@ -14,7 +14,7 @@ const UNNAMED_SAVE = 'unnamed';
 /** Running labs, which are removed when the process ends. */
 const running = new Map<string, { readonly runner: LabRunner; readonly record: string | undefined }>();
 const RECORD_MS = 300_000;
-/** The process needs only one listener for all its labs. */
+/** True once the exit listener is installed. All labs in the process share one listener. */
 let watchesExit = false;
 
 /** Starts a lab, and resolves when its nodes are Ready and DNS responds. */
@@ -27,7 +27,7 @@ export async function createLab(options: LabOptions = {}): Promise<Lab> {
   const down = async (): Promise<void> => {
     if (isEnding) return;
     isEnding = true;
-    // A failed recording must not prevent the cleanup or hide why a test failed.
+    // Only warn if recording fails, so that the cleanup still runs and a test's real failure is not hidden.
     if (entry.record !== undefined)
       await runner.call('record', entry.record).catch((error: Error) => process.emitWarning(error.message));
     running.delete(name);
@@ -63,7 +63,7 @@ export async function createLab(options: LabOptions = {}): Promise<Lab> {
       [Symbol.asyncDispose]: down,
     };
   } catch (error) {
-    // The reason for the failed start matters more than errors during the cleanup.
+    // Ignore cleanup errors, so that the caller sees the startup error.
     await down().catch(() => undefined);
     throw error;
   }
@@ -106,7 +106,7 @@ function endWithProcess(): void {
   watchesExit = true;
   process.on('exit', () => {
     for (const [name, { runner, record }] of running) {
-      // This blocks, because CI collects the file as soon as the process exits.
+      // Record synchronously, because CI collects the file as soon as the process exits.
       if (record !== undefined)
         spawnSync(COMMAND, ['record', record, '--name', name], {
           env: runner.env,

@@ -47,7 +47,7 @@ export class LabRunner {
     return result as Result<Name>;
   }
 
-  /** Runs any command and returns its stdout. */
+  /** Runs a kubelab command on this lab and returns its stdout. */
   command(words: readonly string[]): Promise<string> {
     return new Promise((resolve, reject) => {
       const child = spawn(COMMAND, [...words.slice(0, 1), '--name', this.#name, ...words.slice(1)], {
@@ -83,11 +83,14 @@ class Helper {
     this.#exitCode = new Promise((resolve) => child.once('close', resolve));
     child.stderr.setEncoding('utf8').on('data', (text: string) => (this.#stderr += text));
     child.on('error', (error) => (this.#stderr += error.message));
-    // Writing fails if the process has exited. Its output explains the failure better than the write error.
+    // Ignore write errors. They occur if the helper has exited, and the helper's output explains the failure better.
     child.stdin.on('error', () => undefined);
   }
 
-  /** A call must see the current environment variables and working directory of the importing process. */
+  /**
+   * Reports whether this helper can be reused: it must still be running, and its environment and working directory must match those of the
+   * importing process.
+   */
   canRunIn(env: NodeJS.ProcessEnv): boolean {
     return this.#child.stdin.writable && this.#context === contextOf(env);
   }

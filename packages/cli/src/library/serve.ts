@@ -58,7 +58,7 @@ export async function serveLibrary(name: string): Promise<number> {
     for (const signal of SIGNALS) process.off(signal, ignore);
     const [call, argument] = JSON.parse(line) as [keyof Calls, never];
     const result = await calls[call](argument);
-    // Ctrl+C also reaches this process. While it is idle it has to survive, because the caller's signal handler may be about to use it.
+    // Ignore signals while idle. Ctrl+C also reaches this process, and the caller's signal handler may still need to call it.
     for (const signal of SIGNALS) process.on(signal, ignore);
     // The record separator distinguishes the result from other output (RFC 7464).
     process.stdout.write(`\x1e${JSON.stringify({ result })}\n`);

@@ -31,11 +31,11 @@ export interface LabOptions {
 /** A running lab. `await using lab = await createLab()` removes it at the end of the block. */
 export interface Lab extends AsyncDisposable {
   readonly name: string;
-  /** The path of its kubeconfig, for `KUBECONFIG`, `--kubeconfig` and every client library. */
+  /** The path of the lab's kubeconfig file, for use with `KUBECONFIG`, `--kubeconfig` or any client library. */
   readonly kubeconfig: string;
-  /** `KUBECONFIG` and the variables of etcdctl, for the environment of other programs. */
+  /** Environment variables to pass to other programs: `KUBECONFIG` and the etcdctl settings. */
   readonly env: Readonly<Record<string, string>>;
-  /** Runs any command of kubelab on this lab and returns its output. Throws an error with the command's error output when it fails. */
+  /** Runs a kubelab command on this lab and returns its stdout. If the command fails, throws an error that contains its stderr. */
   kubelab(...words: readonly string[]): Promise<string>;
   /** Loads images into all nodes. */
   load(...images: readonly string[]): Promise<void>;

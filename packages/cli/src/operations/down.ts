@@ -20,7 +20,7 @@ export type Removal =
       readonly found: 'lab';
       /** The claims whose data was deleted. */
       readonly claims: readonly string[];
-      /** Files in the lab's folder that are not kubelab's. If there are any, the folder is kept. */
+      /** Files in the lab's folder that kubelab did not create. If there are any, the folder is not deleted. */
       readonly otherFiles: readonly string[];
     }
   | { readonly found: 'leftovers' | 'nothing' };

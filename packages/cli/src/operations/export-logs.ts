@@ -39,7 +39,7 @@ export async function exportLogs(lab: OpenLab, folder: string): Promise<string[]
   return problems;
 }
 
-/** Refuses to overwrite the user's files. An earlier export, which is recognized by its API server log, may be overwritten. */
+/** Throws if the export would overwrite the user's files. An earlier export, recognized by its API server log, may be overwritten. */
 function requireNothingLost(folder: string): void {
   const isThere = (name: string) => existsSync(join(folder, name));
   if (isThere('members/apiserver-1.log')) return;
@@ -68,7 +68,7 @@ async function writePodLogs(
   folder: string,
   attempt: (what: string, task: () => Promise<unknown>) => Promise<void>,
 ): Promise<void> {
-  // Pods that represent members are skipped, because their logs are already in `members/`.
+  // Skip the pods that represent lab members, because their logs are already in `members/`.
   const others = `fieldSelector=${encodeURIComponent(`spec.schedulerName!=${MEMBERS_SCHEDULER}`)}`;
   const { items } = JSON.parse(await readApiText(lab, `/api/v1/pods?${others}`)) as { items: Pod[] };
   for (const { metadata, spec } of items) {

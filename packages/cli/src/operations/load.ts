@@ -51,7 +51,7 @@ async function load(
   const path =
     'file' in source ? source.file : await saveFromHost(source.image, join(scratch.path, 'image.tar'));
   let archive = await readArchive(path, scratch.path, name);
-  // podman saves the image `web:1` as `localhost/web:1`, which a node would treat as a different image.
+  // podman saves the image `web:1` as `localhost/web:1`. Restore the requested name, because a node would treat that as a different image.
   const asked = 'image' in source && name === undefined ? withTag(source.image) : undefined;
   if (asked !== undefined && archive.images[0]?.tags[0] === `localhost/${asked}`)
     archive = await readArchive(path, scratch.path, asked);
@@ -70,7 +70,10 @@ async function saveFromHost(image: string, path: string): Promise<string> {
   );
 }
 
-/** Loads the archive into every running engine, so that `imagePullPolicy: Never` works too. Nodes that start later ask the image server. */
+/**
+ * Loads the archive into the container runtime of each running node, so that `imagePullPolicy: Never` works too. Nodes that start later
+ * fetch the image from the image server.
+ */
 async function loadIntoNodes(
   lab: OpenLab,
   archive: string,
@@ -91,9 +94,9 @@ async function loadIntoNodes(
       const child = spawn(command, args, { stdio: ['pipe', 'ignore', 'pipe'] });
       createInterface({ input: child.stderr }).on('line', report.warn);
       const ended = new Promise<number>((resolve) => child.once('close', (code) => resolve(code ?? 1)));
-      // If the child fails, the pipe breaks. Its own error message is more useful than EPIPE.
+      // Ignore EPIPE. The pipe breaks if the child process fails, and the child's error message is more useful.
       await pipeline(createReadStream(archive), child.stdin).catch(() => undefined);
-      // A node that is still waiting for its Node object has not started its container runtime.
+      // Ignore a failure on a node that does not register itself: while it waits for its Node object, its container runtime is not running.
       if ((await ended) !== 0 && registersItself(node.node?.kubeletExtraArgs))
         throw new Error(`${node.name} could not load the image`);
     }),
@@ -102,7 +105,7 @@ async function loadIntoNodes(
   if (failed !== undefined) throw failed.reason;
 }
 
-/** The command that loads an archive from its standard input into a node's runtime. */
+/** Returns the command that loads an image archive from stdin into a node's container runtime. */
 function loadCommand(lab: OpenLab, node: MemberPlan): Promise<readonly string[]> {
   const { runtime } = describeLab(lab.plan);
   if (runtime === 'containerd') return lab.driver.shellCommand(lab, node, CONTAINERD_LOAD);

@@ -14,7 +14,7 @@ export async function recordLab(
   file: string,
   { bytesMax = parseSize(RECORDING_SIZE), hasLogs = true } = {},
 ) {
-  // Throws if this is only a node that has joined another lab, because such a node has nothing to record.
+  // Throws if the lab is only a node that has joined another lab, because such a node has nothing to record.
   adminKubeconfig(lab);
   await requireOutputFile(file);
   const whole = await gatherRecording(lab, { hasLogs });

@@ -1,4 +1,6 @@
-/** How an operation on a lab reports progress. OPS-1: operations never print, so their caller decides what is shown and where. */
+/**
+ * The interface through which lab operations report progress. OPS-1: operations never print, so the caller decides what is shown and where.
+ */
 import type { LabPlan } from '@kubelab/lab/plan';
 
 export interface Reporter {

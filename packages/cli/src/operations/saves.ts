@@ -28,7 +28,7 @@ export interface ResetOptions {
   readonly onRepair?: (line: string) => void;
 }
 
-/** Replaces an existing save of the same name. */
+/** Saves the lab's state under `name`, replacing any existing save with that name. */
 export function createSave(lab: OpenLab, name: string, { warn }: Reporter): Promise<Save> {
   return saveLab(labSite(lab), name, () => warn(WAITING));
 }
@@ -49,7 +49,7 @@ export async function resetToSave(name: string, options: ResetOptions, { warn }:
     );
   const { saves } = labSite(await openLab(name));
   await using _turn = await takeTurn(saves.path, () => warn(WAITING));
-  // A reset that ran in the meantime may have changed the plan.
+  // Open the lab again, because another reset may have changed the plan in the meantime.
   const lab = await openLab(name);
   const save = await saves.read(options.save);
   options.onStart?.();

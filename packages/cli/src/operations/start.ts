@@ -41,7 +41,7 @@ import {
 import type { Reporter, Step } from './reporter.ts';
 
 export interface StartOptions {
-  /** How long each part of the lab may take to be ready. */
+  /** How long to wait for each part of the lab to become ready. */
   readonly waitMs?: number | undefined;
 }
 
@@ -77,7 +77,7 @@ export async function bringUp(
 ): Promise<StartedLab> {
   const state = (await lab.folder.read()) ?? lab.state;
   const open: OpenLab = { ...lab, state };
-  // Port and subnet claims are stored in /tmp, so they may not survive a reboot.
+  // Write the port and subnet claim again. It is stored in /tmp, so it may not have survived a reboot.
   if (describeLab(state.plan).managesMembers) await writeClaim(claimOf(lab.folder.path, state.plan));
   const startMs = performance.now();
   const withoutPlugin = await (describeLab(open.plan).hasControlPlane
@@ -112,7 +112,7 @@ async function startCluster(lab: OpenLab, report: Reporter, waitMs: number): Pro
   return withoutPlugin;
 }
 
-/** The startup sequence. `withoutPlugin` is filled in while the steps run. */
+/** Returns the steps that start the lab, and a `withoutPlugin` list that is filled in while they run. */
 function startSteps(
   waiter: Omit<Waiter, 'tell'>,
   { before, removed }: { before: ReadonlyMap<string, MemberStatus>; removed: readonly MemberPlan[] },
@@ -209,7 +209,7 @@ function startSteps(
   return { steps: steps.filter((step) => step !== false), withoutPlugin };
 }
 
-/** Starts the only node of a folder that has joined another lab. */
+/** Starts a lab that consists of a single node that has joined another lab. */
 async function startJoined(lab: OpenLab): Promise<readonly string[]> {
   await lab.driver.clearLeftovers(lab);
   await lab.driver.prepare(lab, () => undefined);
@@ -231,7 +231,7 @@ export async function renewCertificates(
   return isRenewed;
 }
 
-/** Waits briefly for the port, because a killed process holds it until its last thread has exited. */
+/** Reports whether the port becomes free after a short wait. A killed process holds its port until its last thread has exited. */
 async function becomesFree(port: number): Promise<boolean> {
   for (let tries = 0; tries < 10; tries++) {
     if (await canListen(port)) return true;
@@ -243,7 +243,7 @@ async function becomesFree(port: number): Promise<boolean> {
 /** Fails if another program uses one of the lab's ports, because that program would receive the lab's requests. */
 async function requireFreePort(lab: OpenLab, states: ReadonlyMap<string, MemberStatus>): Promise<void> {
   for (const member of lab.plan.members) {
-    // The lab works without its dashboard, and the dashboard keeps retrying until its port is free.
+    // Skip the dashboard's port: the lab works without the dashboard, which retries until its port is free.
     if (member.kind === 'dashboard') continue;
     const state = states.get(member.name)?.state ?? 'down';
     for (const port of state === 'down' ? neededPorts(member) : []) {
@@ -256,7 +256,10 @@ async function requireFreePort(lab: OpenLab, states: ReadonlyMap<string, MemberS
   }
 }
 
-/** The ports that must be free. The load balancer only needs its API port, and still works if its Ingress ports are in use. */
+/**
+ * Returns the ports that must be free for a member to start. The load balancer only needs its API port, and still works if its Ingress
+ * ports are in use.
+ */
 function neededPorts({ kind, published }: MemberPlan): number[] {
   return kind === 'lb' && published.rest !== undefined ? [published.rest] : Object.values(published);
 }

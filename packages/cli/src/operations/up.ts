@@ -30,7 +30,7 @@ import { bringUp, type StartedLab } from './start.ts';
 
 export interface UpOptions {
   readonly name: string;
-  /** These take precedence over `config`. */
+  /** The settings from flags, which take precedence over `config`. */
   readonly settings: UpFlags;
   /** The notices in this configuration are reported once the settings are known to be valid. */
   readonly config: LabConfig;
@@ -61,10 +61,13 @@ export async function upLab(options: UpOptions, report: Reporter): Promise<Start
   return await bringUp(lab, report, { waitMs: options.settings.wait });
 }
 
-/** What was learned about the machine while choosing the driver. */
+/** The results of probing the machine while choosing the driver. */
 type Findings = Pick<LabPlan, 'isFallback' | 'gaps'>;
 
-/** Plans a new lab and writes its folder, without starting it. Warns about what it cannot enforce. The caller holds the creation lock. */
+/**
+ * Plans a new lab and writes its folder, without starting it. Warns about kernel features that the nodes lack. The caller must hold the
+ * creation lock.
+ */
 export async function createLab(
   folder: LabFolder,
   request: LabRequest,

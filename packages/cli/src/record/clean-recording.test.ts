@@ -32,7 +32,7 @@ const ENCODERS: Readonly<Record<string, (text: string) => string>> = {
   zlib: (text) => deflateSync(text).toString('base64'),
 };
 
-/** Searches for a value as a determined reader would, including by decompressing. It shares no code with the cleaner. */
+/** Returns the decodings of `text` that a determined reader might try, including decompression. It shares no code with the cleaner. */
 function decodingsOf(text: string): string[] {
   const attempt = <T>(decode: () => T): T[] => {
     try {

@@ -1,4 +1,4 @@
-/** Cleans the data that was read from a lab. All data passes through here before it is written to a file. */
+/** Redacts secrets from the data that was read from a lab. All data passes through this module before it is written to a file. */
 import { apiWords } from '@kubelab/api/vocabulary';
 import { Cleaner, type Recording } from '@kubelab/inspect/recording';
 import { finishHistory } from './read-history.ts';
@@ -6,7 +6,10 @@ import { finishHistory } from './read-history.ts';
 const UNREAD_SECRETS =
   'Warning: some Secrets could not be read, so copies of their values may remain in other objects and in logs.';
 
-/** `secrets` contains Secret versions that the history may lack. An entry is undefined if that version could not be read. */
+/**
+ * Returns the recording with its secrets redacted. `secrets` contains Secret versions that the history may lack, with undefined for a
+ * version that could not be read.
+ */
 export function cleanRecording(raw: Recording, secrets: readonly (object | undefined)[]): Recording {
   const { history, members, traces } = raw;
   const cleaner = new Cleaner(

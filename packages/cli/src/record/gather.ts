@@ -150,7 +150,10 @@ async function presentSecrets(lab: OpenLab): Promise<object[]> {
   return items.map((item) => ({ ...item, ...SECRET_TYPE }));
 }
 
-/** The reason why the API is unavailable, or undefined if it responds. No request is sent if the members' states already rule it out. */
+/**
+ * Returns the reason why the API is unavailable, or undefined if it responds. No request is sent if the members' states already show that
+ * it is down.
+ */
 async function whyNoApi(lab: OpenLab, countUp: (kind: MemberKind) => number): Promise<string | undefined> {
   if (countUp('apiserver') === 0) return 'no API server can be reached';
   if (countUp('lb') === 0) return 'the API load balancer cannot be reached';
@@ -173,7 +176,7 @@ interface RaftView {
 async function raftViews(lab: OpenLab, members: readonly MemberPlan[]): Promise<Record<string, RaftView>> {
   const reader = new StoreReader(() => storeOfFolder(lab));
   const ask = (name: string) => reader.log(name, 0) as Promise<RaftView>;
-  // The reader has a short timeout because it is built for the dashboard, so it gets a second attempt.
+  // Retry once, because the reader has a short timeout that was chosen for the dashboard.
   const asked = members.map(async ({ name }) => [name, await ask(name).catch(() => ask(name))] as const);
   return Object.fromEntries(
     (await Promise.allSettled(asked)).flatMap((answer) =>

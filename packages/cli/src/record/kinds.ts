@@ -1,4 +1,4 @@
-/** The kinds in a recording and their table columns, which are computed here because a recording has no API server. Pure. */
+/** Describes the resource kinds in a recording and computes their table columns, because a recording has no API server to do that. Pure. */
 import type { CustomResourceDefinition, KubeObject } from '@kubelab/api';
 import {
   ageOf,
@@ -19,7 +19,7 @@ const STORED = everyResource
   .filter(({ isStored, group }) => isStored && group !== 'events.k8s.io')
   .sort((a, b) => compareVersions(a.version, b.version));
 
-/** The resource and object name in an etcd key. Undefined for the API servers' internal keys. */
+/** Parses an etcd key into group, resource and object key. Returns undefined for the API servers' internal keys. */
 export function placeOf(
   storeKey: string,
 ): { readonly group: string; readonly resource: string; readonly key: string } | undefined {
@@ -63,7 +63,7 @@ export function describeKind(
 /** The placeholder that a printer produces for an age if the current time is NaN. */
 const SOME_AGE = humanDuration(Number.NaN);
 
-/** The object's table row at the time of its write. Each age is replaced by the timestamp that it was computed from. */
+/** Returns the object's table row at the time of its write. Each age is replaced by the timestamp that it was computed from. */
 export function cellsOf(printer: Printer, object: KubeObject, nowMs: number): Cell[] {
   try {
     const timeless = printer.cells(object, Number.NaN);
@@ -75,7 +75,7 @@ export function cellsOf(printer: Printer, object: KubeObject, nowMs: number): Ce
       return since === undefined ? cell : [before, since, after];
     });
   } catch {
-    // The value may be malformed, because etcdctl can write anything.
+    // Fall back to the name alone. The object may be malformed, because etcdctl can write anything.
     return [object.metadata.name];
   }
 }

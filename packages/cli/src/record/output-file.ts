@@ -1,4 +1,4 @@
-/** Checks the arguments that describe a recording's file before anything is read. */
+/** Validates the output file and size limit of a recording before any data is read. */
 import { access, constants, mkdir, open, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { quantityValue } from '@kubelab/api/quantity';
@@ -11,7 +11,7 @@ const BYTES_MAX = 200_000_000;
 /** Subcommands that users try when they assume that recording has to be turned on and off. */
 const SUBCOMMANDS = /^(?:start|stop|begin|end|on|off|status|pause|resume)$/i;
 
-/** Takes a Kubernetes quantity (`2M`, `2Mi`), and the usual ways to write a file size (`2MB`, `2 MiB`, `500kb`). */
+/** Parses a size into bytes. Accepts a Kubernetes quantity (`2M`, `2Mi`) or a common file size notation (`2MB`, `2 MiB`, `500kb`). */
 export function parseSize(text: string): number {
   const [, number, unit = '', binary = ''] = /^([\d.]+) ?(?:([kmg])(i?))?b?$/i.exec(text.trim()) ?? [];
   const prefix = binary === '' && /k/i.test(unit) ? 'k' : unit.toUpperCase() + binary.toLowerCase();
@@ -21,7 +21,7 @@ export function parseSize(text: string): number {
   return bytes;
 }
 
-/** Only an earlier recording or an empty file may be overwritten. */
+/** Throws a usage error unless `file` is a valid output path. Only an earlier recording or an empty file may be overwritten. */
 export async function requireOutputFile(file: string): Promise<void> {
   const found = await stat(file).catch(() => undefined);
   if (file === '') throw new UsageError('the file name is empty', 'specify a file name, such as run.html');

@@ -20,11 +20,14 @@ const REVISIONS_MAX = 200_000;
 /** The time limit for reading encrypted values from the API, which is done one by one. */
 const DECRYPTING_MS = 60_000;
 const DEFINITIONS = '/registry/apiextensions.k8s.io/customresourcedefinitions/';
-/** Redaction recognizes a Secret by these fields. A value that was written directly to etcd may lack them. */
+/**
+ * These fields are added to every Secret, because redaction recognizes Secrets by them and a value that was written directly to etcd may
+ * lack them.
+ */
 export const SECRET_TYPE = { apiVersion: 'v1', kind: 'Secret' };
 
 export interface HistoryOptions {
-  /** Reads a path of the API; rejects at once if there is no API. */
+  /** Reads an API path. Rejects immediately if the API is unavailable. */
   readonly read: (path: string) => Promise<string>;
   readonly tell: (missing: string) => void;
   /** Called for each version of a Secret, including those that the history drops. The argument is undefined if a version cannot be read. */
@@ -104,7 +107,7 @@ export async function readHistory(
       if (isSecret) onSecret?.(object);
     } catch (error) {
       if (isSecret) onSecret?.(undefined);
-      // A parser's error message would quote the value, which may be secret.
+      // Do not report a parser's error message, because it would quote the value, which may be secret.
       const reason =
         error instanceof SyntaxError || error instanceof TypeError
           ? 'they are not valid objects'
@@ -139,7 +142,7 @@ export async function readHistory(
   }
 }
 
-/** The value as JSON, converted from protobuf if necessary. Undefined if it is encrypted. */
+/** Returns the value as JSON, converted from protobuf if necessary, or undefined if the value is encrypted. */
 function plainTextOf({ value, modRevision }: KeyValue): string | undefined {
   if (textOf(value.subarray(0, 8)) === 'k8s:enc:') return undefined;
   return textOf(inOwnForm({ key: '', value, modRevision }).value);
@@ -179,7 +182,7 @@ export function finishHistory(
 /** Timestamps further in the future than this are assumed to be set by users, and are ignored. */
 const CLOCKS_DIFFER_MS = 60_000;
 
-/** etcd does not store write times. The timestamps in an object give a lower bound. */
+/** Returns the timestamps in an object. They give a lower bound for the time of the write, which etcd does not store. */
 function timesOfWrite(object: KubeObject | undefined): number[] {
   const { creationTimestamp, managedFields = [], namespace } = object?.metadata ?? {};
   const renewed = namespace === 'kube-node-lease' ? (object as Lease).spec?.renewTime : undefined;

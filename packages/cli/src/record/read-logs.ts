@@ -1,4 +1,4 @@
-/** The logs of a recording. They are not cleaned yet. */
+/** Reads the component and pod logs for a recording. Secrets are redacted later. */
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { isMemberPod, type Pod } from '@kubelab/api';
@@ -41,7 +41,7 @@ export async function memberLogs(lab: OpenLab, { tell }: LogOptions): Promise<Re
   const logs = new Map<string, string>();
   await eachOf(commands, async ({ name, words }) => {
     const { text, isOk } = await outputOf(words, lengthMax);
-    // The dashboard logs its URL, whose access key would give a reader access to the lab.
+    // Redact the access key from the URL that the dashboard logs, because it would give a reader access to the lab.
     if (isOk) logs.set(name, text.replaceAll(/(?<=\/\?key=)[\w.%-]+/g, LEFT_OUT));
     else tell(`The log of ${name} is missing: ${text.trim().slice(-200) || 'reading it timed out'}`);
   });
@@ -68,7 +68,7 @@ function outputOf(
   });
 }
 
-/** The logs of these pods, and of pods that their nodes have already removed. All runs of a container are joined into one log. */
+/** Reads the logs of these pods, and of pods that their nodes have already removed. All runs of a container are joined into one log. */
 export async function podLogs(
   pods: readonly Pod[],
   nodes: readonly { readonly name: string; readonly isUp: boolean; readonly keepsLogs: boolean }[],
@@ -129,8 +129,8 @@ export async function podLogs(
   });
   for (const [why, names] of unread)
     tell(`The logs of ${someOf(names, NAMES_MAX)} are missing, because ${why}.`);
-  // Each run's log starts with a timestamp, so sorting puts the runs in order. A container that is waiting to restart returns its last run
-  // twice.
+  // Each run's log starts with a timestamp, so sorting puts the runs in order. Duplicates are removed, because the last run of a container
+  // that is waiting to restart is read twice.
   const logs = [...runs].map(([name, texts]) => ({ name, text: [...new Set(texts)].sort().join('') }));
   const long = [...runs].flatMap(([name, texts]) =>
     texts.some((text) => text.split('\n').length > LINES_MAX) ? [name] : [],

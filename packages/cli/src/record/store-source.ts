@@ -1,4 +1,4 @@
-/** Reads the history that etcd still has. It uses a running member, with or without a quorum, or else a member's files. */
+/** Reads the history that etcd still retains, from a running member (with or without a quorum) or else from a member's data files. */
 import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -22,7 +22,7 @@ export interface StoreSource extends Disposable {
   /** A warning that explains why the source may lack the newest writes, or why no other source is available. */
   readonly caveat?: string | undefined;
   keysAt(revision: number): Promise<readonly KeyValue[]>;
-  /** The writes after this revision, at least up to `last`. A deletion has version 0. */
+  /** Yields the writes after this revision, at least up to `last`. A deletion has version 0. */
   writesAfter(revision: number): AsyncIterable<KeyValue> | Iterable<KeyValue>;
 }
 
@@ -40,7 +40,9 @@ interface Watched {
   readonly fragment?: boolean;
 }
 
-/** `isUp` says whether a member runs and can be reached. */
+/**
+ * Opens etcd's history on a running member, or else from a member's data files. `isUp` reports whether a member is running and reachable.
+ */
 export async function openStore(lab: OpenLab, isUp: (member: MemberPlan) => boolean): Promise<StoreSource> {
   const members = membersOf(lab.plan, 'etcd');
   const urls =
@@ -109,7 +111,10 @@ function watchFrom(store: StoreGateway, url: string, revision: number): AsyncGen
   return store.stream(url, 'watch', { create_request: request }, READ_MS);
 }
 
-/** etcd only reveals the revision of the last compaction when it rejects a watch. */
+/**
+ * Finds the oldest revision that is not compacted by watching from revision 1, because etcd only reports the compact revision when it
+ * rejects a watch.
+ */
 async function oldestRevision(store: StoreGateway, url: string, last: number): Promise<number> {
   if (last <= 1) return 1;
   for await (const { events = [], compact_revision: compacted = 0 } of watchFrom(store, url, 1))

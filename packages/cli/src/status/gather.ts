@@ -24,7 +24,7 @@ export interface MemberReport {
   readonly container?: string | undefined;
   /** Only present while the member is cut off from the others. */
   readonly isCut?: true | undefined;
-  /** The path of upstream's program, if the member is not kubelab's own. */
+  /** The path of the upstream binary, if the member runs that instead of kubelab's implementation. */
   readonly program?: string | undefined;
 }
 

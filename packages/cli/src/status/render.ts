@@ -21,7 +21,7 @@ export const COLOUR: Palette = { good: sgr(32), bad: sgr(31), busy: sgr(33), fai
 /** If the lab has more nodes than this, nodes in the same state share a line. */
 const SINGLE_NODES_MAX = 20;
 
-/** The lab as text: members with role, term and index, and nodes with their pods. */
+/** Renders the lab's status as text: members with their role, term and index, and nodes with their pods. */
 export function renderView(view: LabView, palette: Palette): string {
   const { status, nodes, apiError } = view;
   const lines = [palette.strong(`Lab ${status.name} (${status.driver})`), ''];

@@ -8,7 +8,7 @@ import { sendTrace } from './send-otlp.ts';
 
 type Reply = readonly [status: number, body?: string, headers?: Record<string, string>];
 
-/** The receiver repeats its last reply. */
+/** Starts an OTLP receiver that sends `replies` in order and then repeats the last reply. */
 async function startReceiver(t: TestContext, ...replies: Reply[]) {
   const requests: IncomingHttpHeaders[] = [];
   const server = createServer((request, response) => {
@@ -25,7 +25,7 @@ async function startReceiver(t: TestContext, ...replies: Reply[]) {
   return { requests, send };
 }
 
-test('only a JSON object or an empty body counts as success', async (t) => {
+test('an OTLP export succeeds only if the response body is a JSON object or empty', async (t) => {
   const accepted: Reply[] = [[200], [204], [200, '{}'], [200, '{"partialSuccess":{"rejectedSpans":"0"}}']];
   for (const reply of accepted) assert.match(await (await startReceiver(t, reply)).send(), /^Sent 0 spans/);
   const warns = await startReceiver(t, [200, '{"partialSuccess":{"errorMessage":"old\\nschema"}}']);

@@ -5,7 +5,7 @@ import { attempt, errorMessage } from '@kubelab/component-base';
 import { oneLine, type Trace } from '@kubelab/inspect/trace';
 import { otlpOf, traceIdOf } from '../core/otlp.ts';
 
-/** The time for all attempts together. */
+/** The total timeout for all attempts. */
 const SEND_MS = 15_000;
 const ATTEMPTS_MAX = 4;
 const BACKOFF_MS = 500;
@@ -21,7 +21,7 @@ interface Answer {
   readonly text: string;
 }
 
-/** Returns the message for the user, and throws unless the receiver has accepted every span. */
+/** Sends the trace and returns a message for the user. Throws unless the receiver accepts every span. */
 export async function sendTrace(url: URL, trace: Trace, lab: string, env = process.env): Promise<string> {
   const request = { headers: headersOf(url, env), body: JSON.stringify(otlpOf(trace, lab)) };
   const untilMs = performance.now() + SEND_MS;
@@ -79,14 +79,14 @@ async function post({ origin, pathname, search }: URL, request: RequestInit): Pr
   }
 }
 
-/** `Retry-After` is a number of seconds or a date. */
+/** Returns the delay from the `Retry-After` header, which is a number of seconds or a date. */
 function retryAfterMs(headers: Headers): number | undefined {
   const text = headers.get('retry-after') ?? '';
   const ms = /^\d+$/.test(text) ? Number(text) * 1000 : Date.parse(text) - Date.now();
   return Number.isNaN(ms) ? undefined : Math.max(0, ms);
 }
 
-/** Returns the receiver's warning, if it sent one. */
+/** Throws unless the receiver accepted every span. Returns the receiver's warning, if it sent one. */
 function requireAccepted({ origin }: URL, { status, text }: Answer): string {
   const quote = (words: string) => oneLine(words.slice(0, QUOTED_CHARACTERS_MAX));
   if (status >= 300 && status < 400)

@@ -11,7 +11,7 @@ const OUTPUT_CHARS_MAX = 20_000;
 /** Without a terminal, a dot is printed each time the progress advances by this many percent. */
 const DOT_PERCENT = 5;
 
-/** Since Debian 13, the Docker client is a separate package that docker.io only recommends. */
+/** Returns the packages to install. Since Debian 13, the Docker client is a separate package that docker.io only recommends. */
 export function packagesFor(clientPackage: string | undefined): readonly string[] {
   return clientPackage === undefined ? PACKAGES : [...PACKAGES, 'docker-cli'];
 }

@@ -16,7 +16,7 @@ import { offerPackages } from './apt.ts';
 import { EngineError } from './errors.ts';
 import { hollowAlarm } from './hollow-notice.ts';
 
-/** Optional tools of nodes, and what does not work without them. */
+/** Optional tools for nodes, each with the problem that occurs if it is missing. */
 const HELPFUL: Readonly<Record<string, string>> = {
   conntrack: 'UDP clients of a Service keep sending to deleted pods',
   iptables: 'nodes may not reach each other on a machine with its own firewall rules (Docker, ufw)',
@@ -31,7 +31,7 @@ export interface Choice {
   readonly report: Reporter;
 }
 
-/** A driver that works here, with the kernel features that its nodes lack. */
+/** A driver that works on this machine, and the kernel features that its nodes lack. */
 export interface ChosenDriver {
   readonly driver: DriverName;
   readonly gaps: readonly Gap[];
@@ -58,7 +58,7 @@ export async function chooseDriver(choice: Choice): Promise<ChosenDriver> {
   const netns = await setUpNetns(choice);
   if (netns.ok) return chooseNetns(docker.why, netns.gaps ?? [], tell);
   const why = `${docker.why}; ${netns.why}`;
-  // In a restricted sandbox there is nothing that the user could fix.
+  // In a restricted sandbox, always fall back to hollow nodes, because there is nothing that the user could fix.
   const isSandbox =
     threaded !== undefined ||
     (netns.isRestricted === true && !expectsDocker(engine, process.env.DOCKER_HOST));
@@ -86,8 +86,8 @@ export async function usableDriver(wanted: DriverName | undefined, choice: Choic
 }
 
 /**
- * Throws an error with the reason if the driver does not work on this machine, and otherwise returns what its nodes lack. Call it before
- * writing any of the lab's files.
+ * Returns the kernel features that the driver's nodes lack, or throws with the reason if the driver does not work on this machine. Call it
+ * before writing any of the lab's files.
  */
 export async function requireDriver(driver: DriverName, choice: Choice): Promise<readonly Gap[]> {
   if (driver === 'docker') {

@@ -142,7 +142,7 @@ export async function chooseParts(
   };
 }
 
-/** Without this check, a missing file would be mounted as a new, empty folder. */
+/** Checks the files that component flags refer to. Otherwise a missing file would be mounted as a new, empty folder. */
 function requireFiles({ extraArgs, componentMounts }: PartChoices, { controlPlanePods }: Wanted): void {
   if (componentMounts !== undefined && controlPlanePods === true)
     throw new UsageError(
@@ -177,7 +177,10 @@ function requireProcesses(what: string, { driver, controlPlanePods }: Wanted): v
     );
 }
 
-/** The load balancer connects to API servers over IPv4, while pods use the primary IP family of the Services. */
+/**
+ * Throws a usage error if the primary IP family is IPv6. kube-apiserver listens on only one address, but the load balancer connects over
+ * IPv4 and pods use the Services' primary family.
+ */
 function requireIpv4First({ ipFamily, network }: Wanted, current: LabPlan | undefined): void {
   const { serviceCidr } = current ?? labNetworks(ipFamily ?? 'ipv4', network);
   if (serviceCidr.split(',')[0]?.includes(':') === true)
@@ -198,7 +201,10 @@ function requireSameStore(current: LabPlan, isEtcd: boolean, store: OutsideStore
     throw new UsageError(`lab "${current.name}" already has its own etcd`, hint);
 }
 
-/** Keeps the lab's current binary, unless a folder is given or the binary no longer exists. */
+/**
+ * Returns the path of a component's upstream binary. The lab's current binary is reused unless a folder is given or the binary no longer
+ * exists.
+ */
 export async function programFor(
   part: Part,
   folder: string | undefined,
@@ -248,7 +254,7 @@ function storeOf(flags: PartFlags, config: LabConfig): OutsideStore | undefined 
   return { urls, ...files };
 }
 
-/** New flags for a component replace its old ones. The value `none` clears them. */
+/** Returns each component's extra flags. New flags replace all of the component's old flags, and the value `none` clears them. */
 function argsOf(flags: PartFlags, config: LabConfig, had: PartArgs = {}): PartArgs {
   return Object.fromEntries(
     PARTS.flatMap((part) => {
@@ -270,7 +276,8 @@ const OWN_FLAGS: Readonly<Record<Part, () => Promise<FlagSpecs>>> = {
 };
 
 /**
- * Validates a component's extra flags. Upstream binaries parse all flags before printing `--version`, which also proves that they run here.
+ * Validates a component's extra flags. An upstream binary is run with the flags and `--version`: it parses all flags before printing its
+ * version, and the run also proves that it works on this machine.
  */
 async function checkArgs(
   part: Part,

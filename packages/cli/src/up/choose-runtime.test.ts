@@ -24,7 +24,7 @@ test('without ctr, nodes fall back to Docker and the reason is reported', async 
   assert.match(lines.join(), /^Runtime: docker \(containerd needs ctr /);
 });
 
-test('an existing lab keeps its container runtime, which is Docker if its plan names none', () => {
+test('an existing lab keeps its container runtime, which defaults to Docker if its plan specifies none', () => {
   const ask = (runtime: string | undefined, current = old) =>
     requestOf('old', { runtime }, { notices: [] }, current);
   const old = testPlan({ name: 'old' });
@@ -37,7 +37,7 @@ test('an existing lab keeps its container runtime, which is Docker if its plan n
   assert.equal(ask(undefined, testPlan({ name: 'old', runtime: 'containerd' })).runtime, 'containerd');
 });
 
-test('CRI-O needs the netns driver and its installed programs', async () => {
+test('CRI-O requires the netns driver, and its programs must be installed', async () => {
   await requireCrio('netns', async () => []);
   await assert.rejects(
     requireCrio('netns', async () => ['pinns']),

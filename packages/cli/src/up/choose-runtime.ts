@@ -8,8 +8,8 @@ import { WrongDriverError } from './errors.ts';
 const CONTAINERD = ['containerd', 'containerd-shim-runc-v2', 'ctr'];
 
 /**
- * The default container runtime of a new lab. The netns driver prefers containerd, which starts pods faster and uses less memory, and falls
- * back to Docker. Undefined means the driver's own default.
+ * Chooses the default container runtime for a new lab. The netns driver prefers containerd, which starts pods faster and uses less memory,
+ * and falls back to Docker. For other drivers it returns undefined, which selects the driver's default.
  */
 export async function chooseRuntime(
   driver: DriverName,

@@ -4,7 +4,9 @@ import { describeDriver, type LabCni, type LabPlan, type LabRequest } from '@kub
 import { oneOf } from '../core/flag-values.ts';
 import { unchangeable, WrongDriverError } from './errors.ts';
 
-/** The CNI plugin of a new or existing lab. An existing lab cannot change its plugin. Throws usage errors. */
+/**
+ * Returns the CNI plugin for a new or existing lab. Throws a usage error if the value is invalid or would change an existing lab's plugin.
+ */
 export function cniChoice(text: string | undefined, current: LabPlan | undefined): LabCni {
   const hint = 'use kubelab, or none to install a plugin such as Flannel or Calico yourself';
   const wanted = oneOf('cni', text, ['kubelab', 'none'], hint);

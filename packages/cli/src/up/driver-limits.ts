@@ -1,4 +1,4 @@
-/** The settings of a configuration file that depend on the driver and the container runtime. Pure. */
+/** Handles the configuration file settings that only some drivers and container runtimes support. Pure. */
 import { posix } from 'node:path';
 import {
   AUDIT_LOG,
@@ -13,7 +13,7 @@ import {
 } from '@kubelab/lab/plan';
 import type { Tell } from '../core/kubeadm/settings.ts';
 
-/** Some files map the whole range of node ports. */
+/** With more ports than this, a single warning covers them all, because some files map the whole NodePort range. */
 const PORT_NOTICES_MAX = 5;
 
 /** Returns the configuration without the settings that the driver cannot apply, and reports each of them. */
@@ -94,7 +94,8 @@ function forHollowNodes(config: LabConfig, tell: Tell): LabConfig {
   }
   if (config.proxyMode !== undefined) ignore('the kube-proxy mode', 'network');
   if (config.registries !== undefined) ignore('the registry configuration', 'container runtime');
-  // All members share the loopback interface, where a fixed port would collide with other members and labs.
+  // Ignore etcd flags that use the member's address. All members share the loopback interface, where a fixed port would collide with other
+  // members and labs.
   const etcd = Object.entries(extraArgs.etcd ?? {});
   const own = etcd.filter(([, value]) => value.includes(MEMBER_ADDRESS));
   for (const [flag] of own) ignore(`--${flag} of etcd`, 'network');
@@ -111,7 +112,7 @@ function forHollowNodes(config: LabConfig, tell: Tell): LabConfig {
   };
 }
 
-/** Whether the file has registry settings that the Docker runtime cannot apply. */
+/** Reports whether the configuration contains registry settings that the Docker runtime cannot apply. */
 export function needsContainerd({ registries }: LabConfig): boolean {
   return (registries?.hostsDir ?? registries?.hostMirrors ?? registries?.unverified) !== undefined;
 }

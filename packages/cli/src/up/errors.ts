@@ -2,7 +2,7 @@
 import { UsageError } from '@kubelab/component-base';
 import type { DriverName, Obstacle } from '@kubelab/lab/plan';
 
-/** The settings only work with one of `drivers`. */
+/** Thrown if the settings require one of the drivers in `drivers`. */
 export class WrongDriverError extends UsageError {
   readonly drivers: readonly DriverName[];
 
@@ -12,7 +12,7 @@ export class WrongDriverError extends UsageError {
   }
 }
 
-/** The container engine cannot run nodes. */
+/** Thrown if the container engine cannot run nodes. */
 export class EngineError extends Error {
   readonly summary: string;
   readonly fix: string;
@@ -28,7 +28,7 @@ export class EngineError extends Error {
   }
 }
 
-/** The setting differs from that of the existing lab, and cannot be changed. */
+/** Returns the usage error for an attempt to change a setting that is fixed when the lab is created. */
 export function unchangeable(message: string): UsageError {
   return new UsageError(message, 'choose another --name');
 }

@@ -14,7 +14,7 @@ export class FailingMembers {
   readonly #lab: OpenLab;
   readonly #before: ReadonlyMap<string, MemberStatus>;
   #unitsDueMs = performance.now() + UNITS_MS;
-  /** The members that the start is waiting for. */
+  /** The members that startup is currently waiting for. */
   awaited: readonly MemberPlan[] = [];
 
   constructor(lab: OpenLab, before: ReadonlyMap<string, MemberStatus>) {
@@ -22,7 +22,7 @@ export class FailingMembers {
     this.#before = before;
   }
 
-  /** The member whose log is most likely to explain the failure. */
+  /** Returns the member whose log is most likely to explain the failure. */
   async suspect(): Promise<MemberPlan | undefined> {
     return (await this.#worst())?.member ?? this.awaited[0];
   }
@@ -42,7 +42,7 @@ export class FailingMembers {
     if (worst === undefined) return this.#describeUnits();
     const reason = lastError(await this.#lab.driver.lastLines(this.#lab, worst.member));
     const text = `${worst.member.name} has exited ${worst.ends === 1 ? 'once' : `${worst.ends} times`}: ${reason}`;
-    // On a busy machine a leader often renews its Lease too late. It then restarts, which is harmless.
+    // Restarts after a lost leader election are not fatal, because on a busy machine a leader often renews its Lease too late.
     if (worst.ends < EXITS_MAX || reason.includes('leader election lost')) return text;
     const name = nameFlag(this.#lab.plan);
     throw new Error(`${text} (see "kubelab logs ${worst.member.name}${name}")`);

@@ -110,5 +110,5 @@ export const UP_FLAGS = {
   yes: toggle('install missing programs without asking (-y)'),
 } as const;
 
-/** The parsed values of those flags. Callers other than the command set only the ones that they need. */
+/** The parsed flags of `up`. Callers other than the `up` command set only the flags that they need. */
 export type UpFlags = Partial<Flags<typeof UP_FLAGS>>;

@@ -6,7 +6,10 @@ import { WrongDriverError } from './errors.ts';
 
 type Needs = Partial<Pick<LabRequest, 'runtime'>> & { readonly driver?: LabRequest['driver'] | undefined };
 
-/** The init process of a new or existing lab, with the driver and the runtime that it implies. Throws usage errors. */
+/**
+ * Returns the init process for a new or existing lab, and the driver and runtime that it requires. Throws a usage error for invalid or
+ * conflicting settings.
+ */
 export function initChoice(
   text: string | undefined,
   { driver, runtime }: Needs,

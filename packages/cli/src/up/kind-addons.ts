@@ -52,13 +52,14 @@ export async function kindAddonsReady(waiter: Waiter, skip: (reason: string) => 
 }
 
 async function install(client: KubeClient, lab: DriverLab): Promise<void> {
-  // An earlier attempt may have created some objects. For a Service with an address, `create` would not report AlreadyExists.
+  // Check for each object first, because an earlier attempt may have created it. For a Service with a fixed address, `create` would not
+  // report AlreadyExists.
   for (const { type, object } of kindObjects(lab.plan)) {
     const { namespace, name = '' } = object.metadata;
     if ((await client.get(type, { namespace, name }).catch(ignoring('NotFound'))) === undefined)
       await client.create(type, object);
   }
-  // As in kind, this is the address that works from within the cluster.
+  // As in kind, cluster-info contains the API address that is reachable from inside the cluster.
   await writeClusterInfo(client, lab, inside(balancerOf(lab.plan), 'rest'));
   const patch = { metadata: { annotations: { [INSTALLED]: 'true' } } };
   await client.patch(Namespace, { name: NAMESPACE }, patch, { type: 'merge' });

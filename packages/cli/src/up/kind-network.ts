@@ -1,6 +1,8 @@
 import { describeDriver, type DriverName, type LabConfig } from '@kubelab/lab/plan';
 
-/** Whether a new lab joins the Docker network `kind`. If not, it reports the settings that seem to depend on that network. */
+/**
+ * Decides whether a new lab joins the Docker network `kind`. If it does not, warns about the settings that seem to depend on that network.
+ */
 export async function chooseKindNetwork(
   { nodes = [], containerUrls = [] }: LabConfig,
   { driver, kindCluster }: { readonly driver: DriverName; readonly kindCluster: string | undefined },

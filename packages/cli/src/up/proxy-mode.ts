@@ -72,7 +72,7 @@ export async function requireProxyMode(
   if (await lacksTool()) throw new Error(`ipvs mode needs ipvsadm, which is not installed; ${workaround}`);
 }
 
-/** The kernel loads the module when a node first asks for IPVS. */
+/** Reports whether IPVS is loaded or available as a module. The kernel loads the module when a node first uses IPVS. */
 export async function kernelHasIpvs(): Promise<boolean> {
   return (
     existsSync('/proc/net/ip_vs') ||

@@ -10,7 +10,7 @@ import { testAllocator } from '@kubelab/lab/testing';
 import { withStartHint } from './rejected-config.ts';
 import { readConfigFile, requestOf } from './request.ts';
 
-test('the error for a rejected file says how to start the lab, if it exists', async (t) => {
+test('if the lab already exists, the error for a rejected configuration file explains how to start it', async (t) => {
   const home = await mkdtemp(join(tmpdir(), 'kubelab-test-'));
   t.after(() => rm(home, { recursive: true }));
   process.env['KUBELAB_HOME'] = home;

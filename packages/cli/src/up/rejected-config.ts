@@ -5,8 +5,8 @@ import { expandK3dVariables } from '../core/k3d-config.ts';
 import { FILE_BYTES_MAX } from './request.ts';
 
 /**
- * An earlier version may have created a lab from a file that is now rejected. If the lab exists, this adds a hint on how to start it
- * without the file. `labName` chooses the lab from the name in the file.
+ * Adds a hint to a configuration error on how to start the lab without the file, if the lab already exists. An earlier version may have
+ * created the lab from a file that is now rejected. `labName` maps the name in the file to the lab's name.
  */
 export async function withStartHint(
   error: unknown,
@@ -14,7 +14,7 @@ export async function withStartHint(
   labName: (inFile: string | undefined) => string,
 ): Promise<unknown> {
   if (!(error instanceof UsageError)) return error;
-  // A file that cannot be parsed, or that has an invalid name, identifies no lab.
+  // If the file cannot be parsed or contains an invalid name, assume that the lab does not exist.
   const name = await existingLab(path, labName).catch(() => undefined);
   if (name === undefined) return error;
   const start = `run "kubelab start --name ${name}" to start the existing lab with the settings that it already has`;

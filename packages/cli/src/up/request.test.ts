@@ -49,7 +49,7 @@ test('a light lab defaults to one hollow node, and cannot be converted to a regu
     assert.throws(() => requestOf('lab', flags, none, current), message);
 });
 
-test('a lab without a CNI plugin runs containerd on real nodes, and keeps that choice', async () => {
+test('a lab without a CNI plugin uses containerd on real nodes, and its CNI setting persists', async () => {
   const none = { notices: [] };
   for (const text of ['cni: none', '{kind: Cluster, networking: {disableDefaultCNI: true}}']) {
     const config = await read(text);

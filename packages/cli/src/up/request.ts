@@ -47,7 +47,9 @@ export async function readConfigFile(path: string | undefined): Promise<LabConfi
   return configOfText(text, path);
 }
 
-/** A folder that does not exist is mounted as an empty one. */
+/**
+ * Reads the files in `folder` whose names match `wanted`. A missing folder counts as empty, because it would be mounted as an empty folder.
+ */
 function readFolder(folder: string, wanted: RegExp): Record<string, string> {
   const names = existsSync(folder) ? readdirSync(folder).filter((name) => wanted.test(name)) : [];
   return Object.fromEntries(names.map((name) => [name, readFileSync(resolve(folder, name), 'utf8')]));
@@ -57,7 +59,7 @@ export async function configOfText(text: string, path: string): Promise<LabConfi
   const { contentOf, yamlDocuments, yamlValue } = await import('../yaml-file.ts');
   const { readLabConfig } = await import('../core/lab-config.ts');
   const expanded = expandK3dVariables(text, process.env);
-  // kind accepts duplicate keys in a patch.
+  // Allow duplicate keys in a patch, as kind does.
   const parsePatch = (patch: string) =>
     yamlDocuments(patch, `${path}: a patch`)
       .map((document) => contentOf(document, `${path}: a patch`))
@@ -185,7 +187,7 @@ function switches(
   return all.length === 0 ? undefined : all;
 }
 
-/** Whether the members share one process. This cannot be changed for an existing lab. */
+/** Reports whether the lab is light, meaning that its members share one process. This cannot be changed for an existing lab. */
 function isLight(name: string, flags: UpFlags, config: LabConfig, current: LabPlan | undefined): boolean {
   const light = flags.light ?? config.light ?? current?.light === true;
   if (light && flags['control-plane'] === 'pods')
@@ -211,7 +213,7 @@ function isLight(name: string, flags: UpFlags, config: LabConfig, current: LabPl
   return light;
 }
 
-/** Whether the control plane runs as pods. This cannot be changed for an existing lab. */
+/** Reports whether the control plane runs as pods. This cannot be changed for an existing lab. */
 function controlPlanePods(name: string, text: string | undefined, current: LabPlan | undefined): boolean {
   oneOf('control-plane', text, ['processes', 'pods'], 'use processes or pods');
   if (current === undefined) return text === 'pods';
@@ -274,7 +276,7 @@ function history(ms: number | undefined): number | undefined {
 }
 
 const ANY = '0.0.0.0';
-/** Interfaces of container engines and labs, which other machines cannot reach. */
+/** Matches the network interfaces of container engines and labs, which other machines cannot reach. */
 const INNER = /^(docker|br-|veth|cni|virbr|kubelab)/;
 
 /** Resolves `--listen`, which is one of this machine's addresses or 0.0.0.0 for all of them. */

@@ -6,9 +6,12 @@ import { adminClient } from '../cluster/clients.ts';
 
 const apiGroup = 'rbac.authorization.k8s.io';
 
-/** Gives upstream's API server the roles and bindings that the lab's other members need. Rules are only added to existing roles. */
+/**
+ * Creates the RBAC roles and bindings that the lab's other members need on the upstream kube-apiserver. In roles that already exist, rules
+ * are only added.
+ */
 export async function addLabRoles(lab: OpenLab): Promise<void> {
-  // The server is ready once it has written its own roles and namespaces.
+  // Check /readyz first, which only succeeds once the server has created its default roles and namespaces.
   await readApiText(lab, '/readyz').catch((error: Error) => {
     const waiting = error.message.match(/(?<=\[-\])\S+/g);
     throw waiting === null ? error : new Error(`kube-apiserver is waiting for ${waiting.join(', ')}`);

@@ -21,7 +21,7 @@ import type { FailingMembers } from './failing.ts';
 
 /** The polling interval is a fraction of the time waited so far, within these bounds. */
 const POLL = { share: 1 / 20, minMs: 20, maxMs: 250 };
-/** Long enough for a first start, which also has to compile. */
+/** The readiness timeout. It is long enough for a first start, which includes compilation. */
 export const READY_MS = 180_000;
 const NODES_PATH = '/api/v1/nodes';
 const NODE_LEASES_PATH = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases';
@@ -68,8 +68,8 @@ export async function until(
 }
 
 /**
- * The load balancer closes connections until an API server is ready. Node.js reports that with two different messages, so they are unified
- * to keep the progress line stable.
+ * Returns an error's message for the progress line. The load balancer closes connections until an API server is ready, and Node.js reports
+ * that ECONNRESET with two different messages, so both are replaced with one fixed message.
  */
 function reasonOf(error: unknown): string {
   const isClosed = (error as NodeJS.ErrnoException).code === 'ECONNRESET';
@@ -93,7 +93,7 @@ export async function storeReady(waiter: Waiter): Promise<void> {
   );
 }
 
-/** Waits until upstream's API server is ready, and gives it the lab's roles. */
+/** Waits until the upstream kube-apiserver is ready, and creates the lab's RBAC roles. */
 export async function rolesReady(waiter: Waiter): Promise<void> {
   const { addLabRoles } = await import('./upstream-roles.ts');
   waiter.failing.awaited = membersOf(waiter.lab.plan, 'apiserver');
@@ -132,7 +132,7 @@ export async function nodesReady(
     const missing = expected.filter(({ name }) => !ready.has(name) || !alive.has(name));
     waiter.failing.awaited = missing;
     if (missing.length === 0) return undefined;
-    // Listing many nodes takes CPU time away from the nodes that are still starting.
+    // Poll less often in a large lab, because listing many nodes takes CPU time away from the nodes that are still starting.
     if (expected.length > NODES_MAX) await delay(expected.length);
     return `waiting for ${listNames(missing.map(({ name }) => name))}`;
   });
@@ -183,14 +183,14 @@ export async function nodesLabelled(waiter: Waiter): Promise<void> {
   await until('the nodes to be labeled', waiter, () => labelNodes(waiter.lab).then(() => undefined));
 }
 
-/** The running nodes that register themselves. The others wait until the user creates their Node object. */
+/** Returns the running nodes that register themselves. Other nodes wait until the user creates their Node object. */
 function expectedNodes({ plan, state }: OpenLab): MemberPlan[] {
   return membersOf(plan, 'node').filter(
     ({ name, node }) => !state.down.includes(name) && registersItself(node?.kubeletExtraArgs),
   );
 }
 
-/** Waits until the DNS of every node, or of `only` these nodes, resolves the API's own Service. */
+/** Waits until DNS resolves the `kubernetes.default` Service on every node, or on the nodes in `only`. */
 export async function dnsReady(waiter: Waiter, only?: readonly string[]): Promise<void> {
   const { lab } = waiter;
   const nodes = expectedNodes(lab).filter((node) => only?.includes(node.name) ?? true);
@@ -205,7 +205,7 @@ export async function dnsReady(waiter: Waiter, only?: readonly string[]): Promis
   });
 }
 
-/** Heartbeat times are truncated to seconds. They are compared with the members' clock, which may differ from this machine's. */
+/** The tolerance for comparing heartbeat times. They are truncated to seconds, and the members' clock may differ from this machine's. */
 const CLOCK_SLACK_MS = 2000;
 
 function isReady(node: Node, sinceMs: number): boolean {
@@ -221,7 +221,7 @@ async function listNodes(lab: DriverLab): Promise<readonly Node[]> {
   return (JSON.parse(await readApiText(lab, NODES_PATH)) as { readonly items: readonly Node[] }).items;
 }
 
-/** The nodes whose Leases have been renewed since this time. Unlike heartbeat times, renewal times are exact. */
+/** Returns the names of the nodes whose Leases have been renewed since `sinceMs`. Unlike heartbeat times, renewal times are exact. */
 async function renewedSince(lab: DriverLab, sinceMs: number): Promise<Set<string>> {
   const { items } = JSON.parse(await readApiText(lab, NODE_LEASES_PATH)) as { readonly items: Lease[] };
   const renewed = items.filter(({ spec }) => Date.parse(spec.renewTime ?? '') >= sinceMs);

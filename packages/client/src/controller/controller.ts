@@ -22,7 +22,7 @@ import { WorkQueue } from './work-queue.ts';
 /** The timeout for one reconcile call. After this time, the call's signal is aborted. */
 const PASS_TIMEOUT_MS = 60_000;
 
-/** Thrown by a pass that would only fail again. It is logged, and not retried until the object changes. */
+/** Thrown by a reconcile call if a retry would fail again. The error is logged, and the key is not requeued until the object changes. */
 export class TerminalError extends Error {
   override name = 'TerminalError';
 }
@@ -70,7 +70,7 @@ export function createController(spec: ControllerSpec, deps: RuntimeDeps): Contr
     }
   }
 
-  /** Returns the minimum delay before the key's next pass. */
+  /** Reconciles a key once, and returns the minimum delay before the key may be reconciled again. */
   async function pass(key: ObjectKey, stop: AbortSignal): Promise<number | undefined> {
     const context = new PassContext(key, log, clock, stop);
     const origin = new Origin(spec.name, queuedFor.get(key) ?? delayedFor.get(key) ?? NO_CAUSES); // CAUSE-1

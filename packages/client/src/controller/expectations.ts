@@ -4,14 +4,14 @@ import type { ObjectKey } from '../types.ts';
 interface Expected {
   createCount: number;
   /**
-   * Keys or uids of objects to be deleted. It is a set because a deletion may be observed twice: when the object is marked, and when it is
-   * gone.
+   * Keys or UIDs of the objects to be deleted. It is a set because a deletion may be observed twice: when `deletionTimestamp` is set, and
+   * when the object is removed.
    */
   readonly deletions: Set<string>;
   readonly sinceMs: number;
 }
 
-/** After this time the watch event is considered lost, as in upstream. */
+/** Expectations expire after this time, as in upstream, on the assumption that the watch event was lost. */
 const EXPIRE_MS = 5 * 60_000;
 
 /**

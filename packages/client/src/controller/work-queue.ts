@@ -22,7 +22,7 @@ export class WorkQueue {
   readonly #clock: Clock;
   readonly #backoffFirstMs: number;
   readonly #backoffMaxMs: number;
-  /** Keys to return, in order. Each is also in `#dirty`, and none is in `#processing`. */
+  /** Keys that are waiting for `get`, in order. Each is also in `#dirty`, and none is in `#processing`. */
   readonly #queue: ObjectKey[] = [];
   /** Keys that need a pass. */
   readonly #dirty = new Set<ObjectKey>();
@@ -49,7 +49,7 @@ export class WorkQueue {
   get waitingCount(): number {
     return this.#waiting.size;
   }
-  /** Number of consecutive failures of the key. */
+  /** Returns the number of consecutive failures for the key. */
   failureCount(key: ObjectKey): number {
     return this.#failureCounts.get(key) ?? 0;
   }
@@ -88,7 +88,7 @@ export class WorkQueue {
     this.#failureCounts.delete(key);
   }
 
-  /** Returns the next key, which is in progress until `done` is called; undefined after `shutDown`. */
+  /** Resolves with the next key, or with undefined after `shutDown`. The key is in progress until `done` is called. */
   get(): Promise<ObjectKey | undefined> {
     const key = this.#queue.shift();
     if (key !== undefined) {

@@ -79,7 +79,7 @@ export class EventCorrelator {
     return may;
   }
 
-  /** Number of different messages in recent similar events. */
+  /** Records the event's message, and returns the number of distinct messages among recent similar events. */
   #similarTo(key: string, event: EventInput): number {
     const known = this.#similar.get(key);
     const isRecent = known !== undefined && event.nowMs - known.lastMs <= SIMILAR_INTERVAL_MS;
@@ -90,7 +90,7 @@ export class EventCorrelator {
   }
 }
 
-/** A Map keeps insertion order, so the first key is the least recently used. */
+/** An LRU cache. A Map preserves insertion order, so the first key is the least recently used. */
 class LruMap<V> {
   readonly #entries = new Map<string, V>();
   get(key: string): V | undefined {

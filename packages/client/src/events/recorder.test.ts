@@ -24,7 +24,7 @@ function setUp() {
   return { clock, client, raise, pod };
 }
 
-test('an event names the object, the component and the times', async () => {
+test('an event records the involved object, the source component and timestamps', async () => {
   const { client, raise } = setUp();
   await raise('no room');
   const [event] = client.objects(Event);

@@ -6,7 +6,7 @@ import { EventCorrelator, type EventInput, type Verdict } from './correlate.ts';
 type Judged = Exclude<Verdict, { action: 'drop' }>;
 
 export interface EventRecorderOptions extends RuntimeDeps {
-  /** `event.source.component`: `kubelet`, `default-scheduler`, `replicaset-controller`. */
+  /** The value of `event.source.component`, such as `kubelet`, `default-scheduler` or `replicaset-controller`. */
   readonly component: string;
   readonly host?: string | undefined;
   /** Once this is aborted, events that have not been sent are dropped. */
@@ -77,7 +77,7 @@ export function createEventRecorder(client: KubeClient, options: EventRecorderOp
     correlator.remember(key, { name: newName, namespace, count: 1 });
   }
 
-  /** Returns false if the event has expired on the server. */
+  /** Increments the `count` of an existing event. Returns false if the event has expired on the server. */
   async function countUp(
     event: EventInput,
     { key, message, series }: Judged & { action: 'count' },
@@ -117,7 +117,10 @@ export function createEventRecorder(client: KubeClient, options: EventRecorderOp
     };
   }
 
-  /** Nanoseconds in hexadecimal, as in upstream's event names. The clock only has milliseconds, so random digits prevent collisions. */
+  /**
+   * Returns the time in hexadecimal nanoseconds, as in upstream's event names. The clock only has millisecond precision, so random digits
+   * are added to prevent collisions.
+   */
   function uniqueSuffix(nowMs: number): string {
     const nanos = BigInt(Math.floor(nowMs)) * 1_000_000n + BigInt(Math.floor(options.random.float() * 1e6));
     lastName = nanos > lastName ? nanos : lastName + 1n;

@@ -26,7 +26,7 @@ function setUp() {
   return { clock, client, informers, maps, told, stop, map, lists };
 }
 
-test('INF-1 INF-2 the first list is reported as initial, and later changes as they happen', async () => {
+test('INF-1 INF-2 objects from the first list are marked as initial, and later changes are reported as they happen', async () => {
   const { clock, client, informers, maps, told, stop, map } = setUp();
   client.seed(ConfigMap, map('a', '1'));
   informers.start(stop.signal);
@@ -49,7 +49,7 @@ for (const [name, error] of [
   ['ended by the server', undefined],
   ['lost', new TransportError('https://a', 'reset', { maybeSent: true })],
 ] as const) {
-  test(`REFL-1 after a watch was ${name}, it resumes without a list or duplicate events`, async () => {
+  test(`REFL-1 after a watch was ${name}, the informer resumes without relisting or duplicating events`, async () => {
     const { clock, client, informers, told, stop, map, lists } = setUp();
     client.seed(ConfigMap, map('a', '1'));
     informers.start(stop.signal);
@@ -65,7 +65,7 @@ for (const [name, error] of [
   });
 }
 
-test('REFL-2 after a compaction it relists and reports only the differences', async () => {
+test('REFL-2 after a compaction, the informer relists and reports only the differences', async () => {
   const { clock, client, informers, told, stop, map, lists } = setUp();
   client.seed(ConfigMap, map('same', '1'), map('changed', '1'), map('gone', '1'), map('reborn', '1'));
   informers.start(stop.signal);

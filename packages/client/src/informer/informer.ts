@@ -87,7 +87,7 @@ export class CachedInformer<T extends KubeObject> implements Informer<T>, Reflec
     for (const fn of this.#onSynced.splice(0)) fn();
   }
 
-  /** An optional resource counts as empty until the server serves it. */
+  /** Marks an optional resource as synced with an empty cache while the server does not serve it. */
   notServed(): void {
     if (this.#isOptional && !this.#isSynced) this.replace([]);
   }

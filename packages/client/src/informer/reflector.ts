@@ -105,7 +105,7 @@ export class Reflector<T extends KubeObject> {
     else if (!signal.aborted) await this.#clock.sleep(this.#backoff.nextMs(), signal);
   }
 
-  /** Returns the resourceVersion from which to continue: REFL-1. */
+  /** Applies a watch event to the store, and returns the resourceVersion from which to resume the watch (REFL-1). */
   #apply(event: WatchEvent<T>): string {
     this.#backoff.reset();
     if (event.type === 'BOOKMARK') return event.resourceVersion;

@@ -14,7 +14,8 @@ export function shareParts(object: object, like: object | undefined): void {
 }
 
 /**
- * Shares the equal parts of `parts[key]` and `like[key]`. Like the next two functions, it returns whether the values are completely equal.
+ * Shares the equal parts of `parts[key]` and `like[key]`. Like `shareItems` and `shareFields`, it returns true if the values are completely
+ * equal.
  */
 function share(parts: Parts, like: Parts, key: string | number, depth: number): boolean {
   const own = parts[key];

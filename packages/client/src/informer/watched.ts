@@ -1,11 +1,11 @@
 import type { ResourceType } from '@kubelab/api';
 import type { InformerFactory } from '../types.ts';
 
-/** Caches that are only kept while they are needed. */
+/** A set of informers that run only while they are needed. */
 export interface Watched {
   readonly informers: InformerFactory;
   readonly stop: AbortController;
-  /** Whether the caches of all types are filled. */
+  /** Reports whether the caches of all types have synced. */
   hasSynced(): boolean;
 }
 

@@ -199,7 +199,7 @@ test('the leader renews its lease with a single update request per retry period'
   await a.ended;
 });
 
-test('a server that rejects requests for a while is retried', async () => {
+test('a candidate retries while the server is unavailable, and then becomes the leader', async () => {
   const { clock, server, story, run } = setUp();
   let isDown = true;
   server.intercept(() => (isDown ? errors.serviceUnavailable('starting') : undefined));

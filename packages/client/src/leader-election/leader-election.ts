@@ -107,7 +107,8 @@ class Elector {
   async tryAcquireOrRenew(dueMs: number): Promise<boolean> {
     const { clock, identity, log, leaseDurationMs, renewDeadlineMs } = this.#options;
     try {
-      // While this instance holds the lease, its last write is the latest version. It can skip the read and make one small call per period.
+      // The lease holder skips the read, because its last write is the latest version. It therefore sends only one request per retry
+      // period.
       if (this.holder !== identity) await this.#look('0');
       const seen = this.#seen;
       const isTaken = seen !== undefined && holderOf(seen) !== identity && isHeld(seen, clock.monotonic());
@@ -131,7 +132,7 @@ class Elector {
     }
   }
 
-  /** Lets another instance take over immediately. */
+  /** Releases the lease, so that another instance can take over immediately. */
   async release(): Promise<void> {
     const { client, identity, clock, log } = this.#options;
     if (this.#seen === undefined || this.holder !== identity) return;
@@ -140,7 +141,7 @@ class Elector {
     try {
       await client.update(Lease, { ...lease, spec }, { timeoutMs: this.#timeoutMs });
     } catch (error) {
-      // The lease will expire by itself.
+      // Only log the failure, because the lease will expire anyway.
       log.info('failed to release lease', { err: errorMessage(error) });
     }
   }

@@ -1,13 +1,18 @@
 import type { DeepReadonly, Lease, LeaseSpec } from '@kubelab/api';
 import { rfc3339Micro } from '@kubelab/component-base';
 
-/** The lease as last read, and the time of its last change on this process's monotonic clock. The clocks of others do not matter (LE-1). */
+/**
+ * The lease as last read, and the time of its last change on this process's monotonic clock. Other instances' clocks are never used (LE-1).
+ */
 export interface Observation {
   readonly lease: DeepReadonly<Lease>;
   readonly atMs: number;
 }
 
-/** Only updates the observation if the holder's record has changed, because reading a lease again does not renew it. */
+/**
+ * Returns an observation of the lease. Its time only advances if the leader election record has changed, because reading a lease again does
+ * not renew it.
+ */
 export function observe(
   last: Observation | undefined,
   lease: DeepReadonly<Lease>,
@@ -25,7 +30,7 @@ export function holderOf(seen: Observation): string {
   return seen.lease.spec.holderIdentity ?? '';
 }
 
-/** Whether the lease has a holder and has not expired, measured from its last observed change. */
+/** Reports whether the lease has a holder and has not expired, measured from its last observed change. */
 export function isHeld(seen: Observation, nowMs: number): boolean {
   const durationMs = (seen.lease.spec.leaseDurationSeconds ?? 0) * 1000;
   return holderOf(seen) !== '' && nowMs < seen.atMs + durationMs;

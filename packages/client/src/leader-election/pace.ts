@@ -18,7 +18,7 @@ export class Pace {
     this.#roundsMs = [...this.#roundsMs, roundMs].slice(-ROUNDS);
   }
 
-  /** The factor, at least 1, by which to multiply this lease duration and its deadlines. */
+  /** Returns the factor, at least 1, by which to multiply this lease duration and its deadlines. */
   stretch(leaseMs: number): number {
     const sorted = this.#roundsMs.toSorted((a, b) => a - b);
     const usualMs = sorted[Math.floor((sorted.length - 1) / 2)] ?? 0;

@@ -62,6 +62,6 @@ export function whileLeading(
     },
     signal,
   ).catch((error: unknown) => fatal('leader election failed', error));
-  // The lease is released before the client closes.
+  // On shutdown, wait for the election to end, so that the lease is released before the client closes.
   onStop(() => election);
 }

@@ -33,7 +33,10 @@ interface Review {
   };
 }
 
-/** Asks the API server which user a token belongs to, and what a user may do. Answers are cached for ten seconds. */
+/**
+ * Delegates authentication and authorization to the API server with TokenReviews and SubjectAccessReviews. Results are cached for ten
+ * seconds.
+ */
 export class DelegatedAuth {
   readonly #tokenClient: KubeClient;
   readonly #accessClient: KubeClient;
@@ -46,7 +49,7 @@ export class DelegatedAuth {
     this.#clock = deps.clock;
   }
 
-  /** Identifies the user by certificate or token; undefined for an unknown user. */
+  /** Authenticates the request by client certificate or token. Returns undefined if the user is unknown. */
   async identify(request: IncomingMessage): Promise<RequestUser | undefined> {
     return certificateUser(request) ?? (await this.#tokenUser(request));
   }
@@ -89,7 +92,7 @@ function requestReview(client: KubeClient, group: string, kind: string, spec: ob
   return client.raw('create', path, { apiVersion, kind, metadata: {}, spec });
 }
 
-/** The subject of the client's certificate, if the TLS layer has verified it against the client CA. */
+/** Returns the user from the client certificate's subject, if the TLS layer has verified the certificate against the client CA. */
 export function certificateUser(request: IncomingMessage): RequestUser | undefined {
   const { socket } = request;
   if (!(socket instanceof TLSSocket) || !socket.authorized) return undefined;

@@ -105,7 +105,7 @@ test('token and access reviews use their own configured clients', async (t) => {
   assert.equal((await get(port, '/metrics', 'any')).code, 200);
 });
 
-test('client certificates are checked against the CA that the API server publishes, also after a change', async (t) => {
+test('client certificates are verified against the CA that the API server publishes, even after the CA changes', async (t) => {
   const admin = { commonName: 'admin', organizations: ['system:masters'], usages: ['client' as const] };
   const [first, second] = [await createAuthority('a', Date.now()), await createAuthority('b', Date.now())];
   const pairs = await Promise.all([first, second].map((ca) => issueCertificate(ca, admin, Date.now())));

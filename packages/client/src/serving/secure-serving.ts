@@ -52,7 +52,7 @@ export interface ServingOptions extends ReviewClients {
   readonly log: Logger;
   /** Named checks of `/healthz`, `/livez` and `/readyz`. */
   readonly checks?: Readonly<Record<string, () => boolean>>;
-  /** Metrics in Prometheus' text format. The metrics that every process has are added. */
+  /** Returns the component's metrics in the Prometheus text format. The server adds the standard process metrics. */
   metrics(): string | Promise<string>;
 }
 
@@ -111,7 +111,7 @@ async function httpsServer(
       : { cert: readFileSync(certFile), key: readFileSync(keyFile) };
   const lookUp =
     caFile === undefined && looksUpClientCa ? publishedClientCa(tokenClient, clock, log) : undefined;
-  // An empty list trusts no certificate, whereas Node's default would trust the public authorities.
+  // Without a CA file, pass an empty list so that no client certificate is trusted. Node's default would trust the public CAs.
   let ca = caFile === undefined ? '' : readFileSync(caFile, 'utf8');
   const context = () => ({ ...pair, ca: ca === '' ? [] : ca, minVersion: 'TLSv1.2' }) as const;
   const requestCert = caFile !== undefined || lookUp !== undefined;
@@ -170,7 +170,7 @@ async function answer(
 
 const PUBLISHED = { namespace: 'kube-system', name: 'extension-apiserver-authentication' };
 const CACHE_MS = 10_000;
-/** Health checks must not wait for an API server that is down. */
+/** The maximum time to wait for the client CA, so that health checks are not blocked while the API server is down. */
 const WAIT_MS_MAX = 500;
 
 /** Returns a getter for the client CA that the API server publishes. If the CA cannot be read, the getter returns the last known one. */

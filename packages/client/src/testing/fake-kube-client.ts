@@ -1,7 +1,7 @@
 /**
- * FakeKubeClient — an API server in memory, for unit tests of code that uses a KubeClient. It has resource versions and conflicts, uids,
- * generations, the status subresource, finalizers, selectors, list and watch with history, bindings, evictions. It has no defaults,
- * validation, admission, garbage collection or graceful deletion (unless asked).
+ * FakeKubeClient is an in-memory API server for unit tests of code that uses a KubeClient. It implements resource versions and conflicts,
+ * UIDs, generations, the status subresource, finalizers, selectors, list and watch with history, bindings and evictions. It does not
+ * implement defaulting, validation, admission or garbage collection. Graceful deletion is off unless `gracefulPods` is set.
  */
 import {
   ApiError,
@@ -49,7 +49,7 @@ export interface FakeAction {
 
 export interface FakeOptions {
   readonly clock?: Clock;
-  /** Deleting a bound pod only marks it, as on a cluster where a kubelet has to stop it first. */
+  /** If true, deleting a bound pod only marks it as terminating, as in a real cluster, where the kubelet has to stop it first. */
   readonly gracefulPods?: boolean;
 }
 
@@ -91,7 +91,7 @@ export class FakeKubeClient implements KubeClient {
   removeNow<T extends KubeObject>(type: ResourceType<T>, key: ObjectKey): void {
     this.#store.remove(type, key);
   }
-  /** Only the writes, to check what a controller did. */
+  /** Returns the recorded write requests, so that a test can check what a controller did. */
   writes(): FakeAction[] {
     return this.actions.filter(({ verb }) => verb !== 'get' && verb !== 'list' && verb !== 'watch');
   }
@@ -306,7 +306,7 @@ function eventOf(
   return wasIn ? { type: 'DELETED', object } : undefined;
 }
 
-/** For `intercept`: makes the first `times` matching requests fail. */
+/** Returns an interceptor for `intercept` that fails the first `times` matching requests. */
 export function failing(
   match: Partial<FakeAction>,
   error: Error = new ApiError(INTERNAL),

@@ -20,7 +20,7 @@ export function resourceId(type: Pick<ResourceType, 'group' | 'resource'>): stri
 
 export class FakeStore {
   revision = 1;
-  /** Watches from an earlier revision have expired. */
+  /** The oldest revision that a watch can start from. Earlier revisions fail with Expired. */
   historyFrom = 0;
   readonly history: Change[] = [];
   readonly #objects = new Map<string, Map<ObjectKey, KubeObject>>();

@@ -48,7 +48,7 @@ export class FakeWriter {
     if (isReport) next = { ...structuredClone(before), status: asked['status'] };
     else next = { ...asked, ...('status' in before ? { status: structuredClone(before['status']) } : {}) };
     const object = next as unknown as T;
-    // Controllers write annotations together with a status, which does not increment the generation.
+    // A status update may also change annotations, which controllers rely on. This does not increment the generation.
     if (isReport && wanted.metadata.annotations !== undefined)
       object.metadata.annotations = wanted.metadata.annotations;
     if (!isReport && !('status' in before)) delete next['status'];
@@ -59,7 +59,7 @@ export class FakeWriter {
     if (generation !== undefined) {
       metadata.generation = isSame(before['spec'], next['spec']) ? generation : generation + 1;
     }
-    // A write without a change causes no event and keeps the version.
+    // A no-op write keeps its resourceVersion and emits no watch event.
     metadata.resourceVersion = old.metadata.resourceVersion;
     if (isSame(old, object) || options.dryRun === true) return structuredClone(object);
     const key = objectKey(object);

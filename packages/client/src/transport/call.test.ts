@@ -20,7 +20,7 @@ function refusal(error: { readonly status: unknown; readonly code: number }): Tr
   return { code: error.code, body: Buffer.from(JSON.stringify(error.status)), warnings: [] };
 }
 
-/** Each server answers as scripted, and repeats the last answer. */
+/** Sets up fake servers. Each returns its scripted responses in order and then repeats the last one. */
 function setUp(scripts: Record<string, Answer[]>) {
   const clock = new FakeClock();
   const servers = new Servers(Object.keys(scripts), clock, seededRandom(1));

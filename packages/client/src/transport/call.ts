@@ -13,9 +13,9 @@ export interface CallDeps {
 const RETRY_AFTER_MAX_MS = 5_000;
 
 /**
- * Makes one API call, using the list of servers until `timeoutMs` is over. Reads are repeated on the next server after any connection
- * failure. Writes are only repeated if nothing can have been sent, or if the server itself asked for it (429 or 503 with Retry-After):
- * CLIENT-1. Throws `ApiError` for an error from the server, and `TransportError` if there was no answer.
+ * Makes one API call, trying the servers in turn until `timeoutMs` expires. Reads are retried on the next server after any connection
+ * failure. Writes are only retried if the request was definitely not sent, or if the server responded with 429 or 503 and Retry-After
+ * (CLIENT-1). Throws `ApiError` for an error response, and `TransportError` if there was no response.
  */
 export async function callServers(
   deps: CallDeps,
@@ -52,7 +52,7 @@ export async function callServers(
       }
     } catch (error) {
       if (!(error instanceof TransportError)) throw error;
-      // A single slow answer does not mean that the server is down, as long as it answers other requests.
+      // A timeout only counts as a server failure if the server has not responded to any other request since this one started.
       const isSilent = server.heardAtMs < startMs;
       if (!error.timedOut || isSilent) servers.failed(server, error, since);
       if (error.maybeSent && !isRead) throw error;
@@ -73,7 +73,7 @@ export function refusalOf(code: number, body: Uint8Array): ApiError {
   return apiErrorFrom({ code, message: text.trim().slice(0, 1024) || `HTTP ${code}` });
 }
 
-/** The delay after which the same call may be repeated; undefined if the error is final. */
+/** Returns the delay before the call may be retried, or undefined if the error is not retryable. */
 function retryDelayMs(response: TransportResponse, refusal: ApiError): number | undefined {
   const asked = response.retryAfterSeconds ?? refusal.retryAfterSeconds;
   if (asked === undefined || (response.code !== 429 && response.code !== 503)) return undefined;

@@ -14,7 +14,7 @@ export class Channel<T> implements AsyncIterable<T> {
     this.#items.push(item);
     this.#wake?.();
   }
-  /** The iteration ends, or throws `error`, after the items that have already been pushed. */
+  /** Closes the channel. The reader receives the items that were already pushed, and then the iteration ends or throws `error`. */
   end(error?: Error): void {
     if (this.#isEnded) return;
     this.#isEnded = true;

@@ -6,7 +6,9 @@ import { refusalOf } from './call.ts';
 import { Channel } from './channel.ts';
 import { textOf, type Transport, TransportError, type WatchFrame } from './transport.ts';
 
-/** Uses kubelab's own protocol: one HTTP/2 connection for calls, and one stream on it for all watches. */
+/**
+ * Creates a transport for kubelab's gRPC protocol. Calls share one HTTP/2 connection, and all watches share one stream on that connection.
+ */
 export function grpcTransport(server: string, config: ClientConfig): Transport {
   const { ca, cert, key, serverName, token } = config;
   const identity = cert === undefined || key === undefined ? {} : { cert, key };
@@ -40,7 +42,7 @@ export function grpcTransport(server: string, config: ClientConfig): Transport {
   };
 }
 
-/** One bidirectional stream with its watches by id. */
+/** A bidirectional gRPC stream that multiplexes watches by ID. */
 class WatchStream {
   isOver = false;
   readonly #server: string;

@@ -11,7 +11,7 @@ import { type Transport, TransportError, type TransportResponse, type WatchFrame
 /** The idle time before TCP keepalive probes start. A dead peer is detected after ten more seconds, with one probe per second. */
 const TCP_KEEPALIVE_MS = 5_000;
 const WATCH_ANSWER_TIMEOUT_MS = 10_000;
-/** Size limit of a watch event. A server that sends more is not compatible. */
+/** The maximum size of a watch event. A server that sends a larger event is considered incompatible. */
 const WATCH_LINE_BYTES_MAX = 64 << 20;
 
 const NO_BODY = new Uint8Array();
@@ -21,7 +21,10 @@ interface Sent extends Partial<Pick<CallRequest, 'body' | 'contentType' | 'trace
   readonly token: string | undefined;
 }
 
-/** Uses HTTP/1.1 with persistent connections: one for each watch, and a few for calls. Works with any Kubernetes API server. */
+/**
+ * Creates a REST transport that works with any Kubernetes API server. It uses persistent HTTP/1.1 connections: one for each watch, and a
+ * few for other calls.
+ */
 export function restTransport(server: string, config: ClientConfig): Transport {
   const url = new URL(server);
   const isTls = url.protocol === 'https:';
@@ -150,7 +153,10 @@ export function restTransport(server: string, config: ClientConfig): Transport {
   }
 }
 
-/** Errors of sockets and TLS have a code. Any other error is a bug, and must not be treated as a lost connection. */
+/**
+ * Reports whether this is a socket or TLS error, which has a `code`. Any other error is a bug, and must not be treated as a lost
+ * connection.
+ */
 function isNetworkError(error: Error): boolean {
   return 'code' in error && typeof error.code === 'string';
 }

@@ -6,7 +6,7 @@ import { Servers } from './servers.ts';
 
 const why = new Error('reset');
 
-test('losing a server ends all its watches and counts as one failure', async () => {
+test('losing a server ends all its watches and is recorded as a single failure', async () => {
   const clock = new FakeClock();
   const servers = new Servers(['a'], clock, seededRandom(1));
   const { server } = servers.pick();

@@ -6,14 +6,14 @@ const BACKOFF_MAX_MS = 2_000;
 /** The abort reason for watches when the client moves away from a healthy server. */
 export const MOVED = new Error('the client has moved to another server');
 
-/** A server of the list, with its state. */
+/** An API server in the client's list, and its health state. */
 export interface Server {
   readonly url: string;
   /** Number of consecutive failures. */
   failureCount: number;
   /** The server is not used before this time (monotonic ms). */
   retryAtMs: number;
-  /** The time of its last answer (monotonic ms). */
+  /** The time of the server's last response (monotonic ms). */
   heardAtMs: number;
   /** Aborted when the server is considered down or the client moves away. Its watches then end, and restart with another server. */
   lost: AbortController;
@@ -44,7 +44,7 @@ export class Servers {
     return this.#all.length;
   }
 
-  /** The server to use, and the time to wait first (0 unless every server is in back-off). */
+  /** Returns the server to use and how long to wait before using it. The wait is 0 unless every server is in backoff. */
   pick(): { readonly server: Server; readonly waitMs: number } {
     const nowMs = this.#clock.monotonic();
     let soonest: Server | undefined;
@@ -61,7 +61,7 @@ export class Servers {
     return { server, waitMs: server.retryAtMs - nowMs };
   }
 
-  /** One of the servers, chosen at random. */
+  /** Returns a randomly chosen server. */
   any(): Server {
     return must(this.#all[this.#random.int(this.#all.length)], 'a server');
   }

@@ -30,12 +30,12 @@ export function textOf(body: Uint8Array): string {
 }
 
 /**
- * There was no answer from the server: the connection was refused, reset or timed out, or it was closed because another call found the
- * server down.
+ * Thrown if the server did not respond: the connection was refused, was reset, timed out, or was closed because another call found that the
+ * server is down.
  */
 export class TransportError extends Error {
   readonly server: string;
-  /** The request may have reached the server, so a write must not be repeated. */
+  /** True if the request may have reached the server, in which case a write must not be retried. */
   readonly maybeSent: boolean;
   readonly timedOut: boolean;
   constructor(server: string, why: string, facts: TransportFacts) {

@@ -1,4 +1,4 @@
-/** Tests both transports with a small server for each: the same requests must have the same answers. */
+/** Tests the REST and gRPC transports against a small server each. Both must return the same responses to the same requests. */
 import assert from 'node:assert/strict';
 import http from 'node:http';
 import net, { type AddressInfo } from 'node:net';
@@ -69,7 +69,7 @@ async function restWire(): Promise<Wire & { connectionCount(): Promise<number> }
     send(type, object) {
       const line = Buffer.from(`${JSON.stringify({ type, object })}\n`);
       for (const watch of watches) {
-        // The split is in the middle of a character, as may happen on a network.
+        // Split the line inside a multi-byte character, as may happen on a network.
         const middle = line.indexOf(0xc3) + 1;
         watch.write(line.subarray(0, middle));
         watch.write(line.subarray(middle));
@@ -193,7 +193,7 @@ for (const [name, open] of [
       assert.equal(last()?.path, '/api/v1/configmaps');
     });
 
-    test('writes carry body, patch type, dry run and options', async () => {
+    test('write requests include the body, patch type, dryRun and other options', async () => {
       await client.create(
         ConfigMap,
         { metadata: { name: 'a', namespace: 'ns' }, data: { x: 'ß' } },
@@ -332,7 +332,7 @@ for (const [name, open] of [
   });
 }
 
-// Only over REST, because grpc-js takes up to ten seconds to close a connection.
+// This test only uses REST, because grpc-js takes up to ten seconds to close a connection.
 test('CLIENT-2 after switching servers, a client closes its old connection once no call is using it', async (t) => {
   const [first, second] = [await restWire(), await restWire()];
   const clock = new FakeClock();

@@ -1,4 +1,4 @@
-/** The feature gates of Kubernetes 1.36 whose setting has no effect in kubelab, by their stage and default. */
+/** The Kubernetes 1.36 feature gates that kubelab accepts but ignores, grouped by stage and default value. */
 export const ACCEPTED_FEATURES = {
   alpha: [
     'AllowUnsafeMalformedObjectDeletion',

@@ -5,7 +5,7 @@ import { KNOWN_FEATURES } from './known-features.ts';
 
 const words = (text: string): string[] => text.trim().split(/\s+/);
 
-/** kubelab has the behaviour that the gate enables. */
+/** Gates whose features kubelab implements. */
 const IMPLEMENTED = words(`
   AllowParsingUserUIDFromCertAuth AllowServiceExternalIPs AnonymousAuthConfigurableEndpoints AnyVolumeDataSource
   AuthorizeNodeWithSelectors AuthorizePodWebsocketUpgradeCreatePermission AuthorizeWithSelectors ClearingNominatedNodeNameAfterBinding
@@ -32,7 +32,7 @@ const IMPLEMENTED = words(`
   VolumeAttributesClass WatchList
 `);
 
-/** The gate selects an algorithm or a library inside upstream's components. It affects only their speed, logs and metrics. */
+/** Gates that select an algorithm or a library inside upstream's components, and affect only their speed, logs and metrics. */
 const INTERNAL = words(`
   AtomicFIFO BtreeWatchCache ClientsAllowTLSCacheGC ConsistentListFromCache ContextualLogging DeclarativeValidation
   DeclarativeValidationBeta DetectCacheInconsistency DisableAllocatorDualWrite InformerResourceVersion InOrderInformers

@@ -43,7 +43,7 @@ export class FeatureGates {
 }
 
 function readSetting(setting: string): readonly [name: string, isOn: boolean] {
-  // kube-apiserver's own help prefixes each gate with its component.
+  // kube-apiserver's help prefixes each gate with its component name, so the prefix is accepted and removed.
   const [name = '', text] = setting
     .replace(/^kube:/, '')
     .split(/=(.*)/s, 2)
@@ -62,7 +62,7 @@ function readSetting(setting: string): readonly [name: string, isOn: boolean] {
   return [name, isOn];
 }
 
-/** A warning for each setting that has no effect in kubelab, or that enables an incomplete feature. */
+/** Returns a warning for each setting that has no effect in kubelab or that enables an incomplete feature. */
 function gateWarnings(settings: readonly string[]): string[] {
   const gates = new FeatureGates(settings);
   const isIgnored = (name: string, { isDefault, switches }: FeatureSpec) =>
@@ -86,7 +86,7 @@ function gateWarnings(settings: readonly string[]): string[] {
   });
 }
 
-/** `--feature-gates`, the same for all components. */
+/** The `--feature-gates` flag, which all components share. */
 export const featureGatesFlag = {
   'feature-gates': {
     type: 'list',

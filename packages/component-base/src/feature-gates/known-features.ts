@@ -7,7 +7,7 @@ export interface FeatureSpec {
   readonly isDefault: boolean;
   /** Empty for a generally available feature. */
   readonly stage: Stage;
-  /** The gate cannot be changed any more. */
+  /** Whether the gate is locked to its default value. */
   readonly isLocked: boolean;
   /** The effect of the gate in kubelab. Absent if the gate is accepted without an effect. */
   readonly switches: string | undefined;
@@ -26,7 +26,7 @@ const STATES = {
 } as const;
 type State = keyof typeof STATES;
 
-/** The feature gates that have an effect in kubelab. `npm run tidy` compares them with the gates that the code asks for. */
+/** The feature gates that have an effect in kubelab. `npm run tidy` compares this list with the gates that the code checks. */
 const EFFECTS = {
   AllowInsecureKubeletCertificateSigningRequests: [
     'deprecatedOff',

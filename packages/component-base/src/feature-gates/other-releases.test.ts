@@ -28,7 +28,7 @@ test('misspelled gates and unsupported settings are still rejected', () => {
     assert.throws(() => parse(`--feature-gates=${setting}`), /unrecognized feature gate/);
 });
 
-test('SidecarContainers is a gate of this release, and gates may have the prefix kube:', () => {
+test('SidecarContainers is accepted without a warning, and gates may have the "kube:" prefix', () => {
   assert.deepEqual(parse('--feature-gates=SidecarContainers=true'), {
     gates: ['SidecarContainers=true'],
     warnings: [],

@@ -1,7 +1,4 @@
-/**
- * Token cleaner — deletes expired bootstrap tokens.
- * Reads: secrets of that type in kube-system (cache). Writes: their deletion.
- */
+/** Token cleaner — deletes expired bootstrap tokens. Reads: bootstrap token secrets in kube-system (cache). Writes: secrets (delete). */
 import { Secret } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done } from '@kubelab/client';
 import { enqueueSelf } from '../shared/watching.ts';

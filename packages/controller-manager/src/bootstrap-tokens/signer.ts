@@ -1,7 +1,6 @@
 /**
- * Bootstrap signer — signs the kubeconfig in kube-public/cluster-info with every bootstrap token that allows it. A node that has the token
- * can thus verify the cluster's CA.
- * Reads: such secrets in kube-system, that config map (cache). Writes: the config map.
+ * Bootstrap signer — signs the kubeconfig in kube-public/cluster-info with every bootstrap token that allows signing, so that a node with
+ * the token can verify the cluster's CA. Reads: bootstrap token secrets in kube-system, cluster-info (cache). Writes: cluster-info.
  */
 import { ConfigMap, Secret, semanticEqual } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done } from '@kubelab/client';

@@ -6,12 +6,12 @@ export const TOKEN_SECRETS = {
   fieldSelector: 'type=bootstrap.kubernetes.io/token',
 };
 
-/** A field of a bootstrap token's Secret; empty if the Secret does not have it. */
+/** Returns a decoded field of a bootstrap token's Secret, or an empty string if the field is missing. */
 export function tokenField(secret: Cached<Secret>, field: string): string {
   return Buffer.from(secret.data?.[field] ?? '', 'base64').toString();
 }
 
-/** The time at which the token expires; undefined if it never does. A token with an invalid time counts as expired. */
+/** Returns the token's expiration time, or undefined if it never expires. A token with an invalid expiration time is treated as expired. */
 export function tokenEndMs(secret: Cached<Secret>): number | undefined {
   const text = tokenField(secret, 'expiration');
   return text === '' ? undefined : Date.parse(text) || 0;

@@ -23,7 +23,7 @@ export function approvingController(
   { client, informers, clock }: ControllerDeps,
   flags: Pick<ControllerManagerFlags, 'approve-kubelet-serving-certificates'>,
 ): ControllerSpec {
-  // Upstream leaves serving certificates to administrators.
+  // Upstream does not auto-approve serving certificates; an administrator has to approve them.
   const approvesServing = flags['approve-kubelet-serving-certificates'];
   const requests = informers.of(CertificateSigningRequest);
   const nodes = informers.of(Node);
@@ -38,7 +38,7 @@ export function approvingController(
       const isServing = signerName === KUBELET_SERVING && approvesServing;
       let why = isServing ? reasonForServing(request) : undefined;
       if (signerName === KUBELET_CLIENT) why = await reasonForClient(request);
-      // The request of a node that has just joined may arrive before its addresses have reached all caches.
+      // Retry a new request, because a node that has just joined may send its request before its addresses have reached all caches.
       if (why === undefined && isServing && isNew(request)) return { requeueAfterMs: 1000 };
       if (why === undefined) return done;
       const condition = { type: 'Approved', reason: 'AutoApproved', message: why };
@@ -74,7 +74,7 @@ export function approvingController(
     return isOwn ? "Auto approving kubelet serving certificate for the node's own addresses." : undefined;
   }
 
-  /** Returns undefined if the signer would reject the request. */
+  /** Parses the certificate request. Returns undefined if the signer would reject it. */
   function requestedBy({ spec }: Cached<CertificateSigningRequest>) {
     try {
       const requested = certificateRequestOfPem(Buffer.from(spec.request, 'base64').toString('latin1'));

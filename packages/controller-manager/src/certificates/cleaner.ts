@@ -1,6 +1,6 @@
 /**
- * CertificateSigningRequest cleaner — removes requests that are no longer needed.
- * Reads: certificatesigningrequests (cache).  Writes: their deletion.
+ * CertificateSigningRequest cleaner — deletes requests that are no longer needed. Reads: certificatesigningrequests (cache). Writes:
+ * certificatesigningrequests (delete).
  */
 import { CertificateSigningRequest } from '@kubelab/api';
 import { certificateOfDer, pemBlocks } from '@kubelab/api/x509';

@@ -5,7 +5,7 @@ type Requested = Omit<CertificateRequest, 'publicKey' | 'signatureProblem'>;
 /** The rules of the built-in signers for certificates (upstream: `pkg/apis/certificates` and `pkg/controller/certificates/signer`). */
 export interface Signer {
   readonly name: string;
-  /** The reason why this signer rejects the request; undefined if the request is acceptable. */
+  /** Returns the reason why this signer rejects the request, or undefined if the request is acceptable. */
   refusal(requested: Requested, usages: readonly string[]): string | undefined;
 }
 

@@ -41,7 +41,7 @@ export function signingController(
       try {
         refusal = signer.refusal(certificateRequestOfPem(pem), spec.usages ?? []);
         if (refusal === undefined) {
-          // Only loaded here, because the library is slow to load.
+          // Import the library lazily, because it is slow to load.
           const { signCertificateRequest } = await import('@kubelab/pki/certificate-request');
           const askedMs = Math.max(spec.expirationSeconds ?? Number.POSITIVE_INFINITY, SECONDS_MIN) * 1000;
           const validMs = Math.min(askedMs, flags['cluster-signing-duration']);

@@ -62,7 +62,7 @@ export function clusterDnsController(
     },
     async reconcile() {
       const service = services.get(KEY) ?? (await make());
-      // A Service of that name with a selector belongs to an add-on with its own pods, and is left alone.
+      // If the Service has a selector, it belongs to a DNS add-on that runs its own pods, so do not modify it.
       if (service === undefined || service.spec.selector !== undefined) return done;
       for (const [index, address] of addresses.entries())
         await writeSlice(
@@ -75,7 +75,10 @@ export function clusterDnsController(
     },
   };
 
-  /** The Corefile is created once, together with the Service. If users delete it, it is not created again. */
+  /**
+   * Creates the DNS Service and the Corefile ConfigMap. The ConfigMap is only created together with the Service, so it is not recreated if
+   * a user deletes it.
+   */
   async function make(): Promise<Cached<Service> | undefined> {
     const service = await ifFree(() => client.create(Service, dnsService(addresses)));
     if (service !== undefined) await ifFree(() => client.create(ConfigMap, corefile(clusterDomain)));

@@ -17,7 +17,9 @@ export const PORTS = [
   { name: 'dns-tcp', protocol: 'TCP', port: DNS_PORT },
 ];
 
-/** The Service that all pods use to resolve names. It has no selector, because the servers are not pods but run on every node. */
+/**
+ * Builds the Service that pods use to resolve names. It has no selector, because the DNS servers run directly on every node, not in pods.
+ */
 export function dnsService(clusterIPs: readonly string[]): NewObject<Service> {
   const both =
     clusterIPs.length > 1 ? { clusterIPs: [...clusterIPs], ipFamilyPolicy: 'PreferDualStack' } : {};
@@ -28,7 +30,7 @@ export function dnsService(clusterIPs: readonly string[]): NewObject<Service> {
   };
 }
 
-/** The ConfigMap that users edit to add DNS names or to forward domains to other DNS servers, as in other clusters. */
+/** Builds the Corefile ConfigMap. As in other clusters, users edit it to add DNS names or to forward domains to other DNS servers. */
 export function corefile(clusterDomain: string): NewObject<ConfigMap> {
   const lines = [
     '.:53 {',
@@ -49,7 +51,7 @@ export function dnsEndpoints(nodes: readonly Cached<Node>[], family: IpFamily = 
       const address = node.status?.addresses?.find(
         ({ type, address: one }) => type === 'InternalIP' && ipFamilyOf(one) === family,
       )?.address;
-      // Hollow nodes have no address of their own at which a server could be reached.
+      // Skip hollow nodes, which have no address at which a DNS server could be reached.
       if (address === undefined || address.startsWith('127.')) return [];
       const nodeName = node.metadata.name;
       return [

@@ -39,7 +39,7 @@ export function clusterRoleAggregationController({ client, informers }: Controll
   };
 }
 
-/** The rules of the matching roles, ordered by role name and without duplicates. */
+/** Returns the rules of the matching roles, ordered by role name and without duplicates. */
 export function aggregate(
   role: CachedRole,
   { clusterRoleSelectors = [] }: Cached<AggregationRule>,

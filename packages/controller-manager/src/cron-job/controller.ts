@@ -86,7 +86,10 @@ export function cronJobController({ client, informers, events, clock }: Controll
     progress.scheduledMs = plan.dueMs;
   }
 
-  /** An invalid schedule or time zone is reported once after each change, and not retried. */
+  /**
+   * Plans the CronJob. If its schedule or time zone is invalid, records an event and returns undefined. The error is reported once after
+   * each change and is not retried.
+   */
   function tryPlan(cron: CachedCronJob, own: readonly Cached<Job>[]): CronPlan | undefined {
     try {
       return planCronJob(cron, own, clock.now());
@@ -126,7 +129,7 @@ export function cronJobController({ client, informers, events, clock }: Controll
     events.event(cron, 'Normal', 'SuccessfulDelete', `Deleted job ${job.metadata.name}`);
   }
 
-  /** Returns true if there was nothing to write. */
+  /** Updates the CronJob's status. Returns true if it was already up to date. */
   async function writeStatus(
     cron: CachedCronJob,
     own: readonly Cached<Job>[],

@@ -21,7 +21,7 @@ const SCHEDULED_AT = 'batch.kubernetes.io/cronjob-scheduled-timestamp';
 export interface CronPlan {
   /** The scheduled time that is due now. */
   readonly dueMs?: number;
-  /** Running jobs to delete first, for the policy `Replace`. */
+  /** Running Jobs to delete first, if `concurrencyPolicy` is `Replace`. */
   readonly replace: readonly CachedJob[];
   /** Finished jobs beyond the history limits. */
   readonly forget: readonly CachedJob[];
@@ -34,12 +34,12 @@ export function isActive(job: CachedJob): boolean {
   return endOf(job) === undefined && job.metadata.annotations?.[INSTANTIATED] !== 'manual';
 }
 
-/** `Complete` or `Failed`; undefined while the job runs. */
+/** Returns `Complete` or `Failed`, or undefined if the Job has not finished. */
 export function endOf(job: CachedJob): string | undefined {
   return endCondition(job)?.type;
 }
 
-/** The time for which the job was started, or 0. */
+/** Returns the Job's scheduled time from its annotation, or 0 if it is missing. */
 export function scheduledMsOf(job: CachedJob): number {
   return Date.parse(job.metadata.annotations?.[SCHEDULED_AT] ?? '') || 0;
 }
@@ -105,7 +105,7 @@ function lastMissed(
   return dueMs === undefined ? { missedCount, sinceMs } : { dueMs, missedCount, sinceMs };
 }
 
-/** Searches backwards from now in growing steps, instead of visiting all missed times. */
+/** Finds the latest scheduled time by searching backwards from now in doubling steps, instead of iterating over all missed times. */
 function latestBefore(schedule: CronSchedule, sinceMs: number, nowMs: number): number {
   for (let backMs = 60_000; nowMs - backMs > sinceMs; backMs *= 2) {
     let at = schedule.next(nowMs - backMs);
@@ -121,7 +121,7 @@ function latestBefore(schedule: CronSchedule, sinceMs: number, nowMs: number): n
   return sinceMs;
 }
 
-/** CRJ-1: the name of the job for a scheduled time, so that each time starts only one. */
+/** CRJ-1: returns a deterministic Job name for a scheduled time, so that each scheduled time starts only one Job. */
 export function jobName(cron: CachedCronJob, scheduledMs: number): string {
   return `${cron.metadata.name}-${Math.floor(scheduledMs / 60_000)}`;
 }
@@ -144,7 +144,7 @@ export function jobFor(cron: CachedCronJob, scheduledMs: number): NewObject<Job>
   };
 }
 
-/** The time as RFC 3339 with the offset of the zone. */
+/** Formats a time as RFC 3339, with the UTC offset of `timeZone`. */
 function zonedTime(ms: number, timeZone = 'UTC'): string {
   const zone = new Intl.DateTimeFormat('en', { timeZone, timeZoneName: 'longOffset' });
   const name = zone.formatToParts(ms).find(({ type }) => type === 'timeZoneName')?.value ?? '';

@@ -19,7 +19,7 @@ export type CachedDaemonSet = Cached<DaemonSet>;
 type CachedNode = Cached<Node>;
 
 export const REVISION_HASH = 'controller-revision-hash';
-/** DS-3: at most this many creates, and as many deletes, in one pass. */
+/** DS-3: the maximum number of pods that one pass creates, and the maximum number that it deletes. */
 export const BURST_PODS_MAX = 250;
 /** The minimum time before a failed daemon pod is recreated. */
 const FAILED_AGE_MS = 10_000;
@@ -54,7 +54,7 @@ function tolerationsOf(template: Cached<PodTemplateSpec>): Toleration[] {
   return [...own, ...added.filter((toleration) => !isPresent(toleration))];
 }
 
-/** The template for one node. Node affinity binds it to this node, so the scheduler places it there or nowhere. */
+/** Returns the pod template for one node. Node affinity ensures that the scheduler can only place the pod on that node. */
 export function templateForNode(
   template: Cached<PodTemplateSpec>,
   node: string,
@@ -79,7 +79,7 @@ export function templateForNode(
   };
 }
 
-/** The node for which a daemon pod was created, whether it is bound or not. */
+/** Returns the name of the node that a daemon pod was created for, even if the pod is not bound yet. */
 export function targetNode({ spec }: CachedPod): string | undefined {
   if ((spec.nodeName ?? '') !== '') return spec.nodeName;
   const terms =
@@ -107,7 +107,7 @@ export interface DaemonPlan {
   readonly remove: readonly CachedPod[];
   /** The pods in `remove` that have terminated. A daemon pod is not expected to terminate. */
   readonly ended: readonly CachedPod[];
-  /** The time at which a failed daemon may be recreated; undefined if there is none. */
+  /** The delay until the next failed daemon pod may be recreated, or undefined if no pod is waiting. */
   readonly retryMs?: number;
 }
 
@@ -143,7 +143,7 @@ export function planDaemons(
       if (waitMs <= 0) replaced.push(pod);
       else retryMs = Math.min(retryMs, waitMs);
     }
-    // A terminating daemon still uses the node's ports and names, so its successor is created after it is gone.
+    // A terminating daemon pod still uses the node's ports and names, so its replacement is only created after it is gone.
     if (fit === 'run' && here.length === 0) createOn.push(node.metadata.name);
   }
   remove.push(...replaced);
@@ -184,7 +184,9 @@ interface Rollout {
   readonly isAvailable: (pod: CachedPod) => boolean;
 }
 
-/** With maxSurge the new daemon starts beside the old one, which is deleted once the new one is available (DS-4). */
+/**
+ * Plans a rolling update with `maxSurge`: the new pod starts alongside the old pod, which is deleted once the new pod is available (DS-4).
+ */
 function surge({ set, nodes, byNode, hash, isAvailable }: Rollout): Pick<DaemonPlan, 'createOn' | 'remove'> {
   const remove: CachedPod[] = [];
   const broken: string[] = [];

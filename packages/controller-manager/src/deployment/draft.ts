@@ -6,7 +6,10 @@ export type CachedSet = Cached<ReplicaSet>;
 
 export const REVISION = 'deployment.kubernetes.io/revision';
 export const REVISION_HISTORY = 'deployment.kubernetes.io/revision-history';
-/** The Deployment's size when the set was last scaled. If it differs now, the user has scaled the Deployment. */
+/**
+ * The annotation that records the Deployment's replica count when the ReplicaSet was last scaled. If the current count differs, the user
+ * has scaled the Deployment.
+ */
 export const DESIRED_REPLICAS = 'deployment.kubernetes.io/desired-replicas';
 /** `desired-replicas` plus the surge that was allowed when the set was last scaled. Proportional scaling is based on this value. */
 export const MAX_REPLICAS = 'deployment.kubernetes.io/max-replicas';

@@ -13,7 +13,7 @@ export function isRolling(deployment: CachedDeployment): boolean {
   return deployment.spec.strategy?.type !== 'Recreate';
 }
 
-/** The number of pods by which a rollout may be above and below the desired number (upstream's `ResolveFenceposts`). */
+/** Returns `maxSurge` and `maxUnavailable` as absolute pod counts (upstream's `ResolveFenceposts`). */
 export function rolloutLimits(deployment: CachedDeployment): { maxSurge: number; maxUnavailable: number } {
   const replicas = wantedReplicas(deployment);
   if (!isRolling(deployment)) return { maxSurge: 0, maxUnavailable: 0 };
@@ -25,7 +25,7 @@ export function rolloutLimits(deployment: CachedDeployment): { maxSurge: number;
   return { maxSurge, maxUnavailable: Math.min(maxUnavailable, replicas) };
 }
 
-/** Undefined if the rollout has no deadline. */
+/** Returns `progressDeadlineSeconds` in milliseconds, or undefined if the rollout has no deadline. */
 export function progressDeadlineMs(deployment: CachedDeployment): number | undefined {
   const seconds = deployment.spec.progressDeadlineSeconds;
   return seconds === undefined || seconds === 2 ** 31 - 1 ? undefined : seconds * 1000;

@@ -48,7 +48,7 @@ export interface DeploymentPlan {
   readonly requeueAfterMs?: number;
 }
 
-/** Plans one step for a Deployment. The changes that it causes in the sets start the next pass. */
+/** Plans one step for a Deployment. The resulting ReplicaSet changes trigger the next pass. */
 export function planDeployment(view: DeploymentView, nowMs: number): DeploymentPlan {
   const { deployment, sets } = view;
   const newSet = findNewSet(deployment, sets);
@@ -90,7 +90,10 @@ export function planDeployment(view: DeploymentView, nowMs: number): DeploymentP
   };
 }
 
-/** `fresh` is the ReplicaSet with the Deployment's current template. If there is none, returns the one to create. */
+/**
+ * Plans one step of a rolling update. `fresh` is the ReplicaSet with the Deployment's current template. If it does not exist, returns the
+ * ReplicaSet to create.
+ */
 function planRollingUpdate(
   { deployment }: DeploymentView,
   fresh: SetDraft | undefined,

@@ -19,7 +19,7 @@ import {
 } from './draft.ts';
 import type { CachedDeployment } from './limits.ts';
 
-/** Annotations that only concern the Deployment and are not copied to its sets. */
+/** Annotations that apply only to the Deployment and are not copied to its ReplicaSets. */
 const NOT_INHERITED = new Set([
   'kubectl.kubernetes.io/last-applied-configuration',
   'deprecated.deployment.rollback.to',
@@ -33,7 +33,9 @@ interface Revised {
   readonly metadata: Cached<ReplicaSet['metadata']>;
 }
 
-/** A bigint, because upstream uses 64 bits, and users may set revisions beyond JavaScript's exact numbers. */
+/**
+ * Parses the revision annotation as a bigint, because upstream uses 64 bits and users may set revisions above `Number.MAX_SAFE_INTEGER`.
+ */
 export function revisionOf(object: Revised): bigint {
   const revision = object.metadata.annotations?.[REVISION] ?? '';
   return /^\d{1,19}$/.test(revision) ? BigInt(revision) : 0n;
@@ -49,7 +51,7 @@ function nextRevision(sets: readonly CachedSet[]): bigint {
   );
 }
 
-/** The set with the Deployment's current template; the oldest one if there are several. */
+/** Returns the ReplicaSet with the Deployment's current template. If several match, returns the oldest. */
 export function findNewSet(deployment: CachedDeployment, sets: readonly CachedSet[]): CachedSet | undefined {
   return sets.toSorted(byCreation).find((set) => hasTemplate(set, deployment.spec.template));
 }
@@ -92,7 +94,7 @@ function inheritedAnnotations(deployment: CachedDeployment): Record<string, stri
   );
 }
 
-/** The ReplicaSet for a new template. Its name is derived from the template's hash, so that it cannot be created twice. */
+/** Builds the ReplicaSet for a new template. Its name is derived from the template hash, so that it cannot be created twice. */
 export function newReplicaSet(
   deployment: CachedDeployment,
   oldSets: readonly CachedSet[],
@@ -124,7 +126,7 @@ export function newReplicaSet(
   };
 }
 
-/** Scaled-down sets beyond `revisionHistoryLimit`, oldest revision first. */
+/** Returns the scaled-down ReplicaSets that exceed `revisionHistoryLimit`, oldest revision first. */
 export function setsToForget(deployment: CachedDeployment, oldSets: readonly CachedSet[]): CachedSet[] {
   const limit = deployment.spec.revisionHistoryLimit;
   if (limit === undefined || limit === 2 ** 31 - 1) return [];

@@ -99,7 +99,7 @@ class Rollout {
   size(): number {
     return sum(this.sets, (set) => set.spec.replicas ?? 0);
   }
-  /** The number of pods that remain available once each set has scaled down, deleting its broken pods first. */
+  /** Returns the number of pods that remain available after each ReplicaSet has scaled down, deleting its broken pods first. */
   available(): number {
     return sum(this.sets, (set) => Math.min(set.spec.replicas ?? 0, set.status?.availableReplicas ?? 0));
   }

@@ -1,11 +1,11 @@
-/** The rolling update, which moves pods from the old sets to the new one within `maxSurge` and `maxUnavailable` (K2). */
+/** Implements the rolling update, which scales the new ReplicaSet up and the old ones down within `maxSurge` and `maxUnavailable` (K2). */
 import { assert } from '@kubelab/component-base';
 import { byCreation, sum } from '../shared/objects.ts';
 import { availableReplicas, scaleTo, type SetDraft, totalReplicas } from './draft.ts';
 import { rolloutLimits, type CachedDeployment, wantedReplicas } from './limits.ts';
 
 // #region rollout
-/** How many replicas the new ReplicaSet may have now (upstream's `NewRSNewReplicas`). */
+/** Returns how many replicas the new ReplicaSet may have now (upstream's `NewRSNewReplicas`). */
 export function newSetReplicas(
   deployment: CachedDeployment,
   newReplicas: number,
@@ -19,8 +19,8 @@ export function newSetReplicas(
 // #endregion
 
 /**
- * One step of the rollout. Old sets only shrink in a pass in which the new set does not grow, so that both decisions are based on the same
- * status.
+ * Plans one step of the rollout. Old ReplicaSets are never scaled down in a pass that scales the new one up, so that both decisions are
+ * based on the same status.
  */
 export function planRolling(deployment: CachedDeployment, fresh: SetDraft, old: readonly SetDraft[]): void {
   const all = [...old, fresh];
@@ -51,7 +51,7 @@ function scaleOldDown(deployment: CachedDeployment, fresh: SetDraft, old: readon
   // #endregion
 
   const oldestFirst = old.toSorted((a, b) => byCreation(a.set, b.set));
-  // Unavailable pods are removed first: that costs no availability, and they could block the rollout.
+  // Remove unavailable pods first, because that does not reduce availability and they could block the rollout.
   let left = mayGo;
   for (const draft of oldestFirst) {
     const broken = Math.max(0, draft.replicas - availableReplicas(draft));

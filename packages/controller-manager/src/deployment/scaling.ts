@@ -40,7 +40,8 @@ export function planScaling(
 }
 
 /**
- * Returns the set that gets all replicas: the active set, else the new set, else the latest old one. Undefined if several sets are active.
+ * Returns the ReplicaSet that gets all replicas: the active one, or else the new one, or else the latest old one. Returns undefined if
+ * several are active.
  */
 function activeOrLatest(fresh: SetDraft | undefined, old: readonly SetDraft[]): SetDraft | undefined {
   const all = fresh === undefined ? old : [...old, fresh];
@@ -60,7 +61,7 @@ function scaleProportionally(deployment: CachedDeployment, all: readonly SetDraf
   const active = all.filter((draft) => draft.replicas > 0);
   const allowed = wanted > 0 ? wanted + rolloutLimits(deployment).maxSurge : 0;
   const toAdd = allowed - totalReplicas(active);
-  // Between sets of the same size, growing starts with the newest and shrinking with the oldest.
+  // Among ReplicaSets of the same size, scale up the newest first, and scale down the oldest first.
   const order = active.toSorted(
     (a, b) =>
       b.replicas - a.replicas ||

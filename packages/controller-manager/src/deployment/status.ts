@@ -17,7 +17,7 @@ export const reasons = {
   resumed: 'DeploymentResumed',
 } as const;
 
-/** The counts of all sets and the resulting `Available` condition. Other conditions stay the same. */
+/** Computes the replica counts across all ReplicaSets, and the resulting `Available` condition. Other conditions are unchanged. */
 export function countStatus(
   deployment: CachedDeployment,
   newSet: CachedSet | undefined,
@@ -94,7 +94,7 @@ function isProgressing(deployment: CachedDeployment, status: DeploymentStatus): 
   );
 }
 
-/** The `Progressing` and `ReplicaFailure` conditions of a rollout (upstream's `syncRolloutStatus`). */
+/** Updates the `Progressing` and `ReplicaFailure` conditions of a rollout (upstream's `syncRolloutStatus`). */
 export function withProgress(
   deployment: CachedDeployment,
   status: DeploymentStatus,
@@ -151,7 +151,7 @@ function isTimedOut(
   return deadlineMs !== undefined && timeMs(current.lastUpdateTime) + deadlineMs < nowMs;
 }
 
-/** Time until a rollout may exceed its deadline, in ms; undefined if there is nothing to wait for. */
+/** Returns the time in ms until a rollout exceeds its progress deadline, or undefined if no deadline is pending. */
 export function msUntilStuck(
   deployment: CachedDeployment,
   status: DeploymentStatus,

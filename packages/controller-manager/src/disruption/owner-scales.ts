@@ -16,7 +16,10 @@ interface OwnerScale {
   readonly replicas: number;
 }
 
-/** The number of pods that a pod's controller wants: for known kinds from the caches, for others from their scale subresource (PDB-2). */
+/**
+ * Returns a function that looks up the desired replica count of a pod's controller: from the cache for known kinds, and from the scale
+ * subresource for other kinds (PDB-2).
+ */
 export function ownerScales({ client, informers, clock }: ControllerDeps) {
   const sets = informers.of(ReplicaSet);
   const deployments = informers.of(Deployment);

@@ -18,7 +18,7 @@ const DELETION_TIMEOUT_MS = 120_000;
 export interface BudgetView {
   readonly budget: CachedBudget;
   readonly pods: readonly CachedPod[];
-  /** Total number of pods that the controllers of these pods want. */
+  /** The total desired replica count of the pods' controllers. */
   readonly expectedCount: number;
   readonly nowMs: number;
   readonly nowText: string;
@@ -51,7 +51,7 @@ export function budgetStatus({ budget, pods, expectedCount, nowMs, nowText }: Bu
   };
 }
 
-/** While the expected number of pods is unknown, no pod may be evicted. */
+/** Returns the SyncFailed status, which allows no evictions because the expected number of pods is unknown. */
 export function failedStatus({ budget, pods, nowText }: BudgetView, message: string): BudgetStatus {
   const old = budget.status;
   return {
@@ -73,7 +73,7 @@ function conditionsWith(verdict: typeof SUFFICIENT, { metadata, status }: Cached
   return setCondition<Condition>(old, { type: 'DisruptionAllowed', ...verdict, ...seen }, now);
 }
 
-/** Evictions that the API server has allowed, but whose pods are not yet marked for deletion. */
+/** Returns the `disruptedPods` entries to retain: recently allowed evictions whose pods are not yet marked for deletion. */
 function stillDisrupted(
   budget: CachedBudget,
   pods: readonly CachedPod[],

@@ -48,7 +48,7 @@ export function endpointSliceController({ client, informers, events }: Controlle
   const slices = informers.of(EndpointSlice);
   const podsOn = indexByNode(pods);
   const triggerTimes = new TriggerTimes();
-  /** For each Service, the last reported reason why it has no topology hints; '' if it has them. */
+  /** For each Service, the last reported reason why it has no topology hints, or an empty string if it has hints. */
   const reportedProblems = new Map<ObjectKey, string>();
   const serviceKeyOf = (slice: CachedSlice) =>
     objectKey({ metadata: { namespace: slice.metadata.namespace, name: serviceNameOf(slice) } });
@@ -182,7 +182,7 @@ export function endpointSliceController({ client, informers, events }: Controlle
   }
 }
 
-/** Preserves other annotations. If the time is unknown, the old trigger time is removed. */
+/** Returns the slice's annotations with the trigger time set to `time`, or removed if `time` is undefined. */
 function withTriggerTime(
   { metadata }: CachedSlice,
   time: string | undefined,

@@ -42,7 +42,7 @@ export interface SlicePlan {
   readonly create: readonly (SliceContent & { readonly name: string })[];
   readonly update: readonly (SliceContent & { readonly slice: CachedSlice })[];
   readonly remove: readonly CachedSlice[];
-  /** Why the endpoints have no hints although the Service asks for some. */
+  /** The reason why the endpoints have no hints although the Service requests them. */
   readonly hintProblem?: string | undefined;
 }
 
@@ -204,7 +204,7 @@ function endpointOf(
   };
 }
 
-/** The node or zone whose clients should prefer the endpoint. */
+/** Returns the hints for a `trafficDistribution` value: the zone or node whose clients should prefer the endpoint. */
 function hintsFor(
   distribution: string | undefined,
   node: string | undefined,
@@ -230,7 +230,10 @@ function groupKey(addressType: string, ports: readonly Cached<DiscoveryV1Endpoin
   return [addressType, ...texts.sort()].join(' ');
 }
 
-/** EPS-2: the name is derived from the Service and a number, so that an outdated cache cannot create the same slice twice. */
+/**
+ * EPS-2: returns an unused slice name. The name is derived from the Service and a counter, so that a stale cache cannot cause duplicate
+ * slices.
+ */
 function freeName(service: CachedService, taken: Set<string>): string {
   for (let number = 0; ; number++) {
     const suffix = hashOf([service.metadata.uid, number]).slice(0, 5);

@@ -24,7 +24,10 @@ export function wantsTopologyHints(annotations: Readonly<Record<string, string>>
   return mode === 'Auto' || mode === 'auto';
 }
 
-/** Each zone's share of the CPU of all Ready nodes. Undefined if a node does not report its CPU or zone, or if there is only one zone. */
+/**
+ * Returns each zone's share of the CPU of all Ready nodes. Returns undefined if a node does not report its CPU or zone, or if there is only
+ * one zone.
+ */
 export function zoneShares(nodes: readonly Cached<Node>[]): ReadonlyMap<string, number> | undefined {
   const cpu = new Map<string, number>();
   for (const { metadata, status } of nodes) {
@@ -69,7 +72,7 @@ export function allocateZones(
   const zones = endpointZones.map((zone = '') => zone);
   const held = new Map<string, number>();
   for (const zone of zones) held.set(zone, (held.get(zone) ?? 0) + 1);
-  /** The number of endpoints that a zone has beyond its share. In a zone without nodes, all endpoints are surplus. */
+  /** Returns how many endpoints a zone has beyond its share. In a zone without nodes, all endpoints are surplus. */
   const surplusOf = (zone: string) => (held.get(zone) ?? 0) - (limits.get(zone)?.desired ?? 0);
   for (;;) {
     const all = [...new Set([...held.keys(), ...limits.keys()])].toSorted(

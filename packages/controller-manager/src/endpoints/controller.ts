@@ -1,7 +1,6 @@
 /**
- * Endpoints controller — maintains the Endpoints of a Service with a selector, the older form of EndpointSlices with a single object per
- * Service.
- * Reads: services, pods, endpoints (cache). Writes: endpoints.
+ * Endpoints controller — maintains one Endpoints object (the predecessor of EndpointSlices) for each Service with a selector. Reads:
+ * services, pods, endpoints (cache). Writes: endpoints.
  */
 import { Endpoints, isStatus, objectKey, Pod, semanticEqual, Service } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done, type ObjectKey, type Result } from '@kubelab/client';

@@ -15,12 +15,12 @@ import {
 import { sum } from '../shared/objects.ts';
 import type { CachedPod } from '../shared/pods.ts';
 
-/** Endpoints have at most this many addresses; EndpointSlices have them all. */
+/** The maximum number of addresses in an Endpoints object. EndpointSlices contain all addresses. */
 export const ADDRESSES_MAX = 1000;
 
 /**
- * The subsets of a Service: addresses are grouped by their ports and sorted, so that the same pods always give the same object. Terminating
- * pods are left out unless the Service publishes addresses that are not ready.
+ * Computes the subsets of a Service. Addresses are grouped by their ports and sorted, so that the result is deterministic. Terminating pods
+ * are omitted unless the Service sets `publishNotReadyAddresses`.
  */
 export function planSubsets(service: CachedService, pods: readonly CachedPod[]): EndpointSubset[] {
   const groups = new Map<
@@ -49,7 +49,9 @@ export function planSubsets(service: CachedService, pods: readonly CachedPod[]):
     }));
 }
 
-/** Returns undefined if the pod has none of the ports. A headless Service may have no ports at all. */
+/**
+ * Resolves the Service's ports for a pod. Returns undefined if the pod has none of them, unless the Service is headless and has no ports.
+ */
 function endpointPorts(service: CachedService, pod: CachedPod): EndpointPort[] | undefined {
   const ports = resolvePorts(service, pod);
   if (ports.length === 0 && !((service.spec.ports ?? []).length === 0 && isHeadless(service)))

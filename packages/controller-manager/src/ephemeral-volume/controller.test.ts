@@ -4,7 +4,7 @@ import { PersistentVolumeClaim, Pod } from '@kubelab/api';
 import { podSpec, startHarness } from '../testing/harness.ts';
 import { ephemeralVolumeController } from './controller.ts';
 
-test('EPH-1 creates the claims of a pod, and leaves an existing claim of the same name alone if the pod does not own it', async (t) => {
+test("EPH-1 creates a pod's ephemeral claims, but does not touch a same-named claim that the pod does not own", async (t) => {
   const claimSpec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
   const volume = (name: string) => ({ name, ephemeral: { volumeClaimTemplate: { spec: claimSpec } } });
   const { client, events, quiet, stop } = await startHarness((deps) => [ephemeralVolumeController(deps)], {

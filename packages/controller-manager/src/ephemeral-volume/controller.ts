@@ -35,7 +35,7 @@ export function ephemeralVolumeController({ client, informers, events }: Control
       };
       pods.addHandler({ onAdd: wake });
       claims.addHandler({
-        // The deleted claim may have belonged to a pod, or may have had the name that a pod needs.
+        // Requeue the affected pods: the deleted claim may have belonged to a pod, or may have occupied a name that a pod needs.
         onDelete: ({ metadata: { namespace = '', name } }) => {
           for (const pod of pods.byNamespace(namespace))
             if (name.startsWith(`${pod.metadata.name}-`)) wake(pod);

@@ -106,7 +106,7 @@ test('an object whose owner was deleted before the collector started is deleted 
   assert.deepEqual(names(client), ['c']);
 });
 
-test("K3 an object with the owner's name but another uid does not count as the owner", async (t) => {
+test("K3 an object with the owner's name but a different UID is not treated as the owner", async (t) => {
   const { client, stop } = await start({ a: [], b: [ref('a', true, 'uid-of-a-former-a')] });
   t.after(stop);
   assert.deepEqual(names(client), ['a']);
@@ -187,7 +187,7 @@ async function withNewKind(t: TestContext) {
   return { client, pass, owner };
 }
 
-test('a new kind is collected as soon as its CRD exists, without waiting for periodic discovery', async (t) => {
+test('objects of a new kind are garbage collected as soon as its CRD exists, without waiting for discovery', async (t) => {
   const { client, pass, owner } = await withNewKind(t);
   await pass(500);
   assert.deepEqual(names(client), ['b']);

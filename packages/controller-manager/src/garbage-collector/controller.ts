@@ -33,7 +33,7 @@ const WORKERS = 20;
 const DISCOVERY = 'discovery';
 const DISCOVERY_PERIOD_MS = 60_000;
 const DISCOVERY_RETRY_MS = 10_000;
-/** CustomResourceDefinitions are often created in batches, and one delayed discovery finds all of them. */
+/** Discovery is delayed because CustomResourceDefinitions are often created in batches, so that a single discovery finds all of them. */
 const DISCOVERY_DELAY_MS = 250;
 const SYNC_RETRY_MS = 200;
 const UNLISTED_OWNER_RETRY_MS = 1000;
@@ -182,18 +182,19 @@ export function garbageCollector(
     await deleteSeen(client, type, seen, { propagationPolicy: plan.policy });
   }
 
-  /** Asks the API server, because the graph may be outdated and must not decide about deletions. */
+  /** Checks the owner's state in the API server, because the graph may be stale and deletions must not be based on it. */
   async function judge(owner: Cached<OwnerReference>, namespace: string | undefined): Promise<OwnerVerdict> {
     if (absent.has(owner, namespace)) return 'absent';
     const { group } = parseGroupVersion(owner.apiVersion);
     const type = served.find((candidate) => candidate.group === group && candidate.kind === owner.kind);
     if (type === undefined) {
-      // When a CustomResourceDefinition is deleted, its kind disappears right after its objects.
+      // The owner is known to be deleted. Its kind is unknown because deleting a CustomResourceDefinition removes the kind right after its
+      // objects.
       if (graph.wasDeleted(owner.uid)) return 'absent';
       // Throwing keeps the dependent and retries the pass later.
       throw new Error(`owner of unknown kind ${owner.kind} in ${owner.apiVersion}`);
     }
-    // A cluster-scoped object cannot have a namespaced owner, because the owner's namespace would be unknown.
+    // Never collect a cluster-scoped object with a namespaced owner. The reference is invalid, because the owner's namespace is unknown.
     if (type.namespaced && namespace === undefined) return 'solid';
     const found = await ifExists(() =>
       client.get(type, { name: owner.name, namespace: type.namespaced ? namespace : undefined }),
@@ -206,7 +207,10 @@ export function garbageCollector(
     return deletionTimestamp !== undefined && finalizers.includes(FOREGROUND) ? 'waiting' : 'solid';
   }
 
-  /** Returns undefined if the object does not exist. Throws if its version is no longer served, because then it may exist (K3). */
+  /**
+   * Runs the request, and returns undefined if the object does not exist. Throws if the API version is no longer served, because the object
+   * may still exist (K3).
+   */
   async function ifExists<T>(request: () => Promise<T>): Promise<T | undefined> {
     try {
       return await request();
@@ -217,7 +221,7 @@ export function garbageCollector(
     }
   }
 
-  /** Foreground deletion: the owner is deleted when no dependent blocks it any more. */
+  /** Completes a foreground deletion by removing the owner's finalizer once no dependent blocks it. */
   async function finishForeground(node: GraphNode): Promise<Result> {
     if (!monitors.hasSynced()) return { requeueAfterMs: SYNC_RETRY_MS };
     const waitingFor = blockers(node, graph.dependentsOf(node.uid));
@@ -256,7 +260,7 @@ export function garbageCollector(
   async function getLive(node: GraphNode): Promise<KubeObject | undefined> {
     const live = await ifExists(() => client.get(node.type, node));
     if (live?.metadata.uid === node.uid) return live;
-    // The graph is updated at once, without waiting for the watch.
+    // Update the graph immediately, without waiting for the watch event.
     for (const uid of graph.remove(node.uid)) enqueue(uid);
     return undefined;
   }

@@ -99,7 +99,7 @@ export class OwnerGraph {
     ];
   }
 
-  /** The known uids of one resource, to be compared with a new list. */
+  /** Returns the known uids of one resource, for comparison with a new list. */
   uidsOf({ group, resource }: ResourceType): string[] {
     return [...this.#nodes.values()]
       .filter(({ type }) => type.group === group && type.resource === resource)

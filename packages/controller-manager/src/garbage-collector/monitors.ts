@@ -48,7 +48,7 @@ const SHARED: readonly ResourceType[] = [
 /** These are short-lived or never have owners, so watching them would not be worth the cost. */
 const IGNORED = new Set(['events', 'events.events.k8s.io']);
 
-/** Objects of these resources add new resources to the API. */
+/** Resources whose objects extend the API with new resources. */
 const EXTENDING = new Set([
   'customresourcedefinitions.apiextensions.k8s.io',
   'apiservices.apiregistration.k8s.io',
@@ -133,7 +133,7 @@ export class Monitors {
     };
     const store: ReflectorStore<KubeObject> = {
       replace(objects) {
-        // A list can arrive after another monitor has taken over.
+        // Ignore a list response that arrives after this monitor has been replaced.
         if (signal.aborted) return;
         const gone = new Set(graph.uidsOf(type));
         for (const object of objects) {

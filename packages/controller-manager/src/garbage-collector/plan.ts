@@ -17,7 +17,9 @@ export type Collection =
   | {
       readonly type: 'delete';
       readonly policy: DeletionPolicy;
-      /** Two objects in foreground deletion could wait for each other for ever, so this one stops blocking its owners. */
+      /**
+       * Whether this object must stop blocking its owners. Otherwise two objects in foreground deletion could wait for each other forever.
+       */
       readonly unblockOwners: boolean;
     };
 
@@ -41,7 +43,7 @@ export function planCollection(
   return { type: 'delete', policy, unblockOwners: false };
 }
 
-/** Dependents that block a foreground deletion. */
+/** Returns the dependents that block the owner's foreground deletion with `blockOwnerDeletion`. */
 export function blockers(owner: GraphNode, dependents: readonly GraphNode[]): GraphNode[] {
   return dependents.filter((dependent) =>
     dependent.owners.some(({ uid, blockOwnerDeletion }) => uid === owner.uid && blockOwnerDeletion === true),

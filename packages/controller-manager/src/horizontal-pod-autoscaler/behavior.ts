@@ -1,4 +1,4 @@
-/** Limits for the speed at which an autoscaler follows its metrics: stabilization windows and rates. */
+/** Limits how fast an autoscaler reacts to its metrics, using stabilization windows and rate limits. */
 import type { HorizontalPodAutoscalerBehavior, HPAScalingRules } from '@kubelab/api';
 import { type Cached, sum } from '../shared/objects.ts';
 
@@ -38,7 +38,7 @@ export interface LimitRules {
   readonly downscaleStabilizationMs: number;
 }
 
-/** The initial history of an autoscaler. The current replica count is its first recommendation. */
+/** Creates an autoscaler's history, with the current replica count as the first recommendation. */
 export function newHistory(currentReplicas: number, nowMs: number): ScalingHistory {
   return { recommendations: [{ atMs: nowMs, replicas: currentReplicas }], changes: [] };
 }
@@ -129,7 +129,7 @@ function limitRate(
   return unlimited(wanted);
 }
 
-/** The limit that the policies set, starting from the number of replicas at the beginning of each policy's period. */
+/** Returns the replica limit that the scaling policies allow, based on the replica count at the start of each policy's period. */
 function rateLimit(
   rules: Rules,
   current: number,

@@ -197,7 +197,7 @@ test('HPA-2 without metrics nothing is scaled, and the reason is reported', asyn
   assert.deepEqual(status?.currentMetrics, [{ type: '' }], 'a metric that failed keeps its place');
 });
 
-test('two autoscalers for the same pods do nothing, and each reports the other', async (t) => {
+test('two HPAs that select the same pods do not scale, and both report the conflict', async (t) => {
   const web = await start();
   t.after(web.stop);
   await web.client.create(HorizontalPodAutoscaler, {
@@ -229,7 +229,7 @@ test('an external metric scales a workload up from zero and back down to zero', 
   assert.equal(web.replicas(), 0);
 });
 
-test('a container metric counts only that container, and a missing container is reported', async (t) => {
+test('a ContainerResource metric measures only the named container, and a missing container is reported', async (t) => {
   const target = { type: 'Utilization', averageUtilization: 50 };
   const metric = (container: string) => ({
     metrics: [{ type: 'ContainerResource', containerResource: { name: 'cpu', container, target } }],

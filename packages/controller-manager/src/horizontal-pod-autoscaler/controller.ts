@@ -49,7 +49,7 @@ export function horizontalPodAutoscaler(deps: ControllerDeps, flags: AutoscalerF
   const scales = new ScaleClient(client, clock);
   const metrics = new MetricsClient(client, scales);
   const histories = new Map<ObjectKey, ScalingHistory>();
-  /** The selectors of the targets, to find pods that several autoscalers would scale. */
+  /** The selector of each autoscaler's target, used to detect pods that more than one autoscaler selects. */
   const selectors = new Map<ObjectKey, string>();
 
   return {
@@ -252,7 +252,7 @@ function reasonOf({ name, replicas }: Measured, currentReplicas: number): string
   return replicas > currentReplicas ? `${name} above target` : 'All metrics below target';
 }
 
-/** If the current replica count is outside the limits, it is corrected at once, regardless of the metrics. */
+/** Proposes `minReplicas` or `maxReplicas` if the current replica count is outside that range, regardless of the metrics. */
 function outOfRange({ min, max, current }: Bounds): Proposed | undefined {
   if (current > max) return { replicas: max, reason: 'Current number of replicas above Spec.MaxReplicas' };
   if (current < min) return { replicas: min, reason: 'Current number of replicas below Spec.MinReplicas' };

@@ -30,7 +30,7 @@ import {
 
 export type CachedAutoscaler = Cached<HorizontalPodAutoscaler>;
 
-/** The number of replicas that one metric asks for. */
+/** The replica count that one metric proposes. */
 export interface Measured {
   readonly replicas: number;
   /** The metric's name in events and conditions. */
@@ -69,7 +69,7 @@ const REASONS: Readonly<Record<string, string>> = {
   External: 'FailedGetExternalMetric',
 };
 
-/** Throws `MetricError` if the metric cannot be read. */
+/** Reads one metric and computes the replica count that it proposes. Throws `MetricError` if the metric cannot be read. */
 export async function measure(
   hpa: CachedAutoscaler,
   spec: Cached<MetricSpec>,
@@ -181,7 +181,7 @@ async function measureExternal(
   return { replicas, name: externalName(metric), status };
 }
 
-/** The metric's selector in the syntax of a query parameter. */
+/** Formats the metric's label selector for use in a query parameter. */
 function selectorText({ selector }: Cached<MetricIdentifier>): string {
   return labelSelectorMatcher(selector).toString();
 }
@@ -199,7 +199,7 @@ async function withErrorPrefix<T>(what: string, run: () => Promise<T>): Promise<
   }
 }
 
-/** The prefix of this metric's error in the summary of several failures. */
+/** Returns the prefix for this metric's error message in a summary of several failures. */
 function summaryOf({ type, resource, containerResource, object, external }: Cached<MetricSpec>): string {
   if (resource !== undefined) return `failed to get ${resource.name} resource metric value: `;
   if (containerResource !== undefined)

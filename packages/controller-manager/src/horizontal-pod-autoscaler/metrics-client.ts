@@ -3,7 +3,7 @@ import type { KubeClient } from '@kubelab/client';
 import { errorMessage, parseDuration } from '@kubelab/component-base';
 import type { ScaleClient, ScaleTarget } from '../shared/scale-client.ts';
 
-/** A value in thousandths, and the time of the measurement. */
+/** A metric value in milli-units, and the time of the measurement. */
 export interface PodMetric {
   readonly value: number;
   readonly atMs: number;
@@ -47,7 +47,7 @@ export class MetricsClient {
     this.#scales = scales;
   }
 
-  /** The usage of a resource for each pod, or only for `container`. */
+  /** Fetches each pod's usage of a resource. If `container` is set, only that container's usage is included. */
   async resource(namespace: string, selector: string, name: string, container?: string): Promise<PodMetrics> {
     const path = `/apis/metrics.k8s.io/v1beta1/namespaces/${namespace}/pods`;
     const { items } = await this.#get<PodMetricsList>(path, { labelSelector: selector }, 'resource');
@@ -120,7 +120,7 @@ export class MetricsClient {
     try {
       return await this.#get(`/apis/${CUSTOM}/${this.#customVersion}/${path}`, query, 'custom');
     } catch (error) {
-      // The adapter may have been replaced by one that serves another version.
+      // Forget the cached API version, because the metrics adapter may have been replaced by one that serves another version.
       this.#customVersion = undefined;
       throw error;
     }

@@ -1,4 +1,4 @@
-/** Calculates how many replicas a metric asks for (upstream's replica calculator). Pure. */
+/** Calculates the desired replica count for a metric (upstream's replica calculator). Pure. */
 import { cpuMillis, getCondition, isPodReady, isSidecar, isTerminating, podRequests } from '@kubelab/api';
 import { sum, timeMs } from '../shared/objects.ts';
 import type { CachedPod } from '../shared/pods.ts';
@@ -18,7 +18,7 @@ export interface PodView extends ReplicaLimits {
   readonly start: StartPeriods;
 }
 
-/** The CPU usage of a pod during its start is not representative of its load. */
+/** The periods after a pod starts in which its CPU usage is not representative of its load. */
 export interface StartPeriods {
   /** For this long after a pod starts, only samples taken since it became ready count. */
   readonly cpuInitializationMs: number;
@@ -28,7 +28,7 @@ export interface StartPeriods {
 
 export interface Proposal {
   readonly replicas: number;
-  /** The current usage per pod, in thousandths. */
+  /** The current average usage per pod, in milli-units. */
   readonly averageValue: number;
   /** The usage in percent of the requests. */
   readonly utilization?: number;
@@ -138,14 +138,14 @@ function isTolerable(ratio: number, { toleranceUp, toleranceDown }: ReplicaLimit
 }
 
 interface Groups {
-  /** The metrics that count, by pod. */
+  /** The metric values that are used in the calculation, by pod name. */
   readonly known: ReadonlyMap<string, number>;
   readonly readyCount: number;
   readonly unready: readonly string[];
   readonly missing: readonly string[];
 }
 
-/** Throws if there is no usable metric. */
+/** Classifies pods as ready, unready or missing a metric. Throws if there is no usable metric. */
 function group({ pods, metrics, nowMs, start }: PodView, isCpu: boolean): Groups {
   if (pods.length === 0) throw new Error(NO_PODS);
   const known = new Map([...metrics].map(([name, { value }]) => [name, value]));
@@ -176,7 +176,7 @@ function isStarting(pod: CachedPod, metric: PodMetric, periods: StartPeriods, no
   return ready.status === 'False' && startMs + periods.initialReadinessDelayMs > sinceMs;
 }
 
-/** Pod-level requests take precedence over the requests of the containers. */
+/** Returns the pod's request for a resource. Pod-level requests take precedence over container requests. */
 function requestOf(pod: CachedPod, resource: string, container: string | undefined): number {
   if (container === undefined && Object.keys(pod.spec.resources?.requests ?? {}).length > 0) {
     const request = podRequests(pod)[resource];

@@ -109,7 +109,7 @@ export function jobController(deps: ControllerDeps): ControllerSpec {
     return restAfter(owned.length, plan.requeueAfterMs);
   }
 
-  /** Returns the first error. */
+  /** Deletes and creates pods according to the plan. Returns the first error. */
   async function writePods(job: CachedJob, plan: JobPlan): Promise<unknown> {
     try {
       // Remove the finalizer before deleting surplus pods, so that they never count as failed.

@@ -12,7 +12,7 @@ import { hasValidIndex, isIndexed } from './indexes.ts';
 /** The finalizer that keeps a finished pod until it is counted (JOB-1). */
 export const TRACKING = 'batch.kubernetes.io/job-tracking';
 
-/** The maximum length of the list, to keep the status small. */
+/** The maximum number of uids in `uncountedTerminatedPods`, to keep the status small. */
 const LISTED_MAX = 500;
 
 export function isTracked(pod: CachedPod): boolean {
@@ -20,8 +20,8 @@ export function isTracked(pod: CachedPod): boolean {
 }
 
 /**
- * By default a terminating pod counts as failed at once. With a failure policy or `podReplacementPolicy: Failed`, the Job waits
- * until the pod has terminated.
+ * Whether the Job waits for a terminating pod to finish, as it does with a `podFailurePolicy` or `podReplacementPolicy: Failed`. By
+ * default, a terminating pod immediately counts as failed.
  */
 export function replacesOnlyEnded({ spec }: Cached<Job>): boolean {
   return spec.podReplacementPolicy === 'Failed' || spec.podFailurePolicy !== undefined;

@@ -18,7 +18,7 @@ export function indexOf(pod: CachedPod): number | undefined {
   return text === undefined || !/^\d+$/.test(text) ? undefined : Number(text);
 }
 
-/** False if the pod's index is out of range, which happens after an Indexed Job is scaled down. */
+/** Returns false if the pod's index is out of range, which happens after an Indexed Job is scaled down. */
 export function hasValidIndex(job: Cached<Job>, pod: CachedPod): boolean {
   return !isIndexed(job) || (indexOf(pod) ?? Number.POSITIVE_INFINITY) < (job.spec.completions ?? 0);
 }
@@ -33,7 +33,7 @@ export function parseIndexes(text: string | undefined, limit = Number.POSITIVE_I
   return indexes;
 }
 
-/** Formats a set of indexes as `0,1,3-5`: a range has three indexes or more. */
+/** Formats a set of indexes, for example as `0,1,3-5`. Three or more consecutive indexes are written as a range. */
 export function rangesText(indexes: ReadonlySet<number>): string {
   const parts: string[] = [];
   const sorted = [...indexes].sort((a, b) => a - b);
@@ -56,7 +56,7 @@ export function completedIndexes(job: Cached<Job>, pods: readonly CachedPod[]): 
   return indexes;
 }
 
-/** Indexes that count as failed: they have exceeded `backoffLimitPerIndex`, or a rule of the failure policy decided so. */
+/** Returns the failed indexes: those that exceeded `backoffLimitPerIndex` or matched a `FailIndex` rule of the pod failure policy. */
 export function failedIndexes(
   job: Cached<Job>,
   failures: readonly CachedPod[],

@@ -18,7 +18,7 @@ import { type JobOutcome, msUntilDeadline, verdict } from './verdict.ts';
 export type CachedJob = Cached<Job>;
 
 export interface NewPod {
-  /** Undefined for jobs without indexes. */
+  /** The pod's completion index, or undefined if the Job is not Indexed. */
   readonly index?: number;
   /** Only with `backoffLimitPerIndex`: the number of earlier failures of the index. */
   readonly failures?: number;
@@ -45,12 +45,12 @@ const PODS_PER_PASS_MAX = 500;
 
 const ENDS: Readonly<Record<string, string>> = { SuccessCriteriaMet: 'Complete', FailureTarget: 'Failed' };
 
-/** The condition `Complete` or `Failed` of a Job that has ended. */
+/** Returns the Job's `Complete` or `Failed` condition, if the Job has finished. */
 export function endCondition(job: CachedJob): Cached<JobCondition> | undefined {
   return trueCondition(job, 'Complete', 'Failed');
 }
 
-/** The condition `SuccessCriteriaMet` or `FailureTarget` of a Job whose result is decided. */
+/** Returns the Job's `SuccessCriteriaMet` or `FailureTarget` condition, if its result is decided. */
 export function decidedCondition(job: CachedJob): Cached<JobCondition> | undefined {
   return trueCondition(job, ...Object.keys(ENDS));
 }
@@ -153,7 +153,7 @@ export function statusAfterWrites({ status, create, remove }: JobPlan): JobStatu
   };
 }
 
-/** JOB-3: the final condition is only added when no pod is left. */
+/** JOB-3: returns the conditions to add to the Job. `Complete` or `Failed` is only added when no pod is left. */
 function newOutcomes(job: CachedJob, target: JobOutcome, isIdle: boolean): JobOutcome[] {
   const { type, reason, message } = target;
   const first = trueCondition(job, type) === undefined ? [{ type, reason, message }] : [];
@@ -169,7 +169,10 @@ function wantedActive(job: CachedJob, succeeded: number, active: number): number
 }
 // #endregion
 
-/** Always removes pods with a missing, out-of-range or duplicate index, and then those that have made the least progress. */
+/**
+ * Selects the pods to delete: all pods with a missing, out-of-range or duplicate index, and then the excess pods that have made the least
+ * progress.
+ */
 function podsToRemove(
   job: CachedJob,
   active: readonly CachedPod[],

@@ -13,7 +13,9 @@ function backoffMs(failures: number, lastMs: number, nowMs: number): number {
   return Math.max(0, lastMs + Math.min(BACKOFF_MAX_MS, BACKOFF_FIRST_MS * 2 ** (failures - 1)) - nowMs);
 }
 
-/** The delay is 10 s after the first failure, and doubles with each further one in a row up to ten minutes. */
+/**
+ * Returns the remaining backoff. The backoff is 10 s after the first failure, and doubles with each consecutive failure, up to 10 minutes.
+ */
 export function msUntilRetry(pods: readonly CachedPod[], nowMs: number): number {
   const ended = pods
     .filter(isPodTerminal)
@@ -31,7 +33,7 @@ function finishedMs(pod: CachedPod): number {
   return Math.max(timeMs(pod.metadata.creationTimestamp), ...ends);
 }
 
-/** The last failed pod of each index that has neither a new pod nor a result. */
+/** Returns the last failed pod of each index that has neither a replacement pod nor a final result. */
 export function lastFailures(
   job: Cached<Job>,
   pods: readonly CachedPod[],
@@ -56,7 +58,7 @@ function attemptsOf(pod: CachedPod): number {
   return failuresOf(pod) + ignoredFailuresOf(pod);
 }
 
-/** The failure counts and the remaining backoff for the next pod of an index. */
+/** Returns the failure counts and the remaining backoff for an index's next pod. */
 export function afterFailure(
   job: Cached<Job>,
   last: CachedPod | undefined,

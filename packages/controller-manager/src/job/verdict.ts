@@ -19,7 +19,7 @@ export interface Progress {
   readonly nowMs: number;
 }
 
-/** The result of the job, if it is already known. The conditions are checked in upstream's order. */
+/** Returns the Job's result, if it is already known. The conditions are checked in the same order as upstream. */
 export function verdict(
   job: Cached<Job>,
   pods: readonly CachedPod[],
@@ -63,7 +63,7 @@ function success(job: Cached<Job>, { indexes, succeeded, active }: Progress): Jo
   return isComplete ? succeed('CompletionsReached', 'Reached expected number of succeeded pods') : undefined;
 }
 
-/** The first rule of `successPolicy` that the completed indexes satisfy. */
+/** Returns the position of the first `successPolicy` rule that the completed indexes satisfy. */
 function metSuccessRule(job: Cached<Job>, completed: ReadonlySet<number> | undefined): number | undefined {
   if (completed === undefined || completed.size === 0) return undefined;
   const index = (job.spec.successPolicy?.rules ?? []).findIndex(({ succeededIndexes, succeededCount }) => {

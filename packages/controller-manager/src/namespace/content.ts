@@ -55,7 +55,10 @@ function holdsContent(type: ServedType): boolean {
   return type.namespaced && type.verbs.has('list') && type.verbs.has('delete');
 }
 
-/** Returns undefined if nothing is left. An empty resource only costs one list and no deletion. */
+/**
+ * Deletes all objects of one resource in the namespace. Returns what remains, or undefined if nothing does. A resource without objects
+ * costs only one list request.
+ */
 async function deleteAllOf(
   client: KubeClient,
   namespace: string,

@@ -63,7 +63,10 @@ export function namespaceController({ client, informers, clock }: ControllerDeps
     },
   };
 
-  /** A discovery result from before the namespace's deletion may lack kinds that the namespace contains (NS-1). */
+  /**
+   * Returns a discovery result obtained after the namespace started terminating, because an older result may lack kinds that the namespace
+   * contains (NS-1).
+   */
   async function discoveryFor({ metadata }: Cached<Namespace>): Promise<Discovery> {
     const nowMs = clock.monotonic();
     const isFresh =
@@ -80,7 +83,7 @@ export function namespaceController({ client, informers, clock }: ControllerDeps
     return known.discovery;
   }
 
-  /** The objects of a version that is no longer served may still exist in another version (NS-1). */
+  /** Repeats discovery to check whether a resource whose version is no longer served may still have objects in another version (NS-1). */
   async function mayHaveMoved(
     namespace: Cached<Namespace>,
     missing: readonly ServedType[] = [],

@@ -4,7 +4,7 @@ import type { Discovery, ServedType } from '../shared/discovery.ts';
 
 /** The objects of one resource that still exist after their deletion was requested. */
 export interface Remaining {
-  /** `pods.`, `deployments.apps`: upstream's `GroupResource`, which always contains a dot. */
+  /** The resource in upstream's `GroupResource` format, which always contains a dot, such as `pods.` or `deployments.apps`. */
   readonly resource: string;
   readonly count: number;
   /** The finalizers of these objects, once for each object that has one. */
@@ -15,7 +15,7 @@ export interface ContentReport {
   readonly remaining: readonly Remaining[];
   readonly deleteErrors: readonly string[];
   readonly discoveryFailures: Discovery['failures'];
-  /** Resources that answered 404 in the version that discovery had listed. */
+  /** Resources that returned 404 for the version that discovery listed. */
   readonly notServed?: readonly ServedType[];
 }
 
@@ -27,7 +27,7 @@ export function isEmptied(report: ContentReport): boolean {
 
 const INCOMPLETE = 'unable to retrieve the complete list of server APIs';
 
-/** The five conditions that explain why a namespace still exists. */
+/** Builds the namespace status, with the five conditions that explain why the namespace still exists. */
 export function deletionStatus(
   namespace: Cached<Namespace>,
   report: ContentReport,

@@ -32,7 +32,7 @@ export class CidrSet {
     this.size = Math.min(PARTS_MAX, 2 ** (nodeMaskSize - prefixBits));
   }
 
-  /** The first part that does not overlap with any of `taken`; undefined if there is none. */
+  /** Returns the first subnet that does not overlap any CIDR in `taken`, or undefined if there is none. */
   firstFree(taken: Iterable<string>): string | undefined {
     const used = new Set<number>();
     const before = this.#parsed;
@@ -45,8 +45,8 @@ export class CidrSet {
   }
 
   /**
-   * The first and last part with which a CIDR of any size overlaps. The range is empty if there is no overlap, or if the text is not a
-   * CIDR of this family.
+   * Returns the first and last subnet that a CIDR of any size overlaps. The range is empty if there is no overlap, or if the text is not a
+   * CIDR of this IP family.
    */
   #partsOf(cidr: string): [from: number, to: number] {
     const other = parseNetwork(cidr);

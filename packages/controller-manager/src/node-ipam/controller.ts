@@ -30,7 +30,7 @@ export function nodeIpamController(
     IPv6: flags['node-cidr-mask-size-ipv6'],
   };
   const sets = splitList(flags['cluster-cidr']).map((cidr) => new CidrSet(cidr, maskSizes[ipFamilyOf(cidr)]));
-  /** Node → the assigned network, until the cache shows it. */
+  /** Maps each node to its newly assigned pod CIDRs, until they appear in the cache. */
   const justAssigned = new Map<string, readonly string[]>();
 
   return {

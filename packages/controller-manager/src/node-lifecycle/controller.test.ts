@@ -34,7 +34,7 @@ const readyNode = (name: string): NewObject<Node> => ({
 });
 
 interface Lab extends Harness {
-  /** Lets time pass while these nodes, and the leader, renew their leases every second. */
+  /** Advances the clock while the given nodes and the leader renew their leases every second. */
   readonly live: (ms: number, ...nodes: string[]) => Promise<void>;
 }
 
@@ -244,7 +244,7 @@ test('NL-5 pods are evicted within seconds when two of three nodes die', async (
   );
 });
 
-test('when most of ten nodes go down at once, they are evicted one by one at a reduced rate', async (t) => {
+test('when most of ten nodes go down at once, they are tainted one by one at the reduced eviction rate', async (t) => {
   const names = Array.from({ length: 10 }, (_, index) => `node-${index}`);
   const { client, live, stop } = await start(names);
   t.after(stop);

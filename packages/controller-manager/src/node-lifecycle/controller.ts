@@ -135,7 +135,7 @@ export function nodeLifecycleController(
     const leftMs = heartbeats.msLeft(name, nowMs);
     let node = seen;
     if (leftMs <= 0) {
-      // This process has just heard from the API server, so the problem is on the node's side.
+      // This process has just had contact with the API server, so the problem is on the node's side.
       assert(heartbeats.msSinceContact(nowMs) <= heartbeats.contactGapMs, 'NL-3');
       node = await markSilent(seen);
     }
@@ -152,18 +152,21 @@ export function nodeLifecycleController(
    */
   function hasRenewedSinceProcessStart(name: string): boolean {
     const renewedMs = Date.parse(leases.get(`${LEASE_NAMESPACE}/${name}`)?.spec.renewTime ?? '');
-    // A time in the future comes from a clock that is ahead, and proves nothing.
+    // Ignore a renewal time in the future, because it comes from a clock that is ahead.
     return renewedMs > processStartMs && renewedMs <= clock.now();
   }
 
-  /** In the second half of its grace period a node is checked more often, so that the decision is based on fresh data. */
+  /**
+   * Returns the delay until a node's next check. Checks are more frequent in the second half of the grace period, so that the decision is
+   * based on fresh data.
+   */
   function msUntilNextCheck(leftMs: number, isSuspect: boolean): number {
     return Math.ceil(isSuspect ? Math.min(leftMs, checkIntervalMs) : leftMs - heartbeats.contactGapMs);
   }
 
   /**
-   * Reads the lease from the API server. Any answer shows that the connection works, the lease may be newer than in the cache, and the
-   * duration of the request shows how slow the machine is at the moment.
+   * Reads the lease from the API server. Any response shows that the connection works, the lease may be newer than the cached copy, and the
+   * request latency shows how slow the machine currently is.
    */
   async function readLease(name: string): Promise<void> {
     const startMs = clock.monotonic();

@@ -38,7 +38,7 @@ export class NodeHeartbeats {
   readonly #graceMs: number;
   readonly #startupGraceMs: number;
   readonly #nodes = new Map<string, NodeRecord>();
-  /** Durations of this process's own requests. */
+  /** The latencies of this process's API requests. */
   readonly #own: RepeatedWaits;
   #pace = { atMs: Number.NEGATIVE_INFINITY, pauseMs: 0 };
   #lastContactMs: number;
@@ -109,12 +109,12 @@ export class NodeHeartbeats {
     this.#nodes.delete(node);
   }
 
-  /** A longer time without contact with the API server counts as an outage of this process (NL-2). */
+  /** The longest tolerated time without API server contact. A longer gap is treated as an outage of this process (NL-2). */
   get contactGapMs(): number {
     return this.#graceMs / 2;
   }
 
-  /** Time since the last lease update or API server response. */
+  /** Returns the time since the last lease update or API server response. */
   msSinceContact(nowMs: number): number {
     return nowMs - this.#lastContactMs;
   }
@@ -123,19 +123,19 @@ export class NodeHeartbeats {
     return this.#nodes.get(node)?.isKnownAlive === true;
   }
 
-  /** True in the second half of the grace period, and before the first heartbeat. Fresh data about the node is needed then. */
+  /** Whether fresh data about the node is needed: before its first heartbeat, and in the second half of its grace period. */
   isSuspect(node: string, nowMs: number): boolean {
     return this.#nodes.get(node)?.isKnownAlive !== true || this.msLeft(node, nowMs) <= this.contactGapMs;
   }
 
-  /** Ms until the node counts as silent; 0 or less if it does already (NL-1). */
+  /** Returns the milliseconds until the node's grace period expires, or 0 or less if it has already expired (NL-1). */
   msLeft(node: string, nowMs: number): number {
     const known = this.#nodes.get(node);
     if (known === undefined) return this.#startupGraceMs;
     return known.lastMs + (known.isKnownAlive ? this.graceMs(node, nowMs) : this.#startupGraceMs) - nowMs;
   }
 
-  /** The grace period of this node: the configured one, or longer if heartbeats arrive slowly (NL-4). */
+  /** Returns the node's grace period: the configured value, or a longer one if heartbeats arrive slowly (NL-4). */
   graceMs(node: string, nowMs: number): number {
     const ownPauseMs = this.#nodes.get(node)?.pauses.longestMs(nowMs) ?? 0;
     const pauseMs = Math.max(ownPauseMs, this.#commonPauseMs(nowMs));
@@ -155,14 +155,17 @@ export class NodeHeartbeats {
   }
 
   /**
-   * Time for which heartbeats have been arriving without interruption. After an outage of all nodes, each node gets a full grace
-   * period, because they do not all return at the same time.
+   * Returns how long heartbeats have been arriving without interruption. After an outage of all nodes, each node gets a full grace period,
+   * because they do not all recover at the same time.
    */
   msSinceOutage(nowMs: number): number {
     return nowMs - this.#outageEndMs;
   }
 
-  /** The median of each node's longest recent gap between heartbeats, so that one unreliable node cannot extend every grace period. */
+  /**
+   * Returns the median, across nodes, of the longest recent gap between heartbeats. Using the median prevents one unreliable node from
+   * extending every grace period.
+   */
   #commonPauseMs(nowMs: number): number {
     if (nowMs - this.#pace.atMs > PACE_AGE_MAX_MS) {
       const pauses = [...this.#nodes.values()]

@@ -11,7 +11,7 @@ export const UNSCHEDULABLE = 'node.kubernetes.io/unschedulable';
 /** Conditions that the kubelet reports. They become unknown while the kubelet is silent. */
 const KUBELET_CONDITIONS = ['Ready', 'MemoryPressure', 'DiskPressure', 'PIDPressure'];
 
-/** Condition, status, and the resulting taint that keeps new pods away. */
+/** Maps a node condition's type and status to the resulting NoSchedule taint. */
 const NO_SCHEDULE_RULES: readonly (readonly [type: string, status: string, taint: string])[] = [
   ['Ready', 'False', NOT_READY],
   ['Ready', 'Unknown', UNREACHABLE],
@@ -27,7 +27,10 @@ export function readiness(node: CachedNode): 'True' | 'False' | 'Unknown' {
   return status === 'True' || status === 'False' ? status : 'Unknown';
 }
 
-/** The conditions of a node with a silent kubelet: all Unknown. The heartbeat times stay and show when the kubelet last reported. */
+/**
+ * Returns the node's conditions after its kubelet has stopped reporting: the kubelet's conditions become Unknown. Heartbeat times are
+ * preserved to show when it last reported.
+ */
 export function silentConditions(node: CachedNode, nowText: string): NodeCondition[] {
   let conditions: NodeCondition[] = (node.status?.conditions ?? []).map((condition) => ({ ...condition }));
   for (const type of KUBELET_CONDITIONS) {
@@ -53,7 +56,10 @@ export function silentConditions(node: CachedNode, nowText: string): NodeConditi
  */
 export type EvictionDecision = 'evict' | 'hold' | 'spare';
 
-/** The full list of taints that a node should have. Taints that this controller manages follow the conditions; others are kept. */
+/**
+ * Returns all taints that a node should have. Taints that this controller manages are derived from the conditions, and other taints are
+ * preserved.
+ */
 export function wantedTaints(node: CachedNode, decision: EvictionDecision, nowText: string): Taint[] {
   const present = node.spec.taints ?? [];
   const others = present.filter((taint) => !isOurs(taint));

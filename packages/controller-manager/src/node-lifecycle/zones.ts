@@ -14,7 +14,7 @@ export type ZoneState = 'Normal' | 'PartialDisruption' | 'FullDisruption';
 
 export interface Zone {
   readonly state: ZoneState;
-  /** Nodes per second; 0 for none. */
+  /** The eviction rate in nodes per second. 0 disables eviction. */
   readonly evictionRate: number;
 }
 
@@ -45,7 +45,7 @@ export function zonesOf(
   );
 }
 
-/** If all zones are fully disrupted, the problem is probably this process's own connection, and no pod is evicted. */
+/** Whether all zones are fully disrupted. In that case the problem is probably this process's connection, so no pods are evicted. */
 export function areAllDown(
   nodes: readonly CachedNode[],
   isRecentlyAlive: (node: CachedNode) => boolean,
@@ -68,12 +68,15 @@ function rateOf(state: ZoneState, size: number, limits: EvictionLimits): number 
 export class ZonePace {
   readonly #zones = new Map<string, { state: ZoneState; nextMs: number }>();
 
-  /** Ms until the zone's next token; 0 or less if one may be available. */
+  /** Returns the milliseconds until the zone's next token, or 0 or less if a token may be available. */
   msUntilToken(name: string, nowMs: number): number {
     return (this.#zones.get(name)?.nextMs ?? 0) - nowMs;
   }
 
-  /** Ms until the zone's next token, or 0 if one was taken. Undefined if the zone does not evict. */
+  /**
+   * Tries to take a token. Returns 0 on success, otherwise the milliseconds until the zone's next token, or undefined if eviction is
+   * disabled in the zone.
+   */
   take(name: string, { state, evictionRate }: Zone, nowMs: number): number | undefined {
     if (evictionRate <= 0) return undefined;
     const tokenMs = 1000 / evictionRate;

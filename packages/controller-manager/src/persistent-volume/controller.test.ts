@@ -185,7 +185,7 @@ test('a Lost claim no longer reports the capacity and access modes of its volume
   assert.deepEqual(client.find(PersistentVolumeClaim, 'default/data')?.status, { phase: 'Lost' });
 });
 
-test('a claim that waits for its first consumer names the unscheduled pod in an event', async (t) => {
+test('a WaitForFirstConsumer claim gets an event that names the unscheduled pod', async (t) => {
   const { client, events, pass, stop } = await start((fake) =>
     fake.seed(PersistentVolumeClaim, claim({ storageClassName: 'standard' })),
   );
@@ -201,7 +201,7 @@ test('a claim that waits for its first consumer names the unscheduled pod in an 
   );
 });
 
-test("kubelab provisions local-path volumes if kind's provisioner is not running, and otherwise suggests its own", async (t) => {
+test("kubelab provisions local-path volumes unless kind's own provisioner is running", async (t) => {
   const { client, events, quiet, stop } = await start((fake) => {
     const containers = [{ name: 'main', image: 'rancher/local-path-provisioner:v0.0.31' }];
     fake.seed(Pod, { metadata: { name: 'provisioner', namespace: 'storage' }, spec: { containers } });
@@ -217,7 +217,7 @@ test("kubelab provisions local-path volumes if kind's provisioner is not running
   assert.equal(client.objects(PersistentVolume)[0]?.spec?.csi?.driver, 'node.storage.kubelab.dev');
 });
 
-test('a claim with a data source or a selector gets an event instead of an empty volume', async (t) => {
+test('a claim with a data source or a selector gets a ProvisioningFailed event instead of an empty volume', async (t) => {
   const source = { kind: 'PersistentVolumeClaim', name: 'original' };
   const specs = { dataSource: source, dataSourceRef: source, selector: { matchLabels: { disk: 'ssd' } } };
   for (const [field, value] of Object.entries(specs)) {

@@ -63,8 +63,8 @@ const PROVISIONER = 'volume.kubernetes.io/storage-provisioner';
 const BETA_PROVISIONER = 'volume.beta.kubernetes.io/storage-provisioner';
 
 /**
- * With `--bind-volumes=false` this acts as an external provisioner: it only handles claims that another binder has annotated, and
- * volumes that the other binder has released.
+ * Creates the PersistentVolume binder. With `--bind-volumes=false` it acts as an external provisioner: it only handles claims that another
+ * binder has annotated, and volumes that this other binder has released.
  */
 export function persistentVolumeBinder(
   deps: ControllerDeps,
@@ -189,7 +189,8 @@ export function persistentVolumeBinder(
       });
     }
     const { accessModes, csi } = volume.spec ?? {};
-    // The capacity of a CSI volume changes when its driver has resized it on the node. The lab's directory volumes have no real size.
+    // For an external CSI volume, keep the claim's capacity, because it only changes once the driver has resized the volume on the node.
+    // The lab's directory volumes have no real size.
     const isGrownElsewhere = csi !== undefined && !isOurs(csi.driver) && bound.status?.phase === 'Bound';
     const capacity = isGrownElsewhere ? bound.status?.capacity : volume.spec?.capacity;
     const attributes = volume.spec?.volumeAttributesClassName;
@@ -314,13 +315,13 @@ export function persistentVolumeBinder(
     await setPhase(freed, 'Available');
   }
 
-  /** Volumes of other provisioners are left for those provisioners to delete. */
+  /** Deletes a volume of the built-in provisioner. Other provisioners delete their own volumes. */
   async function remove(volume: CachedVolume): Promise<void> {
     if (volume.metadata.deletionTimestamp !== undefined) return;
     const folder = folderOf(volume);
     if (folder === undefined) {
       if (volume.spec?.hostPath === undefined) return;
-      // As in upstream, a hostPath volume is only deleted if its path is under /tmp.
+      // The folders of hostPath volumes are never deleted. Upstream reports this failure for every path outside /tmp.
       const why = 'host_path deleter only supports /tmp/.+ but received provided';
       await setPhase(volume, 'Failed', `${why} ${volume.spec.hostPath.path}`);
       return;
@@ -328,7 +329,7 @@ export function persistentVolumeBinder(
     const node = nodes
       .list()
       .find((one) => folder.hostname === undefined || one.metadata.labels?.[HOSTNAME] === folder.hostname);
-    // If the node is gone, so is the folder.
+    // If the node has been deleted, its folder is gone too and needs no cleanup.
     if (node !== undefined) {
       const { annotations } = node.metadata;
       const entries = withEntry(annotations?.[REMOVE_FOLDERS], folder.entry);
@@ -342,7 +343,7 @@ export function persistentVolumeBinder(
     });
   }
 
-  /** A pod on the volume's node deletes the content, after which the volume is free again. */
+  /** Recycles a volume: runs a pod on the volume's node to delete its contents, after which the volume is available again. */
   async function recycle(volume: CachedVolume): Promise<void> {
     const pod = recyclerPod(volume);
     if (pod === undefined) {

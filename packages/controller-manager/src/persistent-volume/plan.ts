@@ -120,7 +120,7 @@ export function planVolume(volume: CachedVolume, claim: CachedClaim | undefined)
   if (ref === undefined || (ref.uid ?? '') === '') return { do: 'nothing', phase: 'Available' };
   if (claim !== undefined) {
     const name = claim.spec?.volumeName ?? '';
-    // The binding is in progress: the claim does not name this volume yet.
+    // The binding is in progress: the claim does not reference this volume yet.
     if (name === '') return { do: 'nothing', phase: undefined };
     if (name === volume.metadata.name) return { do: 'nothing', phase: 'Bound' };
     if (!isMadeFor(volume)) {

@@ -1,6 +1,6 @@
 /**
- * The lab's own provisioner. Its volumes are folders, either on one node or where all nodes can access them. The kubelet creates a folder
- * when a pod mounts it, and removes it when an annotation of its Node asks for that.
+ * The lab's built-in provisioner. Its volumes are folders, either local to one node or shared by all nodes. The kubelet creates a folder
+ * when a pod mounts it, and removes it when an annotation on its Node lists the folder.
  */
 import {
   claimRefOf,
@@ -18,7 +18,7 @@ export const SHARED_DRIVER = 'shared.storage.kubelab.dev';
 /** The provisioner name that kind and k3s use, and that appears in their tutorials. Its volumes are also folders on one node. */
 const LOCAL_PATH = 'rancher.io/local-path';
 export const HOSTNAME = 'kubernetes.io/hostname';
-/** The folders that the node has to remove: `node/pvc-…` and `shared/pvc-…`, separated by commas. */
+/** The Node annotation that lists the folders to remove, as comma-separated `node/pvc-…` and `shared/pvc-…` entries. */
 export const REMOVE_FOLDERS = 'storage.kubelab.dev/remove';
 
 export function isOurs(provisioner: string | undefined): boolean {
@@ -39,7 +39,7 @@ export function isLocalPathProvisioner({ metadata, spec }: CachedPod): boolean {
   return metadata.labels?.['app'] === name || spec.containers.some(({ image }) => image?.includes(name));
 }
 
-/** The event message for a claim with an external provisioner. It begins with upstream's text. */
+/** Returns the event message for a claim that is waiting for an external provisioner. The message begins with upstream's text. */
 export function waitingFor(provisioner: string): string {
   return (
     `Waiting for a volume to be created either by the external provisioner '${provisioner}' or manually by the ` +
@@ -48,7 +48,10 @@ export function waitingFor(provisioner: string): string {
   );
 }
 
-/** Why the lab cannot provision the claim's volume. A new, empty volume would not be what the claim asks for. */
+/**
+ * Returns an error message if the claim sets a field that the built-in provisioners do not support, because a new, empty volume would not
+ * satisfy such a claim.
+ */
 export function unsupportedField({ spec }: CachedClaim): string | undefined {
   const field = (['dataSource', 'dataSourceRef', 'selector'] as const).find(
     (name) => spec?.[name] !== undefined,
@@ -75,7 +78,7 @@ export const classes: readonly NewObject<StorageClass>[] = [
   },
 ];
 
-/** Returns undefined if the folder belongs on a node and the node is not known yet. */
+/** Builds the PersistentVolume for a claim. Returns undefined if the volume is node-local and no node has been selected yet. */
 export function volumeFor(
   claim: CachedClaim,
   storageClass: CachedClass,

@@ -14,11 +14,11 @@ export interface GcView {
 
 export interface Collectable {
   readonly pod: CachedPod;
-  /** Undefined if the pod ended by itself, so that there is no disruption to report. */
+  /** The disruption to report in the pod's status, or undefined if the pod terminated on its own. */
   readonly disruption?: { readonly reason: string; readonly message: string };
 }
 
-/** Pods that no kubelet will remove any more, without duplicates, in the order of upstream's four checks. */
+/** Returns the pods that no kubelet will ever remove, without duplicates, in the order of upstream's four checks. */
 export function collectablePods({ pods, nodes, lostNodes, terminatedThreshold }: GcView): Collectable[] {
   const found = new Map<string, Collectable>();
   const add = (pod: CachedPod, disruption?: Collectable['disruption']) => {

@@ -57,7 +57,7 @@ export function replicaSetController(deps: ControllerDeps): ControllerSpec {
   });
 }
 
-/** A ReplicationController works in the same way, with another form of selector. */
+/** Creates the controller for ReplicaSets or ReplicationControllers. The two kinds differ only in their selector format. */
 export function replicaController(deps: ControllerDeps, kind: ReplicaKind): ControllerSpec {
   const { client, informers, clock } = deps;
   const sets: Informer<ReplicaOwner> = informers.of(kind.type);

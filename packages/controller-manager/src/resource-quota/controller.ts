@@ -32,7 +32,7 @@ import { UsageMonitors } from './monitors.ts';
 /** Deletions often come in bursts, so wait this long and recount once. */
 const COLLECT_MS = 200;
 const RESYNC_MS = 300_000;
-/** How soon a quota notices that a resource which it counts has become available. */
+/** The interval between discovery retries while a quota counts a resource that the API server does not serve. */
 const REDISCOVER_MS = 30_000;
 /**
  * The delay before a second count. An object that was admitted before the quota's status had a limit is not charged to the quota, and may

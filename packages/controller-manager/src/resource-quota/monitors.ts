@@ -4,9 +4,9 @@ import type { ServedType } from '../shared/discovery.ts';
 
 interface Handlers {
   readonly footprint: (type: ServedType, object: KubeObject) => string;
-  /** An object was deleted, or its footprint has changed. */
+  /** Called when an object is deleted or its footprint (quota usage and scopes) changes. */
   readonly onChange: (namespace: string) => void;
-  /** A watched version is no longer served. Its watch has ended, and the next `follow` starts a new one. */
+  /** Called when a watched API version is no longer served. The watch has ended by then, and the next call to `follow` starts a new one. */
   readonly onNotServed: () => void;
 }
 
@@ -23,7 +23,7 @@ export class UsageMonitors {
     this.#handlers = handlers;
   }
 
-  /** Pods are left out, because the controller has a cache of them. */
+  /** Starts watching the given resources. Pods are skipped, because the controller already caches them. */
   follow(types: readonly ServedType[]): void {
     for (const type of types) {
       const name = qualifiedResource(type);

@@ -4,7 +4,7 @@ import { IPAddress, ServiceCIDR } from '@kubelab/api';
 import { startHarness } from '../testing/harness.ts';
 import { serviceCidrController } from './controller.ts';
 
-test('CIDR-1 a ServiceCIDR becomes Ready at once, and is deleted only when no address needs it', async (t) => {
+test('CIDR-1 a ServiceCIDR becomes Ready at once, and is deleted only when no IPAddress depends on it', async (t) => {
   const { client, quiet, pass, stop } = await startHarness((deps) => [serviceCidrController(deps)], {
     prepare(fake) {
       fake.seed(ServiceCIDR, {

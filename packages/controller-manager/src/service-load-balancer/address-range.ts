@@ -64,7 +64,10 @@ export function endOfOwnNetwork(
   return `${text(last - 54n)}-${text(last - 5n)}`;
 }
 
-/** Whether an interface's address is in the network `text`. Used to skip the node's pod bridge when looking for the node's own network. */
+/**
+ * Reports whether an interface's address is in the network `text`. Used to skip the node's pod bridge when looking for the node's own
+ * network.
+ */
 function isWithin(cidr: string | null, text: string): boolean {
   const network = parseNetwork(text);
   const address = parseIp(cidr?.split('/')[0] ?? '');

@@ -13,7 +13,10 @@ import { ipFamilyOf, splitList } from '@kubelab/component-base/ip';
 import { patchSeen } from '../shared/writes.ts';
 import { AddressRange } from './address-range.ts';
 
-/** An address may become free without an event that this controller sees. */
+/**
+ * The retry interval when no address is free. Retries are needed because an address can be released without an event that this controller
+ * sees.
+ */
 const FULL_RETRY_MS = 30_000;
 
 export function serviceLoadBalancerController(
@@ -23,7 +26,7 @@ export function serviceLoadBalancerController(
   const services = informers.of(Service);
   const ranges = splitList(range).map((text) => new AddressRange(text));
   const isOurs = (address: string) => ranges.some((one) => one.has(address));
-  /** Service → the assigned address, until the cache shows it. */
+  /** The addresses that were just assigned to each Service. An entry is retained until the cache reflects the assignment. */
   const justAssigned = new Map<string, readonly string[]>();
 
   return {
@@ -108,7 +111,10 @@ export function serviceLoadBalancerController(
   }
 }
 
-/** A Service with a `loadBalancerClass` is handled by another controller. */
+/**
+ * Reports whether this controller handles the Service: its type must be LoadBalancer, and a `loadBalancerClass` means that another
+ * controller handles it.
+ */
 function isBalanced({ spec }: DeepReadonly<Service>): boolean {
   return spec.type === 'LoadBalancer' && spec.loadBalancerClass === undefined;
 }
@@ -117,7 +123,7 @@ function addressesOf({ status }: DeepReadonly<Service>): string[] {
   return (status?.loadBalancer?.ingress ?? []).flatMap(({ ip }) => ip ?? []);
 }
 
-/** A Service that was stored without `ipFamilies` is IPv4. */
+/** Returns the Service's IP families. Defaults to IPv4 if the Service was stored without `ipFamilies`. */
 function familiesOf({ spec }: DeepReadonly<Service>): readonly string[] {
   return spec.ipFamilies ?? ['IPv4'];
 }

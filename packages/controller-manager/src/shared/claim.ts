@@ -18,7 +18,10 @@ export type Claimer<T> = (
   matches: (object: Cached<T>) => boolean,
 ) => Promise<Cached<T>[]>;
 
-/** Must be called before the informers start, because it adds an index of the objects without a controller. */
+/**
+ * Returns a function that adopts and releases objects for an owner. Must be called before the informers start, because it adds an index of
+ * orphaned objects.
+ */
 export function claimer<T extends KubeObject>(
   { client, informers }: Pick<ControllerDeps, 'client' | 'informers'>,
   ownerType: ResourceType,
@@ -55,7 +58,7 @@ export function claimer<T extends KubeObject>(
     return owned;
   }
 
-  /** Returns undefined if the object is gone already. */
+  /** Patches the object's `ownerReferences`. Returns undefined if the object has already been deleted. */
   function writeOwners(object: Cached<KubeObject>, ownerReferences: readonly Cached<OwnerReference>[]) {
     return ifThere(() => patchSeen(client, type, object, { metadata: { ownerReferences } }));
   }

@@ -13,8 +13,9 @@ interface Ranked {
 }
 
 /**
- * The pods to delete, least useful first (upstream's `ActivePodsWithRanks`): unassigned, pending, not ready, low deletion cost, many
- * neighbours, ready for the shortest time, most restarts, youngest. `related` are the active pods of all sets of the same controller.
+ * Returns the pods to delete, least useful first (upstream's `ActivePodsWithRanks`): unassigned, pending, not ready, low deletion cost,
+ * many related pods on the same node, ready for the shortest time, most restarts, youngest. `related` contains the active pods of all sets
+ * with the same controller.
  */
 export function podsToDelete(
   active: readonly CachedPod[],
@@ -26,7 +27,7 @@ export function podsToDelete(
   return count >= active.length ? [...active] : byUsefulness(active, related, nowMs).slice(0, count);
 }
 
-/** All of the active pods, the least useful first. */
+/** Returns the active pods in deletion order, least useful first. */
 export function byUsefulness(
   active: readonly CachedPod[],
   related: readonly CachedPod[],

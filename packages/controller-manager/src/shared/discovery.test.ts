@@ -79,7 +79,7 @@ test("K3 when an owner's kind is no longer served, its dependents are kept unles
   );
 });
 
-test('NS-1 a namespace waits for an object whose version changes during the deletion', async (t) => {
+test('NS-1 namespace deletion waits for an object whose served API version changes in the meantime', async (t) => {
   const { client, pass } = await start(t, (deps) => [namespaceController(deps)]);
   const setFinalizers = (finalizers: string[]) =>
     client.mutate(Old, 'shop/a', ({ metadata }) => Object.assign(metadata, { finalizers }));

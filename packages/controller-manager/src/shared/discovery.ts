@@ -10,15 +10,15 @@ export interface ServedType extends ResourceType {
 }
 
 export interface Discovery {
-  /** Each resource once, in the best version that serves it. */
+  /** One entry per resource, in the most preferred version that serves it. */
   readonly resources: readonly ServedType[];
-  /** Each resource in every version that serves it, with better versions first. */
+  /** One entry per resource and version, with preferred versions first. */
   readonly allVersions?: readonly ServedType[];
   /** Group versions whose discovery has failed, with the error. Their resources are unknown, not absent. */
   readonly failures: readonly DiscoveryFailure[];
 }
 
-/** Asks the API server for its resources, without subresources. Throws if not even the list of groups is available. */
+/** Discovers the API server's resources, excluding subresources. Throws if the list of API groups cannot be fetched. */
 export async function discover(client: Pick<KubeClient, 'raw'>): Promise<Required<Discovery>> {
   const { resources, allVersions, failures } = await discoverResources((path) => client.raw('get', path));
   return { resources: resources.map(servedType), allVersions: allVersions.map(servedType), failures };
@@ -30,14 +30,17 @@ function servedType(found: DiscoveredResource): ServedType {
   return { group, version, apiVersion, resource, kind, namespaced, verbs: new Set(verbs), isScalable };
 }
 
-/** A 404 that names no object means that the resource is not served in that version. The object may still exist. */
+/**
+ * Reports whether the error is a 404 without `details.name`, which means that the resource is not served in that version. The object may
+ * still exist.
+ */
 export function isNotServed(error: unknown): boolean {
   return isStatus(error, 'NotFound') && !error.status.details?.name;
 }
 
 const PAGE_ITEMS = 500;
 
-/** All objects of a served type, read from the server page by page. */
+/** Yields all objects of a resource, using paginated list requests. */
 export async function* objectsOf(
   client: KubeClient,
   type: ServedType,

@@ -28,19 +28,22 @@ export interface Serving {
   readonly terminating: boolean;
 }
 
-/** Whether the pod has an address and may still answer: finished pods do not, terminating ones do until they are gone. */
+/**
+ * Reports whether the pod has an IP address and may still serve traffic. Succeeded and failed pods are excluded; terminating pods are
+ * included until they are removed.
+ */
 export function isEndpointPod(pod: CachedPod): boolean {
   return !isPodTerminal(pod) && (pod.status?.podIP ?? '') !== '' && (pod.spec.nodeName ?? '') !== '';
 }
 
-/** The pod's address of one family; undefined when it has none. */
+/** Returns the pod's address in the given IP family, or undefined if it has none. */
 export function podAddress(pod: CachedPod, family: IpFamily): string | undefined {
   const { podIP, podIPs } = pod.status ?? {};
   const addresses = podIPs?.map(({ ip }) => ip) ?? [podIP ?? ''];
   return addresses.find((address) => address !== '' && ipFamilyOf(address) === family);
 }
 
-/** The IP families of a Service's endpoints, the primary one first. */
+/** Returns the IP families of a Service's endpoints, primary family first. */
 export function familiesOf({ spec }: CachedService): readonly IpFamily[] {
   if (spec.ipFamilies !== undefined && spec.ipFamilies.length > 0) return spec.ipFamilies as IpFamily[];
   return spec.clusterIP === undefined || spec.clusterIP === 'None'
@@ -57,7 +60,7 @@ export function servingOf(pod: CachedPod, service: CachedService): Serving {
 }
 // #endregion
 
-/** The port numbers of the pod for each port of the Service. If the pod does not have a named target port, that port is left out. */
+/** Resolves each Service port to a port number on the pod. A named target port that the pod does not define is omitted. */
 export function resolvePorts(service: CachedService, pod: CachedPod): ResolvedPort[] {
   return (service.spec.ports ?? []).flatMap((port) => {
     const number = targetPort(port, pod);
@@ -78,7 +81,7 @@ function targetPort(port: Cached<ServicePort>, pod: CachedPod): number | undefin
     ?.containerPort;
 }
 
-/** The name by which DNS resolves this single pod of a headless Service. */
+/** Returns the hostname under which DNS resolves this pod in a headless Service, or undefined if it has none. */
 export function hostnameOf(pod: CachedPod, service: CachedService): string | undefined {
   const { hostname, subdomain } = pod.spec;
   const isNamed = (hostname ?? '') !== '' && subdomain === service.metadata.name;
@@ -89,7 +92,7 @@ export function isHeadless(service: CachedService): boolean {
   return service.spec.clusterIP === 'None';
 }
 
-/** The fields of a pod that affect Services. Changes to other fields do not trigger a pass. */
+/** Returns the pod fields that affect Services. Changes to other fields do not trigger a reconcile. */
 export function endpointFacts(pod: CachedPod): readonly unknown[] {
   return [
     pod.metadata.labels,

@@ -50,7 +50,7 @@ export interface HistoryPlan {
   readonly renumber?: number;
 }
 
-/** The revisions of one kind of owner. */
+/** Returns helpers that manage the ControllerRevisions of one owner kind. */
 export function revisionHistory<O extends Owner>(
   { client, informers }: ControllerDeps,
   type: ResourceType<O>,
@@ -106,7 +106,8 @@ export function planHistory(
   ) as Record<string, unknown>;
   const sorted = revisions.toSorted(byRevision);
   const newest = sorted.at(-1);
-  // HIST-1: if several revisions have this template, prefer the one that pods use. Any other would replace them needlessly.
+  // HIST-1: if several revisions have this template, prefer the one that pods use. Choosing another revision would replace the pods
+  // needlessly.
   const equal = sorted.filter((revision) => semanticEqual(revision.data, data));
   const found = equal.findLast(hasPods) ?? equal.at(-1);
   const next = (newest?.revision ?? 0) + 1;
@@ -121,7 +122,7 @@ export function planHistory(
         name: `${name}-${hash}`,
         namespace,
         labels: { ...template.metadata?.labels, [type.kind === DaemonSet.kind ? DAEMON_HASH : HASH]: hash },
-        // `kubectl rollout history` reads the change cause here.
+        // `kubectl rollout history` reads the change cause from these annotations.
         ...(annotations === undefined ? {} : { annotations: { ...annotations } }),
         ownerReferences: [newControllerRef(owner, type)],
       },
@@ -132,8 +133,8 @@ export function planHistory(
 }
 
 /**
- * Returns the revision of the current template, as it is on the server. Its name is derived from its content, so that it cannot be created
- * twice. Undefined in a namespace that is being deleted, where nothing is rolled out any more.
+ * Applies the plan and returns the stored revision of the current template. A revision's name is derived from its content, so it cannot be
+ * created twice. Returns undefined if the namespace is being deleted, because nothing is rolled out there any more.
  */
 async function carryOutHistory(client: KubeClient, plan: HistoryPlan): Promise<CachedRevision | undefined> {
   const { found, create, renumber } = plan;
@@ -156,7 +157,7 @@ async function carryOutHistory(client: KubeClient, plan: HistoryPlan): Promise<C
   return taken;
 }
 
-/** The pod template that a revision holds. */
+/** Returns the pod template that is stored in a revision. */
 export function templateOf(revision: CachedRevision): PodTemplateSpec {
   const data = revision.data as
     | { spec?: { template?: Cached<PodTemplateSpec> & { $patch?: string } } }
@@ -165,7 +166,7 @@ export function templateOf(revision: CachedRevision): PodTemplateSpec {
   return copyOf<PodTemplateSpec>(template);
 }
 
-/** The hash in a revision's name, for labels. */
+/** Returns the revision's hash label, or its name if it has no such label. */
 export function hashLabelOf(revision: CachedRevision): string {
   const { labels, name } = revision.metadata;
   return labels?.[DAEMON_HASH] ?? labels?.[HASH] ?? name;

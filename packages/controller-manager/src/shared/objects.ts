@@ -2,13 +2,13 @@ import type { DeepReadonly, ObjectRef } from '@kubelab/client';
 import type { ObjectMeta } from '@kubelab/api';
 import { compareText } from '@kubelab/component-base/text';
 
-/** An object from a cache. All users share it, so it is completely read-only. */
+/** An object from an informer cache. It is shared by all readers, so it is deeply read-only. */
 export type Cached<T> = DeepReadonly<T>;
 
 /** The fields that identify an object. */
 export type Named = { readonly metadata: Pick<Cached<ObjectMeta>, 'name' | 'namespace'> };
 
-/** A copy of a cached object that can be changed. */
+/** Returns a mutable copy of a cached object. */
 export function copyOf<T>(value: Cached<T>): T {
   return structuredClone(value) as T;
 }
@@ -17,12 +17,12 @@ export function refOf({ metadata }: Named): ObjectRef {
   return { name: metadata.name, namespace: metadata.namespace };
 }
 
-/** Milliseconds since the epoch for an API time; 0 if there is none. */
+/** Converts an API timestamp to milliseconds since the epoch. Returns 0 if the timestamp is missing. */
 export function timeMs(text: string | undefined): number {
   return text === undefined ? 0 : Date.parse(text);
 }
 
-/** Oldest first. Objects of the same age are sorted by name, so that every pass has the same order. */
+/** Sorts objects oldest first. Ties are broken by name, so that every pass sees the same order. */
 export function byCreation(
   a: { readonly metadata: Cached<ObjectMeta> },
   b: { readonly metadata: Cached<ObjectMeta> },
@@ -45,7 +45,7 @@ export function conditionsOf<C>(owner: {
   return conditions === undefined ? {} : { conditions: conditions.map((condition) => copyOf<C>(condition)) };
 }
 
-/** Upstream omits counts of zero. */
+/** Removes counts of zero, because upstream omits them. */
 export function withoutZeros<T extends Record<string, number>>(counts: T): Partial<T> {
   return Object.fromEntries(Object.entries(counts).filter(([, count]) => count !== 0)) as Partial<T>;
 }

@@ -20,7 +20,7 @@ import { slowStart } from './slow-start.ts';
 import { type Enqueue, onOwned } from './watching.ts';
 import { isNamespaceTerminating } from './writes.ts';
 
-/** A kind of owner that has pods. */
+/** Describes a kind of object that owns pods. */
 export interface PodOwners<O extends KubeObject> {
   readonly type: ResourceType<O>;
   readonly owners: Informer<O>;
@@ -39,7 +39,7 @@ export class OwnedPods<O extends KubeObject> {
   readonly #pods: Informer<Pod>;
   readonly #claim: Claimer<Pod>;
   readonly #expectations: Expectations;
-  /** Pod → the owner that waits for its deletion. */
+  /** Maps each pod that is being deleted to the owner that expects the deletion. */
   readonly #deleting = new Map<string, { readonly uid: string; readonly key: ObjectKey }>();
   #enqueue: Enqueue = () => undefined;
 
@@ -72,7 +72,7 @@ export class OwnedPods<O extends KubeObject> {
     return this.#expectations.areMet(uidOf(owner));
   }
 
-  /** Adopts and releases pods, and returns those of the owner. */
+  /** Adopts and releases pods, and returns the owner's pods. */
   async claim(owner: Cached<O>): Promise<CachedPod[]> {
     const matcher = this.#of.matcherOf(owner);
     return await this.#claim(owner, (pod) => matcher.matches(pod.metadata.labels));
@@ -113,7 +113,7 @@ export class OwnedPods<O extends KubeObject> {
     return outcomes.find((outcome) => outcome.status === 'rejected')?.reason;
   }
 
-  /** Returns false if the namespace is being deleted, so that no pod is needed. */
+  /** Creates one pod. Returns false if the namespace is being deleted, in which case the pod is not needed. */
   async #createOne(owner: Cached<KubeObject>, pod: NewObject<Pod>): Promise<boolean> {
     try {
       const created = await this.#deps.client.create(Pod, pod);
@@ -126,7 +126,7 @@ export class OwnedPods<O extends KubeObject> {
     }
   }
 
-  /** Returns false if the pod was gone already. */
+  /** Deletes one pod. Returns false if it had already been deleted. */
   async #deleteOne(owner: Cached<KubeObject>, pod: CachedPod): Promise<boolean> {
     try {
       await this.#deps.client.delete(Pod, refOf(pod), { preconditions: { uid: pod.metadata.uid } });

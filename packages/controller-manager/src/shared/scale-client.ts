@@ -13,7 +13,7 @@ export interface ScaleTarget {
 const DISCOVERY_MAX_AGE_MS = 30_000;
 const UPDATE_ATTEMPTS_MAX = 5;
 
-/** Accesses the `scale` subresource of objects of any kind, including kinds that were added since the start. */
+/** Accesses the `scale` subresource of objects of any kind, including kinds that were registered after startup. */
 export class ScaleClient {
   readonly #client: KubeClient;
   readonly #clock: Clock;
@@ -38,7 +38,10 @@ export class ScaleClient {
     }
   }
 
-  /** Upstream's role does not allow patching a scale. An update conflicts with every status change of the target, so it is retried. */
+  /**
+   * Sets the target's replica count with an update, because upstream's role does not allow patching `scale`. Any status change of the
+   * target makes the update conflict, so conflicts are retried.
+   */
   async setReplicas(target: ScaleTarget, namespace: string, replicas: number): Promise<void> {
     for (let attempt = 1; ; attempt++) {
       const scale: Scale = { ...(await this.get(target, namespace)), spec: { replicas } };
@@ -53,7 +56,10 @@ export class ScaleClient {
     }
   }
 
-  /** Prefers a version that has the `scale` subresource. Throws if the API server does not serve the kind. */
+  /**
+   * Resolves the target's kind to an API resource, preferring a version that has the `scale` subresource. Throws if the API server does not
+   * serve the kind.
+   */
   async typeOf({ apiVersion = 'v1', kind }: ScaleTarget): Promise<ServedType> {
     const { group } = parseGroupVersion(apiVersion);
     const find = () => {

@@ -4,7 +4,7 @@ import { endpointFacts, type CachedService } from './endpoint-address.ts';
 import type { CachedPod } from './pods.ts';
 import { type Enqueue, enqueueSelf } from './watching.ts';
 
-/** Queues a Service when it changes, and when a pod changes that matches it before or after the change. */
+/** Queues a Service when it changes, or when a pod changes whose old or new state matches the Service's selector. */
 export function watchServicesAndPods(
   services: Informer<Service>,
   pods: Informer<Pod>,
@@ -39,7 +39,7 @@ export function wakeServicesOf(
   return already;
 }
 
-/** Endpoints of a Service without a selector are not managed here. */
+/** Reports whether the Service has a selector. Controllers do not manage the endpoints of a Service without a selector. */
 export function hasSelector(service: CachedService): boolean {
   return service.spec.selector !== undefined && Object.keys(service.spec.selector).length > 0;
 }

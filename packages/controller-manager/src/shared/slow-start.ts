@@ -1,4 +1,4 @@
-/** More concurrent requests would only queue up in the API server and delay other clients. */
+/** The concurrency limit. More requests would only queue up in the API server and delay other clients. */
 const AT_ONCE_MAX = 64;
 
 /**

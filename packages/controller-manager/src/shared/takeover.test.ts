@@ -49,7 +49,7 @@ function seed(client: FakeKubeClient, type: ResourceType, { revisions, isPodOrph
   for (const { hash, labels: keys, isOrphan } of revisions) {
     client.seed(ControllerRevision, {
       metadata: metadata(`web-${hash}`, Object.fromEntries(keys.map((key) => [key, hash])), isOrphan),
-      // Kubernetes wrote this null up to version 1.33.
+      // Kubernetes wrote `creationTimestamp: null` up to version 1.33.
       data: {
         spec: { template: { ...template, metadata: { labels, creationTimestamp: null }, $patch: 'replace' } },
       },

@@ -11,11 +11,11 @@ interface Known {
   readonly pods: ReadonlyMap<string, string>;
 }
 
-/** The time of the last change that affects a Service's endpoints: the readiness of its pods, or its own creation. */
+/** Tracks the time of the last change that affects each Service's endpoints: a change in pod readiness, or the creation of the Service. */
 export class TriggerTimes {
   readonly #known = new Map<ObjectKey, Known>();
 
-  /** The earliest change since the last call; undefined when there was none. */
+  /** Returns the time of the earliest change since the last call, or undefined if nothing has changed. */
   next(key: ObjectKey, { metadata }: CachedService, pods: readonly CachedPod[]): string | undefined {
     const last = this.#known.get(key);
     const now = {

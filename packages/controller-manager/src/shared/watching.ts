@@ -29,9 +29,9 @@ export function enqueueSelf<T extends KubeObject>(informer: Informer<T>, enqueue
 }
 
 /**
- * Queues the owners (of one kind) of changed objects: the present owner and, if it has changed, the previous one. The uid is compared, so
- * that a new owner with an old name is not queued for its predecessor's objects. For an object without a controller, it queues every owner
- * that may adopt it.
+ * Queues the owners (of one kind) of changed objects: the current owner and, if it has changed, the previous owner. Owners are matched by
+ * uid, so that a recreated owner is not queued for its predecessor's objects. For an object without a controller, every owner that could
+ * adopt it is queued.
  */
 export function onOwned<T extends KubeObject, O extends KubeObject>(
   informer: Informer<T>,

@@ -2,14 +2,14 @@ import { hasCause, ignoring, type KubeObject, type NewMeta, type ResourceType } 
 import type { DeleteOptions, KubeClient } from '@kubelab/client';
 import { refOf, type Cached } from './objects.ts';
 
-/** Returns undefined if the object does not exist (any more), which is often the desired result. */
+/** Runs the request, and returns undefined if it fails with NotFound. A missing object is often the desired result. */
 export async function ifThere<T>(request: () => Promise<T>): Promise<T | undefined> {
   return request().catch(ignoring('NotFound'));
 }
 
 /**
- * Returns undefined if the name is taken. If the name is derived from the content, an earlier pass has created the object, and the cache is
- * behind.
+ * Runs `create`, and returns undefined if it fails with AlreadyExists. For a name that is derived from the content, that error means that
+ * an earlier pass created the object and the cache is stale.
  */
 export async function ifFree<T>(create: () => Promise<T>): Promise<T | undefined> {
   return create().catch(ignoring('AlreadyExists'));
@@ -46,7 +46,10 @@ export async function deleteSeen<T extends KubeObject>(
   return (await deletion.then(() => true, ignoring('NotFound'))) ?? false;
 }
 
-/** Whether the error means that the namespace is being deleted. Nothing can be created in it then, and nothing needs to be. */
+/**
+ * Reports whether the error means that the namespace is being deleted. Objects cannot be created in such a namespace, and are no longer
+ * needed.
+ */
 export function isNamespaceTerminating(error: unknown): boolean {
   return hasCause(error, 'NamespaceTerminating');
 }

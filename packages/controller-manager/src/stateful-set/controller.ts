@@ -61,7 +61,8 @@ export function statefulSetController(deps: ControllerDeps): ControllerSpec {
             if (metadata.name.includes(`-${set.metadata.name}-`)) enqueue(objectKey(set));
         },
       });
-      // A pod of another owner may have been using one of the set's pod names, for example after the set was recreated.
+      // Queue the set when a pod with one of its pod names is deleted. The pod may have belonged to another owner, for example if the set
+      // was recreated.
       pods.addHandler({
         onDelete: (pod) => {
           const key = objectKey(pod).replace(/-\d+$/, '');
@@ -108,7 +109,7 @@ export function statefulSetController(deps: ControllerDeps): ControllerSpec {
   ): Promise<void> {
     await ownClaims(set, members);
     for (const pod of members) {
-      // A claim can be deleted while its pod still waits for a node.
+      // Recreate the missing claims of pending pods, because a claim can be deleted while its pod is still unscheduled.
       const ordinal = pod.status?.phase === 'Pending' ? ordinalOf(set, pod) : undefined;
       if (ordinal !== undefined && pod.metadata.deletionTimestamp === undefined)
         await createClaims(set, ordinal);
@@ -119,7 +120,10 @@ export function statefulSetController(deps: ControllerDeps): ControllerSpec {
     ]);
   }
 
-  /** The owners of the claims must be set before a pod is deleted, because they decide whether the claims are deleted too. */
+  /**
+   * Updates the `ownerReferences` of the pods' claims. Must run before a pod is deleted, because the owners determine whether its claims
+   * are deleted too.
+   */
   async function ownClaims(set: CachedStatefulSet, members: readonly CachedPod[]): Promise<void> {
     const { start, end } = ordinals(set);
     const isCondemned = (ordinal: number) => ordinal < start || ordinal >= end;
@@ -141,7 +145,7 @@ export function statefulSetController(deps: ControllerDeps): ControllerSpec {
     }
   }
 
-  /** Creates the claims that are missing, and returns the name of one that is being deleted. */
+  /** Creates the pod's missing claims. If one of its claims is being deleted, returns that claim's name. */
   async function createClaims(set: CachedStatefulSet, ordinal: number): Promise<string | undefined> {
     let leaving: string | undefined;
     for (const claim of claimsFor(set, ordinal)) {

@@ -67,7 +67,10 @@ function assertOneAtATime(plan: StatefulPlan): StatefulPlan {
   return plan;
 }
 
-/** The set's ordinals with their pods (some may be missing), and the surplus pods, highest ordinal first. */
+/**
+ * Splits the pods into `members` (each of the set's ordinals, with its pod if it exists) and `surplus` (the other pods, highest ordinal
+ * first).
+ */
 function split(
   set: CachedStatefulSet,
   pods: readonly CachedPod[],

@@ -21,7 +21,7 @@ export function podName(set: CachedStatefulSet, ordinal: number): string {
   return `${set.metadata.name}-${ordinal}`;
 }
 
-/** The ordinal in `web-3`; undefined if the name does not belong to this set. */
+/** Returns the pod's ordinal (3 for `web-3`), or undefined if the pod's name does not belong to this set. */
 export function ordinalOf(set: CachedStatefulSet, pod: CachedPod): number | undefined {
   const prefix = `${set.metadata.name}-`;
   const text = pod.metadata.name.startsWith(prefix) ? pod.metadata.name.slice(prefix.length) : '';
@@ -32,7 +32,7 @@ export function revisionOfPod(pod: CachedPod): string {
   return pod.metadata.labels?.[REVISION_HASH] ?? '';
 }
 
-/** The pod for an ordinal, from which its name, host name and volumes are derived. */
+/** Builds the pod for an ordinal. Its name, hostname and claim names are derived from the ordinal. */
 export function statefulPod(
   set: CachedStatefulSet,
   ordinal: number,
@@ -70,7 +70,7 @@ export function statefulPod(
 }
 
 // #region claims-of-member
-/** The claims that the pod with this ordinal needs. They remain when the pod is deleted. */
+/** Returns the claims that the pod with this ordinal needs. The claims outlive the pod. */
 export function claimsFor(set: CachedStatefulSet, ordinal: number): NewObject<PersistentVolumeClaim>[] {
   return (set.spec.volumeClaimTemplates ?? []).map((template) => {
     const claim = copyOf<NewObject<PersistentVolumeClaim>>(template);
@@ -84,9 +84,9 @@ export function claimsFor(set: CachedStatefulSet, ordinal: number): NewObject<Pe
 type CachedClaim = Cached<PersistentVolumeClaim>;
 
 /**
- * The owners of a claim according to `persistentVolumeClaimRetentionPolicy`. A claim that should be deleted with its set, or with a
- * pod that is scaled down, is owned by that object, and the garbage collector deletes it. Other owners are kept, and a claim that
- * has another controller gets no new owner. Returns undefined if nothing changes.
+ * Computes a claim's `ownerReferences` from `persistentVolumeClaimRetentionPolicy`. If the claim should be deleted with its set, or with a
+ * pod that is scaled down, that object becomes its owner, so that the garbage collector deletes it. Other owners are retained, and no owner
+ * is added to a claim that has another controller. Returns undefined if nothing changes.
  */
 export function claimOwners(
   set: CachedStatefulSet,

@@ -29,7 +29,7 @@ export function taintEvictionController({
 }: ControllerDeps): ControllerSpec {
   const nodes = informers.of(Node);
   const pods = informers.of(Pod);
-  /** Pod → the time at which it began to tolerate its node's taints temporarily. */
+  /** For each pod, the time at which its `tolerationSeconds` countdown started. */
   const tolerating = new Map<ObjectKey, { readonly uid: string; readonly sinceMs: number }>();
   const podsOn = indexByNode(pods);
 

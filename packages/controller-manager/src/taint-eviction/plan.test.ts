@@ -32,7 +32,7 @@ const cases: [
 ];
 
 for (const [name, taints, tolerations, want] of cases) {
-  test(`how long a pod may stay on a tainted node: ${name}`, () => {
+  test(`computes how long a pod may stay on a tainted node: ${name}`, () => {
     assert.deepEqual(stayUnder(taints, tolerations), want);
   });
 }

@@ -4,10 +4,13 @@ import type { Cached } from '../shared/objects.ts';
 type CachedTaint = Cached<Taint>;
 type CachedToleration = Cached<Toleration>;
 
-/** How long a pod may stay: `now` = not at all, `forever`, or a time in ms from when it was first seen with these taints. */
+/**
+ * How long a pod may stay on its node: `now` (evict it immediately), `forever`, or a duration in ms from when the pod was first seen with
+ * these taints.
+ */
 export type Stay = 'now' | 'forever' | { readonly ms: number };
 
-/** The consequence of a node's NoExecute taints for a pod with these tolerations (upstream's `getMinTolerationTime`). */
+/** Returns how long a pod with these tolerations may stay on a node with these NoExecute taints (upstream's `getMinTolerationTime`). */
 export function stayUnder(taints: readonly CachedTaint[], tolerations: readonly CachedToleration[]): Stay {
   let shortestMs = Number.POSITIVE_INFINITY;
   for (const taint of taints) {

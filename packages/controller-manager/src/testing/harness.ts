@@ -41,7 +41,7 @@ export class DiscoverableClient extends FakeKubeClient {
   readonly served = [...SERVED];
   readonly #unserved = new Set<string>();
 
-  /** Stops serving a resource in one version, and serves it in others instead. Its objects stay. */
+  /** Stops serving a resource in the version `old`, and serves it in the versions `others` instead. Stored objects are retained. */
   replaceServed(old: ResourceType, ...others: ResourceType[]): void {
     this.served.splice(this.served.indexOf(old), 1, ...others);
     this.#unserved.add(`${old.apiVersion}/${old.resource}`);

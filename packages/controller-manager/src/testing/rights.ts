@@ -31,7 +31,7 @@ function resourceOf({ resource, subresource }: FakeAction): string {
 }
 
 function isAllowed(controller: string, action: FakeAction): boolean {
-  // In production the process's own client makes this request, but the harness uses one client for both.
+  // Allow this request: in production the controller manager's own client makes it, but the harness does not use a separate client.
   if (controller === 'node-lifecycle-controller' && action.verb === 'list' && action.resource === 'leases')
     return true;
   const subject = accountOf(controller) ?? 'system:kube-controller-manager';
@@ -41,7 +41,7 @@ function isAllowed(controller: string, action: FakeAction): boolean {
   ];
   const held = roles
     .filter(({ subjects = [] }) => subjects.some(({ name }) => name === subject))
-    // The in-memory API server ignores API groups.
+    // Match any API group, because the in-memory API server ignores groups.
     .flatMap(({ rules = [] }) => rules.map((rule) => ({ ...rule, apiGroups: ['*'] })));
   const wanted = {
     verbs: [action.verb],

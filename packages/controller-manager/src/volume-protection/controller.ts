@@ -116,8 +116,8 @@ export function attributesClassProtectionController({ client, informers }: Contr
 }
 
 /**
- * A terminated pod counts too, because its node may still have the volume mounted. The exception is the ephemeral claim of a pod
- * that its kubelet has shut down, because that pod's deletion may be waiting for the claim.
+ * Reports whether the pod uses the claim. Terminated pods are included, because their node may still have the volume mounted. The exception
+ * is the ephemeral claim of a pod that its kubelet has shut down, because that pod's deletion may be waiting for the claim.
  */
 function isUser(pod: Cached<Pod>, claim: string): boolean {
   const { spec, metadata } = pod;

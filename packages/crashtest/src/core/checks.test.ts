@@ -49,7 +49,7 @@ test('an object that was recreated is reported although the final state is the s
   ]);
 });
 
-test('it is not reported if the operator recreates a child of a deleted owner and the child is then garbage collected', () => {
+test("recreating a deleted owner's child is not reported if the child is then garbage collected", () => {
   const deleted: Story = (run) =>
     withTls(run).delete('other', 'Database/db').delete('other', 'Secret/db-tls');
   const late: Story = (run) =>
@@ -92,7 +92,7 @@ test('a nondeterministic field only has to be present, and timestamps, condition
   );
 });
 
-test('conditions are compared by status, and only true ones have to exist', () => {
+test('conditions are compared by status, and a missing condition is reported only if it should be True', () => {
   const conditions =
     (statuses: Record<string, string>): Story =>
     (run) =>

@@ -27,7 +27,10 @@ export function learnBaseline(runs: readonly Run[], ignores: Ignores): Baseline 
   return { outcomes, naming, ignores, generalize };
 }
 
-/** Fields may vary between undisturbed runs, but the set of objects may not. */
+/**
+ * Returns a message for each object whose final count differs between the baseline runs. Fields may vary between those runs, but the set of
+ * objects must not.
+ */
 export function disagreements({ outcomes }: Baseline): string[] {
   return comparedIds(outcomes).flatMap((id) => {
     const counts = outcomes.map((outcome) => outcome.count(id));
@@ -35,7 +38,10 @@ export function disagreements({ outcomes }: Baseline): string[] {
   });
 }
 
-/** The differences in the final state, in the number of deletions and in the history of conditions, with the most significant first. */
+/**
+ * Compares a run with the baseline runs by final state, number of deletions and condition history. Returns the differences, most
+ * significant first.
+ */
 export function compare(baseline: Baseline, run: Run): Symptom[] {
   const { outcomes } = baseline;
   const trial = new Outcome(run, baseline.naming, baseline.ignores);
@@ -79,8 +85,8 @@ export function compareUnfinished(baseline: Baseline, run: Run): Symptom[] {
 }
 
 /**
- * Whether the trial wrote the same values as a baseline update, possibly spread over other updates. This is acceptable, because how an
- * operator batches its updates depends on timing.
+ * Reports whether the trial wrote the same values as a baseline update, possibly spread over other updates. This is acceptable, because how
+ * an operator batches its updates depends on timing.
  */
 function isMadeUpFor({ moment, change }: Step, trial: Outcome, ignores: Ignores): boolean {
   if (moment.action !== 'update') return false;
@@ -105,7 +111,10 @@ function stuck(object: string): Symptom {
   return { type: 'terminating', object, message: `${object} is stuck in Terminating.` };
 }
 
-/** Objects that built-in controllers derive from others depend on timing, so they are only compared if the operator writes to them. */
+/**
+ * Returns the ids of the objects to compare. Objects that built-in controllers derive from other objects depend on timing, so they are
+ * included only if the operator writes to them.
+ */
 function comparedIds(outcomes: readonly Outcome[]): string[] {
   const steps = outcomes.flatMap((outcome) => outcome.steps);
   const own = steps.filter(({ write }) => write !== undefined);
@@ -151,7 +160,8 @@ function churn(outcomes: readonly Outcome[], trial: Outcome, object: string): Sy
     created > usual('create') ? (['create', created] as const) : (['delete', deleted] as const);
   const expected = usual(action);
   if (actual <= expected) return undefined;
-  // Undisturbed runs can miss a short-lived object if the workload is faster than the operator.
+  // Ignore an extra object that was created and deleted once. Baseline runs can miss such a short-lived object if the workload is faster
+  // than the operator.
   if (created === 1 && deleted === 1 && usual('create') === 0 && trial.count(object) === 0) return undefined;
   const message = object.includes('*')
     ? `${object}: ${counted(actual, 'object')} ${actual === 1 ? 'was' : 'were'} ${action}d instead of ${expected}.`

@@ -32,7 +32,8 @@ export function conditionSymptoms(
     };
 
     const usualFlaps = Math.max(...usual.map((each) => each.flatMap((history) => flapsOf(history)).length));
-    // It is normal for an operator to report a failed write in a condition until the retry has succeeded.
+    // Ignore flapping that follows a failed write. It is normal for an operator to report the failure in a condition until the retry
+    // succeeds.
     const unexcused = histories.flatMap((history) =>
       flapsOf(history).flatMap((flap) =>
         flap[1]?.step.write?.followsError === false ? [{ history, flap }] : [],

@@ -104,7 +104,7 @@ test('a finding for a lagging watch names the request that failed, not the chang
   assert.doesNotMatch(text, /lock/);
 });
 
-test('an operator that ends in an error, repeats a failing write or keeps logging an error is recognized', () => {
+test('signsOfFailure detects a final error status, a write that keeps failing, and a repeated error in the log', () => {
   const failed = baselineOf((run) => run.put('operator', 'Database/db', { status: { state: 'error' } }));
   assert.deepEqual(signsOfFailure(failed, []), ['Database db ends with status.state "error".']);
 

@@ -50,7 +50,7 @@ export function compareRuns(
   };
 }
 
-/** The last state of each object that has had this id. */
+/** Formats as YAML the last state of each object that had this id during the run. */
 function yamlOf(outcome: Outcome, id: string, cleaner: Cleaner): string[] {
   const final = outcome.objects.get(id) ?? [];
   const states = [...outcome.stepsOf(id).map(({ change }) => change.object), ...final];
@@ -94,7 +94,7 @@ function requestLines(outcome: Outcome): string[] {
   return lines;
 }
 
-/** "update status.phase of Database db", or "create Secret db-tls again: 409". */
+/** Describes a request, for example "update status.phase of Database db" or "create Secret db-tls again: 409". */
 export function requestText({ steps, run }: Outcome, request: Request): string {
   const { resource, namespace = 'default', name, subresource, code, change } = request;
   const verb = VERBS[request.verb] ?? request.verb.toLowerCase();

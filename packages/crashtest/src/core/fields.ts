@@ -5,7 +5,7 @@ import type { Change } from './run.ts';
 /** Maps a path such as `status.conditions[Ready].status` to its values, as sorted JSON. */
 export type Fields = ReadonlyMap<string, string>;
 
-/** Whether `--ignore` masks this field. The empty path stands for the whole object. */
+/** Reports whether `--ignore` masks this field. An empty path means the whole object. */
 export type Ignores = (kind: string, path: string) => boolean;
 
 /** Fields that depend on an object's history or on the cluster's allocations, and not on what the operator decides. */
@@ -53,13 +53,13 @@ export function fieldsOf(
   return new Map([...values].map(([path, list]) => [path, list.sort().join(', ')]));
 }
 
-/** List items are compared by name if they have one, and otherwise regardless of their order. */
+/** Returns the `name` or `type` by which a list item is matched between runs. Items with neither are compared regardless of their order. */
 function labelOf(item: unknown): string {
   const { name, type } = (item ?? {}) as { name?: unknown; type?: unknown };
   return [name, type].find((label) => typeof label === 'string') ?? '';
 }
 
-/** The fields that an update has changed, apart from times and masked fields. */
+/** Returns the fields that an update changed, excluding timestamps and masked fields. */
 export function relevantFields({ before, object }: Change, ignores: Ignores): string[] {
   const [old, present] = [
     fieldsOf(before === undefined ? [] : [before], ignores),

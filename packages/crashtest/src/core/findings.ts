@@ -13,7 +13,7 @@ export interface Evidence {
   readonly operatorLog: string;
   /** The output of the workload and the check. */
   readonly workloadLog: string;
-  /** An HTML page. */
+  /** The recording of the run, as an HTML page. */
   readonly recording?: string | undefined;
 }
 
@@ -59,14 +59,14 @@ export function keyOfSymptom({ type, object = '', field = '' }: Symptom): string
 }
 
 /**
- * Whether the symptom is only a difference in the text of a status message. Such messages often describe past events rather than the
- * current state.
+ * Reports whether the symptom is only a difference in the text of a status message. Such messages often describe past events rather than
+ * the current state.
  */
 function isFreeText({ type, field = '', expected = '', actual = '' }: Symptom): boolean {
   return type === 'field' && FREE_TEXT.test(field) && `${expected}${actual}`.includes(' ');
 }
 
-/** The symptoms with the most significant first, or none if only status messages differ. */
+/** Sorts symptoms by significance, most significant first. Returns an empty list if only status messages differ. */
 export function significant(symptoms: readonly Symptom[]): Symptom[] {
   const orderOf = (symptom: Symptom) => (isFreeText(symptom) ? Number.MAX_SAFE_INTEGER : ORDER[symptom.type]);
   return symptoms.every(isFreeText) ? [] : symptoms.toSorted((a, b) => orderOf(a) - orderOf(b));
@@ -81,12 +81,12 @@ export function leading(symptoms: readonly Symptom[]): Symptom[] {
   return symptoms.filter((symptom) => ORDER[symptom.type] <= limit && !isFreeText(symptom));
 }
 
-/** Whether the symptom is a state that an operator can still repair, as opposed to something that has happened. */
+/** Reports whether the symptom is a state that the operator can still repair, rather than an event that has already happened. */
 export function canHeal({ type }: Symptom): boolean {
   return !['operator-exited', 'recreated', 'invariant', 'condition'].includes(type);
 }
 
-/** The symptoms that occurred in both runs. */
+/** Returns the symptoms that occurred in both runs. */
 export function repeated(first: readonly Symptom[], second: readonly Symptom[]): Symptom[] {
   const keys = new Set(first.map(keyOfSymptom));
   const common = second.filter((symptom) => keys.has(keyOfSymptom(symptom)));
@@ -127,7 +127,10 @@ export function causeOf({ fault, evidence }: Pick<Finding, 'fault' | 'evidence'>
   return `${faultText(fault).split(',')[0]}, and a request failed: ${stale.text}.`;
 }
 
-/** One line. "Killed after creating Secret db-tls. Secret db-tls-internal was never created.", or only the symptom if that is too long. */
+/**
+ * Returns a one-line summary, such as "Killed after creating Secret db-tls. Secret db-tls-internal was never created." If that is too long,
+ * returns only the symptom.
+ */
 export function summaryOf(finding: Pick<Finding, 'fault' | 'symptoms' | 'evidence'>): string {
   const [cause, [main]] = [causeOf(finding), finding.symptoms];
   if (main === undefined) return cause;

@@ -10,11 +10,11 @@ import type { Outcome } from './outcome.ts';
 const RETRIES_MIN = 4;
 const ERROR_STATE =
   /^status\.((phase|state|status) "\w*(error|fail)\w*"|conditions\[\w*(error|degraded|stalled)\w*\]\.status "True")$/i;
-/** The error level of zap, logrus, slog, klog and Python. */
+/** Matches error-level log lines from zap, logrus, slog, klog and Python. */
 const ERROR_LINE = /"level":"error"|level=error|\bERROR\b|^E\d{4} /;
 const LINE_CHARACTERS_MAX = 400;
 
-/** The errors in an operator's log, grouped by their text without times, ids and other numbers. */
+/** Returns the error lines in an operator's log, grouped by their text after removing timestamps, ids and other numbers. */
 function loggedErrors(log: string): Map<string, string[]> {
   const lines = withoutColours(log)
     .split('\n')
@@ -22,7 +22,7 @@ function loggedErrors(log: string): Map<string, string[]> {
   return Map.groupBy(lines, (line) => line.replace(/[\w-]*\d[\w-]*/g, ''));
 }
 
-/** The signs of failure that all undisturbed runs show. `logs` has the operator's log of each run. */
+/** Returns the signs of failure that appear in every baseline run. `logs` contains the operator's log for each run. */
 export function signsOfFailure({ outcomes }: Baseline, logs: readonly string[]): string[] {
   const [first = [], ...others] = outcomes.map((outcome, index) => [
     ...errorStates(outcome),
@@ -54,7 +54,10 @@ function errorStates(outcome: Outcome): { key: string; text: string }[] {
   );
 }
 
-/** Many operators create or delete an object on every pass and ignore the answer, so those 409s and 404s do not count. */
+/**
+ * Returns the writes that fail repeatedly. 409s, and 404s for deletions, are excluded, because many operators create or delete an object on
+ * every reconcile and ignore the response.
+ */
 function failingWrites(outcome: Outcome): { key: string; text: string }[] {
   const writes = (outcome.run.requests ?? []).filter(({ code }) => code !== undefined);
   const targets = Map.groupBy(writes, ({ verb, resource, namespace, name, subresource }) =>

@@ -18,7 +18,7 @@ const policies: DiscoveredResource = {
 };
 const resources = [policies];
 
-test('a kind can have any name that kubectl accepts', () => {
+test('a kind to ignore can be specified by any name that kubectl accepts', () => {
   for (const name of [
     'networkpolicies',
     'netpol',

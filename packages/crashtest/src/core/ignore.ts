@@ -1,12 +1,13 @@
-/** The patterns of `--ignore`. */
+/** Matches objects and fields against the `--ignore` patterns. */
 import type { KubeObject } from '@kubelab/api';
 import type { DiscoveredResource } from '@kubelab/api/discovery';
 import { kindNamed } from '@kubelab/inspect/why';
 import { fieldsOf, type Ignores } from './fields.ts';
 
 /**
- * A pattern is a kind (`ConfigMap`), a field with everything below it (`status.lastSeen`), or both (`Database:status.lastSeen`).
- * `*` matches any text. A kind can have any name that kubectl accepts, once `resources` has returned it.
+ * Builds a matcher from `--ignore` patterns. A pattern is a kind (`ConfigMap`), a field and its subfields (`status.lastSeen`), or both
+ * (`Database:status.lastSeen`). `*` matches any text. Once `resources` returns the discovery results, a kind can be written in any form
+ * that kubectl accepts.
  */
 export function ignoring(
   patterns: readonly string[],
@@ -44,7 +45,7 @@ function matching(patterns: readonly string[]): Ignores {
     patterns.length > 0 && (kinds.test(kind) || kinds.test(`${kind}s`) || matcher.test(`${kind}.${path}`));
 }
 
-/** The patterns that mask nothing in these objects. */
+/** Returns the patterns that match nothing in these objects. */
 export function unusedPatterns(
   patterns: readonly string[],
   resources: readonly DiscoveredResource[],

@@ -33,7 +33,7 @@ test('an invariant sees the initial objects, and the changes in the order in whi
   assert.equal(messages(needsKey, { ...run, changes: later }).length, 1);
 });
 
-test('an invariant that cannot be evaluated does not pass', () => {
+test('an invariant that cannot be evaluated is reported as an error', () => {
   assert.match(messages('size(objects.Podd) == 0').join(), /failed \(no such key: Podd\)/);
   assert.match(messages('object.kind').join(), /was not a bool/);
   assert.throws(() => compileInvariant('size(objects.Pod)'), /must evaluate to a bool/);

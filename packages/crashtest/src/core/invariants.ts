@@ -17,7 +17,7 @@ import { type Run, revisionOf } from './run.ts';
 import type { Symptom } from './symptom.ts';
 import { changeText } from './words.ts';
 
-/** Throws an error that says what is wrong with the expression. */
+/** Compiles an `--invariant` CEL expression. Throws a descriptive error if the expression is invalid. */
 export function compileInvariant(source: string): Program {
   const variables = { objects: mapOf(STRING, listOf(DYN)), object: DYN, oldObject: DYN };
   const program = new Environment({ variables }).compile(source);
@@ -60,7 +60,9 @@ export function violations(sources: readonly string[], run: Run, naming: Naming)
   return symptoms;
 }
 
-/** An expression that cannot be evaluated proves nothing, so it counts as violated. */
+/**
+ * Returns why an invariant is violated, or undefined if it holds. An evaluation error is treated as a violation, because it proves nothing.
+ */
 function problemOf(evaluate: () => unknown): string | undefined {
   try {
     const value = evaluate();

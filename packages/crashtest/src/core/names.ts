@@ -1,4 +1,4 @@
-/** Gives objects and changes ids that are the same in every run, although generated names are not. */
+/** Assigns ids to objects and changes. The ids are the same in every run, even though generated names differ. */
 import type { KubeObject } from '@kubelab/api';
 import { actionOf, type Change, changedFields, type Moment, type Run, signatureOf } from './run.ts';
 
@@ -6,7 +6,7 @@ import { actionOf, type Change, changedFields, type Moment, type Run, signatureO
 export interface Naming {
   /** The `Kind/name` of each object that appeared in more than one run. */
   readonly stable: ReadonlySet<string>;
-  /** The kinds for which a client makes up random names, without `generateName`. */
+  /** The kinds for which a client generates random names itself, without `generateName`. */
   readonly randomKinds: ReadonlySet<string>;
 }
 
@@ -38,14 +38,17 @@ export function learnNaming(runs: readonly Run[]): Naming {
   };
 }
 
-/** Removes numbers and the given names from an id, so that the Secrets `one-tls` and `two-tls` of two databases look alike. */
+/**
+ * Returns a function that replaces numbers and the given names in an id with `*`, so that the Secrets `one-tls` and `two-tls` of two
+ * databases compare equal.
+ */
 export function generalizing(names: readonly string[]): (id: string) => string {
   const patterns = names.toSorted((a, b) => b.length - a.length).map((name) => name.replace(/\W/g, '\\$&'));
   const varying = new RegExp(`\\b(${[...patterns, '\\d+'].join('|')})\\b`, 'g');
   return (id) => id.replace(varying, '*');
 }
 
-/** The ids within one run. Objects with generated names share the id of their kind and owner. */
+/** Assigns object ids within one run. Objects with generated names share an id if they have the same kind and owner. */
 export class Names {
   readonly #naming: Naming;
   readonly #ids = new Map<string, string>();
@@ -58,12 +61,15 @@ export class Names {
     this.#naming = naming;
   }
 
-  /** `Secret db-tls`, `Secret shop/db-tls` outside the default namespace, or `Pod * of Job backup`. An object keeps its first id. */
+  /**
+   * Returns an object's id: `Secret db-tls`, `Secret shop/db-tls` outside the default namespace, or `Pod * of Job backup`. The id never
+   * changes once it is assigned.
+   */
   idOf(object: KubeObject): string {
     return this.#ids.get(object.metadata.uid) ?? this.#assign(object);
   }
 
-  /** Must be called in the order of the changes. */
+  /** Returns the `Moment` that identifies a change across runs. Must be called in the order in which the changes occurred. */
   momentOf(change: Change): Moment {
     const known = this.#moments.get(change);
     if (known !== undefined) return known;

@@ -11,7 +11,7 @@ export interface Step {
   readonly write: Write | undefined;
 }
 
-/** Kinds whose objects built-in controllers derive from other objects without setting an owner reference. */
+/** Built-in controllers derive objects of these kinds from other objects, without setting an owner reference. */
 const DERIVED_KINDS = /^(Endpoints|PersistentVolume(Claim)?|Node|IPAddress)$/;
 /** Built-in controllers add these to every namespace. */
 const NAMESPACE_DEFAULTS = new Set(['ServiceAccount default', 'ConfigMap kube-root-ca.crt']);
@@ -22,7 +22,7 @@ export function isDerived(object: KubeObject): boolean {
   return isOwned(object) || DERIVED_KINDS.test(kind) || NAMESPACE_DEFAULTS.has(`${kind} ${metadata.name}`);
 }
 
-/** Whether the change looks like a step of the workload, as opposed to a status report or the work of a built-in controller. */
+/** Reports whether the change looks like a workload step, rather than a status update or a write by a built-in controller. */
 export function isWorkloadStep({ moment, change, write }: Step): boolean {
   return (
     write === undefined && !isDerived(change.object) && !isStatusOnly(moment) && moment.action !== 'finalize'
@@ -37,9 +37,9 @@ export function isStatusOnly({ action, fields }: Moment): boolean {
 
 export class Outcome {
   readonly run: Run;
-  /** In the order of their revisions. */
+  /** The run's changes, in revision order. */
   readonly steps: readonly Step[];
-  /** The objects at the end, by id. */
+  /** The objects that exist at the end of the run, by id. */
   readonly objects: ReadonlyMap<string, readonly KubeObject[]>;
   readonly #names: Names;
   readonly #ignores: Ignores;
@@ -71,7 +71,7 @@ export class Outcome {
     for (const object of run.final) this.#uids.set(object.metadata.uid, `<UID of ${names.idOf(object)}>`);
   }
 
-  /** The last step of the workload, or else the last change of any kind. */
+  /** Returns the last workload step, or the last change of any kind if there is no workload step. */
   get lastStep(): Moment | undefined {
     return (this.steps.findLast(isWorkloadStep) ?? this.steps.at(-1))?.moment;
   }
@@ -106,7 +106,10 @@ export class Outcome {
     ).length;
   }
 
-  /** An operator that has not yet seen an owner's deletion recreates its dependents, which are then garbage collected. */
+  /**
+   * Reports whether the change creates a short-lived object that any operator would create. An operator that has not yet seen an owner's
+   * deletion recreates its dependents, which are then garbage collected.
+   */
   #isUnavoidable({ type, object, atMs }: Change): boolean {
     if (type !== 'ADDED' || !this.#gone.has(object.metadata.uid)) return false;
     const [fromMs, untilMs] = this.run.staleMs ?? [0, 0];

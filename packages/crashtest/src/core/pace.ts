@@ -13,7 +13,7 @@ export interface Pace {
 
 export const UNKNOWN_PACE: Pace = { reactionMs: 0, pauseMs: 0, hasHeartbeats: true };
 
-/** Whether a change means that the cluster has not settled yet. */
+/** Reports whether a change means that the cluster has not settled yet. */
 export function isActivity(change: Change, ignores: Ignores, { hasHeartbeats }: Pace): boolean {
   if (ignores(change.object.kind ?? '', '')) return false;
   if (actionOf(change) !== 'update' || relevantFields(change, ignores).length > 0) return true;

@@ -18,9 +18,9 @@ export interface Plan {
   readonly faults: readonly Fault[];
   /** The number of trials in all shards. */
   readonly size: number;
-  /** The step of the workload that each fault follows. */
+  /** Maps each fault to the workload step that precedes it. */
   readonly steps: ReadonlyMap<Fault, string>;
-  /** Why whole types of faults cannot be injected into this operator. */
+  /** Notes that explain why certain fault types cannot be injected into this operator. */
   readonly notes: readonly string[];
 }
 
@@ -130,7 +130,7 @@ function merged(
 function shardOf(fault: Fault, count: number): number {
   const { action, object } = fault.at;
   const key = identityOf(fault, `${action} ${object.replace(/\b(?=[a-z]*\d)\w{4,}|\b[a-f]{5,}\b/g, '')}`);
-  // The lowest bits of this hash are its weakest.
+  // Drop the lowest 8 bits, because they are the weakest bits of an FNV-1a hash.
   return ((fnv1a32(Buffer.from(key)) >>> 8) % count) + 1;
 }
 
@@ -198,7 +198,7 @@ function operatorWrite({ outcome, step, index, reads }: Place, write: Write): Op
   };
 }
 
-/** Returns undefined if the change does not matter to the operator. */
+/** Describes another client's change for the planner. Returns undefined if the change does not affect the operator. */
 function externalChange({ outcome, step, index, reads }: Place): ExternalChange | undefined {
   const { moment: at, change } = step;
   const isWatched = reads.has(`watch ${at.resource}`);

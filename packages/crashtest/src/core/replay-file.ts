@@ -1,4 +1,4 @@
-/** The file that `--replay` runs. */
+/** The format of the file that is passed to `--replay`. */
 import { attempt } from '@kubelab/component-base';
 import { type Fault, FAULT_TYPES, faultType } from './faults/index.ts';
 import type { Moment } from './run.ts';
@@ -38,7 +38,7 @@ export function replayText(replay: Replay, summary: string): string {
   return `${JSON.stringify({ kind: 'CrashtestReplay', format: REPLAY_FORMAT, summary, ...replay }, undefined, 2)}\n`;
 }
 
-/** Throws an error that says what is wrong with the text. */
+/** Parses a replay file. Throws a descriptive error if the file is invalid. */
 export function parseReplay(text: string): Replay {
   const file = (attempt(() => JSON.parse(text) as unknown) ?? {}) as Partial<Replay> & {
     kind?: unknown;

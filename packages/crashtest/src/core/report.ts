@@ -15,14 +15,14 @@ const WITHOUT_VERDICT = {
 
 export interface TrialResult {
   readonly fault: Fault;
-  /** `not-repeated`: the trial had a symptom, but no second run showed it. */
+  /** `not-repeated` means that the trial had a symptom that no second run reproduced. */
   result: 'passed' | 'finding' | 'accepted' | 'not-repeated' | 'not-tried' | keyof typeof WITHOUT_VERDICT;
-  /** The number of the finding, or of the intermittent symptom, from 1. */
+  /** The 1-based number of the finding or intermittent symptom. */
   finding?: number | undefined;
   intermittent?: number;
   /** The main symptom. For a trial that passed, this is set if a status message was the only difference. */
   detail?: string | undefined;
-  /** Only in a replay. */
+  /** Set only for a replay. */
   attempts?: { failed: number; passed: number; withoutVerdict: number };
   durationMs: number;
 }
@@ -52,12 +52,12 @@ function some(lines: readonly string[]): string[] {
 
 const indented = (lines: readonly string[]) => lines.map((line) => `  ${line}`);
 
-/** A title with its items, or nothing if there are none. */
+/** Formats a title followed by its indented items. Returns no lines if there are no items. */
 function section(title: string, items: readonly string[]): string[] {
   return items.length === 0 ? [] : [title, ...indented(some(items))];
 }
 
-/** Long values get their own lines. */
+/** Formats a symptom. Long expected and actual values are printed on separate lines. */
 function symptomText({ type, message, object, field, expected, actual }: Symptom): string {
   const isLong = message.length > MESSAGE_CHARACTERS_MAX || message.includes('…');
   if (type !== 'field' || !isLong || (expected ?? actual) === undefined) return message;
@@ -113,7 +113,7 @@ function verdictLine(report: Report): string {
     .join(' ');
 }
 
-/** The workload steps for which trials were planned but none ran. */
+/** Returns the workload steps for which trials were planned but none ran. */
 function untestedSteps({ trials, plan }: Report): string[] {
   const byStep = Map.groupBy(trials, ({ fault }) => plan?.steps.get(fault));
   return [...byStep].flatMap(([step, own]) =>
@@ -185,7 +185,7 @@ export function reportJson(report: Report): string {
   return `${JSON.stringify(json, undefined, 2)}\n`;
 }
 
-/** The expected and the actual state, in the style of a unified diff, followed by the requests and the objects. */
+/** Formats the expected and actual state in the style of a unified diff, followed by the requests and the objects. */
 export function diffText({ symptoms, evidence }: Finding): string {
   const hunks = symptoms.map(({ type, message, field, expected, actual }) => {
     const label = field ?? (type === 'recreated' ? 'times' : 'count');
@@ -198,7 +198,10 @@ export function diffText({ symptoms, evidence }: Finding): string {
   return `--- undisturbed\n+++ with the fault\n${hunks.join('\n')}\n\n${evidence.comparison}\n`;
 }
 
-/** One test case for each trial. A trial without a verdict is skipped, not passed. A test that stopped early also has an error. */
+/**
+ * Formats the report as JUnit XML, with one test case per trial. A trial without a verdict is marked as skipped, not passed. If the crash
+ * test stopped early, the XML also contains an error.
+ */
 export function junitXml(
   report: Pick<Report, 'findings' | 'intermittent' | 'trials' | 'stopped' | 'durationMs'>,
 ): string {

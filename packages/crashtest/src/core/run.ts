@@ -2,7 +2,7 @@
 import type { KubeObject } from '@kubelab/api';
 import { differences } from '@kubelab/inspect/differences';
 
-/** One watch event, whoever caused it. */
+/** A watch event for a change made by any client. */
 export interface Change {
   /** `deployments.apps`, `secrets`. */
   readonly resource: string;
@@ -13,7 +13,7 @@ export interface Change {
   readonly atMs: number;
 }
 
-/** A request of the operator that caused a change. */
+/** An operator request that caused a change. */
 export interface Write {
   readonly change: Change;
   readonly subresource: string;
@@ -23,7 +23,9 @@ export interface Write {
   readonly followsError: boolean;
 }
 
-/** A get, list or write of the operator, whether or not it changed anything. Leader election and Events are left out. */
+/**
+ * A get, list or write request from the operator, whether or not it changed anything. Requests for leader election and Events are excluded.
+ */
 export interface Request {
   /** `get`, `list`, or the HTTP method of a write. */
   readonly verb: string;
@@ -38,7 +40,7 @@ export interface Request {
   change?: Change | undefined;
 }
 
-/** How a request reads. A `cached-list` has `resourceVersion=0`, which permits a stale answer. */
+/** The type of a read request, followed by its resource. A `cached-list` has `resourceVersion=0`, which allows a stale response. */
 export type Read = `${'get' | 'list' | 'cached-list' | 'watch'} ${string}`;
 
 export interface Run {
@@ -82,7 +84,7 @@ export interface Span {
   readonly until?: Moment | undefined;
 }
 
-/** The number of the operator's writes, apart from those of its startup. */
+/** Returns the number of operator writes since the workload started. */
 export function writeCount({ writes, workloadMs: [startMs] }: Pick<Run, 'writes' | 'workloadMs'>): number {
   return writes.filter(({ change }) => change.atMs >= startMs).length;
 }
@@ -98,7 +100,7 @@ export function actionOf({ type, object, before }: Change): Action {
   return !wasTerminating && object.metadata.deletionTimestamp !== undefined ? 'delete' : 'update';
 }
 
-/** The changed fields, two levels deep: deeper levels often have generated keys. */
+/** Returns the paths of the changed fields, truncated to two levels because deeper levels often have generated keys. */
 export function changedFields({ before, object }: Change): string[] {
   const paths = differences(before, object).flatMap(({ path, before: old, after }) => {
     const whole = old ?? after;
@@ -124,7 +126,7 @@ export function keyOfMoment(moment: Moment): string {
   return `${signatureOf(moment)} ${moment.nth}`;
 }
 
-/** Whether a webhook rejects requests while its server is down, which is the default. */
+/** Reports whether any webhook causes requests to be rejected while its server is down, as with the default `failurePolicy: Fail`. */
 export function hasBlockingWebhook(objects: readonly KubeObject[]): boolean {
   return objects.some((object) => {
     const { webhooks = [], spec } = object as {

@@ -1,9 +1,9 @@
 /** Aligns two lists of lines. */
 
-/** A line of the first list, of the second, or of both. */
+/** A line from the first list, the second list, or both. */
 export type Row = readonly [left: string | undefined, right: string | undefined];
 
-/** Longer lists are not aligned, because the table would take too much memory. */
+/** The maximum size of the longest-common-subsequence table. Longer lists are not aligned, because the table would use too much memory. */
 const CELLS_MAX = 16_000_000;
 
 /** Pairs the lines of a longest common subsequence. */
@@ -25,14 +25,14 @@ export function aligned(left: readonly string[], right: readonly string[]): Row[
   return rows;
 }
 
-/** In the style of `diff -u`, with removed lines before added ones. */
+/** Formats a diff in the style of `diff -u`, with removed lines before added lines. */
 export function unified(left: readonly string[], right: readonly string[]): string[] {
   return aligned(right, left).map(([added, removed]) =>
     added === removed ? ` ${added}` : added === undefined ? `-${removed}` : `+${added}`,
   );
 }
 
-/** In the style of `diff -y`. */
+/** Formats the rows in two columns, in the style of `diff -y`. */
 export function columns(rows: readonly Row[]): string[] {
   const width = Math.max(...rows.map(([left = '']) => left.length));
   return rows.map(([left, right]) => {

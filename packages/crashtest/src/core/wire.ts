@@ -6,7 +6,7 @@ import { parseApiPath } from '@kubelab/inspect/api-path';
 
 export interface ApiRequest {
   readonly method: string;
-  /** `other`: discovery, and streams such as logs. */
+  /** `other` covers discovery requests and streams such as logs. */
   readonly verb: 'get' | 'list' | 'watch' | 'write' | 'other';
   readonly resource: string;
   readonly namespace: string | undefined;
@@ -25,7 +25,8 @@ export function parseRequest(method: string, url: string, userAgent = ''): ApiRe
   const [path = '', search = ''] = url.split(/\?(.*)/s);
   const query = new URLSearchParams(search);
   const original = query.toString();
-  // Old clients put "watch" into the path. A namespace's own subresources look like namespaced resources.
+  // Handle two special cases: old clients put "watch" in the path, and a namespace's `status` and `finalize` subresources look like
+  // namespaced resources.
   const plain = path.replace(/^(\/api\/[^/]+|\/apis\/[^/]+\/[^/]+)\/watch\//, '$1/').replace(/\/$/, '');
   const [, own, ofNamespace] = /^\/api\/v1\/namespaces\/([^/]+)\/(status|finalize)$/.exec(plain) ?? [];
   const parts =
@@ -56,7 +57,10 @@ export function isOn(query: URLSearchParams, name: string): boolean {
   return !/^(|0|false)$/i.test(query.get(name) ?? '');
 }
 
-/** Only such a list may be answered from an old state. A list without a `resourceVersion` must be up to date. */
+/**
+ * Reports whether the request is a list with `resourceVersion=0`. Only such a list may be served stale data; a list without a
+ * `resourceVersion` must be up to date.
+ */
 export function permitsStaleList({ verb, query }: ApiRequest): boolean {
   return verb === 'list' && query.get('resourceVersion') === '0' && !query.get('continue');
 }
@@ -69,7 +73,7 @@ export interface Body {
   readonly preconditions?: { readonly resourceVersion?: string } | null;
 }
 
-/** Empty for a body that is neither JSON nor protobuf. */
+/** Decodes a JSON or protobuf body. Returns an empty object for any other format. */
 export function decodeBody(body: Buffer): Body {
   const decode = () =>
     body[0] === 0x6b
@@ -78,12 +82,14 @@ export function decodeBody(body: Buffer): Body {
   return attempt(decode) ?? {};
 }
 
-/** Whether the body is a Lease that another candidate could take over once it is no longer renewed, like a leader's lock. */
+/**
+ * Reports whether the body is a Lease that another candidate can take over once it is no longer renewed, such as a leader election lock.
+ */
 export function isExpiringLease({ spec }: Body): boolean {
   return Boolean(spec?.holderIdentity && spec.renewTime && spec.leaseDurationSeconds);
 }
 
-/** The `resourceVersion` that a write requires the object to have. */
+/** Returns the write's `resourceVersion` precondition, if it has one. */
 export function preconditionOf({ method }: ApiRequest, body: Buffer): string | undefined {
   if (method === 'POST') return undefined;
   const decoded = decodeBody(body);

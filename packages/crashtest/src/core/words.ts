@@ -24,19 +24,19 @@ export function spanText({ at, until }: Span): string {
   return until === undefined ? changeText(at) : `${changeText(at)} and ${changeText(until)}`;
 }
 
-/** "creating Secret db-tls" */
+/** Describes a change as an action, such as "creating Secret db-tls". */
 export function actionText(moment: Moment): string {
   const verbs = { create: 'creating', update: 'updating', delete: 'deleting', finalize: 'finalizing' };
   return `${verbs[moment.action]} ${targetText(moment)}`;
 }
 
-/** "the creation of Secret db-tls" */
+/** Describes a change as a noun phrase, such as "the creation of Secret db-tls". */
 export function changeText(moment: Moment): string {
   const nouns = { create: 'creation', update: 'update', delete: 'deletion', finalize: 'removal' };
   return `the ${nouns[moment.action]} of ${targetText(moment)}`;
 }
 
-/** "status.phase of Database db" */
+/** Describes the target of a change, such as "status.phase of Database db". */
 export function targetText({ object, fields, nth }: Moment): string {
   const names = fields.split(', ');
   const parents = [...new Set(names.map((name) => `the ${name.split('.')[0]}`))];

@@ -7,7 +7,7 @@ import type { Change, Read, Run, Write } from '../core/run.ts';
 type Content = { readonly metadata?: object; readonly [field: string]: unknown };
 
 export class RunBuilder {
-  /** Differs between runs, like a random suffix. */
+  /** A string that differs between runs, like the random suffix of a generated name. */
   readonly seed: string;
   /** Whether the operator's next writes follow a failed one. */
   hasFailed = false;
@@ -42,7 +42,7 @@ export class RunBuilder {
     return this.#record(who, 'DELETED', { ...before, metadata }, before);
   }
 
-  /** The content of an object that belongs to `owner`. */
+  /** Returns the content for an object that is owned by `owner`. */
   ownedBy(owner: string, metadata: object = {}): Content {
     const { kind, metadata: own } =
       this.#changes.findLast(({ object }) => `${object.kind}/${object.metadata.name}` === owner)?.object ??

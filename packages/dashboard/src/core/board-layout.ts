@@ -1,6 +1,6 @@
 /**
- * Decides how the board is drawn, by its width and its content. Few nodes get large boxes with the names of their pods, many get small
- * boxes with dots, and very many get one bar each. The selected node always shows its pods by name. Pure.
+ * Pure functions that choose the board's layout from its width and content. With few nodes, each is a large box with pod names; with many,
+ * a small box with dots; with very many, a bar. The selected node always shows its pod names.
  */
 export type Density = 'names' | 'tiles' | 'dots' | 'bars';
 

@@ -56,7 +56,7 @@ suite('the board', () => {
       assert.deepEqual(podState(given), { tone, word }));
   }
 
-  test('pods of a Deployment belong to it and not to its ReplicaSet', () => {
+  test("workloadOf groups a Deployment's pods under the Deployment, not the ReplicaSet", () => {
     assert.equal(workloadOf(pod('web-abc-x', {}, 'abc')).key, 'Deployment default/web');
     assert.equal(workloadOf(pod('db-0')).key, 'StatefulSet default/db');
     assert.equal(workloadOf({ metadata: { name: 'alone', namespace: 'x' } }).key, 'Pod x/alone');
@@ -70,7 +70,7 @@ suite('the board', () => {
     );
   });
 
-  test('a selector needs all its labels, and an empty one selects nothing', () => {
+  test('a selector matches only if all its labels match, and an empty selector matches nothing', () => {
     assert.equal(selects({ app: 'web' }, { app: 'web', tier: 'x' }), true);
     assert.equal(selects({ app: 'web', tier: 'y' }, { app: 'web', tier: 'x' }), false);
     assert.equal(selects({}, { app: 'web' }), false);

@@ -14,7 +14,7 @@ interface Comparable {
 }
 
 const FIELDS_MAX = 6;
-/** Fields that change with every write and say nothing to a user. */
+/** Fields that change with every write and are of no interest to users. */
 const IGNORED_FIELDS = new Set(['resourceVersion', 'managedFields', 'generation', 'observedGeneration']);
 
 export function changesBetween(before: readonly Comparable[], after: readonly Comparable[]): Change[] {

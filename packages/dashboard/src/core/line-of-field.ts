@@ -9,8 +9,8 @@ export function fieldParts(field: string): (string | number)[] {
 }
 
 /**
- * The line (from 1) of a field that the server complains about: the line of its key, or of the nearest parent in the text. Undefined if the
- * text has none of them.
+ * Returns the 1-based line number of a field's key in the YAML text, or of its nearest ancestor if the field is missing. Returns undefined
+ * if no ancestor is found either.
  */
 export function lineOfField(text: string, field: string): number | undefined {
   const lines = new LineCounter();

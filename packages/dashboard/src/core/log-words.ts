@@ -28,7 +28,7 @@ const OWN: Partial<Record<LogOperation, string>> = {
   'new-leader': 'a new leader begins its term',
 };
 
-/** `update of deployment default/web` */
+/** Describes a log entry, for example `update of deployment default/web`. */
 export function entryWords({ operation, keys }: Pick<LogEntry, 'operation' | 'keys'>): string {
   const own = OWN[operation];
   if (own !== undefined) return own;

@@ -100,7 +100,7 @@ suite('merging an edit with concurrent writes', () => {
     });
   });
 
-  test('invalid YAML is left for the server to report', () => {
+  test('mergeEdit returns undefined for invalid YAML, so that the server reports the error', () => {
     assert.equal(mergeEdit({ base: BASE, mine: 'a: [', theirs: BASE }), undefined);
   });
 });

@@ -2,8 +2,8 @@ import { deltaOf, type Fields, isFields } from '@kubelab/inspect/recording';
 import { type Document, isMap, isSeq, parseDocument, type Tags } from 'yaml';
 
 /**
- * Merges an edited text with what controllers have written to the same object meanwhile, as `git` merges two branches. Only a field that
- * both sides have changed to different values is a conflict. Pure.
+ * A pure three-way merge, as in `git`, of the user's edits with concurrent changes by controllers. A field conflicts only if both sides
+ * changed it to different values.
  */
 export interface Conflict {
   /** `spec.replicas`, `spec.template.spec.containers[web].image` */
@@ -13,7 +13,7 @@ export interface Conflict {
 }
 
 export interface Merged {
-  /** The edited text with the changes of others. Conflicting fields have the value of the side that `prefer` names. */
+  /** The edited text with the concurrent changes merged in. Conflicting fields take their value from the side selected by `prefer`. */
   readonly text: string;
   readonly conflicts: readonly Conflict[];
 }
@@ -59,7 +59,7 @@ class Merge {
     this.#prefer = prefer;
   }
 
-  /** `undefined` stands for a missing value. */
+  /** Merges a single value. `undefined` represents a missing value. */
   value(path: Path, field: string, base: unknown, mine: unknown, theirs: unknown): void {
     if (isSame(base, theirs) || isSame(mine, theirs)) return;
     if (isSame(base, mine)) {
@@ -81,7 +81,7 @@ class Merge {
     }
   }
 
-  /** Items are matched by name, wherever they are in the lists. */
+  /** Merges lists, matching their items by name instead of by position. */
   #list(
     path: Path,
     field: string,
@@ -120,7 +120,7 @@ class Merge {
     else this.#document.setIn(this.#existing(path), this.#document.createNode(value));
   }
 
-  /** An empty field (`labels:`) is null in the text, and has to become a map before a key can be added. */
+  /** Turns each ancestor of `path` into a map if needed. An empty field (`labels:`) parses as null, so no key could be added to it. */
   #existing(path: Path): Path {
     for (let length = 1; length < path.length; length++) {
       const part = path.slice(0, length);
@@ -131,7 +131,7 @@ class Merge {
   }
 }
 
-/** True for lists whose items have unique names, such as containers, variables, volumes and conditions. */
+/** Reports whether the value is a list of uniquely named items, such as containers, environment variables, volumes or conditions. */
 function isNamedList(value: unknown): value is readonly Fields[] {
   if (!Array.isArray(value) || !value.every(isFields)) return false;
   const names = value.map(nameOf);

@@ -6,7 +6,7 @@ export type PodTone = 'ready' | 'starting' | 'waiting' | 'failing' | 'leaving' |
 
 export interface PodState {
   readonly tone: PodTone;
-  /** The text of kubectl's column STATUS. */
+  /** The value of kubectl's STATUS column. */
   readonly word: string;
 }
 

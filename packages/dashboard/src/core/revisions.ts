@@ -12,7 +12,7 @@ export interface Known {
 export const PRECISION_MS = 1100;
 export const PROBES_MAX = 14;
 
-/** Adds a pair, sorted by revision and without duplicates. */
+/** Returns `marks` with `mark` added, sorted by revision and without duplicates. */
 export function withMark(marks: readonly Known[], mark: Known): Known[] {
   return [...marks.filter(({ revision }) => revision !== mark.revision), mark].sort(
     (a, b) => a.revision - b.revision,
@@ -25,8 +25,8 @@ export type Guess =
   | { readonly isFound: false; readonly probe: number };
 
 /**
- * Returns the best pair at or before the time, or the revision to read next. `marks` must contain the newest revision; `floor` is the
- * oldest one available.
+ * Returns the closest known (time, revision) pair at or before `timeMs`, or the next revision to probe. `marks` must contain the newest
+ * revision; `floor` is the oldest available revision.
  */
 export function guessRevision(marks: readonly Known[], timeMs: number, floor: number): Guess | undefined {
   const newest = marks.at(-1);
@@ -50,7 +50,7 @@ export function guessRevision(marks: readonly Known[], timeMs: number, floor: nu
   return { isFound: false, probe: Math.min(after.revision - 1, Math.max(before.revision + 1, probe)) };
 }
 
-/** The newest renewal time among Leases; undefined if there are none. */
+/** Returns the latest `renewTime` of the Leases, or undefined if there is none. */
 export function timeOfLeases(
   leases: readonly { readonly spec?: { readonly renewTime?: string | undefined } | undefined }[],
 ): number | undefined {

@@ -10,8 +10,8 @@ export interface RequestOrigin {
 const LOOPBACK = /^(127\.0\.0\.1|localhost|\[::1\])(:\d{1,5})?$/;
 
 /**
- * DASH-2: requests with a foreign Host (DNS rebinding), with a foreign Origin or from other sites are rejected. Returns the reason,
- * or undefined for a request from the dashboard itself.
+ * DASH-2: rejects cross-site requests and requests with a foreign Host (DNS rebinding) or Origin header. Returns the reason for the
+ * rejection, or undefined if the request comes from the dashboard itself.
  */
 export function refusal({ method = 'GET', host = '', origin, site }: RequestOrigin): string | undefined {
   if (!LOOPBACK.test(host)) return 'the dashboard is served on loopback only: open it as http://127.0.0.1';

@@ -26,7 +26,7 @@ const WORDS = [
   'Twelve',
 ];
 
-/** Writes small numbers as words, for the beginning of a sentence. */
+/** Spells out a small number, for use at the start of a sentence. */
 function numberWord(count: number): string {
   return WORDS[count] ?? String(count);
 }

@@ -88,7 +88,7 @@ suite('viewing the past', () => {
     assert.equal(search(Number.MAX_SAFE_INTEGER, 1)?.revision, 4000);
   });
 
-  test('a time before the oldest available revision gives the oldest revision', () => {
+  test('searching for a time before the oldest available revision returns that revision', () => {
     assert.equal(search(0, 3500)?.revision, 3500);
   });
 

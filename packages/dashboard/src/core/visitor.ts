@@ -18,7 +18,10 @@ export interface Visitor {
 const IV_BYTES = 12;
 const TAG_BYTES = 16;
 
-/** The value of the cookie. It is encrypted, because the browser also sends it to other programs that listen on loopback. */
+/**
+ * Returns the cookie value for a visitor. The value is encrypted, because the browser also sends it to other programs that listen on
+ * loopback.
+ */
 export function sealVisitor(secret: Uint8Array, visitor: Visitor, iv: Uint8Array): string {
   const cipher = createCipheriv('aes-256-gcm', secret, iv);
   const text = Buffer.concat([cipher.update(JSON.stringify(visitor), 'utf8'), cipher.final()]);

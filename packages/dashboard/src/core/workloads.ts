@@ -18,7 +18,7 @@ export interface WorkloadCount extends Workload {
 
 const TEMPLATE_HASH = 'pod-template-hash';
 
-/** A pod without a controller is a workload of its own. */
+/** Returns the pod's workload. A pod without a controller counts as a separate workload. */
 export function workloadOf({ metadata }: { readonly metadata: Meta }): Workload {
   const owner = controllerOf({ metadata });
   const namespace = metadata.namespace ?? '';
@@ -36,7 +36,7 @@ export function workloadOf({ metadata }: { readonly metadata: Meta }): Workload 
   return make(owner.kind, owner.name);
 }
 
-/** All workloads with the number of their pods, largest first. Pods that are being deleted do not count. */
+/** Returns the workloads and their pod counts, largest first. Terminating pods are not counted. */
 export function countWorkloads(pods: readonly PodLike[]): WorkloadCount[] {
   const counts = new Map<string, WorkloadCount>();
   for (const pod of pods) {
@@ -54,7 +54,7 @@ export function countWorkloads(pods: readonly PodLike[]): WorkloadCount[] {
   return [...counts.values()].sort((a, b) => b.podCount - a.podCount || a.key.localeCompare(b.key));
 }
 
-/** Whether the labels match a Service's selector. An empty selector matches nothing. */
+/** Reports whether the labels match a Service's selector. An empty selector matches nothing. */
 export function selects(
   selector: Readonly<Record<string, string>> | null | undefined,
   labels: Readonly<Record<string, string>> | undefined,

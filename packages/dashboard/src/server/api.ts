@@ -8,7 +8,7 @@ export interface ApiRequest {
   readonly path: string;
   readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>;
   readonly body?: Uint8Array | undefined;
-  /** Default: the dashboard's own identity. */
+  /** The bearer token to send. Defaults to the dashboard's identity. */
   readonly token?: string | undefined;
   readonly signal?: AbortSignal | undefined;
 }
@@ -23,10 +23,10 @@ export interface ApiOptions {
 }
 
 const SOCKETS_MAX = 64;
-/** The timeout for the response headers. It also suits watches and followed logs, whose headers arrive at once. */
+/** The timeout for receiving the response headers. It also works for watches and followed logs, whose headers arrive immediately. */
 const ANSWER_MS = 15_000;
 
-/** Sends requests to the API servers, trying one after the other until one answers. */
+/** Sends requests to the API servers, trying each in turn until one responds. */
 export class Api {
   readonly #options: ApiOptions;
   #agents: readonly [own: Agent, anonymous: Agent] | undefined;
@@ -36,7 +36,7 @@ export class Api {
     this.#options = options;
   }
 
-  /** The options of a WebSocket to the current API server. */
+  /** Returns the options for opening a WebSocket to the current API server. */
   socketOptions(token: string | undefined) {
     const { ca, cert, key, serverName } = this.#options;
     const identity = token === undefined ? { cert, key } : { headers: { authorization: `Bearer ${token}` } };
@@ -67,7 +67,9 @@ export class Api {
     return this.#sendOnce(asked, this.#options.servers[index]);
   }
 
-  /** Requests with a user's token use connections without the dashboard's client certificate. */
+  /**
+   * Returns the HTTPS agent for a request. The agent for requests with a user's token does not present the dashboard's client certificate.
+   */
   #agentFor(token: string | undefined): Agent {
     if (this.#agents === undefined) {
       const { Agent } = https();

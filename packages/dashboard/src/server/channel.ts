@@ -89,7 +89,7 @@ export function serveChannel(socket: WebSocket, api: Api, visitor: Visitor, tuto
     );
   }
 
-  /** A GET request with an endless response: a watch or a followed log. */
+  /** Streams the response to a long-running GET request: a watch or a followed log. */
   function read(id: number, path: string, accept = 'application/json, */*'): OpenStream {
     const stop = new AbortController();
     void (async () => {
@@ -116,7 +116,7 @@ export function serveChannel(socket: WebSocket, api: Api, visitor: Visitor, tuto
     return { end: () => stop.abort() };
   }
 
-  /** A command in a container, with or without a terminal. */
+  /** Runs a command in a container, with or without a terminal. */
   function exec(id: number, path: string): OpenStream {
     const decoders = new Map<number, StringDecoder>();
     let client: ChannelClient | undefined;
@@ -167,13 +167,13 @@ async function failure(answer: IncomingMessage): Promise<string> {
   return sentenceOf(text) || `the API server returned ${answer.statusCode}`;
 }
 
-/** The message of a failed `Status`; empty for a successful one. */
+/** Returns the message of a failure `Status`, or '' for a success. */
 function sentenceOf(text: string): string {
   try {
     const status = JSON.parse(text) as { status?: string; message?: string };
     return status.status === 'Success' ? '' : (status.message ?? '');
   } catch {
-    // Kubelets and proxies answer in plain text.
+    // Not JSON: kubelets and proxies return errors as plain text.
     return text.slice(0, ERROR_CHARACTERS_MAX);
   }
 }

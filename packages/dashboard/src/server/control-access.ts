@@ -12,8 +12,8 @@ export type ControlAccess =
   | { readonly type: 'refused'; readonly code: 401 | 403; readonly message: string };
 
 /**
- * Authorizes a user's token for the control service, which itself only sees the dashboard's identity.
- * DASH-4: the control service shows a user only what that user may list, and only lets administrators perform actions.
+ * Checks whether a user's token may access the control service, which only sees the dashboard's identity. DASH-4: users see only what they
+ * may list, and only administrators can perform actions.
  */
 export async function controlAccess(
   api: Api,
@@ -33,7 +33,7 @@ export async function controlAccess(
       : "only a cluster administrator can control the lab's members";
     return { type: 'refused', code: 403, message };
   }
-  // Raft log entries name objects of every kind, including Secrets.
+  // Raft log entries reference objects of every kind, including Secrets, so reading them requires permission to list everything.
   const isWhole = !isLog || (await review(api, token, { verb: 'list', ...EVERYTHING })) === 'allowed';
   return { type: isWhole ? 'whole' : 'without-entries' };
 }

@@ -6,7 +6,7 @@ import type { Api } from './api.ts';
 /** Prefix of the UI's requests to the Kubernetes API. */
 export const API_PREFIX = '/k8s';
 
-/** The same limit as the API server's own. */
+/** Matches the API server's request body limit. */
 const BODY_BYTES_MAX = 3 * 1024 * 1024;
 
 const PASSED_ON = ['accept', 'content-type', 'if-none-match'] as const;

@@ -8,7 +8,7 @@ const PACKAGE = resolve(import.meta.dirname, '../..');
 const PAGE = join(PACKAGE, 'page');
 const BUILD_TIMEOUT_MS = 180_000;
 const ERROR_CHARACTERS_MAX = 4000;
-/** A file beside the built UI with the hash of the sources that it was built from. */
+/** The file, next to the built UI, that stores the hash of the sources used for the build. */
 export const STAMP_FILE = 'sources.sha256';
 
 export type BuildState = 'built' | 'building' | { readonly error: string };
@@ -28,7 +28,7 @@ export class PageBuild {
     if (this.#isChecked) return 'built';
     if (this.#error !== undefined) {
       const error = this.#error;
-      // The next request tries again, because the sources may be corrected by then.
+      // Clear the error so that the next request retries the build, because the sources may be fixed by then.
       this.#error = undefined;
       return { error };
     }
@@ -59,7 +59,7 @@ export class PageBuild {
   }
 }
 
-/** The bundler runs in a process of its own, so that its memory is freed afterwards. */
+/** Runs the bundler in a child process, so that its memory is freed after the build. */
 function build(): Promise<void> {
   return new Promise((done, reject) => {
     const words = ['--disable-warning=ExperimentalWarning', join(PAGE, 'build.ts')];
@@ -87,7 +87,7 @@ function hasBuilder(): boolean {
   }
 }
 
-/** A hash of everything that the UI is built from. */
+/** Returns a hash of all the UI's source files. */
 export function sourcesHash(): string {
   const hash = createHash('sha256');
   for (const folder of ['page', 'src/core', '../inspect/src/core', '../ui-common/src/core']) {

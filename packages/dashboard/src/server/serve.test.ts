@@ -137,7 +137,7 @@ suite('the dashboard server', () => {
     assert.equal((await give('x'.repeat(5000))).status, 400);
   });
 
-  test('DASH-4 a token sees components and etcd keys only if it may list them', async () => {
+  test('DASH-4 components and etcd keys are shown only if the token has permission to list them', async () => {
     const cases = [
       ['nonsense', [401, 401, 401, 401], undefined],
       ['nobody', [403, 403, 403, 403], undefined],

@@ -28,7 +28,7 @@ export interface ServeDeps {
   readonly api: Api;
   readonly control: Control | undefined;
   readonly site: Site;
-  /** The port of this machine on which Ingresses are served. */
+  /** The host port on which Ingresses are served. */
   readonly webPort?: string | undefined;
   readonly clock: Clock;
   readonly log: Logger;
@@ -83,7 +83,7 @@ export function createDashboardServer(deps: ServeDeps): Server {
     enter(request, response, key);
   }
 
-  /** Exchanges the key in the address for a cookie, and redirects, so that the key does not stay in the address bar. */
+  /** Exchanges the key in the URL for a cookie, then redirects to remove the key from the address bar. */
   function enter(request: IncomingMessage, response: ServerResponse, key: string): void {
     const verdict = checkKey(secret, key, clock.now());
     if (verdict === 'valid') {
@@ -177,7 +177,7 @@ export function createDashboardServer(deps: ServeDeps): Server {
   async function upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {
     if (request.url === TUTOR_PATH) return admitTutor(request, socket, head);
     const visitor = visitorOf(request);
-    // Browsers always send an Origin with a WebSocket request.
+    // Browsers always send an Origin header with a WebSocket request, so reject requests that have none.
     const isForeign = request.headers.origin === undefined || refusal(requestOrigin(request)) !== undefined;
     if (visitor === undefined || isForeign || request.url !== '/channel') {
       socket.end(
@@ -190,7 +190,7 @@ export function createDashboardServer(deps: ServeDeps): Server {
     accepting.handleUpgrade(request, socket, head, (open) => serveChannel(open, api, visitor, tutor));
   }
 
-  /** The tutor sends its key in a header, which web pages cannot set on a WebSocket. */
+  /** Accepts the tutor's WebSocket if its key is valid. The key is sent in a header, which web pages cannot set on a WebSocket. */
   async function admitTutor(request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {
     if (checkKey(secret, String(request.headers[TUTOR_KEY_HEADER]), clock.now()) !== 'valid') {
       socket.end('HTTP/1.1 401 Unauthorized\r\nConnection: close\r\n\r\n');
@@ -214,7 +214,7 @@ function sendJson(response: ServerResponse, body: object): void {
   response.writeHead(200, { 'content-type': 'application/json', 'cache-control': 'no-store' }).end(text);
 }
 
-/** Cookies are shared across ports, so each lab's dashboard on this machine uses its own cookie name. */
+/** Returns a cookie name that includes the port. Browsers share cookies across ports, so each lab's dashboard needs a different name. */
 function cookieName({ headers }: IncomingMessage): string {
   return `kubelab-${/:(\d+)$/.exec(headers.host ?? '')?.[1] ?? '80'}`;
 }

@@ -14,7 +14,10 @@ const TYPES: Readonly<Record<string, string>> = {
 
 const NONCE_MARK = '__NONCE__';
 
-/** Allows scripts, styles, fonts and images from the dashboard only. The `nonce` is for the styles that the terminal library adds. */
+/**
+ * Returns a Content-Security-Policy that only allows the dashboard's scripts, styles, fonts and images. `nonce` allows the styles that the
+ * terminal library adds.
+ */
 function contentPolicy(nonce: string): string {
   return [
     "default-src 'none'",
@@ -91,7 +94,7 @@ export class Site {
       .end(text.replaceAll(NONCE_MARK, nonce));
   }
 
-  /** The names of assets contain a hash of their content, so browsers may cache them for ever. */
+  /** Serves a static asset. Asset names contain a content hash, so browsers may cache assets indefinitely. */
   async #asset(file: string, response: ServerResponse): Promise<void> {
     const path = join(this.#build.folder, file);
     const found = await stat(path).catch(() => undefined);

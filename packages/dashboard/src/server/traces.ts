@@ -77,7 +77,7 @@ async function readRing(
   }
 }
 
-/** Asks the etcd member with the highest applied index. */
+/** Fetches the Raft entry of each revision from the running etcd member with the highest applied index. */
 async function raftEntries(
   control: Control,
   since: number,

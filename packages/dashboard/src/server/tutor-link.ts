@@ -7,13 +7,16 @@ export const NO_TUTOR = 'No lesson is running in this lab.';
 export interface TutorHandlers {
   onData(text: string): void;
   onEnd(why: string): void;
-  /** Whether the browser must catch up before it gets more data. */
+  /** Reports whether the browser has fallen behind and must catch up before more data is sent. */
   isBehind(): boolean;
 }
 
 const CATCH_UP_MS = 50;
 
-/** Relays lesson streams between browsers and the tutor, which `kubelab learn` runs on the user's machine and which connects here. */
+/**
+ * Relays lesson streams between browsers and the tutor. `kubelab learn` runs the tutor on the user's machine, and the tutor connects to the
+ * dashboard.
+ */
 export class TutorLink {
   #socket: WebSocket | undefined;
   readonly #streams = new Map<number, TutorHandlers>();

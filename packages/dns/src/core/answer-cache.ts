@@ -25,7 +25,7 @@ interface TtlField {
 export class AnswerCache {
   readonly #answers = new Map<string, Kept>();
 
-  /** The cached answer, with the ID and letter case of the new query and the remaining TTL. */
+  /** Returns the cached answer, with the new query's ID and letter case and with the remaining TTL. */
   get(key: string, query: Uint8Array, nowMs: number): Uint8Array | undefined {
     const kept = this.#answers.get(key);
     if (kept === undefined) return undefined;
@@ -57,7 +57,9 @@ export class AnswerCache {
   }
 }
 
-/** A copy of the answer with this query's ID and question, because resolvers compare both case-sensitively. */
+/**
+ * Returns a copy of the answer with the query's ID and question, because resolvers require both to match exactly, including letter case.
+ */
 export function answerFor(query: Uint8Array, answer: Uint8Array): Uint8Array {
   const copy = Uint8Array.from(answer);
   copy.set(query.subarray(0, 2));
@@ -66,7 +68,7 @@ export function answerFor(query: Uint8Array, answer: Uint8Array): Uint8Array {
   return copy;
 }
 
-/** The offsets of the records' TTL fields, and the shortest TTL; undefined if the answer must not be cached. */
+/** Returns the offsets of the records' TTL fields and the shortest TTL, or undefined if the answer must not be cached. */
 function readTtls(
   message: Uint8Array,
 ): { readonly ttls: readonly TtlField[]; readonly seconds: number } | undefined {
@@ -103,11 +105,11 @@ function readTtls(
     }
     offset = end;
   }
-  // A negative answer without an SOA record has no TTL.
+  // A negative answer without an SOA record has no TTL, so it is not cached.
   return answerCount === 0 && !hasSoa ? undefined : { ttls, seconds };
 }
 
-/** The offset after a name; undefined if the message ends within it. */
+/** Returns the offset just past the name, or undefined if the name is truncated. */
 function skipName(message: Uint8Array, start: number): number | undefined {
   for (let offset = start; offset < message.length; ) {
     const length = message[offset] ?? 0;

@@ -1,14 +1,14 @@
-/** The parts of a Corefile that change how names outside the cluster are answered: `hosts`, `forward` and `cache`. Pure. */
+/** A pure parser for the Corefile plugins that affect how external names are resolved: `hosts`, `forward` and `cache`. */
 import { parseIp } from '@kubelab/component-base/ip';
 
 export interface NamesConfig {
-  /** The addresses that `hosts` gives, by lower-case name. */
+  /** The addresses from the `hosts` plugin, keyed by lowercase name. */
   readonly hosts: ReadonlyMap<string, readonly string[]>;
   /** Domains with their own servers, the most specific first. `.` stands for all other names. */
   readonly forwards: readonly Forward[];
   /** The maximum time for which an answer is cached; 0 disables the cache. */
   readonly cacheSeconds: number;
-  /** Settings of the file that this server does not support, one sentence each. */
+  /** One message for each Corefile setting that this server does not support. */
   readonly notices: readonly string[];
 }
 
@@ -27,7 +27,7 @@ export const NO_COREFILE: NamesConfig = {
   notices: [],
 };
 
-/** Plugins whose function is always enabled here, or that only concern CoreDNS' own process. */
+/** Plugins that this server ignores, because their behavior is built in or only concerns the CoreDNS process. */
 const IMPLIED = new Set('errors health ready kubernetes prometheus loop reload loadbalance'.split(' '));
 /** The options in kubeadm's Corefile. They are accepted, so that only a user's edits are reported. */
 const USUAL_OPTIONS =
@@ -39,7 +39,7 @@ interface Line {
   readonly block: readonly Line[];
 }
 
-/** If `clusterDomain` is given, the notices also report settings that conflict with the server's built-in behaviour. */
+/** Parses a Corefile. If `clusterDomain` is set, the notices also report settings that conflict with the server's built-in behaviour. */
 export function parseCorefile(text: string, clusterDomain?: string): NamesConfig {
   const hosts = new Map<string, string[]>();
   const forwards = new Map<string, readonly string[]>();
@@ -119,7 +119,7 @@ function addHost(hosts: Map<string, string[]>, [address = '', ...names]: readonl
   }
 }
 
-/** `example.org:53` → `example.org`; `.:53` → `.`. */
+/** Returns the domain of a Corefile zone: `example.org` for `example.org:53`, and `.` for `.:53`. */
 function domainOf(zone: string): string {
   const name = zone
     .toLowerCase()
@@ -141,7 +141,7 @@ function labelCount(domain: string): number {
   return domain === '.' ? 0 : domain.split('.').length;
 }
 
-/** The servers for a name; undefined for the host's DNS servers. */
+/** Returns the servers to forward a name to, or undefined if the host's DNS servers should be used. */
 export function serversFor({ forwards }: NamesConfig, name: string): readonly string[] | undefined {
   const lower = name.toLowerCase().replace(/\.$/, '');
   const found = forwards.find(

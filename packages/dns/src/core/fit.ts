@@ -7,8 +7,8 @@ const UDP_BYTES = 512;
 const EDNS_BYTES = 1232;
 
 /**
- * Encodes an answer. If it does not fit into a datagram, its additional records are left out, then its last answers. The "truncated" flag
- * makes resolvers repeat the query over TCP. Resolvers without TCP support (musl before 1.2.4) still get the addresses that fit.
+ * Encodes a response. If it does not fit into a datagram, drops the additional records, and then trailing answers. The TC (truncated) flag
+ * makes resolvers retry over TCP. Resolvers without TCP support (musl before 1.2.4) still receive the addresses that fit.
  */
 export function encodeAnswer(packet: Packet, query: Packet, transport: 'udp' | 'tcp'): Uint8Array {
   const edns = query.additionals?.find(({ type }) => type === 'OPT');
@@ -37,7 +37,7 @@ export function encodeAnswer(packet: Packet, query: Packet, transport: 'udp' | '
   return encodeFirst(fits);
 }
 
-/** A query with EDNS is answered with EDNS (RFC 6891 §6.1.1). */
+/** Adds an OPT record, because the response to an EDNS query must also use EDNS (RFC 6891 §6.1.1). */
 function withEdns(packet: Packet): Packet {
   const own: OptAnswer = {
     type: 'OPT',

@@ -17,11 +17,11 @@ const SERVFAIL = 2;
 const OPCODE = 0x7800;
 
 export interface RespondOptions extends ZoneOptions {
-  /** The cluster's name for an address, if it has one. */
+  /** Returns the cluster DNS name for an IP address, if there is one. */
   reverse(address: string): string | undefined;
 }
 
-/** The answer of this server, or undefined if the query is for the upstream servers. */
+/** Returns this server's response, or undefined if the query must be forwarded upstream. */
 export function respond(view: ClusterView, options: RespondOptions, query: Packet): Packet | undefined {
   const question = query.questions?.[0];
   if (question === undefined || ((query.flags ?? 0) & OPCODE) !== 0) return reply(query, NOTIMP);
@@ -47,7 +47,10 @@ export function respond(view: ClusterView, options: RespondOptions, query: Packe
   }
 }
 
-/** Answers from the Corefile's `hosts`, which takes precedence over all other sources; undefined if it does not have the name. */
+/**
+ * Answers a query from the Corefile's `hosts` entries, which take precedence over all other sources. Returns undefined if the name is not
+ * listed.
+ */
 export function answerFromHosts(
   hosts: (name: string) => readonly string[] | undefined,
   query: Packet,
@@ -58,15 +61,15 @@ export function answerFromHosts(
   return reply(query, 0, addressRecords(addresses, question.name, question.type, HOSTS_TTL));
 }
 
-/** The default of CoreDNS for `hosts`. */
+/** CoreDNS's default TTL for the `hosts` plugin. */
 const HOSTS_TTL = 3600;
 
-/** The answer when no upstream server replied. */
+/** Builds the SERVFAIL response that is sent when no upstream server replied. */
 export function serverFailure(query: Packet): Packet {
   return reply(query, SERVFAIL);
 }
 
-/** The answer to a message that cannot be parsed: its own header with the error code (RFC 1035 §4.1.1). */
+/** Builds the FORMERR response to an unparsable message from that message's header (RFC 1035 §4.1.1). */
 export function formatError(message: Uint8Array): Uint8Array {
   const header = Uint8Array.from(message.subarray(0, 12));
   header[2] = 0x80 | ((header[2] ?? 0) & 0x79);
@@ -85,7 +88,7 @@ function reply(query: Packet, code: number, answers: readonly DnsRecord[] = []):
   };
 }
 
-/** The SOA record, which limits how long a negative answer may be cached. It has the same TTL as other answers. */
+/** Builds the SOA record, which limits how long a negative answer may be cached. It has the same TTL as other answers. */
 function startOfAuthority({ domain, ttl }: ZoneOptions): NonNullable<Packet['authorities']>[number] {
   return {
     type: 'SOA',

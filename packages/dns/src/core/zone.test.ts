@@ -158,7 +158,7 @@ suite('cluster zone', () => {
   });
 });
 
-test('a headless Service is answered if its EndpointSlice has null for its ports or endpoints', () => {
+test('a headless Service lookup tolerates an EndpointSlice with null ports or endpoints', () => {
   const answer = (nulls: object) => {
     const slices = () => [{ ...slice, ...nulls }];
     const zone = { domain: 'cluster.local', ttl: 5 };

@@ -92,7 +92,7 @@ function answerService(question: Question, labels: readonly string[]): ZoneAnswe
     const [portName, protocol] = rest.map((label) => label.slice(1));
     return answerPorts(context, (port) => port.portName === portName && port.protocol === protocol);
   }
-  // One endpoint, by its host name or by its address with dashes: `web-0.web.default.svc…`.
+  // Look up a single endpoint by its hostname or dashed address: `web-0.web.default.svc…`.
   const named = rest.length === 1 ? endpointsOf(context).filter(({ label }) => label === rest[0]) : [];
   return answerEndpoints(context, named);
 }
@@ -115,7 +115,7 @@ function answerAddresses(context: ServiceContext): ZoneAnswer {
   return records(addressRecords(clusterAddresses(service), name, type, ttl));
 }
 
-/** The records for the addresses of the queried family: IPv4 for `A`, IPv6 for `AAAA`. */
+/** Returns records for the addresses in the queried family: IPv4 for `A`, IPv6 for `AAAA`. */
 export function addressRecords(
   addresses: readonly string[],
   name: string,
@@ -136,7 +136,10 @@ function clusterAddresses({ spec }: DeepReadonly<Service>): readonly string[] {
   return spec.clusterIPs ?? (spec.clusterIP === undefined ? [] : [spec.clusterIP]);
 }
 
-/** SRV records of all ports, for the Service's own name. Some programs find their peers this way. */
+/**
+ * Returns SRV records for a Service's ports. A query for the bare Service name returns all ports; some programs discover their peers this
+ * way.
+ */
 function answerPorts(
   context: ServiceContext,
   isAsked: (port: NamedPort) => boolean = () => true,
@@ -178,13 +181,13 @@ function answerPorts(
   );
 }
 
-/** A name without a ready endpoint does not exist. */
+/** Returns the endpoints' address records, or NXDOMAIN if there are no ready endpoints. */
 function answerEndpoints({ name, type, ttl }: Question, endpoints: readonly NamedEndpoint[]): ZoneAnswer {
   const addresses = [...new Set(endpoints.map(({ address }) => address))];
   return addresses.length === 0 ? UNKNOWN : records(addressRecords(addresses, name, type, ttl));
 }
 
-/** `10-244-1-3.default.pod…` resolves to that address, as with CoreDNS' option `pods insecure`. */
+/** Resolves a name such as `10-244-1-3.default.pod…` to the address that it contains, like CoreDNS's `pods insecure` option. */
 function answerPod({ view, ttl, name, type }: Question, labels: readonly string[]): ZoneAnswer {
   const [dashed = '', namespace = ''] = labels;
   const isIPv4 = /^\d{1,3}(-\d{1,3}){3}$/.test(dashed);
@@ -231,7 +234,7 @@ function endpointsOf({ view, service }: ServiceContext): NamedEndpoint[] {
   });
 }
 
-/** An address as one label of a name: `10.244.0.5` → `10-244-0-5`. */
+/** Converts an IP address to a DNS label: `10.244.0.5` becomes `10-244-0-5`. */
 export function dashedAddress(address: string): string {
   return address.replaceAll(/[.:]/g, '-');
 }

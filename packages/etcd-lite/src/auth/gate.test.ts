@@ -116,7 +116,7 @@ describe('identifying the caller', () => {
     assert.equal(await world.gate.identify(call({})), undefined);
   });
 
-  test('AUTH-4 requires no user while auth is off, and turning auth off invalidates all tokens', async () => {
+  test('AUTH-4 disabling auth invalidates all tokens and allows anonymous calls', async () => {
     world.log({ disable: {} });
     assert.equal(await world.gate.identify(call({ token: 'abc.1' })), undefined);
     await assert.rejects(world.gate.authenticate({ name: 'u', password: 'u' }), /is not enabled/);
@@ -136,7 +136,7 @@ describe('identifying the caller', () => {
     await assert.rejects(world.gate.identify(call({ token: third })), /invalid auth token/);
   });
 
-  test('waits for the log entry of a token that another member issued', async () => {
+  test("waits to apply a token's log entry if another member issued the token", async () => {
     const index = world.applied + 1;
     world.behind.push(() => world.log({ authenticate: { name: 'u', tokenPrefix: 'elsewhere' } }));
     const who = await world.gate.identify(call({ token: `elsewhere.${index}` }));

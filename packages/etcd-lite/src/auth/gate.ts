@@ -12,11 +12,11 @@ import type { TokenProvider } from './token-provider.ts';
 export interface AuthOptions {
   readonly tokens: TokenProvider;
   readonly passwords: Passwords;
-  /** etcd's `--client-cert-auth`: the common name of a verified client certificate is the user. */
+  /** etcd's `--client-cert-auth`: use the common name of a verified client certificate as the user name. */
   readonly trustsCertificates: boolean;
 }
 
-/** The metadata and certificate by which a call identifies its user. */
+/** The request metadata and client certificate that identify the caller. */
 export interface Credentials {
   header(name: string): string | undefined;
   readonly clientCommonName?: string | undefined;
@@ -48,7 +48,7 @@ export class AuthGate {
     this.#options = options;
   }
 
-  /** While auth is off, requests need no user. */
+  /** Reports whether auth is enabled. If it is not, requests need no credentials. */
   get isEnabled(): boolean {
     return this.store.enabled;
   }
@@ -60,8 +60,8 @@ export class AuthGate {
   }
 
   /**
-   * Returns the user of a call: the owner of the token in `token` or `authorization`, else the certificate's user.
-   * Undefined if the call has neither. Throws if the token is not valid.
+   * Identifies the caller by the `token` or `authorization` header, or else by the client certificate. Returns undefined if the call has
+   * neither. Throws if the token is invalid.
    */
   async identify(call: Credentials | undefined): Promise<AuthInfo | undefined> {
     if (!this.isEnabled || call === undefined) return undefined;
@@ -88,7 +88,7 @@ export class AuthGate {
     if (this.isEnabled) checkRoot(this.store, await this.who(call));
   }
 
-  /** Proposes a request as the user of the call. */
+  /** Proposes a request on behalf of the caller. */
   propose(body: RequestBody, call: Credentials | undefined): Promise<Init<object>> {
     return this.isEnabled ? this.#proposeAs(body, call) : this.#member.propose(body);
   }
@@ -109,12 +109,12 @@ export class AuthGate {
     }
   }
 
-  /** The user that the member's own proposals run as while auth is enabled. */
+  /** Returns the root identity for the member's internal proposals, or null if auth is disabled. */
   asRoot(): AuthInfo | null {
     return this.isEnabled ? { username: ROOT, authRevision: this.store.revision } : null;
   }
 
-  /** Returns a token for a name and a password. */
+  /** Verifies a user name and password, and returns a token. */
   async authenticate({ name, password }: AuthenticateRequest): Promise<Init<{ token: string }>> {
     const { tokens, passwords } = this.#options;
     await this.#member.linearize();
@@ -138,7 +138,7 @@ export class AuthGate {
 
   // ---- called by the member ----
 
-  /** An entry about users or roles was applied. */
+  /** Updates the stored tokens after an auth log entry has been applied. */
   changed(change: InternalRequest['auth'], applied: Applied): void {
     if (change === null || applied.error !== undefined) return;
     const { tokens } = this.#options;
@@ -153,7 +153,7 @@ export class AuthGate {
     if (change.disable !== null) tokens.forgetAll?.();
   }
 
-  /** Called after the state was replaced by a snapshot, when it is unknown which passwords have changed. */
+  /** Invalidates all stored tokens after a snapshot has replaced the state, because any password may have changed. */
   restored(): void {
     this.#options.tokens.forgetAll?.();
   }

@@ -8,15 +8,15 @@ export interface JwtOptions {
   readonly clock: Clock;
   /** `RS256`, `ES256`, `EdDSA`, `HS256`, … */
   readonly algorithm: string;
-  /** Undefined if this member can verify tokens but issues none. */
+  /** The signing key. If undefined, this member can verify tokens but cannot issue them. */
   readonly signKey: KeyObject | undefined;
   readonly verifyKey: KeyObject;
   readonly ttlMs: number;
 }
 
 /**
- * Signed tokens, which contain the name, the auth revision and the expiry time, so that no member has to store them. A token of an older
- * auth revision is rejected (`revision of auth store is old`), and the client has to log in again.
+ * Issues signed JWTs that contain the user name, auth revision and expiry time, so that members do not have to store tokens. A token from
+ * an older auth revision is rejected (`revision of auth store is old`), and the client must log in again.
  */
 export class JwtTokens implements TokenProvider {
   readonly #options: JwtOptions;
@@ -53,7 +53,7 @@ export class JwtTokens implements TokenProvider {
       if (typeof username !== 'string' || typeof revision !== 'number') return undefined;
       return Number.isSafeInteger(revision) ? { username, authRevision: revision } : undefined;
     } catch (error) {
-      // Whatever the error is, this cluster did not issue the token.
+      // Treat any JOSE error as an invalid token.
       if (error instanceof errors.JOSEError) return undefined;
       throw error;
     }

@@ -6,20 +6,20 @@ import type { PasswordAnswer, PasswordJob } from './password-worker.ts';
 
 export interface Passwords {
   hash(password: string): Promise<string>;
-  /** Whether the hash was made from this password. */
+  /** Reports whether the password matches the hash. */
   matches(password: string, hash: Uint8Array): Promise<boolean>;
   stop(): void;
 }
 
 export interface BcryptOptions {
   readonly clock: Clock;
-  /** etcd's `--bcrypt-cost`: each step doubles the work. */
+  /** etcd's `--bcrypt-cost`. Each increment doubles the hashing time. */
   readonly cost: number;
 }
 
-/** bcrypt's own limit: it ignores all further bytes. */
+/** The maximum password length. bcrypt ignores any bytes beyond it. */
 const PASSWORD_BYTES_MAX = 72;
-/** Any client may send passwords, so the queue is limited. */
+/** The maximum length of the hashing queue. A limit is needed, because any client can send passwords. */
 const WAITING_MAX = 256;
 /** The thread uses several megabytes, so it is stopped after being idle for this long. */
 const IDLE_MS = 10_000;

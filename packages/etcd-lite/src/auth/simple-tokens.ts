@@ -23,7 +23,7 @@ export interface SimpleTokensOptions {
  */
 export class SimpleTokens implements TokenProvider {
   readonly #options: SimpleTokensOptions;
-  /** In the order in which they expire. */
+  /** The stored tokens, in order of expiry. */
   readonly #tokens = new Map<string, Token>();
 
   constructor(options: SimpleTokensOptions) {

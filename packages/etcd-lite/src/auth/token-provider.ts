@@ -5,7 +5,7 @@ import type { AuthInfo } from '../wire.ts';
  * Issues tokens after the password was checked, and identifies users by them in later calls: etcd's `TokenProvider` (server/auth/store.go).
  */
 export interface TokenProvider {
-  /** A token's prefix, to which the index of its log entry is appended. Empty if tokens do not depend on the log. */
+  /** Returns a new token prefix, to which the log entry's index is later appended. Returns '' if tokens do not depend on the log. */
   newPrefix(): string;
   /** Returns the token for a user whose password was correct. `assigned` is the token's prefix followed by the index of its log entry. */
   issue(username: string, authRevision: number, assigned: string): Promise<string>;
@@ -14,7 +14,7 @@ export interface TokenProvider {
   // The remaining methods are only for tokens that members store.
   /** Returns the index of the log entry that issued the token, or undefined if there is none. */
   entryOf?(token: string): number | undefined;
-  /** Notes that the log assigned the token to the user. */
+  /** Records that a log entry assigned the token to the user. */
   assigned?(token: string, username: string): void;
   /** Called when the user was deleted or the password changed. */
   forgetUser?(username: string): void;

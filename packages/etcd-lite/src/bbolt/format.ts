@@ -5,7 +5,7 @@
  */
 export const MAGIC = 0xed0cdaed;
 export const VERSION = 2;
-/** The page size on x86 and arm. A file may have another one, which its meta pages state. */
+/** The page size on x86 and ARM. A file may use a different page size, which is recorded in its meta pages. */
 export const PAGE_BYTES = 4096;
 
 /** id u64, type u16, number of elements u16, number of overflow pages u32. */
@@ -23,7 +23,7 @@ export interface PageHeader {
   readonly id: number;
   readonly type: number;
   readonly count: number;
-  /** Number of further pages that belong to this one. */
+  /** The number of overflow pages that follow this page. */
   readonly overflow: number;
 }
 
@@ -58,7 +58,7 @@ export interface Meta {
 export const META_BYTES = PAGE_HEADER_BYTES + 64;
 const CHECKSUM_AT = PAGE_HEADER_BYTES + 56;
 
-/** `page` must be filled with zeroes. */
+/** Encodes a meta page into `page`, which must be zero-filled. */
 export function writeMeta(page: Buffer, id: number, meta: Meta): void {
   writePageHeader(page, { id, type: PAGE_TYPES.meta, count: 0, overflow: 0 });
   let at = page.writeUInt32LE(MAGIC, PAGE_HEADER_BYTES);
@@ -74,7 +74,7 @@ export function writeMeta(page: Buffer, id: number, meta: Meta): void {
   page.writeBigUInt64LE(fnv64a(page.subarray(PAGE_HEADER_BYTES, CHECKSUM_AT)), at);
 }
 
-/** Decodes the meta page at the start of `page`, or returns what is wrong with it. */
+/** Decodes the meta page at the start of `page`, or returns an error message if it is invalid. */
 export function decodeMeta(page: Buffer): Meta | string {
   if (page.length < META_BYTES) return 'the file is too short for a meta page';
   const at = PAGE_HEADER_BYTES;

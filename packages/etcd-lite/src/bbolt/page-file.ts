@@ -10,7 +10,7 @@ import {
   readPageHeader,
 } from './format.ts';
 
-/** A bbolt file is damaged. */
+/** Thrown when a bbolt file is corrupt. */
 export class DatabaseDamagedError extends Error {
   constructor(path: string, at: { readonly page: number; readonly offset: number }, why: string) {
     super(
@@ -64,7 +64,7 @@ export class PageFile {
     this.meta = meta;
   }
 
-  /** `size` is the length of the database within the file. Throws `DatabaseDamagedError`. */
+  /** Opens a bbolt file. `size` is the length of the database within the file. Throws `DatabaseDamagedError` if the file is corrupt. */
   static async open(file: DiskFile, path: string, size: number): Promise<PageFile> {
     const meta = await newestMeta(file, path);
     const { pageBytes, pageCount, root } = meta;
@@ -129,8 +129,8 @@ export class PageFile {
 }
 
 /**
- * Returns the newer valid one of the two meta pages. The offset of the second one depends on the page size, which is only stored in the
- * meta pages. If the first one is damaged, all possible page sizes are tried.
+ * Returns the newest valid meta page. The second meta page's offset depends on the page size, which is stored only in the meta pages, so
+ * all possible page sizes are tried if the first meta page is corrupt.
  */
 async function newestMeta(file: DiskFile, path: string): Promise<Meta> {
   const first = decodeMeta(asBuffer(await file.read(0, META_BYTES)));

@@ -11,7 +11,7 @@ import { DatabaseDamagedError, PageFile } from './page-file.ts';
 
 export { DatabaseDamagedError };
 
-/** A view into the file's pages; copy it to keep it. */
+/** A key and value that point into the file's page buffers. Callers must copy them to retain them. */
 export interface DatabaseEntry {
   readonly key: Buffer;
   readonly value: Buffer;
@@ -38,7 +38,7 @@ type BucketRoot = { readonly page: number; readonly inline?: Buffer };
 /** A branch has at least two children, so a deeper tree would need more pages than a file can have. */
 const DEPTH_MAX = 48;
 
-/** The keys that the parent page allows here: `from <= key < to`. */
+/** The key range that the parent page allows for a child page: `from <= key < to`. */
 interface Bounds {
   readonly from?: Buffer | undefined;
   readonly to?: Buffer | undefined;
@@ -59,7 +59,7 @@ export class DatabaseReader {
     this.#buckets = buckets;
   }
 
-  /** `size` is the length of the database within the file; default: the whole file. */
+  /** Opens a database. `size` is its length within the file, and defaults to the file size. */
   static async open(file: DiskFile, path: string, size?: number): Promise<DatabaseReader> {
     const pages = await PageFile.open(file, path, size ?? (await file.size()));
     const buckets = new Map<string, BucketRoot>();
@@ -71,7 +71,7 @@ export class DatabaseReader {
     return new DatabaseReader(pages, buckets);
   }
 
-  /** The size of a page, and of all pages in use. */
+  /** The page size in bytes. */
   get pageBytes(): number {
     return this.#pages.meta.pageBytes;
   }
@@ -82,12 +82,12 @@ export class DatabaseReader {
     return [...this.#buckets.keys()];
   }
 
-  /** The error for invalid content whose location in the file is unknown. */
+  /** Creates an error for invalid content whose location in the file is unknown. */
   damaged(why: string): DatabaseDamagedError {
     return this.#pages.damaged(this.#pages.meta.root, 0, why);
   }
 
-  /** The entries of a bucket in the order of keys; none if there is no such bucket. */
+  /** Yields a bucket's entries in key order, one leaf page at a time. Yields nothing if the bucket does not exist. */
   async *leaves(bucket: string): AsyncGenerator<DatabaseLeaf> {
     const root = this.#buckets.get(bucket);
     if (root === undefined) return;
@@ -122,7 +122,7 @@ interface Walk {
   readonly seen: ReturnType<PageFile['noPages']>;
 }
 
-/** The leaves below a page, in order. */
+/** Yields the leaf pages under page `id`, in key order. */
 async function* leaves(
   pages: PageFile,
   id: number,
@@ -145,7 +145,7 @@ async function* leaves(
     });
 }
 
-/** The elements of the page in `bytes`, which is page `id` or inline on it. */
+/** Decodes the elements of the page in `bytes`, which is either page `id` or an inline bucket stored in that page. */
 function elementsOf(pages: PageFile, id: number, bytes: Buffer, { from, to }: Bounds): Element[] {
   const { type, count } = readPageHeader(bytes);
   if (PAGE_HEADER_BYTES + count * ELEMENT_BYTES > bytes.length)

@@ -49,7 +49,7 @@ export interface Plan {
 /** Number of entries between two yields. */
 const SLICE_ENTRIES = 512;
 const FREELIST_PAGE = 2;
-/** bbolt's limit: a smaller bucket is stored inline in its entry of the root bucket. */
+/** bbolt's size limit for storing a bucket inline, inside its entry in the root bucket. */
 const INLINE_BYTES_MAX = PAGE_BYTES / 4;
 /** bbolt's minimum. With fewer children, a tree of large keys would never get narrower towards the root. */
 const BRANCH_CHILDREN_MIN = 2;
@@ -105,7 +105,7 @@ export function* piecesOf(plan: Plan, pieceBytes: number): Generator<Buffer> {
 /** A unit that is written as a whole: a page with its overflow pages. */
 interface Node {
   readonly bytes: number;
-  /** The target must be filled with zeroes. */
+  /** Writes the node into `target`, which must be zero-filled. */
   readonly write: (target: Buffer) => void;
 }
 
@@ -166,7 +166,7 @@ function* planTree(source: BucketSource, firstPage: number): Generator<undefined
   return { source, levels, root: level.pages[0] ?? 0 };
 }
 
-/** Fills one node after the other. An entry that is larger than a page gets a node of several pages. */
+/** Plans one level of the tree by filling its nodes in order. An entry that is larger than a page is stored in a multi-page node. */
 function* planLevel(
   isLeaf: boolean,
   count: number,
@@ -193,7 +193,7 @@ function* planLevel(
   return { isLeaf, starts: [...starts, count], pages };
 }
 
-/** The first entry below a node; its key is the node's key. */
+/** Returns the index of the first entry under a node. That entry's key is also the node's key. */
 function firstEntry(levels: readonly Level[], depth: number, node: number): number {
   let at = node;
   for (let level = depth; level >= 0; level--) at = levels[level]?.starts[at] ?? 0;
@@ -259,7 +259,7 @@ function writeBranch({ source, levels }: Tree, depth: number, page: Buffer, span
   }
 }
 
-/** The value of a bucket's entry with the whole bucket inline; undefined if the bucket is too large for that. */
+/** Encodes a bucket as an inline value, or returns undefined if it is too large to be stored inline. */
 function inlineBucket(source: BucketSource): Buffer | undefined {
   let bytes = PAGE_HEADER_BYTES;
   for (let at = 0; at < source.count; at++) {

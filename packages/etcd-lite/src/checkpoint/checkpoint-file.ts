@@ -25,7 +25,7 @@ export type StateRecord =
   | { readonly versions: readonly KeyVersion[] }
   | (Init<Omit<CheckpointRecord, 'versions'>> & { readonly versions?: undefined });
 
-/** A checkpoint file is damaged or incomplete. */
+/** Thrown when a checkpoint file is corrupt or incomplete. */
 export class CheckpointDamagedError extends Error {
   constructor(path: string, offset: number, why: string) {
     super(`checkpoint damaged: ${path} at offset ${offset}: ${why}`);
@@ -56,10 +56,10 @@ export async function listCheckpoints(disk: Disk, folder: string): Promise<Check
     .sort((a, b) => b.index - a.index || b.term - a.term);
 }
 
-/** The number of bytes written between syncs. With more, data would pile up in the page cache and delay the log's small writes. */
+/** The number of bytes written between syncs. A larger value would let data pile up in the page cache and delay the log's small writes. */
 const SYNCED_AT_ONCE_BYTES = 4 * 1024 * 1024;
 
-/** Writes records to a temporary file; `publish` makes it the checkpoint, durably. */
+/** Writes records to a temporary file, which `publish` then durably installs as the checkpoint. */
 export class CheckpointWriter {
   readonly #disk: Disk;
   readonly #folder: string;

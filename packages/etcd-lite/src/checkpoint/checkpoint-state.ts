@@ -11,7 +11,7 @@ import type { State } from '../core/state-machine.ts';
 import type { CheckpointHeader, CheckpointRecord, WireSnapshotMetadata } from '../wire.ts';
 import type { StateRecord } from './checkpoint-file.ts';
 
-/** Number of key histories in one slice. Between two slices the member serves requests. */
+/** The number of key histories in one batch. The member serves requests between batches. */
 const SLICE_KEYS = 128;
 /** Size of one record: large enough that a restart reads few records, small enough that writing one takes less than a millisecond. */
 const RECORD_BYTES = 256 * 1024;
@@ -44,7 +44,7 @@ export function stateRecords(
     remainingTtl: remainingTtl,
   }));
   const walk = state.store.walk(SLICE_KEYS);
-  // The walk starts immediately, so that compaction keeps the versions that are still to be written.
+  // Start the iteration immediately, so that compaction retains the versions that have not been written yet.
   const first = walk.next();
   return records();
 

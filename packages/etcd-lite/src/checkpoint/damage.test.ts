@@ -8,7 +8,7 @@ import { MemoryDisk } from '../testing/memory-disk.ts';
 import { readCheckpoint } from './checkpoint-file.ts';
 
 const metadata = { index: 60, term: 2, conf: confOf(['a', 'b', 'c']) };
-/** The error has to name the file and the offset. */
+/** The error message must include the file name and the offset. */
 const NAMED_DAMAGE = /^checkpoint damaged: \/snap\/[0-9a-f]{16}-[0-9a-f]{16}\.ckpt at offset \d+: /;
 
 describe('detecting damage in a checkpoint', () => {
@@ -38,7 +38,7 @@ describe('detecting damage in a checkpoint', () => {
     return JSON.stringify(records, (_, value: unknown) => (typeof value === 'bigint' ? `${value}n` : value));
   }
 
-  /** Returns undefined if the damage was found and reported. */
+  /** Reads `content` as a checkpoint. Returns undefined if the corruption was detected and reported. */
   async function outcome(content: Buffer): Promise<string | undefined> {
     disk.files.set(path, content);
     try {

@@ -12,7 +12,7 @@ const either = (one: Init<RequestOp>, other: Init<RequestOp>): Init<RequestOp> =
   requestTxn: { success: [one], failure: [other] },
 });
 
-/** All of these would give the key two versions in one revision. */
+/** Each of these transactions would create two versions of a key in one revision. */
 const REFUSED: readonly [string, Init<RequestOp>[]][] = [
   ['puts a key twice', [put, put]],
   ['puts and deletes a key', [put, del]],

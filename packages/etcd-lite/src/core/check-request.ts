@@ -74,11 +74,12 @@ function writesOf(ops: readonly RequestOp[]): Writes {
     const success = writesOf(requestTxn.success);
     const failure = writesOf(requestTxn.failure);
     const inner = [...success.deletes, ...failure.deletes];
-    // etcd accepts a transaction that puts a key and then deletes it. Here a revision has one version of a key (MVCC-1), so it is rejected.
+    // etcd accepts a transaction that puts a key and then deletes it. etcd-lite rejects it, because a key has at most one version per
+    // revision (MVCC-1).
     if ([...puts].some((key) => inner.some((range) => isInRange(range, key))))
       throw new EtcdError('duplicateKey');
     for (const key of success.puts) add(key, false);
-    // Only one of the two branches runs.
+    // Both branches may put the same key, because only one of them runs.
     for (const key of failure.puts) add(key, success.puts.has(key));
     deletes.push(...inner);
   }
@@ -86,7 +87,7 @@ function writesOf(ops: readonly RequestOp[]): Writes {
   return { puts, deletes };
 }
 
-/** True if the transaction only reads, and so need not be proposed. */
+/** Reports whether the transaction is read-only and therefore does not need to be proposed. */
 export function isReadOnlyTxn(request: TxnRequest): boolean {
   return [...request.success, ...request.failure].every(({ requestRange }) => requestRange !== null);
 }

@@ -3,11 +3,11 @@ import { type Compare, CompareResult, CompareTarget, type KeyValue } from '@kube
 import { keyRange } from './mvcc/keys.ts';
 import type { RangeSource } from './mvcc/range.ts';
 
-/** Whether the comparison holds for the key, or for every key of its range. */
+/** Reports whether the comparison is true for the key, or for every key in its range. */
 export function holds(source: RangeSource, compare: Compare): boolean {
   const { kvs } = source.range(keyRange(compare.key, compare.rangeEnd), 0, 0);
   if (kvs.length === 0) {
-    // A missing key's numbers compare as zero. It has no value at all, not even an empty one.
+    // For a missing key, the version and revisions compare as zero, and value comparisons always fail.
     if (compare.target === CompareTarget.VALUE) return false;
     return resultHolds(compare.result, orderOf(compare, ABSENT));
   }
@@ -17,7 +17,7 @@ export function holds(source: RangeSource, compare: Compare): boolean {
 type Compared = Pick<KeyValue, 'version' | 'createRevision' | 'modRevision' | 'value' | 'lease'>;
 const ABSENT: Compared = { version: 0, createRevision: 0, modRevision: 0, value: Buffer.alloc(0), lease: 0 };
 
-/** Negative if the key's value is less than the one in the comparison. */
+/** Compares the key's target field with the operand in `compare`. Returns a negative number if the field is smaller. */
 function orderOf(compare: Compare, kv: Compared): number {
   switch (compare.target) {
     case CompareTarget.VERSION:

@@ -11,7 +11,7 @@ export class Histogram {
     this.counts = Array.from({ length: bounds.length + 1 }, () => 0);
   }
 
-  /** `count` bounds, the first being `first` and each further one `factor` times larger, like Prometheus' `ExponentialBuckets`. */
+  /** Creates a histogram with `count` bounds that start at `first` and grow by `factor`, like Prometheus's `ExponentialBuckets`. */
   static exponential(first: number, factor: number, count: number): Histogram {
     return new Histogram(Array.from({ length: count }, (_, i) => first * factor ** i));
   }

@@ -2,12 +2,12 @@ import type { LeaseId } from '@kubelab/rpc/etcd';
 import { EtcdError } from './errors.ts';
 import type { KeyText } from './mvcc/keys.ts';
 
-/** etcd's limit, in seconds. */
+/** etcd's maximum lease TTL, in seconds. */
 export const LEASE_TTL_MAX = 9_000_000_000;
 
 export interface Lease {
   readonly id: LeaseId;
-  /** The granted time in seconds. */
+  /** The granted TTL in seconds. */
   readonly ttl: number;
   /** The remaining seconds at the leader's last checkpoint of this lease; 0 if there was none, in which case the full TTL applies. */
   remainingTtl: number;
@@ -40,7 +40,7 @@ export class Lessor {
     return lease;
   }
 
-  /** Returns the attached keys, sorted, so that every member deletes them in the same order. */
+  /** Removes the lease and returns its attached keys. They are sorted, so that every member deletes them in the same order. */
   revoke(id: LeaseId): KeyText[] {
     const lease = this.#leases.get(id);
     if (lease === undefined) throw new EtcdError('leaseNotFound');
@@ -48,7 +48,7 @@ export class Lessor {
     return [...lease.keys].sort((a, b) => (a < b ? -1 : 1));
   }
 
-  /** Called for each put (with `lease` 0 if it names none) and each deletion. */
+  /** Attaches a key to a lease, or detaches the key if `id` is 0. Called for every put and deletion. */
   attach(key: KeyText, id: LeaseId): void {
     const before = this.#leaseOfKey.get(key);
     if (before !== undefined) {
@@ -63,7 +63,7 @@ export class Lessor {
     this.#leaseOfKey.set(key, lease);
   }
 
-  /** An unknown lease was revoked in the meantime, and is ignored. */
+  /** Records a lease's remaining TTL. Does nothing if the lease has been revoked in the meantime. */
   checkpoint(id: LeaseId, remainingTtl: number): void {
     const lease = this.#leases.get(id);
     if (lease !== undefined) lease.remainingTtl = remainingTtl;

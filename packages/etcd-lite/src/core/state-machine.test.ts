@@ -22,7 +22,7 @@ const keys = (machine: StateMachine): string[] =>
   machine.store.range({ start: '', end: BEYOND_ALL_KEYS }, 0).kvs.map(({ key }) => textOf(key));
 
 describe('the state machine', () => {
-  test('SM-3 a request that is committed in a later term has no effect', () => {
+  test('SM-3 a request has no effect if it is committed in a later term than it was proposed in', () => {
     const machine = new StateMachine();
     assert.equal(apply(machine, put('a'), TERM + 1), undefined);
     assert.deepEqual(keys(machine), []);
@@ -37,7 +37,7 @@ describe('the state machine', () => {
     assert.deepEqual([keys(machine), machine.store.revision], [[], 1]);
   });
 
-  test('SM-2 a revoked lease deletes its keys, sorted, in one revision', () => {
+  test('SM-2 revoking a lease deletes its keys in sorted order, in a single revision', () => {
     const machine = new StateMachine();
     apply(machine, { leaseGrant: { ID: 5, TTL: 10 } });
     for (const key of ['c', 'a', 'b']) apply(machine, put(key, 5));

@@ -133,7 +133,9 @@ export class StateMachine {
     return { alarms: cleared === undefined ? [] : [cleared] };
   }
 
-  /** While the store is full, only deletions and compactions are allowed. While it is corrupt, all requests are rejected. */
+  /**
+   * Enforces the active alarms. NOSPACE rejects requests that need space. CORRUPT rejects puts, deletions, transactions and compactions.
+   */
   #refuseByAlarm(request: InternalRequest): void {
     if (this.state.alarms.size === 0 || request.alarm !== null) return;
     if (this.hasAlarm(AlarmType.CORRUPT)) {
@@ -145,7 +147,7 @@ export class StateMachine {
   }
 }
 
-/** Whether the request is rejected while the store is full. Deletions and compactions are not, because they free space. */
+/** Reports whether the request must be rejected while the store is full. Deletions and compactions are allowed, because they free space. */
 export function needsSpace({ put, leaseGrant, txn }: Init<InternalRequest>): boolean {
   return isGiven(put) || isGiven(leaseGrant) || (isGiven(txn) && hasPut(txn));
 }

@@ -50,7 +50,7 @@ export function txn(writes: MvccTxn, lessor: Lessor, request: TxnRequest): Init<
   return { ...response, header: { revision: writes.revision } };
 }
 
-/** Runs a transaction that only reads, on the store itself and without a proposal. */
+/** Runs a read-only transaction directly on the store, without a Raft proposal. */
 export function readTxn(store: MvccStore, lessor: Lessor, request: TxnRequest): Init<TxnResponse> {
   if (!isReadOnlyTxn(request)) throw new TypeError('not a read-only transaction');
   return txn(store.begin(), lessor, request);

@@ -103,7 +103,7 @@ describe('auth on three members', () => {
     await sameEverywhere();
   });
 
-  test('a member that received its users in a snapshot authorizes like the others (etcd issue 14571)', async () => {
+  test('a member enforces the users and roles that it received in a snapshot (etcd issue 14571)', async () => {
     const away = cluster.members[2]?.name ?? '';
     await root.put({ key: b('before'), value: b('v') });
     await cluster.end(away, 'SIGKILL');

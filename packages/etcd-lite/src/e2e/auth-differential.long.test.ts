@@ -152,7 +152,7 @@ function randomData(random: Random): [string, object] {
   }
 }
 
-/** The headers of a logged-in user, or the error of the login. */
+/** Logs in as the user and returns the request headers, or the error message if the login fails. */
 async function loginOf(client: RawClient, name: string): Promise<Headers | string> {
   if (name === 'nobody') return {};
   try {
@@ -169,7 +169,7 @@ async function outcomeOf(
   request: object,
   login: Headers | string,
 ): Promise<unknown> {
-  // Without a token a request has no user.
+  // If the login failed, send the request without a token, as an unauthenticated user.
   const headers = typeof login === 'string' ? {} : login;
   try {
     const answer = await client.call(service, rpc, request, headers);
@@ -180,7 +180,7 @@ async function outcomeOf(
   }
 }
 
-/** The response without its header. */
+/** Converts a response to comparable values and removes its header. */
 function plain(value: unknown): unknown {
   if (value instanceof Uint8Array) return textOf(value);
   if (Array.isArray(value)) return value.map(plain);

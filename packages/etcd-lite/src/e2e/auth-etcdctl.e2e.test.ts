@@ -57,7 +57,7 @@ for (const target of targets) {
       ['a role is granted', 'user grant-role u r', 'Role r is granted to user u'],
       ['a user is shown', 'user get u', 'User: u\nRoles: r'],
       ['users are listed', 'user list', 'cn\nroot\nu'],
-      // etcdctl creates and grants the role root by itself.
+      // etcdctl automatically creates and grants the root role.
       ['auth is turned on', 'auth enable --user root:pw', 'Authentication Enabled'],
       ['an anonymous request is rejected', 'get k', 'Error: etcdserver: user name is empty'],
       [

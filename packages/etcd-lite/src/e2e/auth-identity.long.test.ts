@@ -22,7 +22,7 @@ const programs = [
   { name: 'etcd-lite', skip: false, program: [process.execPath, MAIN] },
 ] as const;
 
-/** Starts one member of the program, with users and auth enabled. */
+/** Starts a single-member cluster of `program`, creates users, and enables auth. */
 async function startWithUsers(
   program: readonly [string, ...string[]],
   flags: readonly string[],
@@ -85,7 +85,7 @@ for (const { name: target, skip, program } of programs) {
       return client;
     }
 
-    test('the common name is the user', async () => {
+    test("the client certificate's common name identifies the user", async () => {
       const reader = await as('reader');
       assert.equal(await reader.outcome('KV', 'Range', { key: b('r1') }), 'OK');
       assert.equal(await reader.outcome('KV', 'Put', { key: b('r1') }), DENIED);
@@ -114,7 +114,7 @@ for (const { name: target, skip, program } of programs) {
       assert.equal(await reader.outcome('KV', 'Range', { key: b('r1') }, both), DENIED);
     });
 
-    test("the gateway's certificate is ignored, because it is the server's own", async () => {
+    test("the client certificate is ignored on gRPC gateway calls, because it is the server's certificate", async () => {
       const root = await as('root');
       const gateway = { 'grpcgateway-accept': '*/*' };
       assert.equal(await root.outcome('KV', 'Range', { key: b('r1') }, gateway), NAMELESS);

@@ -322,7 +322,7 @@ for (const target of targets) {
       });
     });
 
-    test('lists are sorted, and a role shows its permissions', async () => {
+    test("user and role lists are sorted, and RoleGet returns a role's permissions", async () => {
       const { users } = await client.call<{ users: string[] }>('Auth', 'UserList');
       assert.deepEqual(users, ['both', 'idle', 'reader', 'root', 'writer']);
       const { roles } = await client.call<{ roles: string[] }>('Auth', 'RoleList');

@@ -10,7 +10,7 @@ import { ProcessCluster } from '../testing/processes.ts';
 import { RawClient } from '../testing/raw-client.ts';
 import { isInstalled, targets } from '../testing/targets.ts';
 
-/** A complete response: gRPC's status and message; undefined if there was no response. */
+/** The gRPC status code and message of a response. `code` is undefined if there was no response. */
 interface Answer {
   readonly code: number | undefined;
   readonly message: string;
@@ -19,7 +19,7 @@ interface Answer {
 const b = bytesOf;
 const HEADERS = { 'content-type': 'application/grpc', te: 'trailers' };
 const FUZZ_ROUNDS = 12;
-/** These RPCs could permanently damage the cluster, even with random input. */
+/** RPCs that are skipped, because even random input could permanently damage the cluster. */
 const SPARED = /MemberAdd|MemberRemove|MemberUpdate|AuthEnable|Snapshot|Defragment/;
 
 /** Makes a unary call with arbitrary bytes as its message. */
@@ -82,7 +82,7 @@ for (const target of targets) {
       await lives();
     });
 
-    test('an RPC or service that does not exist is unimplemented', async () => {
+    test('an unknown RPC or service returns UNIMPLEMENTED', async () => {
       for (const path of ['/etcdserverpb.KV/Nothing', '/etcdserverpb.Nothing/Range']) {
         const { code } = await post(session, path, new Uint8Array());
         assert.equal(code, StatusCode.UNIMPLEMENTED, path);
@@ -90,7 +90,7 @@ for (const target of targets) {
       await lives();
     });
 
-    test('every RPC responds to random bytes with a status', async () => {
+    test('every RPC responds to random bytes with a gRPC status', async () => {
       const random = seededRandom(5);
       const paths = Object.values(etcdServices)
         .flatMap((service) => Object.values(service))
@@ -109,8 +109,8 @@ for (const target of targets) {
       await lives();
     });
 
-    test('a truncated or non-protobuf message is an internal error, as in grpc-go', async () => {
-      // Field 1 with a length of seven bytes but only three of them, and a field with an invalid wire type.
+    test('a truncated or non-protobuf message returns INTERNAL, as in grpc-go', async () => {
+      // Malformed protobuf, such as a field that declares seven bytes but contains three, and a field with an invalid wire type.
       for (const bytes of [
         [0x0a, 7, 1, 2, 3],
         [0x0f],

@@ -37,7 +37,10 @@ describe('a follower with damaged files', () => {
       .toSorted()
       .map((name) => join(folder(kind), name));
 
-  /** Flips one bit in the middle of the written data. In a log it must be in a value, because the padding between records is ignored. */
+  /**
+   * Flips one bit in the middle of the written data. In a WAL file the bit must be inside a value, because the padding between records is
+   * ignored.
+   */
   function damage(path: string): void {
     const content = readFileSync(path);
     const written = content.findLastIndex((byte) => byte !== 0);
@@ -107,8 +110,8 @@ describe('a follower with damaged files', () => {
     await sameHash();
   });
 
-  test('CKPT-1 refuses to start and gives advice if no checkpoint is intact and the log starts later', async () => {
-    // A member that joins gets its state by a snapshot, so its log begins there.
+  test('CKPT-1 refuses to start, with advice, if no checkpoint is intact and the log lacks earlier entries', async () => {
+    // A joining member receives its state as a snapshot, so its log starts at that snapshot.
     await startEmpty();
     await cluster.end(victim, 'SIGKILL');
     for (const path of files('snap', '.ckpt')) damage(path);

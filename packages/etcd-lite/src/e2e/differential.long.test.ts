@@ -26,7 +26,8 @@ test(`${REQUESTS} random requests get the same responses as from etcd (SEED=${SE
   for (let i = 0; i < REQUESTS; i++) {
     const [name, call] = randomRequest(random, revision);
     const [theirs, ours] = await both.outcomes(call);
-    // If a transaction is invalid for several reasons, releases of etcd differ in which one they name.
+    // Skip the comparison if both reject a transaction: when it is invalid for several reasons, etcd releases differ in which reason they
+    // report.
     if (name.startsWith('txn') && isRefusal(ours) && isRefusal(theirs)) continue;
     assert.deepEqual(ours, theirs, `request ${i}: ${name}; replay with SEED=${SEED}`);
     revision = (await both.clients[0].range({ key: bytesOf('x') })).header.revision;
@@ -104,7 +105,7 @@ function randomRange(random: Random, revision: number): Init<RangeRequest> {
     limit: random.int(3) === 0 ? random.int(4) : 0,
     revision: random.int(4) === 0 ? random.int(revision + 2) : 0,
     sortOrder: random.int(4) === 0 ? random.int(3) : 0,
-    // Only keys have a defined order in etcd: values, versions and revisions may be equal.
+    // Sort by key, because etcd's order is undefined when values, versions or revisions are equal.
     sortTarget: 0,
     serializable: random.int(3) === 0,
     keysOnly: random.int(5) === 0,
@@ -143,7 +144,9 @@ function randomTxn(random: Random, revision: number, depth: number): Init<TxnReq
   };
 }
 
-/** etcd accepts a transaction in which one nested transaction puts a key and a later one deletes it; etcd-lite rejects that. */
+/**
+ * Reports whether one nested transaction puts a key and a later one deletes it. etcd accepts such a transaction, but etcd-lite rejects it.
+ */
 function putsThenDeletes({ success = [], failure = [] }: Init<TxnRequest>): boolean {
   return [success, failure].some((ops) => {
     const puts: KeyText[] = [];
@@ -157,7 +160,7 @@ function putsThenDeletes({ success = [], failure = [] }: Init<TxnRequest>): bool
   });
 }
 
-/** The writes in all branches, at any depth. */
+/** Collects the puts and deletions in all branches, at any depth. */
 function writesWithin({ success = [], failure = [] }: Init<TxnRequest>): {
   readonly put: readonly KeyText[];
   readonly deleted: readonly KeyRange[];

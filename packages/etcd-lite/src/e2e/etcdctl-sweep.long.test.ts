@@ -14,12 +14,12 @@ interface Step {
   readonly words: string;
   readonly input?: string;
   readonly keep?: readonly [name: string, find: RegExp];
-  /** The different result of etcd-lite, and the reason for it. */
+  /** etcd-lite's result if it differs from etcd's, and the reason. */
   readonly differs?: { readonly ours: Partial<Said>; readonly because: string };
 }
 
 const step = (words: string, more: Omit<Step, 'words'> = {}): Step => ({ words, ...more });
-/** The same request in every output format. */
+/** Repeats a command in every output format. */
 const inEveryForm = (words: string): Step[] =>
   ['simple', 'json', 'fields', 'table', 'protobuf'].map((form) => step(`${words} -w ${form}`));
 const LEASE = /lease ([0-9a-f]+) granted/;
@@ -199,7 +199,7 @@ const UPKEEP: readonly Step[] = [
   step('nonsense'),
 ];
 
-/** With `http://` before the address, etcdctl 3.4 sends the whole URL as the name of the server. */
+/** If the address starts with `http://`, etcdctl 3.4 sends the whole URL as the server name. */
 const URLS: readonly Step[] = [
   'put u 1',
   'get u',
@@ -304,7 +304,7 @@ describe('etcdctl prints the same output for etcd-lite as for etcd', {
     }
   });
 
-  test('watch in every output format', async () => {
+  test('watch prints the same output as with etcd in every format', async () => {
     const from = (await both.revision()) + 1;
     for (const change of ['put w/a 1', 'put w/b 2', 'put w/a 3', 'del w/a', 'put x 1', 'put w/a last'])
       await both.run(change);
@@ -316,7 +316,7 @@ describe('etcdctl prints the same output for etcd-lite as for etcd', {
     }
   });
 
-  test('interactive watch with live events and progress requests', async () => {
+  test('interactive watch prints live events and handles progress requests', async () => {
     const watches = await both.begin('watch -i', undefined, 'watch --prefix live/\n');
     // Repeat the put until it is seen, because etcdctl prints nothing when a watch has been created.
     await both.until(watches, 'put live/a 1', /PUT\nlive\/a\n1\n/);
@@ -332,7 +332,7 @@ describe('etcdctl prints the same output for etcd-lite as for etcd', {
     assert.equal(plain(ours), plain(theirs));
   });
 
-  test('lock is acquired in turn, runs a command, and accepts a short TTL', async () => {
+  test('lock makes a second caller wait, can run a command, and accepts a short TTL', async () => {
     const first = await both.begin('lock l', /l\/[0-9a-f]+/);
     const second = await both.begin('lock l');
     assert.deepEqual(...(await first.end('SIGINT')));

@@ -51,7 +51,7 @@ describe('unmodified etcdctl against three members over TLS', {
     });
   }
 
-  test('put, get, del', async () => {
+  test('put, get and del write, read and delete a key', async () => {
     assert.equal(await etcdctl('put', 'k', 'v'), 'OK\n');
     assert.equal(await etcdctl('get', 'k'), 'k\nv\n');
     assert.equal(await etcdctl('get', '--prefix', '--keys-only', 'k'), 'k\n\n');
@@ -94,7 +94,7 @@ describe('unmodified etcdctl against three members over TLS', {
     assert.equal(await etcdctl('get', 'leased'), '');
   });
 
-  test('endpoint status and hashkv, member list, move-leader, alarm list, compaction, defrag', async () => {
+  test('endpoint status and hashkv, member list, move-leader, alarm list, compaction and defrag work', async () => {
     const status = JSON.parse(await etcdctl('endpoint', 'status', '-w', 'json')) as {
       Endpoint: string;
       Status: { header: { member_id: number }; leader: number; version: string };

@@ -17,7 +17,7 @@ describe('failover in a cluster of three processes', () => {
     client = cluster.client();
     await cluster.whole();
   });
-  /** After a failed test, its writers have to be stopped and the members' logs printed. */
+  /** Stop the test's writers, and print the members' logs if the test failed. */
   afterEach(async (t) => {
     await Promise.all(writers.splice(0).map((writer) => writer.stop()));
     const isFailed = 'passed' in t && !t.passed;

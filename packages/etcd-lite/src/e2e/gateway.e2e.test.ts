@@ -105,7 +105,10 @@ async function post(store: TestStore, path: string, body: string, init: RequestI
   return { status: response.status, type: response.headers.get('content-type'), body: masked(text) };
 }
 
-/** The content of a response, ignoring whitespace. In etcd 3.5, errors from the JSON library have other messages and fewer fields. */
+/**
+ * Normalizes a response for comparison, ignoring whitespace. In etcd 3.5, errors from the JSON library have different messages and fewer
+ * fields.
+ */
 function meaningOf({ status, body }: Answer): unknown {
   if (status === 200)
     return body.split('\n').map((line) => (line === '' ? '' : (JSON.parse(line) as unknown)));
@@ -146,7 +149,7 @@ suite('the JSON gateway', { concurrency: false }, () => {
         if (path === 'maintenance/alarm') Object.assign(actual, { body: withoutHeader(actual.body) });
         assert.deepEqual(actual, expected, `${path} ${body}`);
       }
-      // etcd 3.5 answers other methods with 501.
+      // Skip the rest for etcd 3.5, which responds to other HTTP methods with 501.
       if (!isEtcd34) return;
       const odd: readonly (readonly [string, RequestInit])[] = [
         ['/v3/kv/range', { method: 'GET' }],
@@ -204,7 +207,7 @@ suite('the JSON gateway', { concurrency: false }, () => {
       }
     });
 
-    test(`takes the token from Authorization: ${target.name}`, { skip: target.skip }, async () => {
+    test(`reads the token from the Authorization header: ${target.name}`, { skip: target.skip }, async () => {
       const store = await target.start();
       const ask = async (path: string, body: object, token?: string): Promise<Record<string, unknown>> => {
         const headers = token === undefined ? {} : { headers: { authorization: token } };

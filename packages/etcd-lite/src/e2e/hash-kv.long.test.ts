@@ -35,7 +35,7 @@ describe('HashKV of the same history on etcd and etcd-lite', {
   const both = <T>(request: (client: EtcdClient) => Promise<T>): Promise<T[]> =>
     Promise.all(stores.map(({ client }) => request(client)));
 
-  /** Hash, compacted revision and hashed revision of both stores. */
+  /** Returns each store's hash, compacted revision and current revision. */
   async function hashes(revision: number): Promise<unknown[]> {
     return Promise.all(
       stores.map(async ({ store, client }) => {

@@ -17,7 +17,7 @@ suite('malformed and hostile HTTP requests', () => {
   });
   after(() => store.stop());
 
-  /** The status of the response, or a text if there was none. */
+  /** Sends a raw request and returns the response status, or a description of the failure if there is no response. */
   function send(raw: string | Buffer): Promise<string> {
     return new Promise((resolve, reject) => {
       const socket = connect(port, '127.0.0.1', () => socket.write(raw));
@@ -96,7 +96,7 @@ suite('malformed and hostile HTTP requests', () => {
     });
   }
 
-  test('a body sent byte by byte costs no more than one sent at once', async () => {
+  test('a large body sent in 16-byte chunks is processed without excessive delay', async () => {
     const body = `{"key":"${'QUFB'.repeat(50_000)}"}`;
     const startMs = performance.now();
     const response = await fetch(`${store.endpoints[0]}/v3/lease/keepalive`, {

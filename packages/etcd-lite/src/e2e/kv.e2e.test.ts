@@ -51,7 +51,7 @@ for (const target of targets) {
       return [error.code, error.details];
     };
 
-    test('an empty store is at revision 1, and each write adds one', async () => {
+    test('an empty store is at revision 1, and each write increments the revision', async () => {
       assert.equal((await client.range({ key: b('nothing') })).header.revision, 1);
       assert.equal((await client.put({ key: b('a'), value: b('1') })).header.revision, 2);
       assert.equal((await client.put({ key: b('a'), value: b('2') })).header.revision, 3);
@@ -78,7 +78,7 @@ for (const target of targets) {
       assert.deepEqual([answer.deleted, answer.header.revision], [0, before]);
     });
 
-    test('ranges: limit with the full count, from key, prefix, keys only, count only', async () => {
+    test('Range supports limit (with the total count), from-key, prefix, keysOnly and countOnly', async () => {
       for (const key of ['r/1', 'r/2', 'r/3', 's']) await client.put({ key: b(key), value: b(`v${key}`) });
       const prefix = { key: b('r/'), rangeEnd: prefixEnd(b('r/')) };
       const limited = await client.range({ ...prefix, limit: 2 });
@@ -120,7 +120,7 @@ for (const target of targets) {
       assert.deepEqual(await keysOf({ ...prefix, maxModRevision: modRevision - 1 }), ['r/2', 'r/3']);
     });
 
-    test('an old revision can be read, and the header has the current one', async () => {
+    test('a read at an old revision returns the old value, with the current revision in the header', async () => {
       const { header } = await client.put({ key: b('old'), value: b('1') });
       await client.put({ key: b('old'), value: b('2') });
       const answer = await client.range({ key: b('old'), revision: header.revision });
@@ -128,7 +128,7 @@ for (const target of targets) {
       assert.equal(answer.header.revision, header.revision + 1);
     });
 
-    test('a transaction has one revision, and reads in it see its writes', async () => {
+    test('a transaction creates a single revision, and reads its own writes', async () => {
       const { header } = await client.put({ key: b('t'), value: b('0') });
       const answer = await client.txn({
         compare: [{ key: b('t'), target: CompareTarget.MOD, modRevision: header.revision }],
@@ -287,7 +287,7 @@ for (const target of targets) {
       for (const [name, call, want] of cases) assert.deepEqual(await refusal(call()), want, name);
     });
 
-    test('a transaction that reads a bad revision writes nothing', async () => {
+    test('a transaction that reads a future revision fails and writes nothing', async () => {
       const failing = client.txn({
         success: [put('not-written', '1'), { requestRange: { key: b('a'), revision: 1_000_000 } }],
       });

@@ -1,4 +1,4 @@
-/** Calls that are invalid before any service sees them. Both stores have to answer with the same status and text. */
+/** Tests calls that are rejected before they reach a service. etcd and etcd-lite must return the same status and message. */
 import assert from 'node:assert/strict';
 import { type ClientHttp2Session, constants } from 'node:http2';
 import { connect } from 'node:net';

@@ -24,7 +24,7 @@ function comparable(text: string): string {
   return sorted.sort().join('\n');
 }
 
-/** The output of etcdctl without its warnings about repeated calls. */
+/** Returns etcdctl's output lines, without its retry warnings. */
 function answerLines(text: string): string[] {
   return text.split(/\n+/).filter((line) => line !== '' && !line.startsWith('{"level":"warn"'));
 }

@@ -13,7 +13,7 @@ const NOT_IN_3_4 = new Set([
   'etcd_network_peer_round_trip_time_seconds',
 ]);
 
-/** The types of all metrics by name. */
+/** Returns the type of each metric, keyed by name. */
 async function typesOf({ endpoints: [endpoint] }: TestStore): Promise<Map<string, string>> {
   const text = await (await fetch(`${endpoint}/metrics`)).text();
   return new Map(

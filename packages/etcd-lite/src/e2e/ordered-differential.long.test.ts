@@ -7,8 +7,8 @@ import { bytesOf, type RangeRequest, SortOrder, SortTarget } from '@kubelab/rpc/
 import { BothStores } from '../testing/both.ts';
 
 /**
- * Covers what `differential.long.test.ts` leaves out because its data has no unique order: sorting by every field, with limits and filters.
- * Also leases, whose remaining time is compared to within a second.
+ * Covers what `differential.long.test.ts` omits because its data has no unique order: sorting by every field, with limits and filters. Also
+ * covers leases, whose remaining TTL is compared only approximately.
  */
 const b = bytesOf;
 const SEED = Number(process.env['SEED'] ?? 1);
@@ -29,7 +29,7 @@ describe('responses match those of etcd', { skip }, () => {
     assert.deepEqual(withoutSeconds(ours), withoutSeconds(theirs), what);
   }
 
-  test(`${RANGES} ranges in every order, with limits and filters (SEED=${SEED})`, async () => {
+  test(`${RANGES} sorted, limited and filtered ranges return the same results as in etcd (SEED=${SEED})`, async () => {
     // No two keys have the same version, revisions or value, and each field sorts them differently.
     const order = [7, 2, 9, 0, 11, 4, 1, 8, 3, 10, 5, 6];
     for (const client of both.clients) {
@@ -107,7 +107,7 @@ function randomRange(random: Random, revision: number): Init<RangeRequest> {
   };
 }
 
-/** The remaining time of a lease may differ by a second, and its keys have no order. */
+/** Normalizes a lease response, because the remaining TTL may differ by a second and the keys are unordered. */
 function withoutSeconds(answer: unknown): unknown {
   if (typeof answer !== 'object' || answer === null || !('TTL' in answer) || !('grantedTTL' in answer))
     return answer;

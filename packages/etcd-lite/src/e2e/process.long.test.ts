@@ -28,7 +28,7 @@ function healthy(url: string | undefined): Promise<true> {
   );
 }
 
-/** The value of a metric. `name` includes the labels, as they are printed. */
+/** Returns the value of a metric. `name` includes the labels, exactly as they are printed. */
 function metric(all: string, name: string): number | undefined {
   const line = all.split('\n').find((each) => each.startsWith(`${name} `));
   return line === undefined ? undefined : Number(line.slice(name.length + 1));
@@ -147,7 +147,7 @@ suite('the process', { concurrency: false }, () => {
     });
   }
 
-  test("prints its version in etcd's format, and its help", () => {
+  test("--version prints the version in etcd's format, and -h prints help", () => {
     const run = (flag: string): string =>
       spawnSync(process.execPath, [MAIN, flag], { encoding: 'utf8' }).stdout;
     assert.match(run('--version'), /^etcd Version: 3\.5\.\d+\n/);

@@ -43,7 +43,7 @@ for (const target of targets) {
     }
 
     if (target.name === 'etcd') {
-      test('before 3.7, returns an error that makes clients fall back to Range', async () => {
+      test('before etcd 3.7, returns UNIMPLEMENTED so that clients fall back to Range', async () => {
         await assert.rejects(stream(EVERYTHING), { code: StatusCode.UNIMPLEMENTED });
       });
       return;

@@ -43,7 +43,7 @@ for (const target of targets) {
       client.call('Lock', 'Lock', { name: b(name), lease: ID });
     const campaign = (name: string, ID: number, value: string): Promise<CampaignResponse> =>
       client.call('Election', 'Campaign', { name: b(name), lease: ID, value: b(value) });
-    /** All keys that start with `prefix`. */
+    /** Returns all keys that start with `prefix`. */
     async function keys(prefix: string): Promise<string[]> {
       const { kvs } = await client.call<{ kvs: { key: Uint8Array }[] }>('KV', 'Range', {
         key: b(prefix),
@@ -65,13 +65,13 @@ for (const target of targets) {
       assert.deepEqual(order, []);
       await client.call('Lock', 'Unlock', { key: first.key });
       await eventually('the next waiter has the lock', () => order.length === 1);
-      // When a lease ends, the lock that belongs to it is released.
+      // Revoking a lease releases the lock that is attached to it.
       await client.call('Lease', 'LeaseRevoke', { ID: two });
       await Promise.all(waiting);
       assert.deepEqual(order, ['l/a2', 'l/a3']);
     });
 
-    test('the holder can acquire a lock again, and a caller without a lease gets a new one', async () => {
+    test('a lock is reentrant, and a caller without a lease is granted a new lease', async () => {
       const id = await lease(0xb1);
       const first = await lock('again', id);
       const second = await lock('again', id);
@@ -134,7 +134,7 @@ for (const target of targets) {
       observed.cancel();
     });
 
-    test('campaigning again can change the value', async () => {
+    test('a leader can change its value by calling Campaign again', async () => {
       const id = await lease(0xe1);
       await campaign('v', id, 'one');
       const { leader } = await campaign('v', id, 'two');
@@ -167,7 +167,7 @@ for (const target of targets) {
       });
     });
 
-    test('gRPC health checks report the server as serving, and named services as unknown', async () => {
+    test('gRPC health checks return SERVING for the server, and NOT_FOUND for named services', async () => {
       const { status } = await client.call<HealthCheckResponse>('Health', 'Check');
       assert.equal(status, ServingStatus.SERVING);
       assert.equal(

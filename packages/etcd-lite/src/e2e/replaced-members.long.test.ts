@@ -49,7 +49,7 @@ describe('replacing members, forcing a new cluster, and failed joins', {
     await cluster.says(['m3'], /the member has been permanently removed from the cluster/);
   });
 
-  test('a running member is not replaced', async () => {
+  test('replace-member refuses to replace a running member', async () => {
     cluster = await GrowingCluster.of(NAMES, 'm4');
     const flags = [`--endpoints=${cluster.endpoints('m1')}`, '--name=m3', '--new-name=m4'];
     await assert.rejects(
@@ -69,7 +69,7 @@ describe('replacing members, forcing a new cluster, and failed joins', {
     await cluster.isWhole('m1', 'm2');
   });
 
-  test('--force-new-cluster turns the surviving member into a cluster with all its data', async () => {
+  test('--force-new-cluster restarts a survivor as a single-member cluster without losing data', async () => {
     cluster = await GrowingCluster.of(NAMES, 'm4');
     ledger = new Ledger(cluster, 'm1');
     await ledger.waitForWrites();

@@ -20,7 +20,7 @@ import { isInstalled } from '../testing/targets.ts';
 
 const skip = !isInstalled('etcd') || !isInstalled('etcdctl') ? 'no etcd here' : false;
 
-/** Creates a user `root`, and one that may only read `k…`. */
+/** Enables auth with two users: `root`, and `reader`, who may only read keys that start with `k`. */
 async function secure(endpoint: string): Promise<void> {
   for (const words of ['user add root:toor', 'user grant-role root root', 'user add reader:secret'])
     await etcdctl(endpoint, ...words.split(' '));

@@ -105,7 +105,7 @@ suite('certificates', { concurrency: false }, () => {
     assert.match((await ask(url, options)).certificate.subject, /CN=second/);
   });
 
-  test('a mismatched key is ignored until the matching one is written', async () => {
+  test("the old certificate stays in use until the new certificate's matching key is written", async () => {
     const options = { ca: member.authority.cert, ...client };
     const third = await member.issue('third');
     const shown = (await ask(url, options)).certificate.subject;
@@ -116,7 +116,7 @@ suite('certificates', { concurrency: false }, () => {
     assert.match((await ask(url, options)).certificate.subject, /CN=third/);
   });
 
-  test('a new CA admits its own clients and rejects those of the old CA', async () => {
+  test('after the CA file changes, clients of the new CA are accepted and clients of the old CA are rejected', async () => {
     const options = { ca: member.authority.cert };
     const other = await createAuthority('other', Date.now());
     const stranger = await issueCertificate(
@@ -131,7 +131,7 @@ suite('certificates', { concurrency: false }, () => {
     await writeFile(member.path('ca.crt'), member.authority.cert);
   });
 
-  test('a certificate for a name that is not allowed is rejected', async () => {
+  test('a client certificate is rejected if its host name is not allowed', async () => {
     const elsewhere = await member.issue('client', ['elsewhere.example']);
     await assert.rejects(ask(url, { ca: member.authority.cert, ...elsewhere }));
     await assert.rejects(ask(url, { ca: member.authority.cert }), 'none at all');

@@ -15,7 +15,7 @@ import {
 import { BothStores, plain } from '../testing/both.ts';
 import { isEtcd34 } from '../testing/targets.ts';
 
-/** Makes the same watches and the same writes on etcd and on etcd-lite. Each watch has to receive the same events in the same order. */
+/** Runs the same watches and writes against etcd and etcd-lite. Each watch must receive the same events in the same order. */
 const b = bytesOf;
 const SEED = Number(process.env['SEED'] ?? 1);
 const WRITES = Number(process.env['REQUESTS'] ?? 400);
@@ -39,7 +39,7 @@ class Stream {
     this.#stream.write(request);
   }
 
-  /** The responses that are neither events nor progress: creations and cancellations. */
+  /** Returns the `created` and `canceled` responses, without events or progress notifications. */
   get announcements(): WatchResponse[] {
     return this.responses.filter(({ created, canceled }) => created || canceled);
   }
@@ -109,13 +109,16 @@ describe('watches receive the same responses as from etcd', { skip }, () => {
     );
   }
 
-  test(`${WRITES} random writes under watches of every kind (SEED=${SEED})`, async () => {
+  test(`watches of every kind see the same events as in etcd during ${WRITES} random writes (SEED=${SEED})`, async () => {
     const random = seededRandom(SEED);
     let revision = 1;
     let compacted = 0;
     const ids: number[] = [];
     let latestStart = 0;
-    /** No progress notification is sent while a watch on the stream is ahead of the store. */
+    /**
+     * Writes filler until the store reaches every watch's start revision, then waits for all events. No progress notification is sent while
+     * a watch on the stream is ahead of the store.
+     */
     const settle = async (asked: readonly number[]): Promise<void> => {
       while (revision < latestStart)
         revision = await writeBoth((client) => client.put({ key: b('a'), value: b('filler') }));
@@ -180,7 +183,7 @@ describe('watches receive the same responses as from etcd', { skip }, () => {
     }
   });
 
-  test('invalid watches are rejected in the same way', async () => {
+  test('invalid watches are rejected in the same way as in etcd', async () => {
     const cases: readonly (readonly [string, Init<WatchCreateRequest>])[] = [
       ['an empty range', { key: b('b'), rangeEnd: b('a') }],
       ['a range that ends where it starts', { key: b('b'), rangeEnd: b('b') }],
@@ -214,8 +217,8 @@ describe('watches receive the same responses as from etcd', { skip }, () => {
 });
 
 /**
- * The fields of a creation or cancellation that clients look at. The compacted revision is left out, because etcd notices a compaction
- * later, when there may be a newer one.
+ * Returns the fields of a `created` or `canceled` response that clients use. The compacted revision is omitted, because etcd detects a
+ * compaction later, when a newer compaction may have happened.
  */
 function announcement(response: WatchResponse): unknown {
   const { watchId, created, canceled, cancelReason, compactRevision } = response;

@@ -69,7 +69,7 @@ for (const target of targets) {
       assert.deepEqual(told(seen.events), ['put h/1=a', 'put h/2=b', 'del h/1=', 'put h/3=c']);
     });
 
-    test('WATCH-1 all changes of one transaction come together', async () => {
+    test('WATCH-1 all events of a transaction arrive in a single response', async () => {
       const seen = await watch(prefix('tx/'));
       await client.txn({
         success: [1, 2, 3].map((n) => ({ requestPut: { key: b(`tx/${n}`), value: b('x') } })),
@@ -108,7 +108,7 @@ for (const target of targets) {
       await eventually('cancelled', () => isCompacted(seen.end));
     });
 
-    // etcd's issue 19179, fixed after 3.4.
+    // Skipped for etcd, because etcd issue 19179 was only fixed after 3.4.
     const later = { skip: target.name === 'etcd' && 'etcd 3.4 misses it' };
     test('a deletion at exactly the compacted revision is still delivered', later, async () => {
       await put('edge', '1');
@@ -120,7 +120,7 @@ for (const target of targets) {
       assert.deepEqual(told(seen.events), ['del edge=']);
     });
 
-    test('WATCH-4 a requested progress notification has a revision up to which all events were delivered', async () => {
+    test('WATCH-4 a progress request returns a revision up to which all events have been delivered', async () => {
       const seen = await watch(prefix('pr/'));
       const { header } = await put('elsewhere', '1');
       await eventually('progress', () => {
@@ -130,7 +130,7 @@ for (const target of targets) {
       assert.deepEqual(seen.events, []);
     });
 
-    test('an open-ended range watches from the key on, and an empty key watches everything', async () => {
+    test('an open-ended watch covers all keys from its start key, or every key if the start key is empty', async () => {
       const fromKey = await watch({ key: b('zz'), rangeEnd: Uint8Array.of(0) });
       const all = await watch({ key: b(''), rangeEnd: Uint8Array.of(0) });
       await put('zy', '1');

@@ -1,8 +1,8 @@
 import type { FlagSpec, FlagSpecs, FlagType } from '@kubelab/component-base';
 
 /**
- * The reasons why some of etcd's flags have no effect here. They are accepted, so that scripts keep working, and the reason is logged at
- * the start.
+ * The reasons why some etcd flags have no effect in etcd-lite. These flags are accepted so that scripts keep working, and the reason is
+ * logged at startup.
  */
 const REASONS = {
   bbolt: 'the running store uses no bbolt file',
@@ -94,7 +94,7 @@ const ROWS: readonly Row[] = [
   ].map((name): Row => [name, 'string', 'old']),
 ];
 
-/** Flags that etcd has and that may be given, but have no effect; the description says why. */
+/** etcd flags that are accepted but ignored. Each flag's description explains why. */
 export const acceptedFlags: FlagSpecs = Object.fromEntries(
   ROWS.map(([name, type, reason]): [string, FlagSpec] => [name, { type, description: REASONS[reason] }]),
 );

@@ -10,8 +10,8 @@ export type Resolve = (host: string) => Promise<string>;
 const resolveByDns: Resolve = async (host) => (await lookup(host)).address;
 
 /**
- * The checks of etcd's `VerifyBootstrap` for a member that bootstraps a cluster: the URLs that it advertises must be those at which the
- * others will look for it. A host name and its address count as equal. @throws ConfigError
+ * Checks that a bootstrapping member's advertised peer URLs match its URLs in --initial-cluster, like etcd's `VerifyBootstrap`. A host name
+ * matches the address that it resolves to. @throws ConfigError
  */
 export async function checkBootstrap(
   flags: Pick<EtcdFlags, 'name' | 'initial-advertise-peer-urls'>,

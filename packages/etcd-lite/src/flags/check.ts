@@ -10,8 +10,8 @@ const ELECTION_MS_MAX = 50_000;
 const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'dpanic', 'panic', 'fatal'];
 
 /**
- * The checks of etcd's `Config.Validate`, in its order and with its texts: values that are individually valid but inconsistent. @throws
- * ConfigError
+ * Rejects flag values that are individually valid but inconsistent, with the same check order and messages as etcd's `Config.Validate`.
+ * @throws ConfigError
  */
 export function checkFlags(flags: EtcdFlags): void {
   try {
@@ -87,14 +87,14 @@ function checkTls(flags: EtcdFlags): void {
     throw new Error('cipher suites cannot be configured when only TLS1.3 is enabled');
 }
 
-/** The automatic compaction: how much history to keep. */
+/** The auto-compaction settings, which determine how much history is retained. */
 export type AutoCompaction =
   | { readonly mode: 'periodic'; readonly retentionMs: number }
   | { readonly mode: 'revision'; readonly retention: number };
 
 /**
- * Reads `--auto-compaction-*`; undefined if it is off. A number without a unit means hours, or revisions.
- * @throws Error
+ * Parses the `--auto-compaction-*` flags. Returns undefined if auto-compaction is disabled. A number without a unit means hours in periodic
+ * mode, and revisions in revision mode. @throws Error
  */
 export function autoCompactionOf(
   flags: Pick<EtcdFlags, 'auto-compaction-mode' | 'auto-compaction-retention'>,

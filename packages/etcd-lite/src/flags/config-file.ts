@@ -35,7 +35,7 @@ export async function readConfigFile(
   path: string,
   text: string,
 ): Promise<{ readonly given: Given; readonly notices: readonly Notice[] }> {
-  // Loaded only if there is a file, because the parser takes half a megabyte.
+  // Load the YAML parser on demand, because it uses half a megabyte of memory.
   const { parseAllDocuments } = await import('yaml');
   let content: unknown;
   try {
@@ -80,7 +80,7 @@ function* flatten(path: string, content: object): Generator<[string, unknown]> {
   }
 }
 
-/** @throws Error if the value does not have the flag's type */
+/** Converts a value from the configuration file to flag text. @throws Error if the value does not have the flag's type */
 function textOf(spec: FlagSpec, value: unknown): string {
   if (Array.isArray(value)) {
     if (spec.type !== 'list') throw new Error('must not be a list');

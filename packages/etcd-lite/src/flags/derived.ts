@@ -6,10 +6,10 @@ import type { MemberOptions } from '../shell/member.ts';
 import type { EtcdFlags } from './check.ts';
 
 const QUOTA_BYTES = 2 * 1024 * 1024 * 1024;
-/** The overhead that etcd adds to the size limit of requests for gRPC. */
+/** The extra bytes that etcd adds to the request size limit to allow for gRPC overhead. */
 const GRPC_OVERHEAD_BYTES = 512 * 1024;
 
-/** The options of a member that can be taken directly from the flags. */
+/** Returns the member options that map directly to flags. */
 export function memberOptionsOf(flags: EtcdFlags) {
   return {
     walDir: flags['wal-dir'],
@@ -68,7 +68,7 @@ export function clientServerOptionsOf(flags: EtcdFlags): ServerOptions {
     receiveBytesMax: flags['max-request-bytes'] + GRPC_OVERHEAD_BYTES,
     streamsMax: Math.min(flags['max-concurrent-streams'], 2 ** 31 - 1),
     pingTimeMinMs: flags['grpc-keepalive-min-time'],
-    // 0 means never, for which the longest possible timer is used.
+    // An interval of 0 disables keepalive pings, so use the longest possible timer.
     keepaliveTimeMs: flags['grpc-keepalive-interval'] || 2 ** 31 - 1,
     keepaliveTimeoutMs: flags['grpc-keepalive-timeout'] || 2 ** 31 - 1,
   };

@@ -9,7 +9,7 @@ import {
 } from '@kubelab/component-base';
 import { isUrlFlag, readUrls } from './urls.ts';
 
-/** The given flags by name. Each value is text in the form that `parseFlags` reads. */
+/** The flags that were set, keyed by name. Each value is a string in the format that `parseFlags` accepts. */
 export type Given = Map<string, string>;
 
 /** Flags that Go parses as signed integers. All other flags of type number are unsigned. */
@@ -99,7 +99,9 @@ function requireKnown(specs: FlagSpecs, name: string): FlagSpec {
   throw new UsageError(`flag provided but not defined: -${name}`, hint);
 }
 
-/** etcd only finds this error after parsing the flags, and exits with 1 instead of 2. */
+/**
+ * Creates the error for an argument that is not a flag. etcd only detects this after parsing the flags, and exits with code 1 instead of 2.
+ */
 function notAFlag(word: string): UsageError {
   return new UsageError(`'${word}' is not a valid flag`);
 }

@@ -16,7 +16,10 @@ export { type AutoCompaction, autoCompactionOf, type EtcdFlags } from './check.t
 
 export const SUMMARY = "A replicated key-value store that speaks etcd's v3 API.";
 
-/** Turns what etcd would read (Go's flags, `ETCD_…`, `--config-file`) into plain flags, or into the help or the version. */
+/**
+ * Reads etcd's configuration (Go-style flags, `ETCD_…` variables, `--config-file`) and returns normalized flags, or the help or version
+ * text.
+ */
 export async function readEtcdArguments(
   argv: readonly string[],
   env: Surroundings['env'],
@@ -37,7 +40,7 @@ const DESCRIPTORS: Readonly<Record<string, number>> = { default: 2, stderr: 2, s
 /** zap's levels above error are treated as error. */
 const LEVELS: readonly LogLevel[] = ['debug', 'info', 'warn'];
 
-/** The first line has etcd's format, because scripts read it. */
+/** Returns the `--version` output. The first line uses etcd's format, because scripts parse it. */
 function versionText(): string {
   return `etcd Version: ${ETCD_VERSION}\nServed by: kubelab etcd-lite\nNode Version: ${process.version}\n`;
 }

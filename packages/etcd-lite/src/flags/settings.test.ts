@@ -39,7 +39,7 @@ suite('etcd-compatible flags', () => {
     assert.deepEqual(flags['listen-client-urls'], ['http://localhost:2379']);
   });
 
-  test('without --initial-cluster, the cluster is this member at its advertised URLs', async () => {
+  test("--initial-cluster defaults to this member's name and advertised peer URLs", async () => {
     const { flags } = await read({ argv: [...NAMED, '--initial-advertise-peer-urls=http://10.0.0.1:1'] });
     assert.deepEqual(flags['initial-cluster'], ['m1=http://10.0.0.1:1']);
     assert.deepEqual((await read({ argv: [] })).flags['initial-cluster'], ['default=http://localhost:2380']);
@@ -142,14 +142,14 @@ suite('etcd-compatible flags', () => {
   for (const [title, argv, message] of senseless)
     test(`rejects ${title}`, () => assert.rejects(read({ argv }), new ConfigError(message)));
 
-  test('flags without effect are accepted and logged', async () => {
+  test('flags that have no effect are accepted, and a notice is logged', async () => {
     const { notices } = await read({ argv: [...NAMED, '--max-wals=3', '--proxy=off'] });
     assert.deepEqual(notices, [
       'flag has no effect max-wals files are removed as soon as nothing needs them',
     ]);
   });
 
-  test('an environment variable sets its flag, passing both is an error, and an unknown variable causes a warning', async () => {
+  test('environment variables set flags; setting both is an error, and unknown variables log a warning', async () => {
     const { flags, notices } = await read({ env: { ETCD_NAME: 'm2', ETCD_NAM: 'x', ETCD_DATA_DIR: '' } });
     assert.equal(flags.name, 'm2');
     assert.deepEqual(notices, [
@@ -224,7 +224,7 @@ peer-transport-security:
     assert.throws(() => of('periodic', 'soon'), /time: invalid duration "soon"/);
   });
 
-  test('help shows flags with their defaults, and names those without effect', () => {
+  test('help lists flags with their defaults, and also lists the flags that have no effect', () => {
     const help = settingsHelp('A store.');
     assert.match(help, /--heartbeat-interval number +ms between heartbeats \(default 100\)/);
     assert.match(help, /--max-wals/);

@@ -48,9 +48,9 @@ const ALIAS_SPECS: FlagSpecs = Object.fromEntries(
 const ALL: FlagSpecs = { ...ETCD, ...OWN, ...acceptedFlags, ...ALIAS_SPECS, ...REFUSED_SPECS };
 
 /**
- * The settings with which etcd would run: from the command line and `ETCD_…`, or else from the configuration file, and derived values such
- * as `--initial-cluster` from the name. Also checks that they are consistent. @throws UsageError for invalid flags, ConfigError for
- * inconsistent settings
+ * Reads the settings as etcd does: from the configuration file if there is one, and otherwise from the command line and `ETCD_…` variables.
+ * Derives defaults, such as `--initial-cluster` from the member name, and checks that the settings are consistent. @throws UsageError for
+ * invalid flags, ConfigError for inconsistent settings
  */
 export async function readSettings({ argv, env, readFile }: Sources): Promise<Settings> {
   if (argv.some((word) => /^--?(h|help)$/.test(word))) return { kind: 'help' };
@@ -93,7 +93,7 @@ export async function readSettings({ argv, env, readFile }: Sources): Promise<Se
 function fromWords(fromArgv: Given, env: Environment): { given: Given; notices: readonly Notice[] } {
   const { given: fromEnv, notices } = readEnvironment(ALL, env, fromArgv);
   const given = new Map([...fromEnv, ...fromArgv]);
-  // Otherwise members would advertise a port on which they do not listen.
+  // Clear the default advertise URL, or the member would advertise a port that it does not listen on.
   if (given.has('listen-client-urls') && !given.has('advertise-client-urls'))
     given.set('advertise-client-urls', '');
   return { given, notices };
@@ -119,7 +119,7 @@ function wordsOf(given: Given): string[] {
   return [...given].filter(([name]) => !Object.hasOwn(OWN, name)).map(([name, text]) => `--${name}=${text}`);
 }
 
-/** The text of `--help`. */
+/** Returns the `--help` output. */
 export function settingsHelp(summary: string): string {
   const usage = 'kubelab etcd-lite [flags]\n       kubelab etcd-lite <tool> [flags]';
   const accepted = Object.keys(acceptedFlags).toSorted();

@@ -23,7 +23,7 @@ export function readUrls(name: string, text: string): string[] {
   return [...new Set(urls)].toSorted();
 }
 
-/** @throws Error with etcd's message */
+/** Validates the URL in a flag value. @throws Error with etcd's message if the URL is invalid */
 export function requireUrl(text: string): void {
   const parts = /^([a-z][a-z0-9+.-]*):\/\/([^/?#]*)(.*)$/i.exec(text);
   const scheme = parts?.[1]?.toLowerCase() ?? '';
@@ -45,7 +45,7 @@ export function isUrl(text: string): boolean {
   }
 }
 
-/** The host without the brackets of an IPv6 address. */
+/** Returns the URL's host, without brackets if it is an IPv6 address. */
 export function hostOf(url: string): string {
   const authority = /^[^:]+:\/\/([^/]*)/.exec(url)?.[1] ?? '';
   return authority.slice(0, authority.lastIndexOf(':')).replace(/^\[(.*)\]$/, '$1');

@@ -11,7 +11,7 @@ async function ask(options: Partial<AccessOptions>, asked: Asked): Promise<HttpR
 }
 
 suite('HTTP access control', () => {
-  test('with a host whitelist, plain HTTP requests must name a listed host', async () => {
+  test('with --host-whitelist, plain HTTP requests are rejected unless their Host header is listed', async () => {
     const hosts = ['etcd.example', '::1'];
     const named = (host: string): Asked => ({ headers: { host } });
     assert.equal((await ask({ hosts }, named('etcd.example:2379'))).status, 200);

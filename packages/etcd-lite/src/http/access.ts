@@ -8,8 +8,8 @@ export interface AccessOptions {
 }
 
 /**
- * Access rules for browsers, as in etcd's access controller. With a whitelist, plain-text requests must name one of its hosts, which
- * prevents DNS rebinding. Allowed origins get the CORS headers.
+ * Wraps a handler with access rules for browsers, like etcd's access controller. With a whitelist, non-TLS requests must have a whitelisted
+ * `Host` header, which prevents DNS rebinding. Responses to allowed origins include the CORS headers.
  */
 export function withAccess({ cors, hosts }: AccessOptions, handler: HttpHandler): HttpHandler {
   const anyHost = hosts.length === 0 || hosts.includes('*');

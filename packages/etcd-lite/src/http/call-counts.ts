@@ -12,7 +12,7 @@ export class CallCounts {
   started = 0;
   /** Number of responses by gRPC status code; 0 is success. */
   readonly handled: number[] = [];
-  /** Number of messages, and of their bytes. */
+  /** Message and byte counts. */
   received = 0;
   receivedBytes = 0;
   sent = 0;
@@ -40,7 +40,10 @@ export class CallCounts {
     return message;
   }
 
-  /** `prefixBytes` is the size of gRPC's prefix (flag and length), if the message already includes it. */
+  /**
+   * Counts a sent message and returns it. `prefixBytes` is the size of the gRPC prefix (flag and length), if the message already includes
+   * the prefix.
+   */
   sends<T extends Uint8Array>(message: T, prefixBytes = 0): T {
     this.sent++;
     this.sentBytes += message.length - prefixBytes;

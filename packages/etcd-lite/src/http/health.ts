@@ -51,8 +51,8 @@ export class HealthCounts {
 }
 
 /**
- * `/health` as in etcd 3.5: the health of the cluster as this member sees it, or with `?serializable=true` of the member alone.
- * `?exclude=NOSPACE` ignores an alarm.
+ * Serves `/health` as etcd 3.5 does. It reports cluster health as seen by this member, or only the member's health with
+ * `?serializable=true`. `?exclude=NOSPACE` ignores that alarm.
  */
 export function healthHandler(member: Probed, counts: HealthCounts): HttpHandler {
   return onlyGet(async (request) => {
@@ -69,7 +69,7 @@ export function healthHandler(member: Probed, counts: HealthCounts): HttpHandler
   });
 }
 
-/** Returns an empty string if the member is healthy. */
+/** Returns the reason why the member is unhealthy, or an empty string if it is healthy. */
 async function healthProblem(
   member: Probed,
   excluded: ReadonlySet<string>,
@@ -106,7 +106,7 @@ const CHECKS: Readonly<Record<'livez' | 'readyz', Readonly<Record<string, Check>
   },
 };
 
-/** Handlers by path for `/livez` (the process need not be restarted) and `/readyz` (it can serve requests). */
+/** Returns the paths and handlers for `/livez` (the process does not need a restart) and `/readyz` (the member can serve requests). */
 export function checkHandlers(
   member: Probed,
   counts: HealthCounts,
@@ -134,7 +134,7 @@ export function checkHandlers(
   });
 }
 
-/** Returns the problem, or undefined if the check succeeds. */
+/** Runs a check. Returns its error message, or undefined if it succeeds. */
 async function run(check: Check | undefined, member: Probed): Promise<string | undefined> {
   try {
     await check?.(member);

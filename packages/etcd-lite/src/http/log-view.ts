@@ -45,7 +45,10 @@ export function logViewHandler(member: Viewed): HttpHandler {
   });
 }
 
-/** `[index, term]` by revision, for revisions that are not compacted and whose entries are still in the log. */
+/**
+ * Maps each revision to the `[index, term]` of the log entry that created it. Omits revisions that are compacted or whose entries are no
+ * longer in the log.
+ */
 export async function entriesOfRevisions(
   member: Viewed,
   since: number,
@@ -62,7 +65,10 @@ export async function entriesOfRevisions(
   return found;
 }
 
-/** The requests in the log, oldest first, going back far enough to cover a revision. Older ones may have to be read from disk. */
+/**
+ * Returns the log entries that contain requests, oldest first, going back far enough to cover revision `since`. Older entries may be read
+ * from disk.
+ */
 async function entriesSince({ raft, machine, applied, parts: { wal } }: Viewed, since: number) {
   const count = Math.min(2 * (machine.store.revision - since) + SPARE_ENTRIES, SEARCHED_ENTRIES_MAX);
   const kept = raft.lastEntries(Math.max(count, 1));
@@ -90,7 +96,10 @@ export function describeEntry({ index, term, type, data }: Entry): EntryView {
   return { index, term, operation, keys: keys.slice(0, KEYS_MAX).map(textOf) };
 }
 
-/** Kubernetes writes by transactions that compare the key's revision. A comparison with 0 means that the key is to be created. */
+/**
+ * Returns a request's operation and keys. Kubernetes writes with transactions that compare the key's revision, and a comparison with 0
+ * indicates a create.
+ */
 function describe(request: InternalRequest): {
   readonly operation: string;
   readonly keys: readonly Uint8Array[];

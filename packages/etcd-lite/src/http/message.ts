@@ -24,7 +24,7 @@ export interface HttpResponse {
 
 export type HttpHandler = (request: HttpRequest) => Promise<HttpResponse> | HttpResponse;
 
-/** Answers like Go's `http.Error`: one line of plain text, with a header against content sniffing. */
+/** Builds a response like Go's `http.Error`: one line of plain text, with `X-Content-Type-Options: nosniff`. */
 export function plainText(status: number, text: string): HttpResponse {
   return {
     status,
@@ -33,7 +33,7 @@ export function plainText(status: number, text: string): HttpResponse {
   };
 }
 
-/** Serves GET by `handler`, and rejects all other methods. */
+/** Passes GET requests to `handler`, and rejects all other methods with 405. */
 export function onlyGet(handler: HttpHandler): HttpHandler {
   const refusal = plainText(405, 'Method Not Allowed');
   const headers = { ...refusal.headers, allow: 'GET' };

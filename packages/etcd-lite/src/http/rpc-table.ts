@@ -38,7 +38,7 @@ export class RpcTable implements Pick<GrpcServer, 'addService'> {
         const handler = counted(plain, counts, this.#clock);
         const encode = (response: unknown): Buffer => counts.sends(method.responseSerialize(response));
         const decode = (bytes: Buffer): unknown => method.requestDeserialize(counts.receives(bytes));
-        // `kind` determines the type of the handler, and the proto file the types of its messages.
+        // The cast is needed because the handler's type depends on `kind`, and its message types depend on the proto file.
         this.#rpcs.set(method.path, { kind, handler, encode, decode } as Rpc);
         Object.assign(all[kind], { [name]: handler });
         const { responseFrame } = method;
@@ -64,7 +64,7 @@ export class RpcTable implements Pick<GrpcServer, 'addService'> {
     return this.#rpcs.get(path);
   }
 
-  /** The counters of all RPCs, with the labels of go-grpc-prometheus. */
+  /** Yields each RPC's counters with its go-grpc-prometheus labels. */
   *all(): Generator<{ readonly labels: Labels; readonly counts: CallCounts }> {
     for (const [path, counts] of this.counts) {
       const [, service = '', method = ''] = path.split('/');

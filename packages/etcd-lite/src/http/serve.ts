@@ -24,7 +24,7 @@ export function requestListener(handler: HttpHandler, log: Logger): RequestListe
   };
 }
 
-/** Returns undefined for an invalid URL. */
+/** Converts a Node.js request to an `HttpRequest`. Returns undefined if the URL is invalid. */
 function requestOf(incoming: IncomingMessage, signal: AbortSignal): HttpRequest | undefined {
   const { method = 'GET', url = '/', headers, socket } = incoming;
   const base = 'http://localhost';

@@ -29,7 +29,7 @@ export const CLUSTER_KEYS = { version: 'clusterVersion' } as const;
 
 const proto = loadProto('raft');
 
-/** `leasepb.Lease`, which checkpoints contain too. */
+/** etcd's `leasepb.Lease` message. Checkpoints store leases in this form too. */
 export interface StoredLease {
   readonly ID: LeaseId;
   readonly TTL: number;
@@ -41,7 +41,7 @@ export const keyValueCodec = proto.message<KeyValue>('mvccpb.KeyValue');
 export const userCodec = proto.message<AuthUser>('authpb.User');
 export const roleCodec = proto.message<AuthRole>('authpb.Role');
 
-/** Eight bytes, most significant first, the form in which etcd stores ids and counters. */
+/** Encodes a value as 8 big-endian bytes, the format in which etcd stores ids and counters. */
 export function uint64(value: number | bigint): Buffer {
   const bytes = Buffer.alloc(8);
   bytes.writeBigUInt64BE(BigInt.asUintN(64, BigInt(value)));

@@ -117,7 +117,7 @@ function leaseEntry({ id, ttl, remainingTtl }: Lease): Entries[number] {
   return [uint64(id), leaseCodec.encode({ ID: id, TTL: ttl, ...(remainingTtl > 0 && { remainingTtl }) })];
 }
 
-/** A member as JSON, in the form of etcd's `membership.Member`. */
+/** Encodes a member as a bucket entry, in the JSON format of etcd's `membership.Member`. */
 function memberEntry({ raftId, name, peerUrls, clientUrls, isLearner }: MemberRecord): Entries[number] {
   const member = {
     id: memberIdOf(raftId),

@@ -57,7 +57,7 @@ export async function importState(database: DatabaseReader, bumpRevision = 0): P
   };
 }
 
-/** The index of the last log entry that was applied to the database. */
+/** Returns the index of the last log entry that was applied to the database. */
 export async function readConsistentIndex(database: DatabaseReader): Promise<number | undefined> {
   const bytes = (await small(database, BUCKETS.meta)).get(META_KEYS.consistentIndex);
   return bytes?.length === 8 ? Number(bytes.readBigUInt64BE()) : undefined;
@@ -70,7 +70,7 @@ async function readAuth(database: DatabaseReader): Promise<AuthStore> {
   const roles = await decoded(database, BUCKETS.authRoles, roleCodec.decode);
   const stored = {
     enabled: auth.get(AUTH_KEYS.enabled)?.[0] === 1,
-    // A store in which authentication was never configured has no revision here.
+    // The auth revision is missing if authentication was never configured, so it defaults to 1.
     revision: revision?.length === 8 ? Math.max(1, Number(revision.readBigUInt64BE())) : 1,
     users: users.map(({ value }) => value),
     roles: roles.map(({ value }) => value),
@@ -82,7 +82,7 @@ async function readAuth(database: DatabaseReader): Promise<AuthStore> {
   }
 }
 
-/** All versions in the order of revisions. `newest` is the largest revision in the database. */
+/** Reads all key versions in revision order. `newest` is the highest revision in the database. */
 async function readVersions(
   database: DatabaseReader,
 ): Promise<{ versions: VersionRecord[]; newest: number }> {
@@ -100,7 +100,7 @@ async function readVersions(
   return { versions: lastOfEachRevision(versions), newest };
 }
 
-/** Returns undefined for an entry that has no key and only reserves the revision (`--bump-revision`). */
+/** Decodes a key version. Returns undefined for an empty entry, which only reserves the revision (`--bump-revision`). */
 function versionRecord(
   leaf: DatabaseLeaf,
   at: number,
@@ -123,7 +123,7 @@ function versionRecord(
   return { key, createRevision, modRevision, version, value, lease, sub };
 }
 
-/** Invalid bytes can decode to any number, including bigints. */
+/** Checks for a non-negative safe integer. Corrupt data can decode to any number, including a bigint. */
 function isCount(value: number): boolean {
   return Number.isSafeInteger(value) && value >= 0;
 }
@@ -131,8 +131,8 @@ function isCount(value: number): boolean {
 const EMPTY = new Uint8Array(0);
 
 /**
- * etcd allows a transaction to write a key that an open-ended deletion in it also deletes. This creates two versions with the same
- * revision, and only the last one can ever be read.
+ * Keeps only the last version of a key within each revision, because earlier ones can never be read. etcd creates such duplicates when one
+ * transaction both writes a key and deletes it with an open-ended range.
  */
 function lastOfEachRevision(versions: readonly VersionRecord[]): VersionRecord[] {
   const last = new Map<string, VersionRecord>();

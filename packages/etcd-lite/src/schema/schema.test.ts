@@ -173,7 +173,7 @@ describe("etcd's database", () => {
     assert.throws(() => store.range({ start: 'a', end: undefined }, 1004), /compacted/);
   });
 
-  test('import completes an unfinished compaction, and counts an empty placeholder record towards the current revision', async () => {
+  test('import finishes a pending compaction, and restores the revision from an empty placeholder record', async () => {
     const state = newState();
     for (let i = 0; i < 10; i++) put(state, 'a', `v${i}`);
     const content = await contentOf(await write(exported(state)));

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import type { Disk, DiskFile } from '@kubelab/component-base';
 import { DatabaseReader } from '../bbolt/reader.ts';
 
-/** The file is not the snapshot that was saved. The message says what is wrong, where, and what to do. */
+/** Thrown if a snapshot file fails verification. The message explains what is wrong, where, and how to fix it. */
 export class SnapshotRefusedError extends Error {
   override readonly name = 'SnapshotRefusedError';
 }
@@ -20,8 +20,8 @@ const SECTOR_BYTES = 512;
 const READ_BYTES = 1024 * 1024;
 
 /**
- * Opens a file of `etcdctl snapshot save`: a database followed by its SHA-256. With `skipHashCheck` the checksum may be wrong or missing,
- * as in a copy of `member/snap/db`. Throws `SnapshotRefusedError` with etcd's message, or `DatabaseDamagedError`.
+ * Opens a file written by `etcdctl snapshot save`: a database followed by its SHA-256. With `skipHashCheck`, the checksum may be wrong or
+ * missing, as in a copy of `member/snap/db`. Throws `SnapshotRefusedError` with etcd's message, or `DatabaseDamagedError`.
  */
 export async function openSnapshot(
   disk: Disk,

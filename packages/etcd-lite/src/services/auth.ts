@@ -105,8 +105,8 @@ export function authService(member: Member) {
   }
 
   /**
-   * Passwords are hashed before the proposal, because hashing takes long and the log must not hold passwords. Callers that may not change
-   * users are rejected first.
+   * Hashes a password before it is proposed, because hashing is slow and the log must not contain plaintext passwords. Callers without the
+   * root role are rejected first.
    */
   async function hash(password: string, call: Call): Promise<string> {
     await gate.requireRoot(call);

@@ -28,7 +28,7 @@ export interface BindOptions {
   readonly progressIntervalMs: number;
 }
 
-/** Connects each RPC with its handler and the checks before it. */
+/** Binds each RPC to its handler and to the guards that run before the handler. */
 export function bindServices(
   server: Pick<GrpcServer, 'addService'>,
   member: Member,
@@ -43,9 +43,9 @@ export function bindServices(
   const elections = electionService({ member, kv, lease });
   const auth: Readonly<Record<string, UnaryHandler<never, unknown>>> = authService(member);
 
-  /** Checks for every call. */
+  /** Guards that run for every call. */
   const always: Guard[] = [apiVersionGuard, learnerGuard(member), authGuard(member)];
-  /** A client sets the `hasleader` metadata to get an immediate error if there is no leader. */
+  /** Fails a call immediately if the client set the `hasleader` metadata and there is no leader. */
   const leaderGuard: Guard = (_request, call) => {
     if (needsLeader(call) && member.leadership.leader === undefined) throw new EtcdError('noLeader');
   };
@@ -145,7 +145,10 @@ function needsLeader(call: CallInfo): boolean {
   return call.header('hasleader') === 'true';
 }
 
-/** Rejects client versions that are not valid text, because etcd counts its clients by version. Headers arrive as latin1. */
+/**
+ * Rejects a `client-api-version` header that is not valid UTF-8, because etcd counts its clients by version. Header values are received as
+ * latin1.
+ */
 const apiVersionGuard: Guard = (_request, call) => {
   const version = call.header('client-api-version');
   if (version !== undefined && !isUtf8(Buffer.from(version, 'latin1')))

@@ -52,7 +52,10 @@ export function clusterService(member: Member) {
     return listed(await membershipManager.changes.change({ kind: 'promote', raftId: raftIdOf(ID) }));
   }
 
-  /** Rejects invalid URLs. Once in the log, one would crash every member that tries to connect to it, as it does in etcd. */
+  /**
+   * Updates a member's peer URLs. Invalid URLs are rejected, because once in the log they would crash every member that tries to connect to
+   * them, as they do in etcd.
+   */
   async function update({ ID, peerURLs }: MemberUpdateRequest): Promise<Init<MemberListResponse>> {
     validUrls(peerURLs);
     await member.propose({ memberUpdate: { raftId: raftIdOf(ID), peerUrls: [...peerURLs] } });
@@ -64,7 +67,7 @@ export function clusterService(member: Member) {
     return listed(member.clusterView.members.all());
   }
 
-  /** As in etcd, answers about members carry no revision. */
+  /** Builds a member list response. As in etcd, its header has no revision. */
   function listed(members: readonly MemberRecord[]): Init<MemberListResponse> {
     return { header: header(member, 0), members: members.map(infoOf) };
   }

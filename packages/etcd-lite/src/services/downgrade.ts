@@ -9,8 +9,8 @@ import { CLUSTER_VERSION } from './maintenance.ts';
 const TARGET_VERSION = '3.4';
 
 /**
- * Answers whether a downgrade would be valid, as etcd 3.5 does. A downgrade can never be enabled and is never in
- * progress: to move to an older etcd, restore a snapshot there.
+ * Handles Downgrade requests, validating the target version as etcd 3.5 does. A downgrade can never be enabled, so none is ever in
+ * progress. To move to an older etcd, restore a snapshot into it.
  */
 export async function downgrade(
   member: Member,
@@ -35,7 +35,7 @@ export async function downgrade(
   }
 }
 
-/** Major and minor of `3.4` or `3.4.7`. */
+/** Returns the major and minor version of a string such as `3.4` or `3.4.7`. */
 function clusterVersion(text: string): string {
   const match = /^(\d+)\.(\d+)(\.\d+(-[\w.-]+)?(\+[\w.-]+)?)?$/.exec(text);
   if (match === null) throw new EtcdError('wrongDowngradeVersion');

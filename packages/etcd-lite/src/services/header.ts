@@ -1,7 +1,7 @@
 import type { ResponseHeader } from '@kubelab/rpc/etcd';
 import type { Member } from '../shell/member.ts';
 
-/** The response header: the member that answers, and the store's revision, or `revision` if the request determined it. */
+/** Builds the response header for this member. `revision` defaults to the store's current revision. */
 export function header(member: Member, revision?: number): ResponseHeader {
   const { clusterId, id } = member.clusterView;
   return {
@@ -12,7 +12,7 @@ export function header(member: Member, revision?: number): ResponseHeader {
   };
 }
 
-/** Completes the header of an applied request's response. */
+/** Adds the full header to the response of an applied request, preserving its revision. */
 export function withHeader(member: Member, response: object): { header: ResponseHeader } {
   const revision = (response as { header?: { revision?: number } }).header?.revision;
   return { ...response, header: header(member, revision) };

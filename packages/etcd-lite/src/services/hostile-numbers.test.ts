@@ -28,7 +28,7 @@ function received(service: keyof typeof etcdServices, rpc: string, request: obje
   return requestDeserialize(requestSerialize(request));
 }
 
-/** Requests with `n` wherever the API has a 64-bit number. */
+/** Returns requests that set each 64-bit field of the API to `n`. */
 function requestsWith(
   n: bigint,
 ): readonly (readonly [service: keyof typeof etcdServices, rpc: string, request: object])[] {
@@ -49,7 +49,7 @@ function requestsWith(
     modRevision: n,
     lease: n,
   }));
-  // Only the last field of a oneof is sent.
+  // Set only the target's field, because only the last field of a oneof is sent.
   const compared = compares.map(({ target, ...rest }) => {
     const names = ['version', 'createRevision', 'modRevision', 'value', 'lease'] as const;
     const name = must(names[target]);
@@ -143,7 +143,7 @@ describe("64-bit integers outside JavaScript's safe range", () => {
     assert.equal(sent.length, 1);
   });
 
-  test('an invalid URL is never written to the log', async () => {
+  test('MemberUpdate rejects an invalid peer URL before it reaches the Raft log', async () => {
     const update = must(handlers.get('/etcdserverpb.Cluster/MemberUpdate'));
     const call = { path: '', header: () => undefined } as unknown as CallInfo;
     for (const peerURLs of [[], ['garbage'], ['http://x:99999'], ['']]) {

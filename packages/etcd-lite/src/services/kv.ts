@@ -35,7 +35,7 @@ import { nextTurn } from '../slices.ts';
 import type { AuthInfo } from '../wire.ts';
 import { header, withHeader } from './header.ts';
 
-/** etcd's KV service. Requests are checked before anything else is done; reads are linearizable unless the request says otherwise. */
+/** etcd's KV service. Requests are validated first, and reads are linearizable unless the request sets `serializable`. */
 export function kvService(member: Member) {
   const { machine, auth } = member;
 
@@ -46,7 +46,7 @@ export function kvService(member: Member) {
     return withHeader(member, executeRange(machine.store, request));
   }
 
-  /** The response in parts, for results that are too large for one message or for the client's memory. */
+  /** Streams a range response in parts, for results that are too large for one message or for the client's memory. */
   async function rangeStream(
     request: RangeRequest,
     stream: ServerStream<unknown, Init<RangeStreamResponse>>,
@@ -69,7 +69,10 @@ export function kvService(member: Member) {
     }
   }
 
-  /** Checked immediately before the state is read, with no `await` in between, so that permissions and keys come from the same state. */
+  /**
+   * Throws if the caller may not read the range. Call this immediately before reading, with no `await` in between, so that permissions and
+   * keys come from the same state.
+   */
   function mayRead(who: AuthInfo, { key, rangeEnd }: RangeRequest): void {
     if (auth.isEnabled) checkKeys(auth.store, who, keyRange(key, rangeEnd), 'read');
     refuseIfCorrupt();
@@ -111,7 +114,7 @@ export function kvService(member: Member) {
     if (machine.hasAlarm(AlarmType.CORRUPT)) throw new EtcdError('corrupt');
   }
 
-  /** The first write beyond the quota raises the alarm for the whole cluster. */
+  /** Rejects a write that would exceed the quota. The first such write raises the NOSPACE alarm for the whole cluster. */
   async function requireSpace(bytes: number): Promise<void> {
     const { quotaBytes } = member.options;
     if (machine.store.bytes + bytes <= quotaBytes) return;

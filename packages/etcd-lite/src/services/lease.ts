@@ -20,10 +20,10 @@ import type { Member } from '../shell/member.ts';
 import type { PeerQuestion } from '../transport/peer-types.ts';
 import { header, withHeader } from './header.ts';
 
-/** etcd's Lease service. Only the leader knows the remaining time of a lease, so the other members ask it. */
+/** etcd's Lease service. Only the leader knows a lease's remaining TTL, so the other members query the leader. */
 export function leaseService(member: Member) {
   const { machine, options, auth } = member;
-  // A lease must outlive an election, or every failover would lose it.
+  // The minimum TTL is longer than an election, or leases would expire on every failover.
   const ttlMin = Math.ceil((1.5 * options.electionMs) / 1000);
   const leaderTimeoutMs = requestTimeoutMs(options.electionMs);
 
@@ -97,7 +97,7 @@ export function leaseService(member: Member) {
   /** Returns the TTL in seconds, or 0 if the lease does not exist any more. */
   async function renew(ID: LeaseId): Promise<number> {
     if (!member.leadership.isLeader) return (await askLeader<{ TTL: number }>('LeaseRenew', { ID })).TTL;
-    // A leader that was deposed without noticing must not confirm the renewal.
+    // Confirm leadership first, because a leader that has been deposed without noticing must not renew the lease.
     await member.linearize();
     return member.leases.renew(ID);
   }

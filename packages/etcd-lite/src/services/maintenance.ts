@@ -14,7 +14,10 @@ import { raftIdOf } from '../core/members/replicated-members.ts';
 import type { Member } from '../shell/member.ts';
 import { header, withHeader } from './header.ts';
 
-/** Clients enable features by this version: Kubernetes requires at least 3.5.13 for consistent reads from its watch cache. */
+/**
+ * The etcd version reported to clients, which use it to enable features. Kubernetes requires at least 3.5.13 for consistent reads from its
+ * watch cache.
+ */
 export const ETCD_VERSION = '3.5.21';
 /** etcd reports the version that all members support. Here all members have the same version. */
 export const CLUSTER_VERSION = ETCD_VERSION.replace(/\.\d+$/, '.0');
@@ -25,7 +28,7 @@ export const STORAGE_VERSION = '3.5.0';
 export function maintenanceService(member: Member) {
   const { machine, options } = member;
 
-  /** The status of this member alone, which needs no quorum. */
+  /** Returns this member's local status, which does not require a quorum. */
   function status(): Init<StatusResponse> {
     const { term, commit, lastIndex, applied, isLearner } = member.raft.status();
     return {
@@ -67,7 +70,7 @@ export function maintenanceService(member: Member) {
     const before = member.diskBytes;
     await member.checkpoint();
     options.log.info('defragmented', { before, after: member.diskBytes });
-    // As in etcd, without a header.
+    // As in etcd, the response has no header.
     return {};
   }
 
@@ -76,7 +79,7 @@ export function maintenanceService(member: Member) {
     const target = member.clusterView.members.get(raftIdOf(targetID));
     if (target === undefined || target.isLearner) throw new EtcdError('badLeaderTransferee');
     if (targetID !== member.clusterView.id) await member.membershipManager.handover.transfer(target.raftId);
-    // As in etcd, without a header.
+    // As in etcd, the response has no header.
     return {};
   }
 

@@ -8,7 +8,7 @@ import { addRoutes, bidi, type Guard, serverStream, unary } from './routes.ts';
 const call = { path: '/etcdserverpb.KV/Range' } as CallInfo;
 const stream = { path: '/etcdserverpb.Watch/Watch' } as ServerStream<never, never>;
 
-/** The handler that a server gets for one route, with guards that record their calls. */
+/** Registers one route, with guards that record their calls. Returns the resulting handlers and the recorded calls. */
 function served(route: (guard: (name: string) => Guard) => Parameters<typeof addRoutes>[2][string]): {
   readonly handlers: ServiceHandlers;
   readonly seen: unknown[];
@@ -26,7 +26,7 @@ function served(route: (guard: (name: string) => Guard) => Parameters<typeof add
   return { handlers, seen };
 }
 
-/** The handler of the one unary route. */
+/** Returns the handler of the only unary route. */
 function unaryOf({ unary: given }: ServiceHandlers): (request: string, call: CallInfo) => unknown {
   return must(given?.Range, 'a handler') as (request: string, call: CallInfo) => unknown;
 }

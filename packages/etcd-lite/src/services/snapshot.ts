@@ -18,7 +18,7 @@ import { STORAGE_VERSION } from './maintenance.ts';
 
 /** Number of database bytes in one response, as in etcd. */
 const BLOB_BYTES = 32 * 1024;
-/** Number of responses written in one turn while the client keeps up. */
+/** Number of responses written per event loop iteration while the client keeps up. */
 const BLOBS_PER_TURN = 8;
 
 /** The parts of etcd's Maintenance service that read the whole store. They work in slices, between which other requests are served. */
@@ -26,8 +26,8 @@ export function snapshotService(member: Member) {
   const { machine, options } = member;
 
   /**
-   * Sends the state as etcd's database file, followed by its SHA-256. Only the order of the versions is held in memory, and a slow client
-   * slows the writing down.
+   * Streams the state as an etcd database file, followed by its SHA-256. Only the order of the versions is held in memory, and a slow
+   * client applies backpressure.
    */
   async function snapshot(
     _request: SnapshotRequest,
@@ -50,7 +50,7 @@ export function snapshotService(member: Member) {
     stream.write({ remainingBytes: 0, blob: digest.digest(), version: STORAGE_VERSION });
   }
 
-  /** A hash of the whole database except the position in the log. According to etcd it is only for tests. */
+  /** Hashes the whole database, excluding the log position. etcd documents this RPC as being only for testing. */
   async function hash(): Promise<Init<HashResponse>> {
     const { revision } = machine.store;
     const buckets = await inSlices(exportState(machine.state, member.position));

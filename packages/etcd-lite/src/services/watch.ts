@@ -84,7 +84,7 @@ export class WatchSession implements WatchSink {
     }
   }
 
-  /** Called when the client has read more and there is room again. */
+  /** Called when the client has read enough for the stream to be writable again. */
   drained(): void {
     this.#isWritable = true;
     this.#progressIfSynced();
@@ -190,7 +190,7 @@ export class WatchSession implements WatchSink {
     if (!this.#output.send(response)) this.#isWritable = false;
   }
 
-  /** Lets the watches that are behind catch up in turn, one batch of history at a time. */
+  /** Catches up unsynced watches in round-robin order, one batch of history at a time. */
   #pump(): void {
     if (this.#isPumping || this.#isClosed || this.#behind.size === 0) return;
     this.#isPumping = true;
@@ -210,8 +210,8 @@ export class WatchSession implements WatchSink {
   }
 
   /**
-   * A progress response covers all watches on the stream. It waits until none is behind (WATCH-4) and the client is reading, so a client
-   * that sends requests without reading has at most one response pending.
+   * Sends a pending progress response, which covers all watches on the stream. The response is delayed until all watches are synced
+   * (WATCH-4) and the stream is writable, so a client that sends requests without reading has at most one pending.
    */
   #progressIfSynced(): void {
     if (!this.#isProgressDue || !this.#isWritable || this.#behind.size > 0) return;
@@ -220,7 +220,10 @@ export class WatchSession implements WatchSink {
       this.#send({ header: header(this.#member), watchId: NO_WATCH_ID });
   }
 
-  /** A progress notification for a revision before the watch's start revision would make the client resume too early. */
+  /**
+   * Reports whether the store has reached the watch's start revision. A progress notification before then would make the client resume from
+   * too early a revision.
+   */
   #hasBegun({ startRevision }: OpenWatch): boolean {
     return startRevision <= this.#member.machine.store.revision;
   }

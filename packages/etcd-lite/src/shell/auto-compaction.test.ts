@@ -97,7 +97,7 @@ suite('automatic compaction', () => {
     world.compaction.stop();
   });
 
-  test('a failure is retried after a tenth of the period, and "already compacted" is not a failure', async () => {
+  test('a failed compaction is retried after a tenth of the period, unless the error is "already compacted"', async () => {
     const world = new World({ mode: 'periodic', retentionMs: 10 * MINUTE_MS });
     world.error = new EtcdError('noLeader');
     await world.minutes(12);

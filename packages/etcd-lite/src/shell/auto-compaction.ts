@@ -14,7 +14,7 @@ export interface AutoCompactionOptions {
   readonly compact: (revision: number) => Promise<unknown>;
 }
 
-/** Starts the compaction that the flags ask for. Returns a function that stops it. */
+/** Starts auto-compaction if the flags enable it. Returns a function that stops it. */
 export function startAutoCompaction(member: Member, flags: EtcdFlags): () => void {
   const setting = autoCompactionOf(flags);
   if (setting === undefined) return () => undefined;
@@ -110,7 +110,7 @@ export class AutoCompaction {
   }
 }
 
-/** Ignores the error for a revision that is already compacted. */
+/** Rethrows the error, unless it reports that the revision is already compacted. */
 function unlessCompacted(error: unknown): void {
   if (!(error instanceof EtcdError) || error.reason !== 'compacted') throw error;
 }

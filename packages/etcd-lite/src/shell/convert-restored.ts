@@ -30,7 +30,7 @@ export async function convertRestored(options: ConvertOptions): Promise<void> {
   const files = await disk.list(snapFolder);
   const [snap, index] = files.map((file) => RESTORED_SNAP.exec(file)).find((match) => match !== null) ?? [];
   if (snap === undefined || index === undefined || !files.includes('db')) return;
-  // The restored files were copied over a member's own data, which must not be overwritten.
+  // Skip the conversion if the restored files were copied into a directory with existing member data, which must not be overwritten.
   if ((await readFounding(disk, folder))?.hasLog === true) return;
   const memberCount = Number.parseInt(index, 16);
   const { database, close } = await openSnapshot(disk, join(snapFolder, 'db'), { skipHashCheck: true });
@@ -52,7 +52,10 @@ export async function convertRestored(options: ConvertOptions): Promise<void> {
   }
 }
 
-/** As in etcd, a restore for one member gives a cluster of one member. The names and URLs are taken from the flags. */
+/**
+ * Returns the cluster for a restored data directory, with names and URLs from the flags. As in etcd, a single-member restore creates a
+ * single-member cluster.
+ */
 function restoredCluster({ cluster, dataDir }: ConvertOptions, memberCount: number): InitialCluster {
   if (memberCount === cluster.members.length) return cluster;
   if (memberCount === 1) return { ...cluster, members: [cluster.self] };

@@ -14,11 +14,11 @@ export interface CorruptionCheckOptions {
   readonly clock: Clock;
   readonly log: Logger;
   readonly isLeader: () => boolean;
-  /** The hash of this member; revision 0 means its newest revision. */
+  /** Returns this member's hash at `revision`, or at its latest revision if `revision` is 0. */
   readonly own: (revision: number) => Promise<MemberHash>;
   /** Raft ids of the other members. */
   readonly others: () => readonly string[];
-  /** Rejects if that member cannot provide the hash: it is behind, has compacted the revision, or is unreachable. */
+  /** Requests another member's hash. Rejects if that member is behind, has compacted the revision, or is unreachable. */
   readonly ask: (raftId: string, revision: number) => Promise<MemberHash>;
   /** Resolves when this member's state contains all writes that were acknowledged before the call. */
   readonly linearize: () => Promise<void>;
@@ -26,7 +26,7 @@ export interface CorruptionCheckOptions {
   readonly alarm: () => Promise<unknown>;
 }
 
-/** Starts the checks that the flags ask for. Returns a function that stops them. Throws if this member must not serve. */
+/** Starts the corruption checks that the flags enable, and returns a function that stops them. Throws if the initial check fails. */
 export async function startCorruptionCheck(
   member: Member,
   hashKv: PeerServiceOptions['hashKv'],
@@ -44,7 +44,7 @@ export async function startCorruptionCheck(
       return memberHash(await member.askPeer<HashKVResponse>(raftId, 'HashKV', { revision }, timeoutMs));
     },
     linearize: () => member.linearize(),
-    // As in etcd, the alarm names no member, because the check cannot tell which member's data is wrong.
+    // As in etcd, the alarm's `memberID` is 0, because the check cannot determine which member is corrupt.
     alarm: () =>
       member.propose({ alarm: { action: AlarmAction.ACTIVATE, memberID: 0, alarm: AlarmType.CORRUPT } }),
   });
@@ -103,7 +103,7 @@ export class CorruptionCheck {
     log.info('initial corruption checking passed', { rev: mine.revision });
   }
 
-  /** Compares all members that can be reached with this leader. */
+  /** Runs on the leader. Compares its hash with that of every reachable member, and raises the CORRUPT alarm on a mismatch. */
   async ofLeader(): Promise<void> {
     const { own, linearize, alarm, log } = this.#options;
     const before = await own(0);

@@ -33,7 +33,7 @@ export class MemberCounts {
     this.#slowApplyMs = slowApplyMs;
   }
 
-  /** Measures one write to the log until it is durable. */
+  /** Records how long a log write takes to become durable. */
   timeWrite(write: () => Promise<void> | undefined): Promise<void> | undefined {
     const { clock } = this.#options;
     const startMs = clock.monotonic();
@@ -44,7 +44,7 @@ export class MemberCounts {
     return pending;
   }
 
-  /** Called when a request was applied. `startMs` is the monotonic time at the beginning. */
+  /** Records metrics for an applied request. `startMs` is the monotonic time when applying began. */
   applied(request: InternalRequest, { response, error, changes }: Applied, startMs: number): void {
     const { clock, log } = this.#options;
     const tookMs = clock.monotonic() - startMs;

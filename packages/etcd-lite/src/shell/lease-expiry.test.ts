@@ -64,7 +64,7 @@ describe('lease expiry', () => {
     assert.deepEqual(world.revoked, [1]);
   });
 
-  test('a follower revokes nothing, and a new leader restarts the TTLs', async () => {
+  test('a follower does not revoke leases, and a new leader resets their TTLs', async () => {
     const world = new World();
     world.lessor.grant(1, 5);
     await world.clock.advance(20_000);

@@ -15,8 +15,7 @@ export interface LeaseExpiryOptions {
 }
 
 /**
- * How often the remaining time of long leases is written to the log, as in etcd, so that a new leader does not grant
- * them their whole TTL again.
+ * How often the remaining TTL of long leases is written to the log, as in etcd, so that a new leader does not reset them to their full TTL.
  */
 const CHECKPOINT_INTERVAL_MS = 5 * 60_000;
 const RETRY_MS = 500;
@@ -44,7 +43,7 @@ export class LeaseExpiry {
     this.#options = options;
   }
 
-  /** Called when this member has become the leader. `extraMs` is added to make up for the time without a leader. */
+  /** Called when this member becomes the leader. Extends every lease by `extraMs` to compensate for the time without a leader. */
   lead(extraMs: number): void {
     this.stop();
     this.#isLeading = true;
@@ -87,14 +86,14 @@ export class LeaseExpiry {
     return lease.ttl;
   }
 
-  /** The remaining whole seconds; undefined on members that do not lead. */
+  /** Returns the lease's remaining TTL in whole seconds, or undefined if this member is not the leader. */
   remaining(id: LeaseId): number | undefined {
     const expiryMs = this.#expiryMs.get(id);
     if (expiryMs === undefined) return undefined;
     return Math.max(0, Math.floor((expiryMs - this.#options.clock.monotonic()) / 1000));
   }
 
-  /** One timer for the lease that expires first. After a renewal the timer may fire too early, and is then started again. */
+  /** Sets a single timer for the lease that expires first. If that lease is renewed, the timer fires early and is set again. */
   #schedule(): void {
     if (!this.#isLeading) return;
     let dueMs = Number.POSITIVE_INFINITY;
@@ -122,7 +121,7 @@ export class LeaseExpiry {
     try {
       await this.#options.confirmLeadership();
       if (!this.#isLeading) return;
-      // Another member may have been the leader in the meantime and renewed these leases.
+      // Check the expiry again, because another member may have been the leader in the meantime and renewed these leases.
       const isStillExpired = (id: LeaseId): boolean => (this.#expiryMs.get(id) ?? nowMs + 1) <= nowMs;
       const now = expired.filter(isStillExpired).slice(0, REVOKES_AT_ONCE_MAX);
       await Promise.all(now.map((id) => this.#options.revoke(id)));

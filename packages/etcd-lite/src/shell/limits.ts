@@ -27,7 +27,7 @@ export const DEFAULT_TUNING: Tuning = {
 /** An unlimited quota, as a number that can still be sent in messages. */
 export const NO_QUOTA_BYTES = Number.MAX_SAFE_INTEGER;
 
-/** etcd's request timeout, which leaves room for two elections. */
+/** Returns etcd's request timeout, which is long enough for two elections. */
 export function requestTimeoutMs(electionMs: number): number {
   return 5000 + 2 * electionMs;
 }

@@ -129,7 +129,7 @@ describe('a single member', () => {
     await assert.rejects(start(disk), { name: 'LogMissingError' });
   });
 
-  test("does not modify another member's data", async () => {
+  test("refuses to start from another member's data directory", async () => {
     const disk = new MemoryDisk();
     await (await start(disk)).stop();
     await assert.rejects(

@@ -150,7 +150,7 @@ export class Member {
     return this.#sweeper.done();
   }
 
-  /** The options of the service for the other members. */
+  /** Builds the options for the peer service, which other members call. */
   peerServiceOptions(
     answers: Pick<PeerServiceOptions, 'leaseRenew' | 'leaseTimeToLive' | 'hashKv'>,
   ): PeerServiceOptions {
@@ -166,7 +166,7 @@ export class Member {
     };
   }
 
-  /** Asks another member for information that only it has. */
+  /** Queries another member for information that only that member has. */
   askPeer: PeerTransport['ask'] = (...question) => this.#peers.ask(...question);
 
   step(messages: readonly Message[]): void {
@@ -235,7 +235,10 @@ export class Member {
     this.options.log.info('restored a snapshot', { index: metadata.index, rev: state.store.revision });
   }
 
-  /** Transfers leadership, because another member may still have disk space and can keep writing. */
+  /**
+   * Called when the disk becomes full or has space again. On a full disk, transfers leadership, because another member may still be able to
+   * write.
+   */
   #diskFull(isFull: boolean): void {
     const { log, dataDir } = this.options;
     if (!isFull) return log.info('disk space is available again, accepting writes', { dataDir });

@@ -69,7 +69,7 @@ describe("a member's initial state", () => {
     assert.throws(() => initialState(contents, undefined, first), /WAL-3/);
   });
 
-  test('a commit index beyond the end of the log is not trusted', () => {
+  test('a commit index beyond the end of the log is clamped to the last entry', () => {
     const contents = {
       hardState: { ...hardState, commit: 99 },
       entries: [entry(1, 1)],

@@ -34,7 +34,7 @@ export interface Started {
 export interface StartUpOptions {
   readonly disk: Disk;
   readonly dataDir: string;
-  /** The log's folder, if it has one of its own. */
+  /** A dedicated directory for the write-ahead log, if one is configured. */
   readonly walDir?: string | undefined;
   /** Acknowledge writes before they are durable. */
   readonly skipsWalSync?: boolean | undefined;
@@ -42,7 +42,7 @@ export interface StartUpOptions {
   readonly random: Random;
   readonly clock: Clock;
   readonly log: Logger;
-  /** Size of a segment of the log; default: `Wal`'s own. */
+  /** The size of a log segment. If unset, `Wal` uses its default. */
   readonly walSegmentBytes?: number;
   /** Called if there is no data, to determine how this member starts. By default it bootstraps the cluster that its flags describe. */
   readonly join?: () => Promise<Founding>;
@@ -55,7 +55,7 @@ export interface StartUpOptions {
 /** Interval at which a full disk is checked again. */
 const FULL_DISK_PAUSE_MS = 500;
 
-/** The data directory belongs to a real etcd. It has another format, and must not be changed. */
+/** Thrown if the data directory belongs to a real etcd, whose format is different and whose data must not be modified. */
 class EtcdDataError extends Error {
   constructor(dataDir: string) {
     const database = join(dataDir, 'member', 'snap', 'db');
@@ -68,7 +68,7 @@ class EtcdDataError extends Error {
   }
 }
 
-/** The data directory belongs to another member or another cluster. */
+/** Thrown if the data directory belongs to another member or another cluster. */
 export class ForeignDataError extends Error {
   constructor(folder: string, found: string, expected: string) {
     super(
@@ -166,7 +166,7 @@ async function isLogIn(disk: Disk, folder: string): Promise<boolean> {
   return (await disk.list(folder)).some((file) => parseSegmentFile(file) !== undefined);
 }
 
-/** CONF-5: restores the vote that the member may have given before it lost its data. */
+/** CONF-5: restores the vote that the member may have cast before it lost its data. */
 function withEarlierVote(hardState: HardState, { term, vote }: Founding): HardState {
   return hardState.term >= term ? hardState : { ...hardState, term, vote };
 }
@@ -188,15 +188,15 @@ async function aloneFrom(started: Started, log: Logger): Promise<Started> {
   return { ...started, initial: { ...initial, hardState, log: { ...initial.log, entries } } };
 }
 
-/** A new directory only survives a crash once its parent directory has been synced. */
+/** Creates a directory and syncs its parent, which is required for the new directory to survive a crash. */
 export async function makeDurableFolder(disk: Disk, path: string): Promise<void> {
   await disk.makeFolder(path);
   await disk.syncFolder(dirname(path));
 }
 
 /**
- * Raft's initial state. Entries after the checkpoint are only used if the log connects to it: the log must contain the checkpoint's entry
- * with the same term, or start at the checkpoint.
+ * Builds Raft's initial state. Entries after the checkpoint are only used if the log is contiguous with the checkpoint: the log must
+ * contain the checkpoint's entry with the same term, or start at the checkpoint.
  */
 export function initialState(
   contents: WalContents | undefined,
@@ -228,7 +228,7 @@ export function initialState(
   };
 }
 
-/** The index of the entry after which the log begins. */
+/** Returns the index just before the log's first entry. */
 function begunAfter(contents: WalContents | undefined): number {
   return contents?.snapshot?.index ?? (contents?.entries[0]?.index ?? 1) - 1;
 }

@@ -22,7 +22,7 @@ export class Sweeper {
   /** Called when there may be something to sweep. */
   wake(): void {
     if (this.#isAwake) return;
-    // A snapshot may have replaced the store in the meantime.
+    // Check again, because a snapshot may have replaced the store in the meantime.
     if (!this.#store().isSweepDue) return this.#release();
     this.#isAwake = true;
     setImmediate(() => this.#turn());

@@ -11,7 +11,7 @@ export interface Refusal {
   readonly details: string;
 }
 
-/** A real etcd and etcd-lite side by side, with one member each. */
+/** Runs a single-member real etcd and a single-member etcd-lite side by side. */
 export class BothStores {
   readonly stores: readonly TestStore[];
   /** The clients of etcd and of etcd-lite, in this order. */
@@ -54,7 +54,7 @@ export class BothStores {
   }
 }
 
-/** The response as a plain object, or the error. */
+/** Awaits a call, and returns its response as a plain object, or the code and details of its gRPC error. */
 export async function outcome(promise: Promise<unknown>): Promise<unknown> {
   try {
     return plain(await promise);
@@ -68,7 +68,7 @@ export function isRefusal(outcome: unknown): outcome is Refusal {
   return typeof outcome === 'object' && outcome !== null && 'code' in outcome;
 }
 
-/** The content of a message without ids that differ between clusters. */
+/** Converts a message to a plain value, omitting ids that differ between clusters. */
 export function plain(value: unknown): unknown {
   if (value instanceof Uint8Array) return Buffer.from(value).toString();
   if (Array.isArray(value)) return value.map(plain);

@@ -157,7 +157,7 @@ export class EtcdctlPair {
     );
   }
 
-  /** The revision, which must be the same in both stores. */
+  /** Returns the current revision. Throws if the two stores disagree. */
   async revision(): Promise<number> {
     const [theirs, ours] = await this.run('get x -w json');
     if (ours.stdout !== theirs.stdout) throw new Error(`${ours.stdout} is not ${theirs.stdout}`);
@@ -185,7 +185,7 @@ export class RunningPair {
     this.#each = each;
   }
 
-  /** Waits until both have printed the text. */
+  /** Waits until the output of both commands matches the pattern. */
   async until(text: RegExp): Promise<void> {
     for (const running of this.#each) {
       await eventually(
@@ -205,7 +205,7 @@ export class RunningPair {
     return this.#each.every(({ output }) => text.test(output));
   }
 
-  /** Stops both with a signal and returns their outputs. */
+  /** Stops both commands with a signal and returns their outputs. */
   end(signal: NodeJS.Signals): Promise<[Said, Said]> {
     for (const running of this.#each) running.signal(signal);
     return inBoth(this.#each, (running) => running.end());
@@ -238,7 +238,7 @@ class Running {
     if (input !== '') this.#child.stdin?.write(input);
   }
 
-  /** Sends input and closes it. */
+  /** Writes `input` to the command's stdin and closes it. */
   say(input: string): void {
     this.#child.stdin?.end(input);
   }
@@ -268,7 +268,7 @@ class Running {
   }
 }
 
-/** The protobuf output without its first field, the header, whose ids have different lengths. */
+/** Strips the response header (the first field) from protobuf output, because the ids in the header vary in length. */
 function withoutHeader(text: string): string {
   const length = text.charCodeAt(1);
   return text.startsWith('\n') && length > 8 && length < 64 ? text.slice(2 + length) : text;

@@ -29,12 +29,12 @@ export class GrowingCluster {
     this.#flags = flags;
   }
 
-  /** `flags` are given to every member. No member is started yet. */
+  /** Creates a cluster without starting any members. `flags` are passed to every member. */
   static async create(program: Program, ...flags: string[]): Promise<GrowingCluster> {
     return new GrowingCluster(await mkdtemp(join(tmpdir(), 'etcd-grow-')), program, flags);
   }
 
-  /** A cluster of etcd-lite in which these members are running and serving. */
+  /** Starts an etcd-lite cluster and waits until the named members are serving. */
   static of(names: readonly string[], ...planned: string[]): Promise<GrowingCluster> {
     return GrowingCluster.running([process.execPath, MAIN], names, ...planned);
   }
@@ -60,7 +60,7 @@ export class GrowingCluster {
     }
   }
 
-  /** Gives the member another peer URL from its next start on. */
+  /** Assigns the member a new peer URL, which takes effect at its next start. */
   async move(name: string): Promise<void> {
     this.member(name).peer = `http://127.0.0.1:${await freePort()}`;
   }
@@ -71,7 +71,7 @@ export class GrowingCluster {
     return member;
   }
 
-  /** The `--initial-cluster` flag for these members. */
+  /** Returns the `--initial-cluster` flag for the named members. */
   initialCluster(...names: string[]): string {
     const members = [...new Set(names)].sort().map((each) => `${each}=${this.member(each).peer}`);
     return `--initial-cluster=${members.join(',')}`;
@@ -81,7 +81,7 @@ export class GrowingCluster {
     return join(this.folder, name);
   }
 
-  /** `others` are the members that `--initial-cluster` names beside the member itself. */
+  /** Starts a member. Its `--initial-cluster` lists the member itself and `others`. */
   start(name: string, others: readonly string[] = [], ...flags: string[]): ChildProcess {
     const member = this.member(name);
     const args = [
@@ -132,7 +132,7 @@ export class GrowingCluster {
     for (const name of names) await this.serves(name);
   }
 
-  /** The exit code of a process that is expected to exit on its own. */
+  /** Waits for a process to exit on its own, and returns its exit code. */
   ended(child: ChildProcess): Promise<number | null> {
     if (child.exitCode !== null) return Promise.resolve(child.exitCode);
     return new Promise((resolve) => child.once('exit', resolve));
@@ -161,7 +161,7 @@ export class GrowingCluster {
     return stdout + stderr;
   }
 
-  /** The id of a member that the cluster knows by this peer URL, in hexadecimal. */
+  /** Returns the hexadecimal id of member `name`, looked up by peer URL in the member list from member `at`. */
   async idOf(name: string, at: string): Promise<string> {
     const list = await this.etcdctl(at, 'member', 'list');
     const line = list.split('\n').find((each) => each.includes(this.member(name).peer)) ?? '';

@@ -1,7 +1,7 @@
 import { dirname } from 'node:path';
 import type { Disk, DiskFile } from '@kubelab/component-base';
 
-/** A disk in memory, whose files tests can cut, change and inspect. Writes take effect at once. */
+/** An in-memory disk whose files tests can truncate, modify and inspect. Writes take effect immediately. */
 export class MemoryDisk implements Disk {
   readonly files = new Map<string, Buffer>();
   /** If set, every sync fails. */
@@ -43,7 +43,7 @@ export class MemoryDisk implements Disk {
     return Promise.resolve();
   }
 
-  /** A copy of the current content, as a crash would leave it. */
+  /** Returns a copy of the disk's current contents, as they would be after a crash. */
   clone(): MemoryDisk {
     const copy = new MemoryDisk();
     for (const [path, content] of this.files) copy.files.set(path, Buffer.from(content));

@@ -26,19 +26,19 @@ export interface MemberProcess {
 export interface ProcessClusterOptions {
   /** Flags for every member. */
   readonly flags?: readonly string[];
-  /** `https` requires flags that name certificates. */
+  /** `https` requires certificate flags in `flags`. */
   readonly scheme?: 'http' | 'https';
   /** Default: etcd-lite. */
   readonly program?: Program;
   /** Puts a proxy or similar in front of a member's listen URL, and returns the URL at which others reach it. */
   readonly front?: (url: string, name: string, side: 'client' | 'peer') => Promise<string>;
-  /** Default: a folder of the cluster that is deleted at the end. */
+  /** Returns a member's data directory. Defaults to a directory inside the cluster's folder, which is deleted on cleanup. */
   readonly dataDir?: (name: string) => string | undefined;
   /** Called for each member with its flags, before any is started. */
   readonly prepare?: (flags: readonly string[], name: string) => Promise<void>;
 }
 
-/** Real processes on loopback, of etcd-lite or another program, for tests. */
+/** A test cluster of real processes on loopback, running etcd-lite or another etcd-compatible program. */
 export class ProcessCluster {
   readonly folder: string;
   readonly members: readonly MemberProcess[];
@@ -57,7 +57,7 @@ export class ProcessCluster {
     this.#program = program;
   }
 
-  /** `flags` are given to every member; `tlsFlags` switch to https URLs. */
+  /** Starts a cluster of `size` members. `flags` are passed to every member, and `scheme` selects http or https URLs. */
   static start(
     size: number,
     flags: readonly string[] = [],
@@ -119,7 +119,7 @@ export class ProcessCluster {
     if (member?.child !== undefined) await endProcess(member.child, signal);
   }
 
-  /** The last lines that a member has logged. */
+  /** Returns the end of a member's log. */
   terminationMessages(name: string): string {
     const { log = '' } = this.members.find((each) => each.name === name) ?? {};
     return readFileSync(log, 'utf8').slice(-TERMINATION_MESSAGES_LENGTH);

@@ -26,7 +26,7 @@ export class RawClient {
     });
   }
 
-  /** `OK`, or the code and text of the error. */
+  /** Calls an RPC, and returns `OK` or the error's code and message. */
   outcome(service: Service, rpc: string, request: object = {}, headers: Headers = {}): Promise<string> {
     return outcomeOf(this.call(service, rpc, request, headers));
   }
@@ -44,13 +44,13 @@ export class RawClient {
     });
   }
 
-  /** `OK`, or the reason why the watch was cancelled at once. */
+  /** Creates a watch, and returns `OK`, or the watch id and cancel reason if the watch is cancelled immediately. */
   async watchOutcome(createRequest: object, headers: Headers = {}): Promise<string> {
     const response = await this.exchange<WatchResponse>('Watch', 'Watch', { createRequest }, headers);
     return response.canceled ? `${response.watchId} ${response.cancelReason}` : 'OK';
   }
 
-  /** The headers that identify the caller. */
+  /** Authenticates a user, and returns headers that contain the user's token. */
   async login(name: string, password: string): Promise<Headers> {
     const { token } = await this.call<AuthenticateResponse>('Auth', 'Authenticate', { name, password });
     return { token };

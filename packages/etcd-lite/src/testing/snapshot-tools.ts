@@ -30,7 +30,7 @@ export async function runProgram([command, ...before]: Program, args: readonly s
   }
 }
 
-/** The program's standard output. Rejects with its error output if it fails. */
+/** Runs the program and returns its standard output. Rejects with its error output if it fails. */
 export async function output(program: Program, args: readonly string[]): Promise<string> {
   const { code, stdout, stderr } = await runProgram(program, args);
   if (code !== 0) throw new Error(`${program.join(' ')} ${args.join(' ')}: exit ${code}: ${stderr}${stdout}`);
@@ -67,7 +67,7 @@ export async function startRestored(
   return cluster;
 }
 
-/** Resolves when a quorum answers. */
+/** Waits until the cluster can serve a linearizable read, which requires a quorum. */
 export async function answering(cluster: ProcessCluster): Promise<void> {
   const client = cluster.client();
   try {
@@ -84,7 +84,7 @@ export async function answering(cluster: ProcessCluster): Promise<void> {
 export const LEASE = 0x1234_5678;
 export const EVERYTHING = { key: Buffer.from([0]), rangeEnd: Buffer.from([0]) };
 
-/** Keys with histories, a deletion, a lease with keys, and a compaction in the middle. */
+/** Populates the store with multi-version keys, a deletion and a lease with attached keys, and compacts part of the history. */
 export async function fill(client: EtcdClient): Promise<void> {
   await client.leaseGrant({ ID: LEASE, TTL: 3600 });
   for (let i = 0; i < 60; i++) {

@@ -1,4 +1,4 @@
-/** The TLS 1.2 suites that `--cipher-suites` may name: Go's names and OpenSSL's. */
+/** The TLS 1.2 suites that `--cipher-suites` accepts, as a map from Go's names to OpenSSL's. */
 const SUITES: Readonly<Record<string, string>> = {
   TLS_RSA_WITH_AES_128_CBC_SHA: 'AES128-SHA',
   TLS_RSA_WITH_AES_256_CBC_SHA: 'AES256-SHA',
@@ -23,7 +23,9 @@ const SUITES: Readonly<Record<string, string>> = {
 /** As in Go, the suites of TLS 1.3 are always enabled and cannot be chosen. */
 const TLS_1_3 = ['TLS_AES_128_GCM_SHA256', 'TLS_AES_256_GCM_SHA384', 'TLS_CHACHA20_POLY1305_SHA256'];
 
-/** The value for Node's option `ciphers`; undefined for Node's default. @throws Error with etcd's message for an unknown name */
+/**
+ * Returns the value for Node's `ciphers` option, or undefined to use Node's default. @throws Error with etcd's message for an unknown suite
+ */
 export function ciphersOf(names: readonly string[]): string | undefined {
   if (names.length === 0) return undefined;
   const chosen = names.flatMap((name) => {

@@ -2,9 +2,8 @@ import { statSync } from 'node:fs';
 import type { Logger } from '@kubelab/component-base';
 
 /**
- * Returns a function that gives the content of files, and reads them again when one has changed since the last call. etcd also reads its
- * certificates for each handshake. While the files cannot be read or do not match (a new certificate but still the old key), the previous
- * content stays valid.
+ * Returns a function that caches the result of `read`, and reloads it when one of the files has changed. etcd also rereads its certificates
+ * for each handshake. If the files are unreadable or inconsistent (a new certificate with the old key), the previous result is still used.
  */
 export function freshFiles<T>(given: readonly (string | undefined)[], read: () => T, log: Logger): () => T {
   const paths = given.filter((path) => path !== undefined);

@@ -97,7 +97,7 @@ export async function listenerSecurity(
   };
 }
 
-/** Reads a file, or throws an error that names the flags that refer to it. */
+/** Calls `read`, and adds the names of the related TLS flags to any error that it throws. */
 function readable<T>(prefix: string, side: Side, read: () => T): T {
   try {
     return read();
@@ -156,7 +156,7 @@ function outgoingTls({ cert, key, ca }: Files, log: Logger, isMade: boolean): Cl
   return { ...current(), current };
 }
 
-/** @throws Error that names the files */
+/** Checks that the options form a valid TLS context. @throws Error that includes the file paths */
 function requireUsable(options: SecureContextOptions, paths: readonly (string | undefined)[]): void {
   try {
     createSecureContext(options);
@@ -170,7 +170,7 @@ function commonNameOf({ subject }: X509Certificate): string {
   return /^CN=(.*)$/m.exec(subject)?.[1] ?? '';
 }
 
-/** etcd accepts both PEM and DER. */
+/** Returns a CRL in PEM format, converting it from DER if necessary, because etcd accepts both. */
 function crlPem(bytes: Buffer): Buffer | string {
   if (bytes.includes('-----BEGIN')) return bytes;
   const lines = bytes.toString('base64').replaceAll(/(.{64})/g, '$1\n');

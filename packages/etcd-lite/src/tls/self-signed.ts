@@ -15,7 +15,7 @@ export async function selfSigned(
   const folder = join(dataDir, 'fixtures', name);
   const files = { cert: join(folder, 'cert.pem'), key: join(folder, 'key.pem') };
   if (existsSync(files.cert) && existsSync(files.key)) return files;
-  // Only loaded here, because the library that makes certificates is slow to load.
+  // Imported lazily, because the certificate library is slow to load.
   const { createAuthority, issueCertificate } = await import('@kubelab/pki');
   const hosts = options.urls.map(hostOf);
   const made = await issueCertificate(
@@ -32,7 +32,7 @@ export async function selfSigned(
   );
   for (const path of [dataDir, folder]) mkdirSync(path, { recursive: true, mode: 0o700 });
   writeFileSync(files.cert, made.cert);
-  // Created with its final mode, so that others can never read it.
+  // Create the key file with its final mode, so that other users can never read it.
   writeFileSync(files.key, made.key, { mode: 0o600 });
   return files;
 }

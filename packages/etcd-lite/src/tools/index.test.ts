@@ -32,7 +32,7 @@ suite('tools', () => {
     process.exitCode = before;
   });
 
-  test('help names each tool with its summary', () => {
+  test('help lists each tool with its summary', () => {
     const help = toolsHelp({
       mend: { summary: 'mends', run: () => done },
       a: { summary: 'b', run: () => done },

@@ -30,8 +30,8 @@ export const TOOLS: Tools = {
 };
 
 /**
- * Runs the tool that the first argument names. Returns false if the first argument is a flag or missing, which means that a member is to be
- * run.
+ * Runs the tool named by the first argument. Returns false if that argument is missing or is a flag, in which case the caller should start
+ * a member.
  */
 export async function runTool(argv: readonly string[], tools: Tools = TOOLS): Promise<boolean> {
   const [name, ...rest] = argv;
@@ -48,7 +48,7 @@ export async function runTool(argv: readonly string[], tools: Tools = TOOLS): Pr
   return true;
 }
 
-/** The lines of `--help` that name the tools; empty when there are none. */
+/** Returns the section of `--help` that lists the tools, or an empty string if there are none. */
 export function toolsHelp(tools: Tools = TOOLS): string {
   const names = Object.keys(tools).toSorted();
   if (names.length === 0) return '';

@@ -121,7 +121,7 @@ describe('restore', () => {
     await assert.rejects(restoreSnapshot(missing), /open \/other\.db: no such file or directory/);
   });
 
-  test('a non-empty data directory is left unchanged', async () => {
+  test('restore fails if the data directory is not empty', async () => {
     const given = options(withHash(database(1)));
     given.disk.files.set('/data/something', Buffer.from('x'));
     await assert.rejects(restoreSnapshot(given), /data-dir "\/data" not empty or could not be read/);

@@ -3,7 +3,7 @@ import { isAnotherIncarnation } from '../core/members/replicated-members.ts';
 import { isUrl } from '../flags/urls.ts';
 import type { PeerServiceOptions } from './peer-types.ts';
 
-/** etcd's text for a member that does not belong to the cluster any more. */
+/** etcd's error message for a member that has been removed from the cluster. */
 export const REMOVED_TEXT = 'the member has been permanently removed from the cluster';
 
 export const DATA_LOST_TEXT = 'the member has forgotten what it knew under this id';
@@ -16,14 +16,14 @@ type CallerOptions = Pick<
 /** The maximum number of URLs accepted from a caller. No real member has this many. */
 const URLS_MAX = 16;
 
-/** The URLs that the caller reports for itself. This member will connect to them, so invalid URLs are dropped. */
+/** Parses the URLs that the caller advertises. Invalid URLs are dropped, because this member will connect to them. */
 function urlsIn(header: string | undefined): string[] {
   return (header ?? '').split(',').slice(0, URLS_MAX).filter(isUrl);
 }
 
 /**
- * Returns the Raft id of the caller. Throws for members of other clusters, and for callers that expect a different member at this address,
- * because the address is wrong or this member has a new id.
+ * Returns the caller's Raft id. Throws if the caller belongs to another cluster, or expects a different member at this address (because the
+ * address is wrong or this member has a new id).
  */
 export function callerOf(call: Pick<CallInfo, 'header'>, options: CallerOptions): string {
   const { clusterId, raftId, isRemoved, incarnations } = options;

@@ -73,7 +73,7 @@ function bag(status: What = STATUS) {
 }
 
 describe('message batching', () => {
-  test('a single entry is sent to the followers needed for a quorum, and the others get it later in a batch', async () => {
+  test('a single entry is sent immediately to a quorum, and batched for the remaining followers', async () => {
     const { batcher, clock, sent } = bag();
     batcher.send([append('b', 9), append('c', 9)]);
     batcher.send([append('b', 10), append('c', 10)]);
@@ -118,7 +118,7 @@ describe('message batching', () => {
     assert.deepEqual(sent, ['append b 9', 'heartbeat b, append c 9, heartbeat c']);
   });
 
-  test('a proposal from a follower flushes the messages held for it, and disables batching to it for one second', async () => {
+  test("a follower's proposal flushes its pending messages, and disables batching to it for one second", async () => {
     const { batcher, clock, sent } = bag();
     batcher.send([append('b', 9), append('c', 9)]);
     batcher.received([propose('c')]);

@@ -2,7 +2,7 @@ import type { Clock, Timer } from '@kubelab/component-base';
 import type { Message, Status } from 'raft-consensus';
 import type { PeerTransport } from './peers.ts';
 
-/** The members' state in Raft, including this one. */
+/** The Raft state of all members, including this member. */
 type Known = Pick<Status, 'id' | 'conf' | 'progress'>;
 
 /** The longest time that a message is held back. */

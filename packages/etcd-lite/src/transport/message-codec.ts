@@ -29,7 +29,7 @@ export function metadataFromWire({ index, term, conf }: WireSnapshotMetadata): S
   return { index, term, conf: confFromWire(conf) };
 }
 
-/** One flat message for all types; fields that a type does not use are not sent. */
+/** Converts a Raft message to the flat wire format that all message types share. Fields that the type does not use are omitted. */
 export function messageToWire(message: Message): Init<WireMessage> {
   const { type, from, to, term } = message;
   const envelope = { type, from, to, term };
@@ -77,7 +77,7 @@ export function messageToWire(message: Message): Init<WireMessage> {
   }
 }
 
-/** Undefined if this version does not know the message's type, or if the message is incomplete. */
+/** Converts a wire message to a Raft message. Returns undefined if the message is incomplete, or if its type is unknown to this version. */
 export function messageFromWire(wire: WireMessage): Message | undefined {
   const { from, to, term } = wire;
   const envelope = { from, to, term };
@@ -140,7 +140,7 @@ export function messageFromWire(wire: WireMessage): Message | undefined {
 }
 
 /**
- * Ignores types that only newer versions know. Because of `never`, a type that this version knows but the switch lacks does not compile.
+ * Ignores message types that were added in newer versions. The `never` parameter causes a compile error if the switch misses a known type.
  */
 function ignoreUnknown(_type: never): undefined {
   return undefined;

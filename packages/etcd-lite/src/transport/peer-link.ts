@@ -15,12 +15,12 @@ export interface PeerLinkOptions {
   readonly clock: Clock;
   /** Called when a stream breaks, which means that recently sent messages are probably lost. */
   readonly onUnreachable: (id: string) => void;
-  /** Called when another member answers that this one was removed from the cluster. */
+  /** Called when another member reports that this member was removed from the cluster. */
   readonly onRemoved: () => void;
   readonly incarnations: Incarnations;
   /** This member's current URLs, which the other members need in order to respond. */
   readonly selfUrls: () => readonly string[];
-  /** Called when another member reports that this member has lost data, because it knows an earlier incarnation that had more. */
+  /** Called when a peer reports that this member has lost data, because the peer knows an earlier incarnation that had more data. */
   readonly onDataLossDetected: () => void;
 }
 
@@ -37,8 +37,8 @@ const RECONNECT_MAX_MS = 500;
 const BUFFERED_BYTES_MAX = 16 * 1024 * 1024;
 
 /**
- * This member's stream of messages to one peer. When it breaks it is opened again, at the next of the member's URLs (etcd's `urlPicker`). A
- * working stream is kept even if the member's URLs have changed.
+ * The outgoing message stream to one peer. If the stream breaks, it is reopened at the peer's next URL (etcd's `urlPicker`). A working
+ * stream stays open even if the peer's URLs change.
  */
 export class PeerLink {
   /** Round-trip times of pings, in seconds. */
@@ -59,7 +59,7 @@ export class PeerLink {
   /** Number of batches that were dropped. */
   sendFailures = 0;
 
-  /** `urls` are those at which the member `to` may be reached, most likely first. */
+  /** `urls` are the peer URLs of member `to`, with the most likely to work first. */
   constructor(to: string, urls: readonly string[], options: PeerLinkOptions) {
     this.#to = to;
     this.#options = options;
@@ -77,7 +77,7 @@ export class PeerLink {
     return this.#sentBytes + (this.#stream?.sentBytes ?? 0);
   }
 
-  /** The headers that identify this member, and the member that it expects. */
+  /** Returns the headers that identify this member and the intended recipient. */
   get #metadata(): Readonly<Record<string, string>> {
     const { self, clusterId, incarnations, selfUrls } = this.#options;
     const ids = { 'raft-id': self, 'cluster-id': clusterId, 'raft-id-to': this.#to };
@@ -172,7 +172,7 @@ export class PeerLink {
   }
 }
 
-/** The URL after `url`, or the first one. */
+/** Returns the URL that follows `url`, wrapping around to the first. */
 function nextOf(urls: readonly string[], url: string): string {
   return urls[(urls.indexOf(url) + 1) % urls.length] ?? '';
 }

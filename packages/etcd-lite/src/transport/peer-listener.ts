@@ -2,8 +2,8 @@ import type { ClusterDescription } from '../wire.ts';
 import type { PeerServiceOptions } from './peer-types.ts';
 
 /**
- * Answers the other members. It is created before the member has started, so that members without data can find each other. Calls that need
- * the running member wait until it has started.
+ * Serves requests from other members. The listener is created before the member starts, so that members without data can discover each
+ * other. Calls that need the running member block until it has started.
  */
 export class PeerListener {
   readonly #fresh = Promise.withResolvers<ClusterDescription>();
@@ -27,7 +27,7 @@ export class PeerListener {
     this.#member.resolve(member);
   }
 
-  /** Whether that member has sent a Describe request. Only members without data send such requests. */
+  /** Reports whether the given member has sent a Describe request. Only members without data send Describe requests. */
   hasAsked(raftId: string): boolean {
     return this.#askers.has(raftId);
   }

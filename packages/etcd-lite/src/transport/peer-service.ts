@@ -35,7 +35,7 @@ export function addPeerService(server: GrpcServer, peerListener: PeerListener): 
       LeaseTimeToLive: asked((options, request: LeaseTimeToLiveRequest) => options.leaseTimeToLive(request)),
       HashKV: asked((options, request: HashKVRequest) => options.hashKv(request)),
       ChangeMembers: asked((options, { change }: { change: string }) => options.changeMembers(change)),
-      // Members that do not know their own id yet may call these.
+      // These RPCs are open to members that do not know their own id yet.
       Describe: ({ raftId }: { raftId: string }) => peerListener.describe(raftId),
       Join: async (request: JoinRequest) => (await peerListener.member).join(request),
     },

@@ -15,7 +15,7 @@ const HEARTBEAT: Message = { type: 'heartbeat', from: 'a', to: 'b', term: 1, com
 const INCARNATIONS = { own: '', of: () => '' };
 const unused = (): never => assert.fail('not asked here');
 
-/** Member b's end of the connections. */
+/** Starts the peer listener of member `b`. */
 async function listener(t: TestContext, given: Partial<PeerServiceOptions> = {}) {
   const heard: Message[] = [];
   const gone: string[] = [];
@@ -167,7 +167,7 @@ test('a member is notified of its removal even if its stream was already open', 
   assert.deepEqual(heard, []);
 });
 
-test('a caller from another cluster, or one that expects another member, is rejected', async (t) => {
+test('a caller is rejected if its cluster ID or target member ID does not match', async (t) => {
   const { url, heard } = await listener(t);
   const logged: unknown[] = [];
   const log: Logger = { ...silentLogger, info: (_text, fields) => logged.push(fields?.['err']) };

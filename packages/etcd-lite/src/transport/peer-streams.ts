@@ -35,12 +35,12 @@ export class PeerStreams {
     }
   }
 
-  /** Throws if the stream is rejected. */
+  /** Checks the caller and accepts its message stream. Throws if the stream is rejected. */
   async #acceptStream(upgrade: Upgrade): Promise<void> {
     const options = await this.#peerListener.member;
     if (upgrade.socket.destroyed) return;
     const from = callerOf({ header: (name) => upgrade.request.headers[name]?.toString() }, options);
-    // An old stream may arrive after its successor. The successor is then closed too, and the member opens a new one.
+    // Close the peer's existing stream. If streams arrive out of order, this closes the newer one, and the peer then reconnects.
     this.#forget(from);
     const stream = acceptMessages(upgrade, {
       protocol: RAFT_PROTOCOL,
@@ -60,7 +60,7 @@ export class PeerStreams {
     this.#streams.set(from, stream);
   }
 
-  /** Ends the stream, so that the member opens a new one if it is still running. */
+  /** Closes a peer's stream. The peer reconnects if it is still running. */
   #forget(raftId: string): void {
     this.#streams.get(raftId)?.destroy();
     this.#streams.delete(raftId);

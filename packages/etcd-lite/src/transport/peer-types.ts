@@ -26,7 +26,7 @@ export interface PeerServiceOptions {
   readonly raftId: string;
   readonly describe: () => ClusterDescription;
   readonly join: (request: JoinRequest) => Promise<JoinResponse>;
-  /** `change` is JSON. */
+  /** Handles a membership change, which is passed as a JSON string. */
   readonly changeMembers: (change: string) => Promise<object>;
   readonly isRemoved: (raftId: string) => boolean;
   readonly incarnations: Incarnations;

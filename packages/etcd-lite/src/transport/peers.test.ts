@@ -33,7 +33,7 @@ function slowDisk(wait: () => Promise<unknown>): Disk {
   return disk;
 }
 
-/** Records the outcome of the snapshots that were sent to `port`. */
+/** Creates a transport that sends to `port`, and records whether each snapshot was sent successfully. */
 function sender(port: number, disk: Disk) {
   const outcomes: boolean[] = [];
   const peers = new Peers({

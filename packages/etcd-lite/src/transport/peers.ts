@@ -18,7 +18,7 @@ export interface PeersOptions extends PeerLinkOptions {
   /** Raft id → peer URLs, without this member. */
   readonly peers: PeerUrls;
   readonly disk: Disk;
-  /** Writes a new checkpoint first if the newest one does not reach the start of the in-memory log. */
+  /** Returns the newest checkpoint. If it is older than the start of the in-memory log, a new checkpoint is written first. */
   readonly newestSnapshot: () => Promise<SnapshotSource | undefined>;
   readonly onSnapshotSent: (id: string, ok: boolean) => void;
 }

@@ -1,11 +1,11 @@
 /**
- * CRC-32C (Castagnoli), reflected, as storage formats use it. It detects every burst of up to 32 wrong bits. Eight bytes are processed at a
- * time ("slicing by eight"): table `k` has the effect of a byte after `k` further bytes.
+ * Lookup tables for reflected CRC-32C (Castagnoli), as used by storage formats. It detects every burst error of up to 32 bits. Eight bytes
+ * are processed at a time ("slicing-by-8"): table `k` contains the CRC contribution of a byte that is followed by `k` more bytes.
  */
 const TABLES = makeTables();
 const TABLE_LENGTH = 256;
 
-/** Continues from `seed`, the checksum of the preceding bytes (0 if there are none). */
+/** Computes the CRC-32C of `bytes`. `seed` is the checksum of the preceding bytes, or 0 if there are none. */
 export function crc32c(bytes: Uint8Array, seed = 0): number {
   let crc = ~seed;
   const { length } = bytes;

@@ -6,7 +6,7 @@ const KEPT_BYTES_MAX = 1024 * 1024;
 export class FrameBuffer {
   #buffer = Buffer.alloc(0);
 
-  /** Returns memory for a frame with this payload; valid until the next call. */
+  /** Returns a buffer for a frame with the given payload length. The buffer is valid until the next call. */
   frame(payloadLength: number): Buffer {
     const length = frameLength(payloadLength);
     if (length > KEPT_BYTES_MAX) return Buffer.allocUnsafe(length);

@@ -16,7 +16,7 @@ const MAGIC_CRC32C = 0x31574c4b; // "KLW1"
 const ALIGNMENT = 8;
 const SECTOR_BYTES = 512;
 const ZEROES = new Uint8Array(64 * 1024);
-/** Larger than any record that is written; a greater length means damage. */
+/** The maximum payload length. No real record is this large, so a greater length indicates corruption. */
 const PAYLOAD_BYTES_MAX = 512 * 1024 * 1024;
 
 export function frameLength(payloadLength: number): number {
@@ -63,8 +63,9 @@ export type FrameAt =
   | { readonly type: 'damaged'; readonly why: string };
 
 /**
- * Determines what is at `offset` of a file (reserved space is filled with zeroes). A crash can only tear the last record, because the next
- * one is not started before it is durable, and it leaves whole sectors unwritten. Only such a record counts as torn.
+ * Classifies the data at `offset` as a valid record, the end of the log (preallocated space is zero-filled), a torn write, or corruption. A
+ * record is only considered torn if it is the last one and has whole sectors unwritten. A crash cannot tear an earlier record, because each
+ * record is durable before the next is started.
  */
 export function frameAt(file: Buffer, offset: number, previous: number): FrameAt {
   const valid = validFrame(file, offset);
@@ -122,7 +123,7 @@ function hasValidFrameAfter(file: Buffer, offset: number): boolean {
   });
 }
 
-/** The end of the record that seems to start at `offset`; undefined if its header is invalid. */
+/** Returns the end offset of the record that appears to start at `offset`, or undefined if its header is invalid. */
 function extentOf(file: Buffer, offset: number): number | undefined {
   if (offset + FRAME_HEADER_BYTES > file.length) return file.length + 1;
   const magic = file.readUInt32LE(offset);
@@ -138,8 +139,8 @@ function isHeaderSplit(file: Buffer, offset: number): boolean {
 }
 
 /**
- * A changed bit in the length can make a complete record look like one whose end was not written. This checks whether the record is valid
- * with that bit changed back.
+ * Reports whether flipping one bit of the length field makes the record valid. Such a bit flip can make a complete record look like a torn
+ * write.
  */
 function hasChangedLength(file: Buffer, offset: number): boolean {
   if (offset + FRAME_HEADER_BYTES > file.length) return false;
@@ -157,7 +158,7 @@ function hasChangedLength(file: Buffer, offset: number): boolean {
 function hasZeroSector(file: Buffer, from: number, to: number): boolean {
   for (let at = from; at < to; ) {
     const sectorEnd = Math.min(to, (Math.floor(at / SECTOR_BYTES) + 1) * SECTOR_BYTES);
-    // The trailing padding is always zero.
+    // Ignore ranges shorter than `ALIGNMENT`, because the trailing padding is always zero.
     if (sectorEnd - at >= ALIGNMENT && isZero(file, at, sectorEnd)) return true;
     at = sectorEnd;
   }

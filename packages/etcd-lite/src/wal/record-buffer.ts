@@ -17,7 +17,7 @@ const TAGS = { entries: 0x1a, term: 0x08, index: 0x10, isConfChange: 0x18, data:
 export class RecordBuffer {
   readonly #buffer = new FrameBuffer();
 
-  /** The frame is valid until the next one is made. */
+  /** Encodes a record as a frame. The frame is only valid until the next call. */
   frame(record: Init<WalRecord>, previous: number): Frame {
     const entries = (record.entries ?? []) as readonly WireEntry[];
     const rest = walRecordCodec.encode({ ...record, entries: [] });

@@ -1,4 +1,7 @@
-/** Segment names as in etcd: the sequence number and the first index that the segment may contain, both in hexadecimal. */
+/**
+ * The parts of a segment's file name. As in etcd, they are the sequence number and the first index that the segment may contain, both in
+ * hexadecimal.
+ */
 export interface SegmentName {
   readonly sequence: number;
   readonly firstIndex: number;
@@ -33,7 +36,10 @@ export class WalDamagedError extends Error {
   }
 }
 
-/** The member had a log, but all of it is missing. Starting would lose its acknowledgements and votes. */
+/**
+ * Thrown if the member once had a log, but the whole log is missing. Starting without it would lose the member's acknowledgements and
+ * votes.
+ */
 export class LogMissingError extends Error {
   constructor(folder: string) {
     super(

@@ -18,7 +18,7 @@ const entry = (index: number, term = 1, size = 20): WireEntry => ({
   index,
   term,
   isConfChange: false,
-  // Never zero, so that an unwritten sector can be distinguished from data.
+  // Fill with non-zero bytes, so that an unwritten sector can be distinguished from data.
   data: Buffer.alloc(size, 1 + (index % 200)),
 });
 
@@ -102,7 +102,7 @@ describe('the write-ahead log', () => {
     assert.equal(left.at(-1), 100);
   });
 
-  test('WAL-3 sectors of the last record that never reached the disk count as a torn write', async () => {
+  test('WAL-3 unwritten sectors in the last record are treated as a torn write', async () => {
     const short = await endOfData(await written([entry(1)]));
     const disk = await written([entry(1), entry(2, 1, 2000)]);
     for (let sector = Math.ceil(short / 512); sector * 512 + 512 <= short + 2000; sector++) {
@@ -177,7 +177,7 @@ describe('the write-ahead log', () => {
     await assert.rejects(open(disk), { name: 'WalDamagedError' });
   });
 
-  test('WAL-3 a missing segment in the middle is damage', async () => {
+  test('WAL-3 a missing segment in the middle of the log is reported as damage', async () => {
     const disk = await written(Array.from({ length: 60 }, (_, i) => entry(i + 1, 1, 200)));
     const segments = (await disk.list('/wal')).filter((name) => name.endsWith('.wal'));
     await disk.remove(`/wal/${segments[1]}`);
@@ -235,7 +235,7 @@ describe('the write-ahead log', () => {
   });
 });
 
-test('a log that skips syncs still writes its records', async () => {
+test('with skipsSync, records are still written', async () => {
   const disk = new MemoryDisk();
   const { wal } = await Wal.open({
     disk,

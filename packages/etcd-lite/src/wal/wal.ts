@@ -7,7 +7,7 @@ import { RecordBuffer } from './record-buffer.ts';
 import { readWal, type WalContents, type WalTail } from './recovery.ts';
 import { type SegmentName, SPARE_NAME, segmentFile } from './segment.ts';
 
-/** Space that is reserved at once, so that writing into it needs no metadata update. */
+/** The size of a segment. The space is preallocated, so that writes to the segment need no file metadata update. */
 const SEGMENT_BYTES = 8 * 1024 * 1024;
 
 export interface WalOptions {
@@ -15,7 +15,7 @@ export interface WalOptions {
   readonly folder: string;
   readonly identity: NonNullable<WalRecord['identity']>;
   readonly segmentBytes?: number;
-  /** Records are written but not synced, so WAL-1 and WAL-3 only hold as long as the machine does not crash. */
+  /** If true, records are written but not synced, so WAL-1 and WAL-3 only hold as long as the machine does not crash. */
   readonly skipsSync?: boolean | undefined;
   /** The log index of the newest checkpoint. Earlier entries are not needed. */
   readonly after?: number;
@@ -51,7 +51,7 @@ export class Wal {
   #isFull = false;
   #isWaiting = false;
   #isClosing = false;
-  /** Called when the disk has become full, and when there is room again. */
+  /** Called when the disk becomes full, and when space is available again. */
   onFull: (isFull: boolean) => void = () => undefined;
   /** Bytes written since this process started. */
   writtenBytes = 0;
@@ -88,7 +88,7 @@ export class Wal {
     wal.#lastHardState = contents.hardState ?? null;
     wal.#lastIndex = contents.entries.at(-1)?.index ?? contents.snapshot?.index ?? 0;
     if (tail.isTorn) await wal.#clearTail();
-    // After a crash, a new segment may lack its first record.
+    // After a crash, a new segment may lack its first record, which contains the member's identity, so write that record now.
     if (contents.identity === null) await wal.append({ identity: options.identity });
     return { wal, contents };
   }
@@ -107,7 +107,7 @@ export class Wal {
   get isFull(): boolean {
     return this.#isFull;
   }
-  /** True while a record waits for room. */
+  /** True while a record is waiting for disk space. */
   get isWaiting(): boolean {
     return this.#isWaiting;
   }
@@ -118,8 +118,8 @@ export class Wal {
   }
 
   /**
-   * Returns undefined if the record is durable already. That is only possible with `mayBlock`, which allows it to block the event loop
-   * during the write. Throws or rejects if the disk fails; the log must not be used after that.
+   * Appends a record. Returns undefined instead of a promise if the record is already durable. That requires `mayBlock`, which allows the
+   * write to block the event loop. Throws or rejects if the disk fails; the log must not be used after that.
    */
   append(record: Init<WalRecord>, mayBlock = false): Promise<void> | undefined {
     assert(!this.#isBusy, 'WAL-2');
@@ -150,7 +150,7 @@ export class Wal {
     this.#isBusy = false;
   }
 
-  /** Deletes the segments that have no entries after `index`; the one that contains `index` itself stays. */
+  /** Deletes the segments that have no entries after `index`, except for the segment that contains `index`. */
   async release(index: number): Promise<void> {
     const keepFrom = this.#segments.findLastIndex(({ firstIndex }) => firstIndex <= index);
     const gone = this.#segments.slice(0, Math.max(0, keepFrom));
@@ -200,7 +200,7 @@ export class Wal {
     }
   }
 
-  /** Repeats an operation that needs disk space until there is enough. */
+  /** Runs `write`, and retries it for as long as the disk is full. */
   async #withRoom(write: () => Promise<void>): Promise<void> {
     const { pauseWhileFull } = this.#options;
     for (;;) {
@@ -221,7 +221,7 @@ export class Wal {
     this.onFull(isFull);
   }
 
-  /** Continues in a new segment, whose first record has the member's identity and the current hard state. */
+  /** Starts a new segment, whose first record contains the member's identity and the current hard state. */
   async #rotate(firstIndex: number): Promise<void> {
     const { disk, folder } = this.#options;
     await this.#file.sync();
@@ -255,7 +255,7 @@ export class Wal {
       try {
         await createSpare(disk, folder, this.#segmentBytes);
       } catch (error) {
-        // An incomplete segment is useless, and others may need its space.
+        // Delete the incomplete segment, because it is useless and other files may need the space.
         await disk.remove(join(folder, SPARE_NAME));
         throw error;
       }
@@ -273,7 +273,10 @@ export function isDiskFull(error: unknown): boolean {
   return error instanceof Error && 'code' in error && (error.code === 'ENOSPC' || error.code === 'EDQUOT');
 }
 
-/** A segment is only renamed to its final name once it has its full size, so a shorter segment must have been truncated later. */
+/**
+ * Preallocates a spare segment. It is only renamed to its final name once it has its full size, so a shorter segment must have been
+ * truncated later.
+ */
 async function createSpare(disk: Disk, folder: string, segmentBytes: number): Promise<void> {
   const file = await disk.open(join(folder, SPARE_NAME), { create: true, truncate: true });
   await file.preallocate(segmentBytes);

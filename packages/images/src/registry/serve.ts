@@ -14,8 +14,8 @@ const METHODS: Readonly<Record<string, readonly string[]>> = {
 };
 
 /**
- * Serves `docker push` and `docker pull` by the OCI distribution specification: blobs in one or many parts, and manifests by tag and
- * digest.
+ * Serves `docker push` and `docker pull` according to the OCI distribution specification. Supports monolithic and chunked blob uploads, and
+ * manifests by tag or digest.
  */
 export function serveRegistry(store: RegistryStore) {
   return async (request: IncomingMessage, response: ServerResponse): Promise<void> => {

@@ -17,7 +17,7 @@ export interface StoredManifest {
   readonly content: Buffer;
 }
 
-/** The files of a registry: `blobs/<digest>`, and for each repository the digests of its tags and manifests. */
+/** Stores a registry's files: `blobs/<digest>`, and for each repository the digests of its tags and manifests. */
 export class RegistryStore {
   readonly #folder: string;
 
@@ -72,7 +72,7 @@ export class RegistryStore {
     return true;
   }
 
-  /** Returns the manifest's digest, or undefined if `reference` is a different digest. */
+  /** Stores a manifest and returns its digest. Returns undefined if `reference` is a digest that does not match the content. */
   async putManifest(
     repository: string,
     reference: string,

@@ -21,7 +21,7 @@ export function value(annotations: Annotations, name: string): string | undefine
   return text === '' ? undefined : text;
 }
 
-/** Returns undefined if the value is not a valid boolean. */
+/** Parses a boolean annotation. Returns undefined if the value is not a valid boolean. */
 function flag(annotations: Annotations, name: string): boolean | undefined {
   const text = value(annotations, name) ?? '';
   return /^(1|t|true)$/i.test(text) ? true : /^(0|f|false)$/i.test(text) ? false : undefined;
@@ -31,7 +31,7 @@ export function isCanary(annotations: Annotations): boolean {
   return flag(annotations, 'canary') === true;
 }
 
-/** Whether this path makes all paths of its host regular expressions, as in ingress-nginx. */
+/** Reports whether this path causes all paths of its host to be treated as regular expressions, as in ingress-nginx. */
 export function usesRegex(annotations: Annotations, path: string): boolean {
   return flag(annotations, 'use-regex') === true || (value(annotations, 'rewrite-target') ?? path) !== path;
 }
@@ -59,7 +59,7 @@ export function routeOptions(annotations: Annotations, hasTls: boolean): RouteOp
   };
 }
 
-/** The CORS policy from the annotations. Undefined if CORS is left to the backend. */
+/** Parses the CORS annotations. Returns undefined if CORS is not enabled, which leaves it to the backend. */
 export function corsOf(annotations: Annotations): Cors | undefined {
   if (flag(annotations, 'enable-cors') !== true) return undefined;
   const list = (name: string, usual: string) => splitList(value(annotations, name) ?? usual);
@@ -93,7 +93,7 @@ export function canaryRule(annotations: Annotations): Omit<Canary, 'upstream'> {
   };
 }
 
-/** Returns undefined for an invalid regular expression. The rule then matches nothing. */
+/** Compiles a path's regular expression. Returns undefined if it is invalid, in which case the rule matches nothing. */
 export function pathPattern(text: string, flags: string): RegExp | undefined {
   return attempt(() => new RegExp(text, flags));
 }

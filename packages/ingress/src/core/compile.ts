@@ -15,7 +15,7 @@ import type { Canary, PathMatch, Route, RouteOptions, RouteTable, Upstream } fro
 import { type ServiceSources, targetsOf } from './services.ts';
 import { unsupportedIn } from './unsupported.ts';
 
-/** The `spec.controller` of the IngressClasses that are served here. */
+/** The `spec.controller` value of the IngressClasses that this controller serves. */
 export const CONTROLLER = 'kubelab.io/ingress';
 const CLASS_ANNOTATION = 'kubernetes.io/ingress.class';
 /** The class that most tutorials use. This controller serves it until an IngressClass with this name exists. */
@@ -101,7 +101,7 @@ export function compileRoutes(sources: RouteSources): RouteTable {
   return { hosts, anyHost, fallback };
 }
 
-/** Settings that one Ingress applies to a whole host, including the paths of other Ingresses. */
+/** Collects the settings that one Ingress applies to a whole host, including the paths of other Ingresses. */
 function hostSettings(ingresses: readonly DeepReadonly<Ingress>[]) {
   const regexHosts = new Set<string>();
   const closedHosts = new Set<string>();
@@ -117,7 +117,7 @@ function hostSettings(ingresses: readonly DeepReadonly<Ingress>[]) {
   return { regexHosts, closedHosts };
 }
 
-/** The name of the Ingress's class, if no such IngressClass exists. */
+/** Returns the Ingress's class name if no such IngressClass exists, and undefined otherwise. */
 export function missingClassOf(
   ingress: DeepReadonly<Ingress>,
   classes: readonly DeepReadonly<IngressClass>[],
@@ -131,8 +131,8 @@ function classOf({ metadata, spec }: DeepReadonly<Ingress>): string | undefined 
 }
 
 /**
- * An Ingress is selected by its class or by the legacy annotation. If it has neither, it is selected if the default IngressClass belongs to
- * this controller.
+ * Reports whether this controller serves the Ingress, based on `ingressClassName` or the legacy annotation. An Ingress with neither is
+ * served if the default IngressClass belongs to this controller.
  */
 export function isOurs(
   ingress: DeepReadonly<Ingress>,
@@ -189,7 +189,7 @@ export function unservableResource({ kind, name }: NonNullable<Backend['resource
   return `The backend is the ${kind} "${name}", but only Service backends are supported`;
 }
 
-/** Uses the Service's first port, as ingress-nginx does for a default backend. */
+/** Returns the upstream for the Service's first port, which is the port that ingress-nginx uses for a default backend. */
 function firstPortOf(sources: RouteSources, key: string): Upstream {
   const port = sources.service(key)?.spec.ports?.[0]?.port;
   return { id: `${key}:${port}`, targets: targetsOf(sources, key, port) };

@@ -1,6 +1,6 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
 
-/** Names and password hashes of a file that `htpasswd` wrote. */
+/** Parses an `htpasswd` file into a map from user names to password hashes. */
 export function readHtpasswd(text: string): ReadonlyMap<string, string> {
   const entries = text
     .replace(/^\uFEFF/, '')
@@ -46,7 +46,7 @@ const ORDER = [
   [4, 10, 5],
 ] as const;
 
-/** The default hash of `htpasswd`: 1,000 rounds of MD5. */
+/** Computes MD5-crypt, the default hash of `htpasswd`, which uses 1,000 rounds of MD5. */
 function md5Crypt(password: string, magic: string, salt: string): string {
   const key = Buffer.from(password);
   const md5 = (parts: readonly (string | Buffer)[]) =>

@@ -33,14 +33,14 @@ export function pickBackend(backends: readonly WeightedBackend[], dice: number):
 
 type Headers = Readonly<Record<string, string | string[] | number | undefined>>;
 
-/** The headers after all changes, which are applied in order. */
+/** Applies the changes in order and returns the resulting headers. */
 export function changeHeaders<T extends Headers>(headers: T, changes: readonly HeaderChange[]): T {
   if (changes.length === 0) return headers;
   const changed: Record<string, string | string[] | number | undefined> = { ...headers };
   for (const { action, name, value } of changes) {
     if (action === 'remove') delete changed[name];
     else if (action === 'set' || changed[name] === undefined) changed[name] = value;
-    // Cookies may contain commas, so their headers are kept separate.
+    // Cookies may contain commas, so Set-Cookie headers are not joined into one.
     else if (name === 'set-cookie') changed[name] = [changed[name], value].flat().map(String);
     else changed[name] = [changed[name], value].flat().join(',');
   }
@@ -63,13 +63,13 @@ export interface Place {
   readonly authority: string;
   /** The listener's port. */
   readonly port: number;
-  /** The port at which the client reaches TLS. */
+  /** The port that the client uses for HTTPS. */
   readonly tlsPort: number;
   readonly path: string;
   readonly query: string;
 }
 
-/** The URL to which a client is redirected. Parts that the rule does not set are taken from the request. */
+/** Returns the URL to redirect the client to. Parts that the rule does not set are taken from the request. */
 export function redirectLocation(rule: Redirect, match: PathMatch, place: Place): string {
   const scheme = rule.scheme ?? (place.isTls ? 'https' : 'http');
   const [, host = place.authority, givenPort] = /^(.*?)(?::(\d+))?$/.exec(place.authority) ?? [];
@@ -82,7 +82,7 @@ export function redirectLocation(rule: Redirect, match: PathMatch, place: Place)
   return `${scheme}://${rule.hostname ?? host}${port === usual ? '' : `:${port}`}${path}${place.query}`;
 }
 
-/** The CORS headers for a request from another origin, or undefined if the origin is not allowed. */
+/** Returns the CORS headers for a cross-origin request, or undefined if the origin is not allowed. */
 export function corsHeaders(
   cors: Cors,
   facts: RequestFacts,

@@ -43,7 +43,7 @@ function normalPath(path: string): string {
   return `/${[...parts, ...(/\/\.{0,2}$/.test(decoded) ? [''] : [])].join('/')}`;
 }
 
-/** Prefixes are compared by whole path elements: `/foo` matches `/foo/bar` but not `/foobar`. */
+/** Reports whether the path matches. Prefixes are compared by whole path elements: `/foo` matches `/foo/bar` but not `/foobar`. */
 export function matchesPath(match: PathMatch, path: string): boolean {
   switch (match.type) {
     case 'exact':
@@ -57,7 +57,7 @@ export function matchesPath(match: PathMatch, path: string): boolean {
   }
 }
 
-/** The Service for a request on this route. `dice` is a random number in [0, 1). */
+/** Chooses between the route's main Service and its canary for a request. `dice` is a random number in [0, 1). */
 export function chooseUpstream(route: Route, request: RequestFacts, dice: number): Upstream {
   const { canary } = route;
   if (canary === undefined || canary.upstream.targets.length === 0) return route.upstream;
@@ -82,7 +82,7 @@ function isForCanary(canary: Canary, request: RequestFacts, dice: number): boole
 }
 // #endregion
 
-/** The path for the backend, including the query. */
+/** Applies the route's rewrite target and returns the path to send to the backend, including the query. */
 export function rewritePath(route: Route, path: string, query: string): string {
   const target = route.options.rewriteTarget;
   if (target === undefined || target === route.path.path) return path + query;

@@ -106,7 +106,7 @@ suite('routes', () => {
     );
   });
 
-  test('only Ingresses of our class are served', () => {
+  test("only Ingresses with this controller's class are served", () => {
     assert.equal(
       ask([ingress('a', 'x', [['/', 'Prefix', 'a']], { className: 'other' })], 'x', '/'),
       undefined,
@@ -115,7 +115,7 @@ suite('routes', () => {
     assert.equal(ask([ingress('a', 'x', [['/', 'Prefix', 'a']], annotated)], 'x', '/'), 'default/a:80');
   });
 
-  test('only ready endpoints are targets', () => {
+  test('requests are routed only to ready endpoints', () => {
     const route = chooseRoute(compile([shop]), request('shop.example.org', '/'));
     assert.deepEqual(route?.upstream.targets, [{ host: 'default/front', port: 8080 }]);
   });
@@ -199,7 +199,7 @@ suite('unsupported settings', () => {
     return isClosed('/') ? 'host' : isClosed('/admin') ? 'path' : 'served';
   };
 
-  test('ROUTE-3 unsupported access control settings reject requests', () => {
+  test('ROUTE-3 requests are rejected if an Ingress has unsupported access control settings', () => {
     const cases = [
       { 'auth-type': 'digest', 'auth-secret': 'users' },
       { 'auth-secret': 'users' },
@@ -239,7 +239,7 @@ suite('unsupported settings', () => {
     assert.deepEqual(noticesOf(ingress('a', 'x', [], fine)), []);
   });
 
-  test('ROUTE-3 access control cannot be bypassed through path spelling, an invalid path or a canary', () => {
+  test('ROUTE-3 access control cannot be bypassed with a non-canonical path, an invalid path or a canary', () => {
     const guard = { 'allowlist-source-range': '10.0.0.0/8' };
     const admin = ingress('admin', 'x', [['/admin', 'Prefix', 'admin']], nginx(guard));
     for (const path of [

@@ -15,7 +15,7 @@ export interface Route {
   readonly upstream: Upstream;
   readonly canary?: Canary | undefined;
   readonly options: RouteOptions;
-  /** Only set for Gateway API routes, which keep their backends here instead of in `upstream`. */
+  /** Only set for Gateway API routes, which store their backends in this field instead of in `upstream`. */
   readonly http?: HttpRules | undefined;
 }
 
@@ -40,7 +40,7 @@ export interface BackendTls {
   readonly hostname: string;
   /** The certificate must contain one of these names or URIs. */
   readonly names: readonly string[];
-  /** The trusted CA certificates; undefined for the system's. */
+  /** The trusted CA certificates. If undefined, the system's CAs are trusted. */
   readonly authorities: string | undefined;
 }
 
@@ -78,7 +78,7 @@ export interface RouteOptions {
   readonly readTimeoutMs: number;
   readonly bodyBytesMax: number;
   readonly access?: Access | undefined;
-  /** The CAs against which the connection must have verified the client's certificate. */
+  /** The CAs that the client's certificate must have been verified against during the TLS handshake. */
   readonly clientAuthorities?: string | undefined;
   readonly cors?: Cors | undefined;
   /** Headers to set on every response. */
@@ -131,18 +131,18 @@ export interface HttpRules {
     | undefined;
   readonly mirrors: readonly Mirror[];
   readonly cors?: Cors | undefined;
-  /** The timeout of the whole request, until the end of the response. */
+  /** The timeout for the whole request, including reading the response. */
   readonly requestTimeoutMs?: number | undefined;
 }
 
 export interface ValueMatch {
-  /** The name of a header is in lower case. */
+  /** Header names are in lower case. */
   readonly name: string;
   readonly value: string | RegExp;
 }
 
 export interface WeightedBackend {
-  /** Undefined if the reference is invalid. Its share of the requests is answered with an error. */
+  /** Undefined if the backend reference is invalid. Requests that are assigned to such a backend get an error response. */
   readonly upstream: Upstream | undefined;
   readonly weight: number;
   readonly requestHeaders: readonly HeaderChange[];

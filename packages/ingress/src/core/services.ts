@@ -10,7 +10,7 @@ export interface ServiceSources {
   readonly place?: Place | undefined;
 }
 
-/** Where this controller runs. */
+/** Describes the cluster and the node on which this controller runs. */
 export interface Place {
   readonly clusterDomain: string;
   /**
@@ -24,8 +24,8 @@ export interface Place {
 const ALIASES_MAX = 8;
 
 /**
- * The endpoints behind a port of a Service, which is given by its name or number. An ExternalName that names a Service of the cluster is
- * followed here, because the node's resolver does not know such names.
+ * Returns the endpoints of a Service port, given by name or number. If an ExternalName refers to a Service in the cluster, this function
+ * resolves it, because the node's resolver does not know cluster names.
  */
 export function targetsOf(
   sources: ServiceSources,
@@ -58,7 +58,7 @@ export function targetsOf(
   return targetsOf(sources, `${namespace}/${name}`, number, aliasCount + 1, pod);
 }
 
-/** The ready endpoints. If none is ready, the terminating ones that still serve. */
+/** Returns the ready endpoints or, if there are none, the terminating endpoints that are still serving. */
 function endpointsOf(
   sources: ServiceSources,
   key: string,

@@ -48,7 +48,7 @@ const GUARDS = new RegExp(
 );
 /** In ingress-nginx, these annotations apply to a whole host, regardless of which Ingress sets them. */
 const OF_HOSTS = /^(auth-tls-|server-snippet)/;
-/** Directives of nginx that only change headers, buffers, times or logs. */
+/** Matches nginx directives that only affect headers, buffers, timing or logs. */
 const HARMLESS_DIRECTIVE =
   /^(more_(set|clear)_headers|add_header|proxy_(set|hide)_header|expires|charset|access_log|\w*(gzip|buffer|timeout|sub_filter)\w*)(\s|$)/;
 

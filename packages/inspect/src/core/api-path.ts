@@ -1,4 +1,4 @@
-/** The parts of a path of the Kubernetes API. */
+/** The parsed components of a Kubernetes API path. */
 export interface ApiPath {
   /** Empty for the core group. */
   readonly group: string;
@@ -11,7 +11,7 @@ export interface ApiPath {
 const PATH =
   /^\/(?:api|apis\/([^/]+))\/[^/]+(?:\/namespaces\/([^/]+)(?=\/))?\/([^/]+)(?:\/([^/]+))?(?:\/(.+))?$/;
 
-/** Returns undefined for discovery paths. */
+/** Parses a Kubernetes API path. Returns undefined for discovery paths. */
 export function parseApiPath(path: string): ApiPath | undefined {
   const [, group = '', namespace, resource, name, subresource] = PATH.exec(path) ?? [];
   if (resource === undefined) return undefined;

@@ -5,7 +5,7 @@ export interface Member {
   readonly state: 'running' | 'paused' | 'restarting' | 'down';
   readonly isCut: boolean;
   readonly store?: StoreStatus;
-  /** The path of upstream's program, if the member is not kubelab's own. */
+  /** The path to the upstream binary, if the member runs one instead of kubelab's implementation. */
   readonly program?: string;
   /** Only set for leaders that are not recorded in a Lease. */
   readonly isLeader?: boolean;

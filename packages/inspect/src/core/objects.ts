@@ -44,7 +44,7 @@ export interface EndpointSliceLike {
     | undefined;
 }
 
-/** Identifies an object among those of its kind. */
+/** Returns a key that is unique among objects of the same kind: the UID, or `namespace/name` if there is no UID. */
 export function keyOf({ metadata }: { readonly metadata: Meta }): string {
   return metadata.uid ?? `${metadata.namespace ?? ''}/${metadata.name}`;
 }

@@ -21,7 +21,7 @@ export interface PlacementRow {
   readonly total?: number | undefined;
 }
 
-/** The part of an API client that is needed here; `undefined` stands for a missing object. */
+/** The API client operations that a placement query needs. `read` returns undefined if the ConfigMap does not exist. */
 export interface QuestionBoard {
   read(): Promise<Readonly<Record<string, string>> | undefined>;
   /** Applies a merge patch to the entries. Returns false if there is no such ConfigMap. */
@@ -35,7 +35,10 @@ export const QUESTIONS_PATH = { namespace: 'kube-system', name: 'kube-scheduler'
 const POLL_MS = 60;
 const POLLS_MAX = 80;
 
-/** The scheduler's table for a pod; undefined if the scheduler remembers no decision about it. Throws if no scheduler answers. */
+/**
+ * Returns the scheduler's placement table for a pod, or undefined if the scheduler has no record of a decision for it. Throws if no
+ * scheduler responds.
+ */
 export async function askPlacement(
   board: QuestionBoard,
   pod: string,
@@ -71,12 +74,12 @@ export async function askPlacements(
   );
 }
 
-/** The names of the scoring rules, in the order of the first row. */
+/** Returns the names of the scoring rules, in order of first appearance. */
 export function rulesOf(nodes: readonly PlacementRow[]): string[] {
   return [...new Set(nodes.flatMap(({ scores }) => Object.keys(scores ?? {})))];
 }
 
-/** The table as text, for a terminal. */
+/** Formats the placement table as text for a terminal. */
 export function renderPlacement({ pod, node, nodes, advice, time, isUntried }: PlacementTable): string {
   if (isUntried === true)
     return [`${pod} has no node, and the scheduler is not trying to place it.`, '', ...advice, ''].join('\n');

@@ -1,7 +1,7 @@
 /** Makes user-supplied text safe to display: control characters become visible symbols, and very long text is truncated. */
 export const LINE_CHARACTERS_MAX = 4000;
 
-/** Unicode has a symbol for each control character from U+2400 on, and one for DEL after them. */
+/** The start of Unicode's Control Pictures block, which has a symbol for each control character, followed by one for DEL. */
 const PICTURES = 0x2400;
 const DELETE = 0x7f;
 
@@ -21,14 +21,14 @@ export function withoutColours(line: string): string {
   return line.replace(/\p{Cc}\[[0-9;]*m/gu, '');
 }
 
-/** Lines whose cells are aligned in columns. */
+/** Formats rows of cells as text with aligned columns. */
 export function table(cells: readonly (readonly string[])[], gap = '   '): string {
   const widths = cells[0]?.map((_, column) => Math.max(...cells.map((line) => line[column]?.length ?? 0)));
   const padded = (line: readonly string[]) => line.map((cell, i) => cell.padEnd(widths?.[i] ?? 0)).join(gap);
   return cells.map((line) => `${padded(line).trimEnd()}\n`).join('');
 }
 
-/** The first `max` names, followed by the number of the others: `a, b and 3 more`. */
+/** Joins the first `max` names and appends the number of remaining names, as in `a, b and 3 more`. */
 export function someOf(names: readonly string[], max: number, others = 'more'): string {
   return names.slice(0, max).join(', ') + (names.length > max ? ` and ${names.length - max} ${others}` : '');
 }

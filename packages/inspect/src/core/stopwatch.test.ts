@@ -57,7 +57,7 @@ function reached({ stages }: Stopwatch): string[] {
 }
 
 suite('the fault stopwatch', () => {
-  test('WATCH-1 a dead node goes through every stage, each with its own time', () => {
+  test('WATCH-1 the stopwatch records a time for every stage of a node failure', () => {
     let watch = startStopwatch(fault, before, 1000);
     const see = (ms: number, state: Partial<ClusterState>) => {
       watch = advance(watch, { ...before, ...state }, ms);
@@ -84,7 +84,7 @@ suite('the fault stopwatch', () => {
     assert.equal(reached(watch).length, 8);
   });
 
-  test("no stage is reached while the node's heartbeat continues, and advance() returns the same object if nothing changed", () => {
+  test('no stage is reached while heartbeats continue, and a no-op advance() returns the same object', () => {
     const watch = startStopwatch(fault, before, 0);
     const later = advance(watch, { ...before, heartbeat: { renewTime: 't1', leaseSeconds: 4 } }, 1900);
     assert.deepEqual(

@@ -6,8 +6,8 @@ import { isPodReady, isPodTerminal, isTerminating } from '@kubelab/api/pods';
 import type { EndpointSliceLike, NodeLike, PodLike } from './objects.ts';
 
 /**
- * The stopwatch that runs after a fault: each stage of the cluster's recovery, with the time that it took. It looks at the whole state each
- * time, so a missed change only makes it less precise. Pure: the time is a parameter.
+ * A stopwatch that measures each stage of the cluster's recovery after a fault. Every update examines the whole state, so a missed change
+ * only reduces precision. The functions are pure, and take the time as a parameter.
  */
 export interface Stage {
   readonly id: StageId;
@@ -34,7 +34,7 @@ export type StageId =
 export interface Stopwatch {
   /** The name of the member or node. */
   readonly member: string;
-  /** `killed`, `paused`, `cut off`. */
+  /** A description of the fault, such as `killed`, `paused` or `cut off`. */
   readonly what: string;
   readonly startMs: number;
   readonly stages: readonly Stage[];
@@ -89,7 +89,7 @@ const NODE_STAGES: readonly (readonly [StageId, string])[] = [
 /** A fault record that is older than this belongs to an earlier fault, or comes from a machine with a different clock. */
 const NOTICED_WITHIN_MS = 3000;
 
-/** The time since a command injected this member's fault. It lets the dashboard and the command measure from the same moment. */
+/** Returns the time since a command injected this member's fault, so that the dashboard and the command measure from the same moment. */
 export function faultAgeMs(
   member: string,
   noted: { readonly member: string; readonly atMs: number } | undefined,
@@ -126,8 +126,8 @@ export function startStopwatch(fault: Fault, state: ClusterState, nowMs: number)
 }
 
 /**
- * The pods that a controller will replace on another node. This excludes DaemonSet pods, which belong to their node, and StatefulSet pods,
- * which are only replaced after the node confirms their termination.
+ * Returns the pods that a controller will replace on another node. This excludes DaemonSet pods, which belong to their node, and
+ * StatefulSet pods, which are only replaced after the node confirms their termination.
  */
 function victimsOn(node: string, pods: readonly PodLike[]): Map<string, string> {
   return new Map(
@@ -150,7 +150,10 @@ interface Verdict {
   readonly detail?: string;
 }
 
-/** WATCH-1: a stage that was reached keeps its time, whatever happens later. Returns the same object if nothing changed. */
+/**
+ * WATCH-1: updates the stopwatch from the cluster state. Once a stage is reached, its time never changes. Returns the same object if
+ * nothing changed.
+ */
 export function advance(watch: Stopwatch, state: ClusterState, nowMs: number): Stopwatch {
   if (watch.isOver) return watch;
   const memory = withHeartbeat(watch.memory, state, nowMs);
@@ -175,7 +178,7 @@ function withHeartbeat(memory: Memory, { heartbeat }: ClusterState, nowMs: numbe
   return { ...memory, heartbeat: { renewTime: heartbeat.renewTime, seenMs: nowMs } };
 }
 
-/** A kubelet renews its Lease four times within its duration, so two missed renewals mean that the node is silent. */
+/** A kubelet renews its Lease four times per lease duration. After two missed renewals, the node is considered unresponsive. */
 const MISSED_SHARE = 2 / 4;
 
 function stageCheckOf(watch: Stopwatch, state: ClusterState, nowMs: number): (id: StageId) => Verdict {
@@ -249,7 +252,7 @@ function replacements(
   return count;
 }
 
-/** The slices that no longer contain an affected pod, and have as many ready endpoints as before. */
+/** Counts the EndpointSlices that no longer contain an affected pod and have as many ready endpoints as before. */
 function updatedSlices(memory: Memory, { slices }: ClusterState): number {
   const byUid = new Map(slices.map((slice) => [slice.metadata.uid ?? slice.metadata.name, slice]));
   return [...memory.slices].filter(([uid, before]) => {
@@ -261,14 +264,14 @@ function updatedSlices(memory: Memory, { slices }: ClusterState): number {
 }
 
 function leaderVerdict(before: string | undefined, member: string, now: string | undefined): Verdict {
-  // Another member leads, so no election is needed.
+  // The failed member was not the leader, so no election is needed.
   if (before !== member) return { isDone: true, isSkipped: true };
   return now !== undefined && now !== '' && now !== member
     ? { isDone: true, detail: now }
     : { isDone: false };
 }
 
-/** `3.4 s`, `480 ms`. */
+/** Formats a duration, for example as `3.4 s` or `480 ms`. */
 export function formatTook(ms: number): string {
   return ms < 1000 ? `${Math.round(ms)} ms` : `${(ms / 1000).toFixed(1)} s`;
 }

@@ -24,8 +24,8 @@ export function balancerAddresses(
 }
 
 /**
- * The addresses that this node announces. Every node computes the same assignment by itself. When a node dies, only its addresses move.
- * ANNOUNCE-1: exactly one of the Ready nodes announces an address.
+ * Returns the addresses that this node announces. Every node computes the same assignment independently. When a node dies, only its
+ * addresses move. ANNOUNCE-1: each address is announced by exactly one Ready node.
  */
 export function announcedBy(
   nodeName: string,

@@ -72,7 +72,7 @@ suite('iptables', () => {
       ),
     );
 
-  test('a script transforms any state into any other, and is empty if they are equal', () => {
+  test('restoreScript transforms any rule set into any other, and is empty if the two are equal', () => {
     fc.assert(
       fc.property(state, state, (before, after) => {
         const empty = { nat: new Map(), filter: new Map() };
@@ -83,7 +83,7 @@ suite('iptables', () => {
     );
   });
 
-  test('new clients are spread evenly over the endpoints, and session affinity keeps known clients on theirs', () => {
+  test('new clients are spread evenly, and session affinity pins returning clients to their endpoint', () => {
     const rules = compileIptables([port(7, [2, 3, 4], { affinitySeconds: 60 })], settings).nat;
     const chain = [...rules.keys()].find((name) => name.startsWith('KUBE-SVC-')) ?? '';
     const shares = (rules.get(chain) ?? []).map((rule) => /--probability (\S+)/.exec(rule)?.[1]?.slice(0, 6));
@@ -101,7 +101,7 @@ suite('iptables', () => {
     assert.ok(!nat.get('KUBE-SERVICES')?.some((rule) => rule.includes('10.96.0.7')));
   });
 
-  test("chains from an earlier process are recognized by name, and other programs' chains are left alone", () => {
+  test("ownChains finds kube-proxy's chains by name, and ignores other programs' chains", () => {
     const saved =
       '*filter\n:INPUT ACCEPT [0:0]\nCOMMIT\n*nat\n:DOCKER - [0:0]\n:KUBE-SVC-1 - [0:0]\n:KUBE-SEP-2 - [0:0]\nCOMMIT\n';
     const found = ownChains(saved);

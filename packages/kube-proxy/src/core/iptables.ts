@@ -9,7 +9,7 @@ export interface IptablesRules {
   readonly filter: ReadonlyMap<string, readonly string[]>;
 }
 
-/** Rules that jump from the kernel's own chains to the proxy's: table, chain, rule. They are added once and never change. */
+/** Rules that jump from the built-in chains to the proxy's chains, as [table, chain, rule]. They are added once and never change. */
 export const HOOKS: readonly (readonly [string, string, string])[] = [
   ['nat', 'PREROUTING', '-j KUBE-SERVICES'],
   ['nat', 'OUTPUT', '-j KUBE-SERVICES'],
@@ -104,7 +104,7 @@ function addExternal(
   ]);
 }
 
-/** Rules that send clients with session affinity to their previous endpoint, and distribute all other clients evenly at random. */
+/** Returns rules that send clients with session affinity to their previous endpoint, and distribute all other clients evenly at random. */
 function spread(targets: readonly Target[], name: string, { affinitySeconds }: ServicePort): string[] {
   const chains = targets.map((target) => endpointChain(name, target));
   const sticky =
@@ -140,8 +140,8 @@ function endpointRules(
 }
 
 /**
- * The script for `iptables-restore --noflush` that changes one state into the next. Chains that differ are rewritten, and chains that are
- * no longer used are deleted.
+ * Returns the `iptables-restore --noflush` script that changes the rules from `before` to `after`. Changed chains are rewritten, and unused
+ * chains are deleted.
  */
 export function restoreScript(before: IptablesRules | undefined, after: IptablesRules): string {
   const sections = (['nat', 'filter'] as const).map((table) => {
@@ -162,7 +162,7 @@ export function restoreScript(before: IptablesRules | undefined, after: Iptables
   return sections.join('');
 }
 
-/** The script that deletes these per-Service chains and the proxy's base chains. */
+/** Returns a script that deletes the given per-Service chains and the proxy's base chains. */
 export function removeChainsScript({ nat }: IptablesRules, settings: ProxySettings): string {
   const always = compileIptables([], settings);
   const all = { nat: new Map([...always.nat, ...nat]), filter: always.filter };
@@ -190,7 +190,7 @@ function endpointChain(name: string, { address, port }: Target): string {
   return `KUBE-SEP-${shortHash(`${name}/${address}:${port}`)}`;
 }
 
-/** A chain's name has at most 28 characters. */
+/** Returns a short hash for use in chain names, which are limited to 28 characters. */
 function shortHash(text: string): string {
   return createHash('sha256').update(text).digest('hex').slice(0, 16).toUpperCase();
 }

@@ -5,8 +5,8 @@ import { type RuleSet, setOfKeys } from './ruleset.ts';
 export const IPVS_TABLES = { IPv4: 'ip kube-ipvs', IPv6: 'ip6 kube-ipvs' } as const;
 
 /**
- * IPVS only chooses the endpoint. These nftables rules do the rest, for which upstream uses iptables and ipsets: they masquerade, enforce
- * source ranges, and refuse connections that match no virtual server. Apart from those for source ranges, the number of rules is constant.
+ * Compiles the nftables rules for IPVS mode, where upstream uses iptables and ipsets. IPVS only chooses the endpoint, so these rules
+ * masquerade, enforce source ranges, and refuse connections that match no virtual server. Only the number of source range rules varies.
  */
 export function compileIpvsRules(
   servers: readonly VirtualServer[],

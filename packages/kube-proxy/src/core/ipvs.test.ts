@@ -45,7 +45,7 @@ function script(listing: string, ports: readonly ServicePort[], own = settings):
 }
 
 suite('virtual servers', () => {
-  test('a new Service is added with its endpoints, and one that the kernel already has is not touched', () => {
+  test('a new Service is added with its endpoints, and a Service already in the kernel is not modified', () => {
     assert.deepEqual(script('', [port({}, [here])]), [
       '--add-service --tcp-service 10.96.0.7:80 --scheduler rr',
       '--add-server --tcp-service 10.96.0.7:80 --real-server 10.244.0.2:8080 --masquerading --weight 1',
@@ -53,7 +53,7 @@ suite('virtual servers', () => {
     assert.deepEqual(script(`TCP  10.96.0.7:80 rr\n${BOTH}`, [port()]), []);
   });
 
-  test('every address of a port gets a virtual server, with the endpoints of its traffic policy', () => {
+  test('each address of a Service port gets a virtual server, with endpoints chosen by traffic policy', () => {
     const targetsOf = (more: Partial<ServicePort>) => {
       const servers = virtualServers(
         [port({ externalAddresses: ['192.0.2.7'], nodePort: 30_080, ...more })],
@@ -73,7 +73,7 @@ suite('virtual servers', () => {
     });
   });
 
-  test('a new affinity or scheduler changes the server in place', () => {
+  test('changing the session affinity or scheduler edits the virtual server in place', () => {
     const sticky = `TCP  10.96.0.7:80 rr persistent 60\n${BOTH}`;
     assert.deepEqual(script(sticky, [port({ affinitySeconds: 60 })]), []);
     assert.deepEqual(script(sticky, [port({ affinitySeconds: 5 })]), [
@@ -107,7 +107,7 @@ suite('virtual servers', () => {
     assert.deepEqual(script(listing, [six], { ...settings, family: 'IPv6' }), []);
   });
 
-  test('IPVS-2 the node binds the Service addresses, but no externalIPs from its own network', () => {
+  test("IPVS-2 the node binds Service addresses, except externalIPs in the node's subnet", () => {
     const externalAddresses = ['192.0.2.7', '10.89.1.101', '10.89.1.102', '10.89.1.201'];
     const web = port({
       externalAddresses,
@@ -135,7 +135,7 @@ suite('the nftables rules for IPVS mode', () => {
     assert.deepEqual(setsOf({ keepsSource: true, external: [] }), ['no-local-endpoints']);
   });
 
-  test('source ranges block other clients, and the node itself unless its address is in range', () => {
+  test('source ranges block all clients outside the ranges, including the node itself', () => {
     const dropsOf = (range: string) => {
       const addresses = ['10.89.1.201'];
       const { chains } = rulesOf({

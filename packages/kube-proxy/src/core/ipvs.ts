@@ -17,7 +17,7 @@ export interface VirtualServer {
   readonly service: ServicePort;
 }
 
-/** One virtual server for each address of each port, keyed by its `ipvsadm` name. If two have the same name, the last one wins. */
+/** Returns one virtual server for each address of each port, keyed by its `ipvsadm` name. If two have the same name, the last one wins. */
 export function virtualServers(
   ports: readonly ServicePort[],
   { nodeNetworks }: IpvsSettings,
@@ -43,8 +43,8 @@ export function virtualServers(
 }
 
 /**
- * IPVS only sees packets addressed to the node itself, so the node binds the addresses of the virtual servers. IPVS-2: the node does not
- * bind `externalIPs` from its own network, because they belong to a neighbour, which would become unreachable from the node.
+ * Returns the virtual server addresses that the node must bind, because IPVS only sees packets addressed to the node itself. IPVS-2:
+ * `externalIPs` in the node's own network are not bound, because they belong to a neighbour, which would become unreachable from the node.
  */
 export function boundAddresses(
   servers: Iterable<VirtualServer>,
@@ -69,7 +69,7 @@ export function addressOf(network: string): string {
 
 /** The current state of a virtual server in the kernel. */
 export interface ListedServer {
-  /** Its scheduler and affinity, as `ipvsadm` arguments. */
+  /** The virtual server's scheduler and affinity, as `ipvsadm` arguments. */
   readonly options: string;
   readonly realServers: Map<string, { readonly weight: number; readonly connections: number }>;
 }
@@ -95,7 +95,7 @@ export function listedServers(listing: string, family: IpFamily): Map<string, Li
 }
 
 /**
- * The `ipvsadm --restore` script that turns the kernel's virtual servers into the wanted ones. IPVS-1: a removed endpoint gets no
+ * Returns the `ipvsadm --restore` script that updates the kernel's virtual servers to match `wanted`. IPVS-1: a removed endpoint gets no
  * new connections, but keeps its TCP connections until they close.
  */
 export function ipvsScript(
@@ -130,7 +130,7 @@ export function ipvsScript(
 }
 
 function optionsOf(scheduler: string, affinitySeconds: number | string | undefined): string {
-  // As upstream, Maglev hashing takes the client's port into account.
+  // As in upstream, Maglev hashing includes the client's port.
   const flags = scheduler === 'mh' ? ' --sched-flags mh-port' : '';
   return `--scheduler ${scheduler}${flags}${affinitySeconds === undefined ? '' : ` -p ${affinitySeconds}`}`;
 }

@@ -59,7 +59,7 @@ export function compilePolicies(input: PolicyInput): RuleSet {
 
 class PolicyCompiler {
   readonly #family: IpFamily;
-  /** `ip` or `ip6`, and the type of its addresses. */
+  /** The nftables keyword for the IP family (`ip` or `ip6`), and the matching address type. */
   readonly #ip: string;
   readonly #type: string;
   readonly #endpoints: readonly Endpoint[];
@@ -171,7 +171,10 @@ class PolicyCompiler {
     return { chains: this.#chains, sets: new Map(), maps: this.#sets };
   }
 
-  /** Pods that are selected by the same policies share a chain. */
+  /**
+   * Builds the chain for each selected pod and returns the verdicts by pod address. Pods that are selected by the same policies share a
+   * chain.
+   */
   #podChains(direction: Direction): Map<string, string> {
     const verdicts = new Map<string, string>();
     for (const [address, policies] of this.#selected[direction]) {
@@ -228,7 +231,7 @@ class PolicyCompiler {
     if (port === undefined) return `meta l4proto ${kind} `;
     if (typeof port === 'number')
       return `meta l4proto ${kind} th dport ${endPort === undefined ? port : `${port}-${endPort}`} `;
-    // Pods may use different numbers for the same port name.
+    // Match a named port with a set of address and port pairs, because pods may use different numbers for the same name.
     const name = `named-${kind}-${port}`;
     if (!this.#sets.has(name)) {
       const elements = this.#endpoints.flatMap(({ address, namedPorts }) => {
@@ -251,7 +254,9 @@ function directionsOf({ spec }: DeepReadonly<NetworkPolicy>): Direction[] {
   );
 }
 
-/** Policies do not apply to `hostNetwork` pods, which share the node's address. */
+/**
+ * Returns the pod as a policy endpoint. `hostNetwork` pods are omitted: they share the node's address, so policies do not apply to them.
+ */
 function endpointOf(pod: DeepReadonly<Pod>, nodeName: string, family: IpFamily): Endpoint[] {
   const { podIP = '', podIPs = [{ ip: podIP }] } = pod.status ?? {};
   const address = podIPs.find(({ ip }) => ip !== '' && ipFamilyOf(ip) === family)?.ip;

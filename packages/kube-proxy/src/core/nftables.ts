@@ -23,7 +23,7 @@ export interface ProxySettings {
 const MARK = '0x4000';
 export const MASQUERADE = `meta mark set meta mark or ${MARK}`;
 
-/** The nftables keywords for an address family. */
+/** Returns the nftables keywords for an address family. */
 export function keywordsOf({ family }: Pick<ProxySettings, 'family'>) {
   return family === 'IPv6' ? { ip: 'ip6', type: 'ipv6_addr' } : { ip: 'ip', type: 'ipv4_addr' };
 }
@@ -71,7 +71,7 @@ export function compileRules(ports: readonly ServicePort[], settings: ProxySetti
   return { chains, sets, maps };
 }
 
-/** The rules of unchanged ports are reused. */
+/** Caches the compiled rules of each port, so that unchanged ports are not recompiled. */
 const known = new WeakMap<ServicePort, { readonly settings: ProxySettings; readonly rules: PortRules }>();
 
 export function knownRules(port: ServicePort, settings: ProxySettings): PortRules {
@@ -141,7 +141,7 @@ function baseChains(settings: ProxySettings): [string, string[]][] {
   ];
 }
 
-/** Rules that masquerade marked packets and hairpin packets, which are those that match the set named `itself`. */
+/** Returns the rules that masquerade marked packets and hairpin packets. Hairpin packets are matched with the set named `itself`. */
 export function postrouting(settings: ProxySettings): string[] {
   const { ip } = keywordsOf(settings);
   return [
@@ -161,7 +161,10 @@ export const filterChains: readonly [string, string[]][] = [
   ['filter-output', ['type filter hook output priority -90;', 'ct state new jump refuse']],
 ];
 
-/** A connection from outside the pod network is masqueraded, so that its reply returns through this node. */
+/**
+ * Returns the rules for a Service port's cluster IP. Connections from outside the pod network are masqueraded, so that replies return
+ * through this node.
+ */
 function serviceRules(port: ServicePort, name: string, settings: ProxySettings): string[] {
   const { ip } = keywordsOf(settings);
   return [
@@ -171,9 +174,9 @@ function serviceRules(port: ServicePort, name: string, settings: ProxySettings):
 }
 
 /**
- * Node ports, external and load balancer addresses. With externalTrafficPolicy Local, clients outside the cluster only reach this node's
- * endpoints, while pods and the node itself reach all of them, as upstream. Without a local endpoint, packets of outside clients are
- * dropped, so that a load balancer tries another node.
+ * Adds the rules for node ports, external IPs and load balancer addresses. With externalTrafficPolicy Local, clients outside the cluster
+ * only reach this node's endpoints, while pods and the node itself reach all endpoints, as in upstream. Without a local endpoint, packets
+ * from outside clients are dropped, so that a load balancer tries another node.
  */
 function addExternal(
   chains: Map<string, readonly string[]>,
@@ -218,7 +221,7 @@ function spread(
 }
 
 // #region packet-rule
-/** The rule that picks a random pod for a new connection and rewrites the destination to that pod (DNAT). */
+/** Returns the rule that picks a random pod for a new connection and rewrites the destination to that pod (DNAT). */
 function toRandomTarget(targets: readonly Target[], protocol: string, ip: string): string {
   const draw = `numgen random mod ${targets.length}`;
   const pods = targets.map(({ address, port }, number) => `${number} : ${address} . ${port}`);
@@ -255,17 +258,20 @@ function targetChain(name: string, { address, port }: Target): string {
   return `ep-${name}-${nameOf(address)}-${port}`;
 }
 
-/** The timeout is part of the name, because it cannot be changed while the set is in use. */
+/**
+ * Returns the name of an endpoint's session affinity set. The name includes the timeout, because the timeout cannot be changed while the
+ * set is in use.
+ */
 function affinitySet(name: string, { address, port }: Target, seconds: number): string {
   return `affinity-${name}-${nameOf(address)}-${port}-${seconds}s`;
 }
 
-/** nftables names cannot contain colons. */
+/** Replaces the colons in an address with dots, because nftables names cannot contain colons. */
 function nameOf(address: string): string {
   return address.replaceAll(':', '.');
 }
 
-/** The length of chain names is limited. 40 bits are enough for the Services of one cluster. */
+/** Returns a 40-bit hash for use in chain names, whose length is limited. That is enough for the Services of one cluster. */
 export function shortHash(text: string): string {
   return createHash('sha256').update(text).digest('hex').slice(0, 10);
 }

@@ -6,8 +6,8 @@ import type { ServicePort } from './services.ts';
 const SHARED_SET = 'itself';
 
 /**
- * RULES-3: the script that turns the rules of one list of ports into those of another. Usually one of many Services has changed, so
- * only the ports that differ are compiled and compared. Unchanged ports are the same objects in both lists.
+ * RULES-3: returns the script that updates the rules from the `before` ports to the `after` ports. Usually only one of many Services has
+ * changed, so only the ports that differ are compiled and compared. Unchanged ports are the same objects in both lists.
  */
 export function changeScript(
   table: string,

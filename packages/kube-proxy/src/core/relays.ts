@@ -22,8 +22,8 @@ export interface Relays {
 }
 
 /**
- * Services for a kernel without packet filters: the node binds their addresses and this process forwards the data. Endpoints see the
- * node's address instead of the client's. SCTP is not supported, because Node has no sockets for it.
+ * Compiles Services to relays for a kernel without packet filters: the node binds the Service addresses and this process forwards the data.
+ * Endpoints see the node's address instead of the client's. SCTP is not supported, because Node.js has no SCTP sockets.
  */
 export function compileRelays(ports: readonly ServicePort[], family: IpFamily = 'IPv4'): Relays {
   const relays = new Map<string, Relay>();

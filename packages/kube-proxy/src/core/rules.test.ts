@@ -58,7 +58,7 @@ function slice(serviceName: string, ends: readonly End[]): EndpointSlice {
 const addresses = (ports: readonly ServicePort[]) => ports[0]?.internal.map(({ address }) => address);
 
 suite('Service ports and their targets', () => {
-  test('PROXY-1 only ready endpoints are targets; unknown readiness is ready', () => {
+  test('PROXY-1 only ready endpoints are targets, and an unset ready condition is treated as ready', () => {
     const ports = servicePorts(
       [service('web')],
       [
@@ -73,7 +73,7 @@ suite('Service ports and their targets', () => {
     assert.deepEqual(addresses(ports), ['10.244.0.2', '10.244.0.4']);
   });
 
-  test('a slice with an invalid port number gives no targets', () => {
+  test('an EndpointSlice with an invalid port number yields no targets', () => {
     for (const port of [0, -1, 70_000]) {
       const valid = slice('web', [{ address: '10.244.0.2' }]);
       const ports = valid.ports?.map((one) => ({ ...one, port }));
@@ -81,7 +81,7 @@ suite('Service ports and their targets', () => {
     }
   });
 
-  test('PROXY-4 hints prefer the local node, then the local zone, and apply only if all ready endpoints have one', () => {
+  test('PROXY-4 topology hints prefer the local node, then the zone, if all ready endpoints have hints', () => {
     const ends = (hints: readonly (object | undefined)[]): EndpointSlice => {
       const one = slice('web', [{ address: '10.244.0.2' }, { address: '10.244.0.3' }]);
       return { ...one, endpoints: (one.endpoints ?? []).map((each, i) => ({ ...each, hints: hints[i] })) };
@@ -102,7 +102,7 @@ suite('Service ports and their targets', () => {
       assert.deepEqual(addresses(servicePorts([service('web')], [ends(hints)], 'n1', 'z1')), want, name);
   });
 
-  test('health-check node ports count the ready endpoints of this node', () => {
+  test('a healthCheckNodePort reports the number of ready local endpoints', () => {
     const local = service('web', { externalTrafficPolicy: 'Local', healthCheckNodePort: 31_000 });
     const ends = slice('web', [
       { address: '10.244.0.2', node: 'n1' },
@@ -199,7 +199,7 @@ suite('Service ports and their targets', () => {
   });
 });
 
-/** Applies a script to a model of the kernel's table, which rejects the same errors as the kernel. */
+/** Applies a script to a model of the kernel's table. The model rejects the same invalid operations as the kernel. */
 function applyTo(before: RuleSet, script: string): RuleSet {
   const chains = new Map<string, string[]>([...before.chains].map(([name, rules]) => [name, [...rules]]));
   const sets = new Map(before.sets);
@@ -273,7 +273,7 @@ suite('rule sets', () => {
     );
   const stateArbitrary = portsArbitrary.map((ports) => compileRules(ports, settings));
 
-  test('RULES-1 the same state twice gives an empty script', () => {
+  test('RULES-1 diffScript returns an empty script for identical states', () => {
     fc.assert(fc.property(stateArbitrary, (state) => assert.equal(diffScript('ip t', state, state), '')));
   });
 

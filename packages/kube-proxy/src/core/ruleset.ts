@@ -6,8 +6,8 @@ export interface RuleSet {
   /** The rules of each chain in order. If the first one starts with `type `, the chain is a base chain. */
   readonly chains: ReadonlyMap<string, readonly string[]>;
   /**
-   * The definition of each set (`type ipv4_addr; flags dynamic,timeout; timeout 10800s;`). It never changes under the same name. The kernel
-   * adds the elements.
+   * The definition of each set (`type ipv4_addr; flags dynamic,timeout; timeout 10800s;`). The definition for a given name never changes.
+   * The kernel adds the elements.
    */
   readonly sets: ReadonlyMap<string, string>;
   /** The elements of each map (`goto svc-…`) or plain set (''), by key. */
@@ -30,19 +30,19 @@ export function setOfKeys(type: string, keys: readonly string[]): MapSpec {
   return { kind: 'set', type, elements: new Map(keys.map((key) => [key, ''])) };
 }
 
-/** Removes the table if it exists. */
+/** Returns a script that removes the table if it exists. */
 export function removalScript(table: string): string {
   return `table ${table}\ndelete table ${table}\n`;
 }
 
-/** Replaces the table completely. */
+/** Returns a script that replaces the whole table. */
 export function fullScript(table: string, rules: RuleSet): string {
   return `${removalScript(table)}table ${table}\n${diffScript(table, EMPTY, rules)}`;
 }
 
 /**
- * The difference between two tables, which is empty if they are equal (RULES-1: a second sync changes nothing).
- * RULES-2: objects exist before they are referenced and are not deleted while referenced: chains are declared first, elements and rules
+ * Returns a script that applies the difference between two tables. It is empty if they are equal (RULES-1: a second sync changes nothing).
+ * RULES-2: objects exist before they are referenced and are not deleted while referenced. Chains are declared first, and elements and rules
  * that refer to a chain are removed before the chain.
  */
 export function diffScript(table: string, before: RuleSet, after: RuleSet): string {

@@ -44,9 +44,9 @@ export interface Target {
 }
 
 /**
- * PROXY-1: targets are exactly the ready endpoints. If none is ready, they are the terminating endpoints that still serve.
- * PROXY-2: the result does not depend on the order of the input.
- * Each IP family has its own ports, so a client is never sent to an endpoint of the other family.
+ * Computes the ports to proxy. PROXY-1: targets are exactly the ready endpoints or, if none is ready, the terminating endpoints that are
+ * still serving. PROXY-2: the result does not depend on the order of the input. Each IP family has its own ports, so a client is never sent
+ * to an endpoint of the other family.
  */
 export function servicePorts(
   services: readonly DeepReadonly<Service>[],
@@ -93,7 +93,10 @@ function knownPorts(
   return ports;
 }
 
-/** Headless and ExternalName Services only exist in DNS, and a label can assign a Service to another proxy. */
+/**
+ * Reports whether this proxy handles the Service. Headless and ExternalName Services only exist in DNS, and the `service-proxy-name` label
+ * assigns a Service to another proxy.
+ */
 function isProxied(service: DeepReadonly<Service>): boolean {
   const { clusterIP, type } = service.spec;
   if (clusterIP === undefined || clusterIP === '' || clusterIP === 'None' || type === 'ExternalName')
@@ -101,12 +104,14 @@ function isProxied(service: DeepReadonly<Service>): boolean {
   return service.metadata.labels?.['service.kubernetes.io/service-proxy-name'] === undefined;
 }
 
-/** The name of the Service whose traffic goes to this slice. A slice that is labelled as headless is only for DNS. */
+/**
+ * Returns the name of the Service whose traffic goes to this slice, or '' if the slice is labelled as headless and so is only used for DNS.
+ */
 export function proxiedServiceOf({ metadata: { labels = {} } }: DeepReadonly<EndpointSlice>): string {
   return 'service.kubernetes.io/headless' in labels ? '' : (labels[SERVICE_NAME_LABEL] ?? '');
 }
 
-/** The Service's address of one family. */
+/** Returns the Service's cluster IP in the given IP family. */
 function clusterAddress({ spec }: DeepReadonly<Service>, family: IpFamily): string | undefined {
   return (spec.clusterIPs ?? [spec.clusterIP ?? '']).find((address) => ipFamilyOf(address) === family);
 }
@@ -167,8 +172,8 @@ interface Place {
 }
 
 /**
- * PROXY-4: hints are only used if every ready endpoint has one and at least one of them names this node, or else its zone. A client
- * therefore always has an endpoint.
+ * Filters endpoints by their topology hints. PROXY-4: hints are only used if every ready endpoint has one and at least one hint matches
+ * this node, or else its zone. A client therefore always has an endpoint.
  */
 function nearest(candidates: readonly Candidate[]): readonly Candidate[] {
   const ready = candidates.filter(isEndpointReady);
@@ -182,7 +187,7 @@ function nearest(candidates: readonly Candidate[]): readonly Candidate[] {
 interface Candidate extends Target {
   readonly conditions: DeepReadonly<Endpoint>['conditions'];
   readonly isLocal: boolean;
-  /** Whether the endpoint's hints name this node or zone. Undefined if it has no such hint. */
+  /** Whether the endpoint's topology hints include this node or zone. Undefined if the endpoint has no such hint. */
   readonly isForNode: boolean | undefined;
   readonly isForZone: boolean | undefined;
 }
@@ -196,7 +201,7 @@ function endpointsOf(
   for (const slice of slices) {
     if (slice.addressType !== family) continue;
     const port = slice.ports?.find(({ name }) => (name ?? '') === portName)?.port;
-    // The API accepts any port number here, but one invalid port would make the kernel reject the whole transaction.
+    // Skip invalid port numbers. The API accepts them, but a single one would make the kernel reject the whole transaction.
     if (port === undefined || port < 1 || port > 65_535) continue;
     for (const { addresses, conditions, hints, nodeName: node } of slice.endpoints ?? []) {
       const address = addresses[0];
@@ -235,7 +240,10 @@ export interface HealthCheck {
   readonly localEndpoints: number;
 }
 
-/** Load balancers use these ports to find the nodes that have an endpoint of a Service with externalTrafficPolicy Local. */
+/**
+ * Returns the health-check node ports. Load balancers use them to find the nodes that have an endpoint of a Service with
+ * externalTrafficPolicy Local.
+ */
 export function healthChecks(
   services: readonly DeepReadonly<Service>[],
   slicesOf: (service: DeepReadonly<Service>) => readonly DeepReadonly<EndpointSlice>[],
@@ -258,7 +266,7 @@ export function healthChecks(
   });
 }
 
-/** The CIDR of a single address: `10.0.0.1/32`, `fd00::1/128`. */
+/** Returns the CIDR for a single address, such as `10.0.0.1/32` or `fd00::1/128`. */
 export function hostNetwork(address: string): string {
   return `${address}/${address.includes(':') ? 128 : 32}`;
 }

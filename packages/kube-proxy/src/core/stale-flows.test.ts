@@ -24,7 +24,7 @@ function port(everywhere: Target[], more: Partial<ServicePort> = {}): ServicePor
   };
 }
 
-/** Whether a flow is deleted when the ports change. */
+/** Reports whether a flow would be deleted when the ports change from `before` to `after`. */
 function isStale(before: ServicePort[], after: ServicePort[], destination: Target, endpoint: Target) {
   const listing =
     `udp      17 29 src=10.244.1.9 dst=${destination.address} sport=1234 dport=${destination.port} [UNREPLIED] ` +
@@ -54,7 +54,7 @@ test('PROXY-5 flows that predate the Service or a restart are checked too', () =
   assert(isStale([], [port([a])], service, b));
 });
 
-test('other traffic is left alone, and address notation does not matter', () => {
+test('flows unrelated to a Service are never stale, and IPv6 addresses match in any notation', () => {
   const other = { address: '192.0.2.53', port: 53 };
   assert(!isStale([], [port([a])], other, other));
   const six = port([{ address: 'fd00:0::2', port: 80 }], { addresses: ['fd01::7'] });

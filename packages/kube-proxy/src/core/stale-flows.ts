@@ -4,14 +4,14 @@ import { endpointKey, type ServicePort, type Target } from './services.ts';
 export interface UdpFlow {
   /** Where the client sends its datagrams. */
   readonly destination: Target;
-  /** Where they arrive. This is the destination itself if no rule translated it. */
+  /** Where the datagrams arrive. This equals `destination` if no rule translated the address. */
   readonly endpoint: Target;
 }
 
 /** The valid endpoints for flows, keyed by a Service's `address:port` or by node port number. */
 export type UdpEndpoints = ReadonlyMap<string, ReadonlySet<string>>;
 
-/** The endpoints of the UDP ports that were added, changed or removed. Unchanged ports are the same objects in both lists. */
+/** Returns the endpoints of the UDP ports that were added, changed or removed. Unchanged ports are the same objects in both lists. */
 export function changedUdp(before: readonly ServicePort[], after: readonly ServicePort[]): UdpEndpoints {
   const isUdp = ({ protocol }: ServicePort) => protocol === 'udp';
   const [old, fresh] = [new Set(before.filter(isUdp)), new Set(after.filter(isUdp))];
@@ -26,8 +26,8 @@ export function changedUdp(before: readonly ServicePort[], after: readonly Servi
 }
 
 /**
- * PROXY-5: the flows in the output of `conntrack -L` that the kernel would keep sending to something other than an endpoint of their
- * Service. Flows that differ only in their client are returned once.
+ * PROXY-5: parses the output of `conntrack -L` and returns the stale flows, which the kernel would keep sending to an address that is not
+ * an endpoint of their Service. Flows that differ only in their client are returned once.
  */
 export function staleFlows(listing: string, endpoints: UdpEndpoints): UdpFlow[] {
   const stale = new Map<string, UdpFlow>();

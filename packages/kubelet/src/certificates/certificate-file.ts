@@ -13,7 +13,7 @@ export interface CertificateFile {
   readonly notAfterMs: number;
 }
 
-/** Returns undefined if there is no valid certificate, so that a new one is requested. */
+/** Reads a certificate file. Returns undefined if there is no valid certificate, so that the caller requests a new one. */
 export async function readCertificateFile(path: string): Promise<CertificateFile | undefined> {
   try {
     return describe(path, await readFile(path, 'utf8'));

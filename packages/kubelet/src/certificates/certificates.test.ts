@@ -35,7 +35,7 @@ suite('kubelet certificates', async () => {
     const request = () => requestCertificate(client, wanted, { clock: realClock, signal: stopper.signal });
     const options = { what: 'client', clock: realClock, log: silentLogger, random: seededRandom(1), request };
     void rotate({ ...options, onRenewed: (one) => issued.push(one) }, undefined, stopper.signal);
-    // The signer issues certificates that have nearly expired, so that the next one is needed immediately.
+    // Act as the signer, and issue certificates that expire almost immediately, so that the kubelet has to request the next one.
     await eventually('two certificates', async () => {
       for (const one of (await client.list(CertificateSigningRequest)).items) {
         if (one.status?.certificate !== undefined) continue;

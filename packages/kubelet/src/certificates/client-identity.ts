@@ -21,7 +21,7 @@ interface Identity {
   readonly certificate: CertificateFile | undefined;
 }
 
-/** A client with the node's credentials, which switches to each renewed certificate. */
+/** Creates a client that uses the node's credentials and switches to the new certificate after each renewal. */
 export async function connectAsNode(context: Context, { certDir, nodeName }: NodeFacts): Promise<KubeClient> {
   const { flags, clock, log, random, signal } = context;
   const path = join(certDir, 'kubelet-client-current.pem');
@@ -95,7 +95,7 @@ function joinedKubeconfig({ servers, ca, serverName }: ClientConfig, certificate
   });
 }
 
-/** A client whose underlying client can be replaced when the certificate was renewed. */
+/** A client wrapper whose underlying client can be replaced after the certificate is renewed. */
 interface RenewingClient extends KubeClient {
   /** Closes the previous client. Its watches end and are started again with the new one. */
   replace(client: KubeClient): void;

@@ -22,7 +22,7 @@ export async function requestCertificate(
   wanted: WantedCertificate,
   { clock, signal }: { readonly clock: Clock; readonly signal: AbortSignal },
 ): Promise<CertificateFile> {
-  // The library is slow to load, and only needed about once a year.
+  // Import the library lazily, because it is slow to load and only needed about once a year.
   const { createCertificateRequest } = await import('@kubelab/pki/certificate-request');
   const { request, key } = await createCertificateRequest({
     commonName: `system:node:${wanted.nodeName}`,

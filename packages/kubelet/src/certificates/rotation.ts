@@ -45,7 +45,7 @@ export async function rotate(
 const SHARE_MIN = 0.7;
 const SHARE_SPREAD = 0.2;
 
-/** `chance` is a random number from 0 to 1. */
+/** Returns the time at which to renew a certificate. `chance` is a random number from 0 to 1. */
 export function renewalMs(notBeforeMs: number, notAfterMs: number, chance: number): number {
   return notBeforeMs + (notAfterMs - notBeforeMs) * (SHARE_MIN + SHARE_SPREAD * chance);
 }

@@ -31,7 +31,7 @@ export async function servingCertificate(options: ServingOptions): Promise<void>
   });
 }
 
-/** The names and addresses in the Node's status, which the approver checks the request against. */
+/** Returns the host names and IP addresses in the Node's status. The approver checks the certificate request against them. */
 async function ownNames({ client, nodeName, clock, signal }: ServingOptions) {
   for (;;) {
     const node = await client.get(Node, { name: nodeName }).catch(() => undefined);

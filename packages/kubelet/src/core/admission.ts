@@ -1,4 +1,4 @@
-/** The node's own check of a pod that was scheduled to it: upstream's kubelet admission. */
+/** Kubelet admission, as in upstream: the node checks whether it can run a pod that was scheduled to it. */
 import { hostPortsClash, hostPortsOf, nodeAffinityMatches, podRequests, resourceAmounts } from '@kubelab/api';
 import { extendedResources } from './node-status.ts';
 import type { NodeObject, PodObject } from './types.ts';
@@ -9,8 +9,9 @@ export interface Refusal {
 }
 
 /**
- * `others` are the pods that were already admitted here and have not terminated. Devices of plugins are not counted here, because they are
- * assigned individually. A static pod can start before the Node exists, and is then not checked against its labels or extended resources.
+ * Returns the reason to reject the pod, or undefined to admit it. `others` are the node's admitted pods that have not terminated. Device
+ * plugin resources are not counted, because devices are assigned individually. A static pod can start before the Node exists, and is then
+ * not checked against the Node's labels or extended resources.
  */
 export function admit(
   pod: PodObject,

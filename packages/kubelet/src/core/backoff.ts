@@ -13,14 +13,14 @@ interface Entry {
 export class Backoff {
   readonly #entries = new Map<string, Entry>();
 
-  /** The time that `key` still has to wait after a failure at `eventMs`; 0 if it may be tried again. */
+  /** Returns how long `key` still has to wait after a failure at `eventMs`, or 0 if it may be retried now. */
   remainingMs(key: string, eventMs: number, nowMs: number): number {
     const entry = this.#entries.get(key);
     if (entry === undefined || this.#isStale(entry, eventMs)) return 0;
     return Math.max(0, eventMs + entry.delayMs - nowMs);
   }
 
-  /** The current delay, for messages. */
+  /** Returns the current back-off delay, for use in messages. */
   delayMs(key: string): number {
     return this.#entries.get(key)?.delayMs ?? 0;
   }

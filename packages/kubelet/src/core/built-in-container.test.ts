@@ -23,7 +23,7 @@ const podIn = (namespace: string): PodObject => ({
   },
 });
 
-test('only the built-in container gets the placeholder image, and it keeps its probe', () => {
+test("only the built-in container's image is replaced with the placeholder, and its probe is preserved", () => {
   assert.deepEqual(withPlaceholder(podIn('kube-system'), 'pause').spec.containers, [
     sidecar,
     {
@@ -37,7 +37,7 @@ test('only the built-in container gets the placeholder image, and it keeps its p
   ]);
 });
 
-test('the annotation has no effect outside kube-system', () => {
+test('the built-in container annotation is ignored outside kube-system', () => {
   const pod = podIn('default');
   assert.equal(withPlaceholder(pod, 'pause'), pod);
 });

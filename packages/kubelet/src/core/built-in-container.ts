@@ -2,8 +2,8 @@ import { builtInContainer } from '@kubelab/api/pods';
 import type { PodObject } from './types.ts';
 
 /**
- * Replaces the program of a container that represents one of the node's built-in components with `image`, which only waits. Everything
- * else applies as usual, so the pod's probes report the state of that component. Pure.
+ * If a container represents one of the node's built-in components, returns a copy of the pod in which that container runs `image`, which
+ * only waits. The rest of the spec applies as usual, so the pod's probes report the state of that component.
  */
 export function withPlaceholder(pod: PodObject, image: string): PodObject {
   const name = builtInContainer(pod);

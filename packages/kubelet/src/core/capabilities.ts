@@ -33,7 +33,10 @@ export interface FittedCapabilities {
   readonly isNamed: boolean;
 }
 
-/** Names that are not capabilities are left to the runtime. As with containerd, dropping `ALL` cancels adding `ALL`. */
+/**
+ * Limits the requested capabilities to the `available` ones. Unknown names are passed on to the runtime. As with containerd, dropping `ALL`
+ * cancels adding `ALL`.
+ */
 export function fitCapabilities(request: Request, available: readonly string[]): FittedCapabilities {
   const [added, dropped] = [request.capabilitiesAdd.map(plainName), request.capabilitiesDrop.map(plainName)];
   const missing = CAPABILITIES.filter((name) => !available.includes(name));

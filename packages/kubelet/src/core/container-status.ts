@@ -48,7 +48,8 @@ export function containerStatus(input: ContainerStatusInput): ContainerStatus {
   const run = input.runs[0];
   if (run === undefined) return statusWithoutRun(input);
   const status = statusOfRun(input, run);
-  // A runtime can still list a container as running if it exited on its own while it was being stopped.
+  // Report the container as terminated if its pod has finished. A runtime can still list a container as running if it exited on its own
+  // while it was being stopped.
   return input.isFinished && run.state === 'running'
     ? { ...status, state: endedState(status), ready: false, started: false }
     : status;
@@ -89,7 +90,7 @@ function statusOfRun(input: ContainerStatusInput, run: ContainerRecord): Contain
   };
 }
 
-/** The container's actual resources, which the status shows alongside the requested ones. */
+/** Returns the container's actual resources, which the status shows alongside the requested ones. */
 function resourcesOf({ container: { spec }, applied }: ContainerStatusInput): Partial<ContainerStatus> {
   const allocated = spec.resources?.requests;
   const { limits, requests } = (applied === undefined ? spec.resources : applied.get(spec.name)) ?? {};
@@ -133,7 +134,7 @@ function statusWithoutRun(input: ContainerStatusInput): ContainerStatus {
   };
 }
 
-/** For each read-only mount, the status reports whether it is recursively read-only. */
+/** Returns the status of the container's volume mounts, including whether each read-only mount is recursively read-only. */
 function volumeMountsOf(
   { spec: { volumeMounts = [] } }: PodContainer,
   scheme: string,
@@ -155,7 +156,7 @@ function volumeMountsOf(
   };
 }
 
-/** The state of a container whose pod has terminated and whose exit was not observed, with upstream's message and exit code. */
+/** Returns the state of a container whose pod has terminated and whose exit was not observed, with upstream's message and exit code. */
 function endedState(previous: DeepReadonly<ContainerStatus>): ContainerState {
   if (previous.state?.running === undefined) return { ...previous.state };
   return {
@@ -194,14 +195,14 @@ function terminatedState(input: ContainerStatusInput, run: ContainerRecord): Con
   };
 }
 
-/** The reason for a container's termination. Docker and CRI runtimes use different reasons for a container that could not start. */
+/** Returns the reason for a container's termination. Docker and CRI runtimes use different reasons for a container that could not start. */
 function terminatedReason(run: ContainerRecord, scheme: string): string {
   if (run.oomKilled === true) return 'OOMKilled';
   if (run.error !== undefined) return scheme === 'docker' ? 'ContainerCannotRun' : 'StartError';
   return run.exitCode === 0 ? 'Completed' : 'Error';
 }
 
-/** The termination state of the previous run, if it is only recorded in the last status. */
+/** Returns the termination state of the previous run, if it is only recorded in the last status. */
 function lastStateFromStatus(input: ContainerStatusInput, run: ContainerRecord): ContainerState | undefined {
   const { previous } = input;
   const terminated = previous?.state?.terminated;

@@ -3,7 +3,7 @@ import { splitList } from '@kubelab/component-base/ip';
 /** Sets of CPUs in the kernel's list format: `0-3,8`. */
 export type CpuSet = ReadonlySet<number>;
 
-/** Throws if the text is not a list of CPUs. */
+/** Parses a CPU list such as `0-3,8`. Throws if the text is invalid. */
 export function parseCpuSet(text: string): CpuSet {
   const found = new Set<number>();
   for (const part of splitList(text)) {

@@ -19,7 +19,7 @@ export function parseDockerConfig(text: string): Auths {
   return config.auths ?? config;
 }
 
-/** All credentials for an image, with the most specific names first. They are tried until one is accepted. */
+/** Returns all credentials that match an image, most specific first. The caller tries them until one is accepted. */
 export function credentialsFor(image: string, configs: readonly Auths[]): RegistryCredentials[] {
   const entries = configs.flatMap((auths) =>
     Object.entries(auths).map(([server, entry]) => ({ entry, pattern: patternOf(server) })),
@@ -54,7 +54,7 @@ function matches(pattern: string, image: string): boolean {
   return (HUB_KEYS.has(registry) && HUB_KEYS.has(patternHost)) || hostMatches(patternHost, registry);
 }
 
-/** Each `*` in `*.example.com` matches exactly one label. Ports must be equal. */
+/** Reports whether a host matches a pattern. Each `*` in `*.example.com` matches exactly one label, and the ports must be equal. */
 function hostMatches(pattern: string, host: string): boolean {
   const [patternName = '', patternPort = ''] = pattern.split(':');
   const [name = '', port = ''] = host.split(':');

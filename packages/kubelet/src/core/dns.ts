@@ -20,7 +20,7 @@ export interface DnsInput {
 
 const NOTHING: NodeDns = { servers: [], searches: [], options: [] };
 
-/** If there are several `search` lines, the last one wins. */
+/** Parses a resolv.conf file. If there are several `search` lines, the last one wins. */
 export function parseResolvConf(text: string): DnsConfig {
   const lines = text.split('\n').map((line) =>
     line
@@ -37,7 +37,7 @@ export function parseResolvConf(text: string): DnsConfig {
   };
 }
 
-/** Returns undefined if the pod uses the node's own file. */
+/** Returns the pod's DNS configuration, or undefined if the pod uses the node's resolv.conf unchanged. */
 export function podDns({
   pod,
   clusterDns,
@@ -89,13 +89,13 @@ function unique(items: readonly string[]): string[] {
   return [...new Set(items)];
 }
 
-/** The pod's host name: `spec.hostname` or its name, at most 63 characters. */
+/** Returns the pod's host name: `spec.hostname` or else the pod's name, truncated to 63 characters. */
 export function podHostname(pod: PodObject): string {
   const name = pod.spec.hostname ?? pod.metadata.name;
   return name.slice(0, 63).replace(/[-.]+$/, '');
 }
 
-/** The DNS domain that the pod gets from its headless Service. Undefined if it has no subdomain. */
+/** Returns the DNS domain that the pod gets from its headless Service, or undefined if the pod has no subdomain. */
 export function podDomain(pod: PodObject, domain: string): string | undefined {
   const { subdomain } = pod.spec;
   return subdomain === undefined || subdomain === ''

@@ -20,7 +20,7 @@ export interface EnvInput {
   readonly fields: FieldContext;
 }
 
-/** An object to which the pod refers does not exist: `CreateContainerConfigError`. */
+/** Thrown if the pod refers to an object that does not exist. It is reported as `CreateContainerConfigError`. */
 export class ConfigError extends Error {
   override readonly name = 'ConfigError';
 }
@@ -81,7 +81,7 @@ export function expandPath(text: string, env: ReadonlyMap<string, string>): stri
   return path;
 }
 
-/** Names of the ConfigMaps and Secrets that a container's environment needs. */
+/** Returns the ConfigMaps and Secrets that a container's environment references. */
 export function envReferences(container: ContainerSpec): { kind: 'ConfigMap' | 'Secret'; name: string }[] {
   const refs: { kind: 'ConfigMap' | 'Secret'; name: string }[] = [];
   const add = (kind: 'ConfigMap' | 'Secret', name: string | undefined) => {
@@ -98,7 +98,7 @@ export function envReferences(container: ContainerSpec): { kind: 'ConfigMap' | '
   return refs;
 }
 
-/** The values of a Secret as text, because an environment cannot contain bytes. */
+/** Decodes a Secret's values to text, because environment variables cannot contain binary data. */
 export function secretTexts(data: Readonly<Record<string, string>> | undefined): Record<string, string> {
   return Object.fromEntries(
     Object.entries(data ?? {}).map(([key, value]) => [key, Buffer.from(value, 'base64').toString('utf8')]),

@@ -5,11 +5,11 @@ import { type PodObject } from './types.ts';
 export interface LocalUsage {
   /** Size of each emptyDir by volume name. */
   readonly volumeBytes: ReadonlyMap<string, number>;
-  /** Size of each container's own files and log by container name. */
+  /** The size of each container's own files and log, keyed by container name. */
   readonly containerBytes: ReadonlyMap<string, number>;
 }
 
-/** Whether the pod has any storage limit, so that its usage has to be measured. */
+/** Reports whether the pod has any storage limit, in which case its usage has to be measured. */
 export function hasStorageLimit(pod: PodObject): boolean {
   return (
     (pod.spec.volumes ?? []).some(({ emptyDir }) => emptyDir?.sizeLimit !== undefined) ||
@@ -17,7 +17,7 @@ export function hasStorageLimit(pod: PodObject): boolean {
   );
 }
 
-/** The reason why the pod has to be evicted; undefined while it complies with its limits. */
+/** Returns the reason why the pod has to be evicted, or undefined if it is within its storage limits. */
 export function storageProblem(pod: PodObject, usage: LocalUsage): string | undefined {
   for (const { name, emptyDir } of pod.spec.volumes ?? []) {
     const limit = emptyDir?.sizeLimit;

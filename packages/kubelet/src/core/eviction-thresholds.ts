@@ -1,4 +1,6 @@
-/** Thresholds at which a node runs short of a resource: `--eviction-hard=memory.available<100Mi,nodefs.available<10%`. */
+/**
+ * Eviction thresholds, which define when a node is low on a resource, as in `--eviction-hard=memory.available<100Mi,nodefs.available<10%`.
+ */
 import { bytesOf } from '@kubelab/api';
 
 export const SIGNALS = [
@@ -36,7 +38,7 @@ export const EVICTION_HARD_DEFAULT = [
   'imagefs.inodesFree<5%',
 ];
 
-/** A threshold of 0 or 0% is disabled. */
+/** Parses eviction thresholds. A value of 0 or 0% disables the threshold. */
 export function parseThresholds(flag: string, texts: readonly string[], graceMs = 0): Threshold[] {
   return texts.flatMap((text) => {
     const [signal = '', value = ''] = text.split('<').map((part) => part.trim());
@@ -65,7 +67,10 @@ function isSignal(name: string): name is Signal {
   return SIGNALS.some((signal) => signal === name);
 }
 
-/** Soft thresholds, with the time in milliseconds for which each must be exceeded: `memory.available=1m30s`. */
+/**
+ * Parses the soft thresholds. `graceMs` maps each signal to how long its threshold must be exceeded, from values such as
+ * `memory.available=1m30s`.
+ */
 export function softThresholds(texts: readonly string[], graceMs: ReadonlyMap<string, number>): Threshold[] {
   return parseThresholds('eviction-soft', texts).map((threshold) => {
     const grace = graceMs.get(threshold.signal);
@@ -82,7 +87,7 @@ export function thresholdAmount({ value }: Threshold, capacity: number): number 
   return 'amount' in value ? value.amount : value.share * capacity;
 }
 
-/** The amounts that the hard thresholds reserve, by resource name. */
+/** Returns the amounts that the hard thresholds reserve, keyed by resource name. */
 export function reservedByThresholds(
   thresholds: readonly Threshold[],
   capacity: Readonly<Record<string, number>>,

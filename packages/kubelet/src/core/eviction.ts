@@ -36,7 +36,7 @@ export interface PodUsage {
   readonly memoryBytes: number;
   readonly diskBytes: number;
   readonly processCount: number;
-  /** By container name. Volumes belong to no container. */
+  /** The usage of each container, keyed by name. Volume usage is not attributed to any container. */
   readonly containers: ReadonlyMap<string, { readonly memoryBytes: number; readonly diskBytes: number }>;
 }
 
@@ -79,8 +79,8 @@ export function isCritical(pod: PodObject): boolean {
 }
 
 /**
- * Pods that use more than they requested come first, then those with lower priority, then those with the highest usage beyond their
- * request.
+ * Sorts pods in eviction order. Pods that use more than they requested come first, then those with lower priority, then those with the
+ * highest usage beyond their request.
  */
 export function rankForEviction(
   pods: readonly PodObject[],
@@ -99,12 +99,15 @@ export function rankForEviction(
     );
 }
 
-/** The resource's name in events and messages. */
+/** Returns the resource name to use in events and messages. */
 export function resourceOf({ signal }: Threshold): string {
   return RULES[signal].resource;
 }
 
-/** Uses upstream's wording, because alerts may match it. Names the containers that use more than their requests. */
+/**
+ * Builds the eviction message, which lists the containers that use more than their requests. It uses upstream's wording, because alerts may
+ * match it.
+ */
 export function evictionMessage(
   pod: PodObject,
   { threshold, measured }: MetThreshold,

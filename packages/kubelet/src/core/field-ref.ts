@@ -1,14 +1,14 @@
-/** The downward API: fields of the pod and resources of its containers as text. */
+/** The downward API, which exposes pod fields and container resources as text. */
 import { amountOf } from '@kubelab/api';
 import { limitOf } from './resources.ts';
 import type { ContainerSpec, PodObject } from './types.ts';
 
 export interface FieldContext {
   readonly pod: PodObject;
-  /** The primary one first. */
+  /** The pod's IP addresses, with the primary address first. */
   readonly podIps: readonly string[];
   readonly hostIps: readonly string[];
-  /** Used in place of limits that are not set. */
+  /** The node's allocatable resources, which are used in place of limits that are not set. */
   readonly allocatable: {
     readonly cpuMillis: number;
     readonly memoryBytes: number;
@@ -18,7 +18,7 @@ export interface FieldContext {
 
 const KEYED_FIELD = /^metadata\.(labels|annotations)\['(.+)'\]$/;
 
-/** The value of a field path as text; undefined for an unknown path. */
+/** Returns the value of a field path as text, or undefined if the path is unknown. */
 export function fieldValue(path: string, { pod, podIps, hostIps }: FieldContext): string | undefined {
   const keyed = KEYED_FIELD.exec(path);
   if (keyed !== null) {
@@ -53,7 +53,7 @@ export function fieldValue(path: string, { pod, podIps, hostIps }: FieldContext)
   }
 }
 
-/** Lines of `key="value"`, sorted, as in the files of the downward API. */
+/** Formats a map as sorted `key="value"` lines, as in downward API files. */
 function formatMap(map: Readonly<Record<string, string>> | undefined): string {
   return Object.entries(map ?? {})
     .toSorted(([a], [b]) => (a < b ? -1 : 1))
@@ -66,7 +66,10 @@ interface ResourceField {
   readonly divisor?: string | undefined;
 }
 
-/** `limits.cpu` in units of the divisor, rounded up. Without a limit on the container or the pod, it is the node's allocatable amount. */
+/**
+ * Returns a resource field such as `limits.cpu` in units of the divisor, rounded up. If neither the container nor the pod has a limit, the
+ * node's allocatable amount is used.
+ */
 export function resourceFieldValue(
   { resource, divisor }: ResourceField,
   container: ContainerSpec,

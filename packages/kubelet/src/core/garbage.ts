@@ -5,7 +5,7 @@ import type { ContainerRecord, ImageInfo } from '../runtime/types.ts';
 import type { Measurement } from './eviction-thresholds.ts';
 
 export interface ImageGcPolicy {
-  /** If the usage of the disk exceeds this share, images are removed until it is below `lowShare`; 1 disables this. */
+  /** If disk usage exceeds this fraction, images are removed until usage is below `lowShare`. A value of 1 disables this. */
   readonly highShare: number;
   readonly lowShare: number;
   readonly minAgeMs: number;
@@ -16,13 +16,13 @@ export interface ImageGcPolicy {
 export interface ImageUse extends ImageInfo {
   readonly isUsed: boolean;
   readonly firstSeenMs: number;
-  /** 0 if this kubelet has not seen the image in use. */
+  /** When the image was last used, or 0 if this kubelet has not seen it in use. */
   readonly lastUsedMs: number;
 }
 
 export interface ImagesToRemove {
   readonly remove: readonly ImageUse[];
-  /** True if the usage stays too high even when all of these are removed. */
+  /** True if disk usage stays too high even after all the selected images are removed. */
   readonly isShort: boolean;
 }
 

@@ -8,12 +8,12 @@ export interface HostsInput {
   readonly hostAliases: PodSandboxConfig['hostAliases'];
 }
 
-/** What `hostname` prints in the pod. */
+/** Returns the name that the `hostname` command prints in the pod. */
 export function kernelHostname({ hostname, domainname, hasFullHostname }: PodSandboxConfig): string {
   return hasFullHostname === true && domainname !== undefined ? `${hostname}.${domainname}` : hostname;
 }
 
-/** The pod's /etc/hosts. Upstream: `kubelet_pods.go`. */
+/** Returns the contents of the pod's /etc/hosts. Upstream: `kubelet_pods.go`. */
 export function hostsFile({ ips, hostname, domainname, hostAliases }: HostsInput): string {
   const own = domainname === undefined ? hostname : `${hostname}.${domainname}\t${hostname}`;
   const aliases = hostAliases.map(({ ip: address, hostnames }) => `${address}\t${hostnames.join('\t')}`);

@@ -1,4 +1,4 @@
-/** Handles names of images: their registry, and file names for archives. */
+/** Helpers for image names, such as finding an image's registry and its archive file names. */
 const DEFAULT_REGISTRY = 'docker.io';
 
 /** Returns `quay.io` for `quay.io/a/b:1`, and `docker.io` for `nginx`. */
@@ -22,7 +22,10 @@ const REFERENCE = new RegExp(
     '(?::\\w[\\w.-]{0,127})?(?:@[A-Za-z][A-Za-z0-9]*(?:[-_+.][A-Za-z][A-Za-z0-9]*)*:[0-9a-fA-F]{32,})?$',
 );
 
-/** The reason why the image name is invalid, with the text of distribution's parser; undefined if it is valid. */
+/**
+ * Returns the reason why the image name is invalid, or undefined if it is valid. The messages match those of the `distribution` project's
+ * parser.
+ */
 export function imageNameProblem(image: string): string | undefined {
   if (REFERENCE.test(image)) return undefined;
   const format = 'invalid reference format';
@@ -34,7 +37,7 @@ export function imageNameProblem(image: string): string | undefined {
   return `${format}: repository name (${path}) must be lowercase`;
 }
 
-/** Possible file names of an archive with the image, without the folder. */
+/** Returns the file names that an archive of the image may have, without the folder. */
 export function archiveNames(image: string): string[] {
   const names = [withTag(image), image].map((name) => `${name.replaceAll(/[/:@]/g, '_')}.tar`);
   return [...new Set(names)];

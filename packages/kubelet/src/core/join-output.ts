@@ -14,7 +14,7 @@ export function missedOutput(
   return logged.subarray(0, whole >= 0 ? whole : logged.length - overlap(logged, live));
 }
 
-/** The length of the longest suffix of `logged` that is a prefix of `live`, found with the Knuth-Morris-Pratt algorithm. */
+/** Returns the length of the longest suffix of `logged` that is a prefix of `live`, using the Knuth-Morris-Pratt algorithm. */
 function overlap(logged: Buffer, live: Buffer): number {
   const borders = new Int32Array(live.length);
   for (let i = 1, length = 0; i < live.length; i++) {
@@ -32,7 +32,9 @@ function overlap(logged: Buffer, live: Buffer): number {
 
 const NEWLINE = 0x0a;
 
-/** Logs end with a newline, even if the output does not. */
+/**
+ * Returns the length of the part of `logged` that precedes `live`. It allows for the newline that ends a log even if the output has none.
+ */
 function lengthBefore(logged: Buffer, live: Buffer): number {
   const hasAddedNewline = logged.at(-1) === NEWLINE && live.at(-1) !== NEWLINE;
   return logged.length - live.length - (hasAddedNewline ? 1 : 0);

@@ -2,7 +2,7 @@ import { fnv1a32 } from '@kubelab/api';
 import type { ContainerSpec } from './types.ts';
 import type { PodIdentity } from '../runtime/types.ts';
 
-/** Labels from which a restarted kubelet recognizes its containers. The first six are upstream's. */
+/** The labels that a restarted kubelet uses to recognize its containers. The first six are the same as upstream's. */
 export const LABEL = {
   podName: 'io.kubernetes.pod.name',
   podNamespace: 'io.kubernetes.pod.namespace',
@@ -41,7 +41,7 @@ export function podOf(labels: Readonly<Record<string, string>>): PodIdentity {
   };
 }
 
-/** `k8s_web_web-0_default_<uid>_0`, in the format of the Docker shim. */
+/** Returns a container name in the dockershim format, such as `k8s_web_web-0_default_<uid>_0`. */
 export function containerName(pod: PodIdentity, container: string, attempt: number): string {
   return ['k8s', container, pod.name, pod.namespace, pod.uid, attempt].join('_');
 }
@@ -53,12 +53,12 @@ export function attemptOf(name: string): number {
   return parts[0] === 'k8s' && Number.isInteger(attempt) ? attempt : 0;
 }
 
-/** FNV-1a hash of the fields whose change requires a restart: name and image, as in upstream. */
+/** Returns an FNV-1a hash of the fields whose change requires a restart: name and image, as in upstream. */
 export function containerHash(container: ContainerSpec): string {
   return fnv1a32(Buffer.from(JSON.stringify([container.name, container.image]))).toString(16);
 }
 
-/** The folder for a pod's logs, `<namespace>_<pod>_<uid>` as in upstream. */
+/** Returns the name of a pod's log folder, which is `<namespace>_<pod>_<uid>` as in upstream. */
 export function podLogFolder({ namespace, name, uid }: PodIdentity): string {
   return [namespace, name, uid].join('_');
 }
@@ -67,7 +67,7 @@ export function podUidOfFolder(folder: string): string {
   return folder.slice(folder.lastIndexOf('_') + 1);
 }
 
-/** `<folder of the pod>/<container>/<attempt>.log`. */
+/** Returns the path of a container's log file: `<pod log folder>/<container>/<attempt>.log`. */
 export function containerLogPath(
   root: string,
   { pod, name, attempt }: { readonly pod: PodIdentity; readonly name: string; readonly attempt: number },

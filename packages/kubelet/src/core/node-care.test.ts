@@ -26,7 +26,7 @@ function pod(name: string, spec: Partial<PodObject['spec']> = {}, memory?: strin
 }
 
 describe('eviction', () => {
-  test('thresholds are quantities or percentages, 0 disables one, and invalid ones are reported', () => {
+  test('parses thresholds as quantities or percentages, treats 0 as disabled, and rejects invalid values', () => {
     assert.deepEqual(
       parseThresholds('f', ['memory.available<100Mi', 'nodefs.available<10%', 'pid.available<0%']),
       [
@@ -40,7 +40,7 @@ describe('eviction', () => {
     assert.throws(() => softThresholds(['memory.available<1Gi'], new Map()), /eviction-soft-grace-period/);
   });
 
-  test('a threshold is met below its quantity or percentage', () => {
+  test('a threshold is met when the available amount falls below its quantity or percentage', () => {
     const thresholds = parseThresholds('f', ['memory.available<100Mi', 'nodefs.available<10%']);
     const met = metThresholds(thresholds, {
       'memory.available': { available: 99 * MiB, capacity: 1024 * MiB },
@@ -77,7 +77,7 @@ describe('eviction', () => {
     assert.deepEqual(ranked, ['greedier', 'greedy', 'important', 'modest']);
   });
 
-  test("the message names the resource, the threshold and each container's usage", () => {
+  test("the eviction message includes the resource, the threshold and each container's usage", () => {
     const [threshold] = parseThresholds('f', ['memory.available<100Mi']);
     assert.ok(threshold !== undefined);
     const measured = { available: 50 * MiB, capacity: 1024 * MiB };
@@ -128,7 +128,7 @@ describe('eviction', () => {
 });
 
 describe('allocatable resources', () => {
-  test('reserved amounts and hard thresholds are subtracted', () => {
+  test('allocatable is the capacity minus reserved resources and hard eviction thresholds', () => {
     const capacity = { cpu: '4', memory: '1Gi', pods: '110' };
     const thresholds = parseThresholds('f', ['memory.available<100Mi']);
     const held = reservedByThresholds(thresholds, { memory: 1024 * MiB });

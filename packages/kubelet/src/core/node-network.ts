@@ -33,7 +33,10 @@ export interface RoutePlan {
   readonly remove: readonly Route[];
 }
 
-/** `current` holds the routes that this kubelet has marked as its own. Other routes are never changed. */
+/**
+ * Determines which routes to replace and remove. `current` holds the routes that this kubelet has marked as its own, so other routes are
+ * never changed.
+ */
 export function planRoutes(wanted: readonly Route[], current: readonly Route[]): RoutePlan {
   const isIn = (list: readonly Route[], route: Route) =>
     list.some(({ cidr, via }) => cidr === route.cidr && via === route.via);
@@ -86,15 +89,15 @@ export interface RulesInput {
 
 export const NFT_TABLE = 'kubelab-kubelet';
 
-/** The terms in the rules that differ between the IP families. */
+/** The rule keywords and values that differ between IPv4 and IPv6. */
 const WORDS = {
   IPv4: { ip: 'ip', multicast: '224.0.0.0/4' },
   IPv6: { ip: 'ip6', multicast: 'ff00::/8' },
 } as const;
 
 /**
- * The kubelet's own nft table. It masquerades traffic that leaves the cluster, but not traffic to pods and nodes, and forwards host ports
- * to pods. The table is replaced in one transaction.
+ * Returns the script for the kubelet's nftables table, which it replaces in one transaction. The rules masquerade traffic that leaves the
+ * cluster, but not traffic to pods and nodes, and forward host ports to pods.
  */
 export function nftRules(input: RulesInput): string {
   return (['IPv4', 'IPv6'] as const)
@@ -105,7 +108,7 @@ export function nftRules(input: RulesInput): string {
     .join('\n');
 }
 
-/** The part of the input that belongs to one IP family. `inside` lists the destinations whose traffic is not masqueraded. */
+/** Returns the part of the input that belongs to one IP family. `inside` lists the destinations whose traffic is not masqueraded. */
 function partOf(family: IpFamily, input: RulesInput) {
   const isOfFamily = (address: string) => address !== '' && ipFamilyOf(address) === family;
   const nodeIps = input.nodeIps.filter(isOfFamily).toSorted();
@@ -169,14 +172,14 @@ function familyRules(family: IpFamily, podCidr: string, input: RulesInput): stri
   ];
 }
 
-/** The rules that jump from the built-in chains of the `nat` table to the kubelet's own. */
+/** The rules that jump from the built-in chains of the `nat` table to the kubelet's chains. */
 export const IPTABLES_HOOKS = [
   ['PREROUTING', '-j', 'KUBELAB-HOSTPORTS'],
   ['OUTPUT', '-j', 'KUBELAB-HOSTPORTS'],
   ['POSTROUTING', '-j', 'KUBELAB-MASQUERADE'],
 ] as const;
 
-/** The same rules as `nftRules` for one IP family, as a script for `iptables-restore --noflush`. */
+/** Returns the same rules as `nftRules` for one IP family, as a script for `iptables-restore --noflush`. */
 export function iptablesRules(podCidr: string, input: RulesInput): string {
   const family = ipFamilyOf(podCidr);
   const { inside, hostPorts, targets } = partOf(family, input);

@@ -21,17 +21,17 @@ export interface NodeStatusInput {
   readonly port: number;
   readonly system: SystemInfo;
   readonly kubeletVersion: string;
-  /** `docker://20.10.24`; undefined while the runtime is down. */
+  /** The runtime's name and version, such as `docker://20.10.24`. Undefined while the runtime is down. */
   readonly runtimeVersion: string | undefined;
   readonly hasPodCidr: boolean;
-  /** Set if a separately installed CNI plugin provides the pod network. Has the reason if the plugin is not ready. */
+  /** Set if a separately installed CNI plugin provides the pod network. `problem` contains the reason if the plugin is not ready. */
   readonly cniPlugin?: { readonly problem: string | undefined } | undefined;
   readonly images: readonly { readonly names: readonly string[]; readonly sizeBytes: number }[];
   readonly volumesInUse?: readonly string[];
   readonly previous: DeepReadonly<NodeStatus> | undefined;
   readonly nowMs: number;
   readonly isShuttingDown?: boolean;
-  /** The devices of plugins, by resource. */
+  /** The number of devices that device plugins provide, keyed by resource name. */
   readonly devices?: ReadonlyMap<string, { readonly capacity: number; readonly allocatable: number }>;
 }
 
@@ -56,7 +56,10 @@ export const DECLARED_FEATURES: readonly string[] = [
   'RestartAllContainersOnContainerExits',
 ];
 
-/** Extended resources that other programs have added to the node, such as `example.com/dongle`. Their whole capacity is allocatable. */
+/**
+ * Returns the extended resources that other programs have added to the node, such as `example.com/dongle`. Their whole capacity is
+ * allocatable.
+ */
 export function extendedResources(status: DeepReadonly<NodeStatus> | undefined): Record<string, string> {
   return Object.fromEntries(
     Object.entries(status?.capacity ?? {}).filter(([name]) => isExtendedResource(name)),
@@ -132,7 +135,7 @@ const PRESSURES = [
   },
 ] as const;
 
-/** The conditions that a kubelet writes. Others are not changed. */
+/** The condition types that the kubelet writes. It does not change other conditions. */
 export const OWN_CONDITIONS: ReadonlySet<string> = new Set([
   'NetworkUnavailable',
   ...PRESSURES.map(({ type }) => type),
@@ -183,7 +186,7 @@ function conditions({
   ];
 }
 
-/** The status without heartbeats, to detect changes that have to be written immediately. */
+/** Returns the status without heartbeat times, for detecting changes that have to be written immediately. */
 export function withoutHeartbeats(status: DeepReadonly<NodeStatus> | undefined): unknown {
   return {
     ...status,
@@ -191,7 +194,7 @@ export function withoutHeartbeats(status: DeepReadonly<NodeStatus> | undefined):
   };
 }
 
-/** The labels every kubelet puts on its node. */
+/** Returns the labels that every kubelet sets on its Node. */
 export function nodeLabels(nodeName: string, os: string, arch: string): Record<string, string> {
   return {
     'beta.kubernetes.io/arch': arch,
@@ -202,7 +205,7 @@ export function nodeLabels(nodeName: string, os: string, arch: string): Record<s
   };
 }
 
-/** The capacity minus the reserved amounts. Resources with a reservation are given in bytes or millicores. */
+/** Returns the capacity minus the reserved amounts. Resources with a reservation are given in bytes or millicores. */
 export function allocatableOf(
   capacity: Readonly<Record<string, string>>,
   ...reserved: readonly Readonly<Record<string, number>>[]

@@ -63,7 +63,7 @@ export interface PodPlan {
   readonly kill: readonly KillAction[];
   /** The containers to start, in order. */
   readonly start: readonly StartAction[];
-  /** Set if a rule restarts all containers: the runs to remove. The next plan starts from the first init container. */
+  /** The runs to remove if a `RestartAllContainers` rule has matched. The next plan starts from the first init container. */
   readonly restartAll?: readonly ContainerRecord[];
 }
 
@@ -187,7 +187,7 @@ function killReason(
   return probes.startup(record.id) === 'failed' ? 'startup' : undefined;
 }
 
-/** The container's termination state from the last status, if the runtime no longer has the container. */
+/** Returns the container's termination state from the last status, for when the runtime no longer has the container. */
 function endedBefore({ previous }: PlanInput, name: string): Ended | undefined {
   const status = previous?.containerStatuses?.find((entry) => entry.name === name);
   const terminated = status?.state?.terminated;

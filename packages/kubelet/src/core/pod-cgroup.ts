@@ -20,7 +20,7 @@ export function qosFolder(pod: PodObject): string {
   return QOS_FOLDERS[podQosClass(pod)];
 }
 
-/** A pod's cgroup has a limit if the pod sets one, or if all of its containers do. */
+/** Returns the settings for a pod's cgroup. The cgroup has a limit if the pod sets one, or if all of its containers do. */
 export function podCgroupSettings(pod: PodObject, node: NodeSize): CgroupSettings {
   const limits = podLimits(pod);
   const limit = (name: 'cpu' | 'memory') => {
@@ -37,7 +37,7 @@ export function podCgroupSettings(pod: PodObject, node: NodeSize): CgroupSetting
   };
 }
 
-/** Settings whose limits are high enough for the containers both before and after a resize. */
+/** Returns settings whose limits are high enough for the containers both before and after a resize. */
 export function widest(before: CgroupSettings, after: CgroupSettings): CgroupSettings {
   const larger = (a: number | undefined, b: number | undefined) =>
     a === undefined || b === undefined ? undefined : Math.max(a, b);
@@ -48,7 +48,7 @@ export function widest(before: CgroupSettings, after: CgroupSettings): CgroupSet
   };
 }
 
-/** The weight of the Burstable class is the sum of its pods' CPU requests. */
+/** Returns the settings for the Burstable cgroup, whose CPU weight is based on the sum of its pods' CPU requests. */
 export function burstableSettings(pods: readonly PodObject[]): CgroupSettings {
   const millis = pods
     .filter((pod) => podQosClass(pod) === 'Burstable')
@@ -59,7 +59,10 @@ export function burstableSettings(pods: readonly PodObject[]): CgroupSettings {
 /** BestEffort pods only get idle CPU time. */
 export const BEST_EFFORT_SETTINGS: CgroupSettings = { cpuShares: cpuShares(0) };
 
-/** The files to write, relative to the root of all cgroups; with version 1 the first part is the hierarchy. */
+/**
+ * Returns the cgroup files to write, with their values. Paths are relative to the cgroup root, and with cgroup v1 they start with the
+ * hierarchy's name.
+ */
 export function cgroupFiles(
   { cpuShares: shares, cpuQuotaUs, memoryBytes }: CgroupSettings,
   cgroup: string,

@@ -22,7 +22,7 @@ export interface ConditionsInput {
   readonly now: string;
 }
 
-/** The kubelet's own conditions, followed by the unchanged conditions that other components set (readiness gates). */
+/** Returns the conditions that the kubelet sets, followed by the unchanged conditions that other components set (readiness gates). */
 export function podConditions(input: ConditionsInput): PodCondition[] {
   const containersReady = containersReadyCondition(input);
   const ours = [
@@ -72,12 +72,15 @@ const OWN_TYPES: ReadonlySet<string> = new Set([
   ...RESIZE_TYPES,
 ]);
 
-/** Whether the kubelet sets this condition. `DisruptionTarget` is also set by the API server, the scheduler and controllers. */
+/**
+ * Reports whether the kubelet owns this condition. For `DisruptionTarget` this depends on the reason, because the API server, the scheduler
+ * and controllers also set it.
+ */
 export function isOwnCondition({ type, reason }: DeepReadonly<PodCondition>): boolean {
   return OWN_TYPES.has(type) || (type === EVICTED.type && reason === EVICTED.reason);
 }
 
-/** The kubelet's own conditions from `ours`, followed by other components' conditions as they are in the API. */
+/** Returns the kubelet-owned conditions from `ours`, followed by other components' conditions from `inApi`. */
 export function mergeConditions(
   ours: readonly DeepReadonly<PodCondition>[] = [],
   inApi: readonly DeepReadonly<PodCondition>[] = [],
@@ -147,7 +150,7 @@ function containersReadyCondition(input: ConditionsInput): Verdict {
   };
 }
 
-/** Ready requires ContainersReady and every readiness gate. */
+/** Computes the Ready condition, which requires ContainersReady and every readiness gate to be true. */
 function readyCondition(input: ConditionsInput, containersReady: Verdict): Verdict {
   if (containersReady.status !== 'True') return { ...containersReady, type: 'Ready' };
   const closed = (input.pod.spec.readinessGates ?? [])

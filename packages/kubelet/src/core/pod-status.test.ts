@@ -266,7 +266,7 @@ test('a pod on the host network has the address of its node', () => {
   assert.equal(status({ pod: pod({ hostNetwork: true }), runtime }).podIP, '192.0.2.1');
 });
 
-test('a start failure has each runtime’s own reason, and a truncated message', () => {
+test('a start failure is reported with the runtime-specific reason and a truncated message', () => {
   const runtime = withRuns(run('a', 'exited', { error: 'no such file', exitCode: 128 }));
   const ended = (more: Partial<PodStatusInput>) =>
     status({ pod: pod({ restartPolicy: 'Never' }), runtime, ...more }).containerStatuses?.[0]?.state

@@ -88,7 +88,7 @@ export function podStatus(input: PodStatusInput): PodStatus {
   const isOver = input.isFinished || isPodTerminal({ status: previous });
   const podIps = ip === '' && isOver ? (previous?.podIPs ?? []).map((entry) => entry.ip) : ips;
   const { generation } = pod.metadata;
-  // kubectl only shows a rejected pod's reason if no container has a reason of its own.
+  // Omit the container statuses of a rejected pod, because kubectl would show a container's reason instead of the pod's.
   const isRefused =
     input.failure !== undefined && sandbox === undefined && containerStatusesOf(previous).length === 0;
   return {
@@ -134,7 +134,7 @@ function wholePodResources({ pod, appliedResources }: PodStatusInput): Partial<P
   };
 }
 
-/** The addresses of a sandbox, with the cluster's primary IP family first. Empty until it has an address. */
+/** Returns a sandbox's IP addresses, with the cluster's primary IP family first. The list is empty until the sandbox has an address. */
 export function addressesOf(sandbox: Pick<PodSandbox, 'ip' | 'moreIps'> | undefined): readonly string[] {
   return sandbox === undefined || sandbox.ip === '' ? [] : [sandbox.ip, ...(sandbox.moreIps ?? [])];
 }
@@ -200,7 +200,7 @@ function phaseOf(
   return succeeded === regular.length ? 'Succeeded' : 'Failed';
 }
 
-/** The container's termination state, or that of its last run if it is waiting to restart. */
+/** Returns the container's termination state, or its last termination state if it is waiting to restart. */
 function lastEnd(status: ContainerStatus) {
   return (
     status.state?.terminated ??

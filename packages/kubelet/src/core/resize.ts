@@ -15,13 +15,16 @@ import { containerStatusesOf, type ContainerSpec, podContainers, type PodObject 
 
 export type Resources = DeepReadonly<ResourceRequirements> | undefined;
 
-/** The key of the pod's own resources in an allocation. No container has this name. */
+/** The key for pod-level resources in an allocation. It cannot be a container's name. */
 const WHOLE_POD = '';
 
-/** The resources that each container has, by name, and those of the pod as a whole. */
+/** The resources allocated to each container, keyed by name, and the pod-level resources. */
 export type Allocation = ReadonlyMap<string, Resources>;
 
-/** For a running pod, the resources are taken from its status, so that a restarted kubelet does not treat a rejected resize as accepted. */
+/**
+ * Returns the pod's allocation. For a running pod, the resources are taken from its status, so that a restarted kubelet does not treat a
+ * rejected resize as accepted.
+ */
 export function allocationOf(pod: PodObject): Map<string, Resources> {
   const statuses = containerStatusesOf(pod.status);
   return new Map<string, Resources>(
@@ -43,7 +46,7 @@ export function requestedAllocation(pod: PodObject): Allocation {
 }
 
 export interface ResizeProblem {
-  /** `Deferred`: may be possible later; `Infeasible`: never possible on this node. */
+  /** `Deferred` means that the resize may be possible later, and `Infeasible` that it is never possible on this node. */
   readonly reason: 'Deferred' | 'Infeasible';
   readonly message: string;
 }
@@ -61,7 +64,7 @@ function isSame(a: Resources, b: Resources): boolean {
   );
 }
 
-/** The reason why the node cannot provide the requested resources; undefined if it can. */
+/** Returns the reason why the node cannot provide the requested resources, or undefined if it can. */
 export function resizeProblem(
   pod: PodObject,
   others: readonly PodObject[],
@@ -86,7 +89,7 @@ export function resizeProblem(
   return undefined;
 }
 
-/** The pod with its allocated resources instead of the requested ones. */
+/** Returns the pod with its allocated resources in place of the requested ones. */
 export function withAllocation(pod: PodObject, allocation: Allocation): PodObject {
   if (!isResized(pod, allocation)) return pod;
   const given = (container: ContainerSpec): ContainerSpec => ({
@@ -151,7 +154,7 @@ export function resourceChange(
   };
 }
 
-/** Compares limits, where 0 means none. */
+/** Reports whether `limit` is lower than `before`. A value of 0 means unlimited. */
 export function isLower(limit: number, before: number): boolean {
   return limit > 0 && (before === 0 || limit < before);
 }

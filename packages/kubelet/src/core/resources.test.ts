@@ -25,12 +25,12 @@ test('containers inherit pod-level limits, and their OOM scores include a share 
   );
 });
 
-test('the downward API shows the limit of the pod for a container without one', () => {
+test('the downward API reports the pod-level limit for a container that has no limit', () => {
   const fields = { pod, podIps: [], hostIps: [], allocatable: node };
   assert.equal(resourceFieldValue({ resource: 'limits.memory', divisor: '1Mi' }, plain, fields), '400');
 });
 
-test('a limit of zero does not limit the cgroup of the pod', () => {
+test("a container limit of zero leaves the pod's cgroup unlimited", () => {
   const containers = [own, { name: 'zero', resources: { limits: { memory: '0' } } }];
   assert.equal(podCgroupSettings({ ...pod, spec: { containers } }, node).memoryBytes, undefined);
 });

@@ -11,9 +11,9 @@ import type { ContainerSpec, PodObject } from './types.ts';
 
 const SHARES_PER_CPU = 1024;
 const SHARES_MIN = 2;
-/** The kernel's minimum. */
+/** The smallest CPU quota that the kernel accepts. */
 const QUOTA_US_MIN = 1_000;
-/** The engines' minimum. */
+/** The smallest memory limit that container engines accept. */
 const MEMORY_BYTES_MIN = 6 * 1024 * 1024;
 const OOM_BEST_EFFORT = 1000;
 const OOM_GUARANTEED = -997;
@@ -49,7 +49,7 @@ export function containerResources(
   };
 }
 
-/** The container's own limit, or else the pod-level limit; 0 for none. */
+/** Returns the container's limit, or else the pod-level limit, or 0 if neither is set. */
 export function limitOf(pod: PodObject, container: ContainerSpec, name: string): number {
   const amount = ({ resources }: Pick<ContainerSpec, 'resources'>) =>
     amountOf(name, resources?.limits?.[name] ?? 0);
@@ -91,7 +91,9 @@ export function namespaceOptions(pod: PodObject): NamespaceOptions {
   return { hostNetwork, hostPid: hostPID, hostIpc: hostIPC, sharePid: shareProcessNamespace };
 }
 
-/** `imageUser` is the image's USER, which applies if only a group is requested. */
+/**
+ * Returns the container's security settings for the runtime. `imageUser` is the image's USER, which applies if only a group is requested.
+ */
 export function containerSecurity(
   pod: PodObject,
   container: ContainerSpec,
@@ -124,7 +126,10 @@ export function containerSecurity(
   };
 }
 
-/** Without a profile, a container is unconfined unless the node has another default, as in upstream. */
+/**
+ * Returns the seccomp profile to apply. As in upstream, a container without a profile is unconfined unless the node enables the runtime's
+ * default profile.
+ */
 function seccompProfile(
   wanted: NonNullable<PodObject['spec']['securityContext']>['seccompProfile'],
   isDefaultOn: boolean,
@@ -134,7 +139,7 @@ function seccompProfile(
   return { type: isDefault ? 'runtime-default' : 'unconfined' };
 }
 
-/** The reason why the container may not run as its user; undefined if it may. */
+/** Returns the reason why the container's user violates `runAsNonRoot`, or undefined if the container may run. */
 export function nonRootProblem(
   pod: PodObject,
   container: ContainerSpec,

@@ -7,13 +7,16 @@ import { type ContainerSpec, newestByName, podContainers, type PodObject, type P
 /** The result of a run. */
 export type Ended = Pick<ContainerRecord, 'state' | 'exitCode'>;
 
-/** The order of precedence is the container's restart rules, the container's policy, and the pod's policy. */
+/**
+ * Reports whether an exited container should be restarted. The container's restart rules take precedence, then the container's policy, then
+ * the pod's policy.
+ */
 export function shouldRestart(pod: PodObject, container: ContainerSpec, ended: Ended): boolean {
   if (pod.metadata.deletionTimestamp !== undefined || ended.state === 'running') return false;
   return ended.state === 'created' || restartsAfter(pod, container, ended.exitCode ?? 0);
 }
 
-/** The action of the first rule that matches the exit code. */
+/** Returns the action of the first restart rule that matches the exit code. */
 function ruleAction(container: ContainerSpec, exitCode: number): string | undefined {
   return container.restartPolicyRules?.find(({ exitCodes }) => {
     const isNamed = exitCodes?.values?.includes(exitCode) ?? false;
@@ -33,7 +36,9 @@ export function restartsAfter(pod: PodObject, container: ContainerSpec, exitCode
   }
 }
 
-/** An init container that has succeeded is not run again, regardless of the policy. */
+/**
+ * Reports whether an init container is restarted after this exit code. It is never restarted after it succeeds, regardless of the policy.
+ */
 export function initRestartsAfter(pod: PodObject, container: ContainerSpec, exitCode: number): boolean {
   return exitCode !== 0 && restartsAfter(pod, container, exitCode);
 }
@@ -54,8 +59,8 @@ export function canRestartAll(pod: PodObject): boolean {
 }
 
 /**
- * If a `RestartAllContainers` rule has matched, the runs that must be removed before the pod starts again; otherwise undefined. The
- * condition in the last status keeps the restart going after the run that caused it has been removed.
+ * If a `RestartAllContainers` rule has matched, returns the runs that must be removed before the pod starts again. Otherwise returns
+ * undefined. The condition in the last status keeps the restart going after the run that caused it has been removed.
  */
 export function runsToRestart(
   pod: PodObject,

@@ -80,7 +80,7 @@ describe('environment', () => {
       }),
     );
 
-  test('later sources win: services, envFrom, env', () => {
+  test('env overrides envFrom, which overrides service variables', () => {
     assert.deepEqual(
       env({
         envFrom: [{ configMapRef: { name: 'conf' }, prefix: 'C_' }, { secretRef: { name: 'pass' } }],
@@ -207,7 +207,7 @@ test('the first restart is immediate, then the backoff doubles from 10 s to 5 mi
   assert.deepEqual([10_000, 80_000, 300_000].map(goDuration), ['10s', '1m20s', '5m0s']);
 });
 
-test('names and hashes of containers', () => {
+test('container names encode the pod and attempt, and the hash depends on the image but not on args', () => {
   const identity = { name: 'web-0', namespace: 'default', uid: 'u-1' };
   const name = containerName(identity, 'web', 3);
   assert.equal(name, 'k8s_web_web-0_default_u-1_3');
@@ -473,7 +473,7 @@ describe('the node', () => {
     assert.throws(() => parseCapacity(['cpu'], {}), /not name=quantity/);
   });
 
-  test('the Ready condition names what is missing, and keeps its transition time', () => {
+  test('the Ready condition reports why the node is not ready, and preserves lastTransitionTime', () => {
     const base = {
       nodeName: 'node-1',
       addresses: ['192.0.2.1'],

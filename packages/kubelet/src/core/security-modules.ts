@@ -5,7 +5,7 @@ import type { ContainerSpec, PodObject } from './types.ts';
 
 export const NO_FEATURES: EngineFeatures = { appArmor: false, seLinux: false, userNamespaces: false };
 
-/** The reason why the container may not start on this node, if it would run with fewer restrictions than it requires. */
+/** Returns the reason to reject a container that would run with fewer restrictions on this node than it requires. */
 export function securityModuleProblem(
   pod: PodObject,
   container: ContainerSpec,
@@ -19,7 +19,7 @@ export function securityModuleProblem(
   return undefined;
 }
 
-/** The container's profile takes precedence over the pod's. */
+/** Returns the container's AppArmor profile, or else the pod's. */
 export function appArmorProfile(
   pod: PodObject,
   { securityContext }: ContainerSpec,
@@ -34,7 +34,7 @@ export function seLinuxOptions(
   return securityContext?.seLinuxOptions ?? pod.spec.securityContext?.seLinuxOptions;
 }
 
-/** `apparmor=…` and `label=…`, in the form of Docker's security options. */
+/** Returns the AppArmor and SELinux settings as Docker security options: `apparmor=…` and `label=…`. */
 export function securityModuleOptions(
   pod: PodObject,
   container: ContainerSpec,

@@ -43,7 +43,7 @@ export function isStaticPod({ metadata }: PodObject): boolean {
   return annotations[CONFIG_SOURCE] !== undefined && annotations[CONFIG_MIRROR] === undefined;
 }
 
-/** The mirror pod, which shows a static pod in the API. It is owned by the node, and so deleted together with it. */
+/** Builds the mirror pod that represents a static pod in the API. The Node owns the mirror pod, so they are deleted together. */
 export function mirrorOf(pod: PodObject, node: NodeObject | undefined): NewObject<Pod> {
   const { name, namespace, labels, annotations, uid } = pod.metadata;
   const owner = node && { apiVersion: 'v1', kind: 'Node', name: node.metadata.name, uid: node.metadata.uid };
@@ -62,12 +62,12 @@ export function mirrorOf(pod: PodObject, node: NodeObject | undefined): NewObjec
   return structuredClone(mirror) as NewObject<Pod>;
 }
 
-/** A static pod's uid is a hash, whereas the API assigns UUIDs. */
+/** Reports whether the uid belongs to a static pod. A static pod's uid is a hash, whereas the API server assigns UUIDs. */
 export function isStaticUid(uid: string): boolean {
   return /^[0-9a-f]{32}$/.test(uid);
 }
 
-/** The uid of the static pod to which a mirror pod belongs. */
+/** Returns the uid of the static pod that a mirror pod represents. */
 export function mirroredUid(pod: PodObject): string | undefined {
   return pod.metadata.annotations?.[CONFIG_MIRROR];
 }

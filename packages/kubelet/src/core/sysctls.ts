@@ -30,7 +30,7 @@ export function parseAllowedSysctls(patterns: readonly string[]): string[] {
   });
 }
 
-/** `allowed` contains names, and prefixes that end with `*`. */
+/** Rejects a pod that sets a sysctl that is not allowed. `allowed` contains sysctl names, and prefixes that end with `*`. */
 export function sysctlRefusal({ spec }: PodObject, allowed: readonly string[]): Refusal | undefined {
   for (const name of (spec.securityContext?.sysctls ?? []).map((sysctl) => sysctlName(sysctl.name))) {
     const refusal = (why: string) => ({

@@ -6,7 +6,7 @@ const container = { name: 'app', image: 'i', imageID: '', ready: false, restartC
 const ended = (containerID: string) => ({ terminated: { containerID, exitCode: 139, reason: 'Error' } });
 const labels = { container_type: 'container', exit_code: '139', reason: 'Error' };
 
-test('each run of a container is counted once, whether it shows in state or in lastState', () => {
+test('each container termination is counted once, whether it appears in state or in lastState', () => {
   const terminated = { containerStatuses: [{ ...container, state: ended('1') }] };
   const restarted = (id: string) => ({ containerStatuses: [{ ...container, lastState: ended(id) }] });
   assert.deepEqual(newTerminations(undefined, terminated), [labels]);

@@ -8,13 +8,16 @@ const CONTAINER_TYPES = [
   ['ephemeral_container', 'ephemeralContainerStatuses'],
 ] as const;
 
-/** The labels of `kubelet_terminated_containers_total` for each container that has terminated between two statuses of a pod. */
+/** Returns the `kubelet_terminated_containers_total` labels for each container that terminated between two statuses of a pod. */
 export function newTerminations(before: Status, after: Status): Record<string, string>[] {
   const known = terminationsOf(before);
   return [...terminationsOf(after)].filter(([run]) => !known.has(run)).map(([, labels]) => labels);
 }
 
-/** A container that restarts immediately shows its termination only in `lastState`. */
+/**
+ * Collects the terminations in both `state` and `lastState`, because a container that restarts immediately only shows its termination in
+ * `lastState`.
+ */
 function terminationsOf(status: Status): Map<string, Record<string, string>> {
   const found = new Map<string, Record<string, string>>();
   for (const [type, field] of CONTAINER_TYPES)

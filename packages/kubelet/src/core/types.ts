@@ -34,7 +34,7 @@ export function podIdentity(pod: PodObject): PodIdentity {
   return { name, namespace, uid };
 }
 
-/** `ephemeral`: added to a running pod for debugging. It runs once and has no effect on the pod's status. */
+/** An `ephemeral` container is added to a running pod for debugging. It runs once and has no effect on the pod's status. */
 export type ContainerKind = 'init' | 'sidecar' | 'regular' | 'ephemeral';
 
 export interface PodContainer {
@@ -42,7 +42,7 @@ export interface PodContainer {
   readonly kind: ContainerKind;
 }
 
-/** All containers of a pod with their kinds: first the init containers, last the ephemeral ones. */
+/** Returns all of a pod's containers with their kinds, with init containers first and ephemeral containers last. */
 export function podContainers(pod: PodObject): PodContainer[] {
   const init = (pod.spec.initContainers ?? []).map((spec) => ({
     spec,
@@ -62,18 +62,18 @@ const FIELDS = {
   ephemeral: 'ephemeralContainers',
 } as const;
 
-/** `spec.containers{web}`: how events name the container that they are about. */
+/** Returns the field path that identifies a container in events, such as `spec.containers{web}`. */
 export function containerFieldPath(pod: PodObject, name: string | undefined): string | undefined {
   const found = podContainers(pod).find(({ spec }) => spec.name === name);
   return found === undefined ? undefined : `spec.${FIELDS[found.kind]}{${name}}`;
 }
 
-/** The containers that start before the regular ones: init containers and sidecars. */
+/** Returns the containers that start before the regular ones: init containers and sidecars. */
 export function initContainers(pod: PodObject): PodContainer[] {
   return podContainers(pod).filter(({ kind }) => kind === 'init' || kind === 'sidecar');
 }
 
-/** The statuses of all containers of a pod, of every kind. */
+/** Returns the statuses of all of a pod's containers, of every kind. */
 export function containerStatusesOf(
   status: DeepReadonly<PodStatus> | undefined,
 ): DeepReadonly<ContainerStatus>[] {
@@ -84,7 +84,7 @@ export function containerStatusesOf(
   ];
 }
 
-/** The newest attempt of each container, by name. */
+/** Returns the newest attempt of each container, keyed by name. */
 export function newestByName(containers: readonly ContainerRecord[]): Map<string, ContainerRecord> {
   const newest = new Map<string, ContainerRecord>();
   for (const record of containers) {
@@ -107,7 +107,7 @@ export type PodEvent = (
 export interface Outcome {
   readonly ok: boolean;
   readonly output: string;
-  /** The probe succeeds, but an event reports a warning. */
+  /** True if the probe succeeded, but a warning event should be recorded. */
   readonly isWarning?: boolean;
 }
 

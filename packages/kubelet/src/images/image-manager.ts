@@ -10,7 +10,7 @@ import type { ImageInfo } from '../runtime/types.ts';
 import type { ObjectStore } from '../volumes/object-store.ts';
 import { ANY_ID, type ImageScope, type ImageSource } from './image-sources.ts';
 
-/** The error becomes the waiting reason of the container. */
+/** An image error whose `reason` is reported as the container's waiting reason. */
 export class ImageError extends Error {
   readonly reason: 'ErrImagePull' | 'ImagePullBackOff' | 'ErrImageNeverPull' | 'InvalidImageName';
   readonly retryAfterMs: number | undefined;
@@ -173,7 +173,7 @@ export class ImageManager {
     }
   }
 
-  /** Loads the image from the first source that has it. Returns undefined on success, and otherwise the errors. */
+  /** Loads the image from the first source that has it. Returns undefined on success, or the error messages on failure. */
   async #load(image: string, scope: ImageScope): Promise<string[] | undefined> {
     const { runtime, sources, log } = this.#options;
     const failures: string[] = [];

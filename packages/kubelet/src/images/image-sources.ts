@@ -5,13 +5,13 @@ import type { Readable } from 'node:stream';
 import { archiveNames, withTag } from '../core/image-names.ts';
 import type { KubeletFlags } from '../flags.ts';
 
-/** `loaded`: only images that were loaded into the lab, which count as present on every node. */
+/** The `loaded` scope only includes images that were loaded into the lab, which are treated as present on every node. */
 export type ImageScope = 'all' | 'loaded';
 
 /** Provides images as `docker save` archives. */
 export interface ImageSource {
   readonly name: string;
-  /** The image's id for this name; `any` if the source does not know it, and undefined if it does not have the image. */
+  /** Returns the image's id, `any` if the source has the image but does not know its id, or undefined if it does not have the image. */
   lookUp(image: string, scope?: ImageScope): Promise<string | undefined>;
   archive(image: string, scope?: ImageScope): Promise<Readable>;
 }
@@ -32,7 +32,7 @@ export async function findImageSources(flags: KubeletFlags): Promise<ImageSource
   return [await serverSource({ endpoint, ca, cert, key }), ...sources];
 }
 
-/** A folder with archives named `<image with _ for / and :>.tar`. */
+/** Returns a source that reads archives from a folder. Each archive is named `<image>.tar`, with `/` and `:` replaced by `_`. */
 export function folderSource(folder: string): ImageSource {
   const find = (image: string) =>
     archiveNames(image)
@@ -63,8 +63,8 @@ const ARCHIVE_TIMEOUT_MS = 15 * 60_000;
 const BODY_BYTES_MAX = 64 * 1024;
 
 /**
- * The lab's image server, which provides the images of the host's engine. `GET /v1/images/inspect?name=` returns `{id}` or 404, and
- * `GET /v1/images/save?name=` the archive. With `&scope=loaded` it leaves the host's engine out.
+ * Returns a source for the lab's image server, which serves the images in the host's container engine. `GET /v1/images/inspect?name=`
+ * returns `{id}` or 404, and `GET /v1/images/save?name=` returns the archive. With `&scope=loaded`, the host's images are excluded.
  */
 export async function serverSource(options: ImageServerOptions): Promise<ImageSource> {
   const https = await import('node:https');

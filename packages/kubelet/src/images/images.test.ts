@@ -22,7 +22,7 @@ const pod: PodObject = {
   spec: { containers: [] },
 };
 
-/** An engine's image store that records the calls. */
+/** A fake container engine image store that records its calls. */
 class ImageStore extends HollowRuntime {
   readonly held = new Map<string, string>();
   readonly done: string[] = [];
@@ -77,7 +77,7 @@ test("IfNotPresent and Never use the runtime's local image without contacting an
   assert.deepEqual(runtime.done, []);
 });
 
-test('Always fetches an image only if the source has a different one with that name', async () => {
+test('pull policy Always fetches an image only if it has changed at the source', async () => {
   const images = { a: 'one' };
   const { runtime, ensure } = setUp([source('server', images)]);
   await ensure('a', 'Always');
@@ -120,12 +120,12 @@ test('sources are tried in order, failing ones are skipped, and the registry com
   assert.deepEqual(runtime.done, ['load a', 'pull b']);
 });
 
-test('Never fails with ErrImageNeverPull if the image is missing', async () => {
+test('pull policy Never fails with ErrImageNeverPull if the image is missing', async () => {
   const { ensure } = setUp();
   await assert.rejects(ensure('a', 'Never'), { reason: 'ErrImageNeverPull' });
 });
 
-test('Never uses an image that was loaded into the lab, but not one that is only on the host', async () => {
+test('pull policy Never uses images loaded into the lab, but not images that exist only on the host', async () => {
   const all = source('server', { loaded: '1', built: '2' });
   const { runtime, events, ensure } = setUp([
     {
@@ -140,7 +140,7 @@ test('Never uses an image that was loaded into the lab, but not one that is only
   assert.deepEqual(events, ['Normal Pulled', 'Normal Pulled', 'Warning ErrImageNeverPull']);
 });
 
-test('a registry’s rate limit is reported with a workaround that needs no pull', async () => {
+test('a registry rate limit error suggests running docker pull on the host', async () => {
   const ofMachine: Record<string, string> = {};
   const { clock, runtime, ensure } = setUp([source('server', ofMachine)]);
   runtime.pullImage = () => Promise.reject(new Error('unexpected status: 429 Too Many Requests'));
@@ -222,7 +222,7 @@ test('the image server is contacted over mutual TLS', async (context) => {
   assert.equal(await from.lookUp('b:1'), undefined);
   assert.equal((await (await from.archive('a:1')).toArray()).join(''), 'archive');
   await assert.rejects(from.archive('b:1'), /responded with 404/);
-  // The name alone would mean all tags of the repository.
+  // The source must add `:latest`, because a name without a tag would mean all tags of the repository.
   await from.lookUp('web');
   assert.equal(asked.at(-1), 'web:latest');
 });

@@ -62,7 +62,7 @@ export class LogCopy {
     });
   }
 
-  /** Both streams are written to one file, so the writes have to be sequential. */
+  /** Appends to the log file. Writes are serialized, because both streams are written to the same file. */
   #append(text: Buffer): Promise<void> {
     this.#writing = this.#writing.then(async () => {
       if (text.length === 0) return;
@@ -82,7 +82,7 @@ const TIME = /^\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-]\d\d:\d\d) /;
 const TIME_CHARS_MAX = 40;
 const NEWLINE = 0x0a;
 
-/** Converts the engine's lines (`<time> <text>`) to CRI's format, without those that were already copied. */
+/** Converts the engine's log lines (`<time> <text>`) to the CRI format, skipping lines that were already copied. */
 export function criLines(lines: Buffer, stream: string, after?: string): Buffer {
   const parts: Buffer[] = [];
   for (let start = 0; start < lines.length; ) {
@@ -107,7 +107,7 @@ export function criLines(lines: Buffer, stream: string, after?: string): Buffer 
   return Buffer.concat(parts);
 }
 
-/** The time of the last line in the file. */
+/** Returns the timestamp of the last line in the file. */
 async function lastTime(path: string): Promise<string | undefined> {
   const size = await sizeOf(path);
   if (size === 0) return undefined;

@@ -51,7 +51,7 @@ export class LogFiles {
   async sync(): Promise<void> {
     const { runtime, workers } = this.#options;
     const { knowsAllPods } = workers;
-    // The names of the links in this folder contain pod, namespace, container and id.
+    // This folder holds symlinks whose names contain the pod name, namespace, container name and container id.
     const containerDir = join(this.#podDir, '../containers');
     let records = workers.containers().filter(({ startedAtMs }) => startedAtMs !== undefined);
     if (!runtime.writesLogFiles) {
@@ -67,7 +67,7 @@ export class LogFiles {
     const wanted = new Map(
       records.map((record) => [linkName(record), containerLogPath(this.#podDir, record)]),
     );
-    // The name contains the container's id, so an existing link is already correct.
+    // A link's name contains the container id, so an existing link is already correct.
     const present = new Set(await readdir(containerDir));
     for (const [name, target] of wanted)
       if (!present.has(name)) await this.#attempt(name, () => symlink(target, join(containerDir, name)));
@@ -137,7 +137,7 @@ export class LogFiles {
   }
 }
 
-/** Whether the pod mounts the log folder, one of its parents, or a part of it. */
+/** Reports whether the pod mounts the log folder, one of its parents, or a part of it. */
 export function readsLogs(pod: PodObject, podDir: string): boolean {
   return (pod.spec.volumes ?? []).some(({ hostPath }) => {
     const path = `${hostPath?.path.replace(/\/+$/, '')}/`;
@@ -147,7 +147,10 @@ export function readsLogs(pod: PodObject, podDir: string): boolean {
   });
 }
 
-/** `<pod>_<namespace>_<container>-<id>.log`, from which collectors read the names. Long names are cut, as in Kubernetes. */
+/**
+ * Returns the symlink name `<pod>_<namespace>_<container>-<id>.log`, which log collectors parse. Long names are truncated, as in
+ * Kubernetes.
+ */
 function linkName({ pod, name, id }: ContainerRecord): string {
   const whole = `${pod.name}_${pod.namespace}_${name}-${id}`;
   return `${whole.slice(0, FILE_NAME_BYTES_MAX - '.log'.length)}.log`;

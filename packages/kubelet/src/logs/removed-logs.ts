@@ -25,7 +25,10 @@ interface Store extends RemovedLogsOptions {
   readonly sizes: Map<string, number>;
 }
 
-/** `/var/log`, and `/var/log/removed-pods`, which has the same structure as `/var/log/pods`. */
+/**
+ * Returns the log folder (`/var/log`) and the folder for removed pods (`/var/log/removed-pods`), which has the same layout as
+ * `/var/log/pods`.
+ */
 export function logPlaces(flags: KubeletFlags): { readonly folder: string; readonly removedPods: string } {
   const folder = dirname(flags['pod-logs-dir']);
   return { folder, removedPods: join(folder, 'removed-pods') };
@@ -39,15 +42,15 @@ export interface RemovedPod {
   readonly labels: Readonly<Record<string, string>>;
 }
 
-/** The file with this information beside the pod's logs. */
+/** The file that stores the `RemovedPod` information next to the pod's logs. */
 const POD_FILE = 'pod.json';
-/** The log of a single run may use at most this fraction of the space. Its last lines are kept. */
+/** The log of a single run may use at most 1/RUN_SHARE of the space. Only its last lines are kept. */
 const RUN_SHARE = 4;
 const BLOCK_BYTES = 512;
 
 /**
- * A runtime that keeps the log of every removed container, so that it can be read after its pod was deleted. If there is not enough space,
- * the logs of the oldest pods are deleted.
+ * Wraps a runtime so that it retains the log of every removed container, which can then be read after the pod is deleted. If there is not
+ * enough space, the logs of the oldest pods are deleted.
  */
 export function keepingLogs(options: RemovedLogsOptions): Runtime {
   const { flags, runtime, log } = options;
@@ -90,7 +93,10 @@ async function keep(options: Store, record: ContainerRecord): Promise<void> {
   await new LogCopy({ runtime, record, path, fileBytesMax: bytesMax / RUN_SHARE, filesMax: 1, clock }).run();
 }
 
-/** Measures only the pod whose logs have changed, so that a removal does not get slower with the number of kept pods. */
+/**
+ * Deletes the oldest pods' logs until the total is within `bytesMax`. Only the changed pod is measured again, so that removals do not get
+ * slower as more pods are retained.
+ */
 async function makeRoom({ folder, bytesMax, sizes }: Store, changed: string): Promise<void> {
   if (sizes.size === 0) {
     const names = await readdir(folder);
@@ -111,14 +117,14 @@ async function makeRoom({ folder, bytesMax, sizes }: Store, changed: string): Pr
   }
 }
 
-/** The size on disk of a small folder. Unlike `du`, this starts no process. */
+/** Returns the disk usage of a small folder. Unlike running `du`, this does not start a process. */
 async function sizeOf(folder: string): Promise<number> {
   const paths = ['.', ...(await readdir(folder, { recursive: true }).catch(() => []))];
   const stats = await Promise.all(paths.map((path) => stat(join(folder, path)).catch(() => undefined)));
   return stats.reduce((sum, info) => sum + (info?.blocks ?? 0) * BLOCK_BYTES, 0);
 }
 
-/** All kept logs: the pods, with their files relative to the folder. */
+/** Lists all retained log files, each with its pod and its path relative to the folder. */
 export async function listRemovedLogs(
   folder: string,
 ): Promise<{ readonly pod: RemovedPod; readonly container: string; readonly path: string }[]> {

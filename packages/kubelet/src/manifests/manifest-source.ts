@@ -97,7 +97,7 @@ async function readFolder(
   return isChanged;
 }
 
-/** Hidden files are ignored, because editors and tools create them. */
+/** Lists the manifest files at `path`. Hidden files are ignored, because editors and tools create them. */
 async function filesOf(path: string): Promise<string[]> {
   try {
     if (!(await stat(path)).isDirectory()) return [path];
@@ -165,7 +165,7 @@ async function readUrl(
   }
 }
 
-/** Throws if a header is not `name:value`. */
+/** Parses `--manifest-url-header`. Throws if a header is not in the form `name:value`. */
 export function manifestHeaders(flags: KubeletFlags): Record<string, string> {
   return Object.fromEntries(
     flags['manifest-url-header'].map((text) => {

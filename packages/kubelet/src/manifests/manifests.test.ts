@@ -115,7 +115,7 @@ test('a static pod starts, changes and stops with its file, and a deleted mirror
   });
 });
 
-test('a backup next to a manifest is ignored, and a manifest that stays invalid stops its pod', async () => {
+test('backup files in the manifest folder are ignored, and a static pod stops if its manifest stays invalid', async () => {
   const file = join(folder, 'web.yaml');
   await writeFile(`${file}.bak`, MANIFEST.replace('busybox:test', 'busybox:old'));
   await writeFile(file, MANIFEST);

@@ -46,7 +46,7 @@ export class MirrorPods {
     this.kick();
   }
 
-  /** The object to which a pod's status is written: for a static pod its mirror, or undefined while there is none. */
+  /** Returns the object to which a pod's status is written. For a static pod, this is its mirror pod, or undefined if there is none yet. */
   target(pod: PodObject): PodObject | undefined {
     if (!isStaticPod(pod)) return pod;
     const mirror = this.#mirrors.get(objectKey(pod));
@@ -111,7 +111,7 @@ export class MirrorPods {
     }
   }
 
-  /** A static pod's status can be written once it has a mirror pod. */
+  /** Reports a static pod's status again, because it can only be written once the mirror pod exists. */
   #reportStatus(mirror: PodObject): void {
     const uid = mirroredUid(mirror);
     if (uid !== undefined) this.#options.workers.byUid.get(uid)?.reportAgain();

@@ -26,11 +26,11 @@ export async function readManifest(bytes: Uint8Array, origin: ManifestOrigin): P
 }
 
 async function podsOf(text: string): Promise<Pod[]> {
-  // Loaded with the first manifest, because most nodes have none.
+  // Import lazily, because most nodes have no static pod manifests.
   const { applyDefaults, decodeAs, validate } = await import('@kubelab/api/server');
   const isList = /^\s*["']?kind["']?\s*:\s*["']?PodList\b/m.test(text);
   const body = Buffer.from(text);
-  // JSON is also valid YAML.
+  // Always decode as YAML, because JSON is also valid YAML.
   const { object, unknown } = decodeAs<Pod & { items?: Pod[] }>(
     isList ? 'PodList' : 'Pod',
     body,
@@ -49,7 +49,10 @@ async function podsOf(text: string): Promise<Pod[]> {
   return pods;
 }
 
-/** A static pod must be able to run without the API, so it may not refer to API objects. */
+/**
+ * Returns an error message if a static pod refers to API objects. That is not allowed, because it must be able to run without the API
+ * server.
+ */
 function refusal({ spec }: Pod): string | undefined {
   if (spec.serviceAccountName !== undefined && spec.serviceAccountName !== '') {
     return 'spec.serviceAccountName: a static pod may not reference service accounts';

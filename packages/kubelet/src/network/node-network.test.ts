@@ -113,7 +113,7 @@ test('the flows of a UDP host port are deleted when it is forwarded to a new pod
   await running;
 });
 
-test('NET-1 without nftables, the rules are written to iptables chains of their own', async () => {
+test('NET-1 without nftables, the kubelet writes its rules to dedicated iptables chains', async () => {
   const scripts: string[] = [];
   const hooks: string[] = [];
   const network = new NodeNetwork({

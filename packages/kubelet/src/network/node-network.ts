@@ -23,7 +23,7 @@ import type { PodCidrFile } from '../node/pod-cidr.ts';
 import type { PodWorkers } from '../pods/pod-workers.ts';
 import { runCommand } from './commands.ts';
 
-/** Marks the kubelet's own routes, so that no others are changed. */
+/** The protocol number that marks the kubelet's routes, so that it does not change any other routes. */
 const ROUTE_PROTOCOL = '201';
 /** Routes disappear when an interface is reset, without an event, so they are checked at this interval. */
 const RESYNC_MS = 30_000;
@@ -63,7 +63,7 @@ export class NodeNetwork {
     this.#options = options;
   }
 
-  /** To be called when nodes or host ports have changed. */
+  /** Triggers a sync. Call this when nodes or host ports have changed. */
   kick(): void {
     this.#pause.wake();
   }
@@ -86,7 +86,8 @@ export class NodeNetwork {
     const wanted = wantedRoutes(nodes, nodeName);
     const { routeTable = readRouteTable } = this.#options;
     const situation = async () => `${JSON.stringify(wanted)}\n${await routeTable()}`;
-    // Nodes change often but routes rarely do, and reading a file is much cheaper than running a program.
+    // Only run `ip` if the desired routes or the kernel's route table have changed. Nodes change often but routes rarely do, and reading a
+    // file is much cheaper than running a program.
     if (this.#settledRoutes !== (await situation())) {
       await this.#applyRoutes(wanted, families);
       this.#settledRoutes = await situation();
@@ -152,14 +153,17 @@ export class NodeNetwork {
     this.#tool = 'iptables';
   }
 
-  /** Rules only apply to new flows, so a UDP client that reuses its port would never reach the new pod behind a host port. */
+  /**
+   * Deletes the conntrack entries for newly added UDP host ports. Rules only apply to new flows, so a client that reuses its port would
+   * otherwise never reach the new pod.
+   */
   async #forgetUdp(ports: readonly HostPort[]): Promise<void> {
     const { run = runCommand } = this.#options;
     const added = ports.filter((port) => !this.#udpPorts.some((old) => isDeepStrictEqual(old, port)));
     this.#udpPorts = ports;
     for (const { podIp, hostPort } of added) {
       const flows = ['-f', ipFamilyOf(podIp).toLowerCase(), '-p', 'udp', '--dport', String(hostPort)];
-      // The tool also fails if there is no such flow.
+      // Ignore errors, because `conntrack` also fails if there is no matching flow.
       await run('conntrack', ['-D', ...flows]).catch(() => undefined);
     }
   }
@@ -176,7 +180,7 @@ export class NodeNetwork {
   }
 }
 
-/** Loads the kernel module, because a container engine only loads it when the engine itself needs it. */
+/** Reports whether bridged traffic passes through netfilter (`bridge-nf-call-iptables`). */
 function isBridgeFiltered(): boolean {
   // Without the kernel module there is no such file.
   return attempt(() => readFileSync('/proc/sys/net/bridge/bridge-nf-call-iptables', 'utf8'))?.trim() === '1';

@@ -60,7 +60,7 @@ export class EvictionManager {
     await repeat({ clock, intervalMs: MEASURE_MS, signal }, () => this.#pass(), warn);
   }
 
-  /** Measures once and acts if necessary. */
+  /** Measures resource usage once, and evicts pods if necessary. */
   async #pass(): Promise<void> {
     await this.#evictByStorage();
     if (this.#options.facts.thresholds.length === 0) return;

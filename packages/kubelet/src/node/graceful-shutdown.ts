@@ -13,9 +13,9 @@ const TERMINATED = {
 };
 
 export interface ShutdownPeriods {
-  /** Time for all pods together. */
+  /** The total grace period for all pods. */
   readonly totalMs: number;
-  /** The part of this time that is reserved for critical pods. */
+  /** The part of `totalMs` that is reserved for critical pods. */
   readonly criticalMs: number;
 }
 
@@ -24,7 +24,10 @@ const POLL_MS = 100;
 /** How long the node waits for its pods' final statuses to be written before it shuts down. */
 const STATUS_MS = 2000;
 
-/** Without `--shutdown-grace-period`, pods are only terminated when the node shuts down, not when just the kubelet stops. */
+/**
+ * Returns the shutdown grace periods. Without `--shutdown-grace-period`, pods are only terminated when the node shuts down, not when just
+ * the kubelet stops.
+ */
 export function shutdownPeriods(flags: KubeletFlags, isNodeShutdown: boolean): ShutdownPeriods {
   const totalMs = flags['shutdown-grace-period'];
   if (totalMs === 0 && isNodeShutdown) return { totalMs: 15_000, criticalMs: 5_000 };

@@ -29,7 +29,7 @@ export interface NodeFacts extends Pick<Machine, 'nodeName' | 'system' | 'nodeDn
   readonly quantities: { readonly capacity: Quantities; readonly allocatable: Quantities };
   /** The allocatable amount of each resource: CPU in millicores, others in whole units. */
   readonly allocatable: Readonly<Record<string, number>>;
-  /** The whole node, including what is reserved. */
+  /** The node's total size, including reserved resources. */
   readonly size: NodeSize;
   /** The node's size minus the resources reserved for the system and for Kubernetes. */
   readonly unreserved: NodeSize;
@@ -51,7 +51,7 @@ export interface NodeFacts extends Pick<Machine, 'nodeName' | 'system' | 'nodeDn
 /** A hollow node shares its machine with other nodes, and must not change it. */
 const HOLLOW = { thresholds: [], hasOwnMounts: false, cgroupRoot: undefined, pluginDir: undefined };
 
-/** Throws if a flag has a wrong value. */
+/** Computes the node's facts. Throws if a flag has an invalid value. */
 export function nodeFacts(
   flags: KubeletFlags,
   machine: Machine,
@@ -116,7 +116,7 @@ export function evictionThresholds(flags: KubeletFlags): Threshold[] {
   ];
 }
 
-/** The resources reserved for Kubernetes and the system. An explicit list of CPUs overrides the reserved CPU count. */
+/** Returns the resources reserved for Kubernetes and the system. An explicit list of CPUs overrides the reserved CPU count. */
 function reservedAmounts(flags: KubeletFlags, cpus: CpuSet | undefined): Record<string, number>[] {
   const reserved = (['kube-reserved', 'system-reserved'] as const).map((name) =>
     parseReserved(name, flags[name]),
@@ -133,7 +133,7 @@ function sizeOf(quantities: Quantities): NodeSize {
 /** Folders that pods may mount, because control plane pods and volume drivers need them in kubeadm's layout. */
 const SHARED_WITH_PODS = new Set(['/etc/kubernetes', '/var/lib/kubelet', '/var/lib/kubelet/pki']);
 
-/** The engine's socket, and every folder with state or keys of the node. */
+/** Returns the paths that pods may not mount: the engine's socket, and every folder that holds the node's state or keys. */
 export function ownPaths(flags: KubeletFlags): string[] {
   const keys = [flags.kubeconfig, flags['tls-private-key-file'], flags['images-client-key']];
   const files = [...keys, flags['pod-cidr-file'], flags['cert-dir']];

@@ -19,7 +19,7 @@ const MEMORY_SHARE = 0.8;
 
 export interface NodeLeaseOptions extends Pick<KubeletContext, 'client' | 'clock' | 'log' | 'nodeName'> {
   readonly flags: Pick<KubeletFlags, 'node-lease-duration-seconds'>;
-  /** The Node owns its lease, so that both are deleted together. */
+  /** Provides the Node, which is set as the Lease's owner so that both are deleted together. */
   readonly reporter: Pick<NodeReporter, 'node'>;
 }
 
@@ -37,7 +37,7 @@ export async function renewNodeLease(options: NodeLeaseOptions, signal: AbortSig
   // #region lease
   while (!signal.aborted) {
     const startMs = clock.monotonic();
-    // Counted from the start of this renewal, so that a slow response does not lengthen the interval.
+    // Measure the interval from the start of this renewal, so that a slow response does not lengthen it.
     const nextMs = startMs + msToBeat(clock.now(), intervalMs);
     try {
       lease = await renew(options, lease, timeoutMs); // Sets spec.renewTime to the current time.

@@ -73,13 +73,13 @@ export class NodeReporter {
     return this.#state;
   }
 
-  /** Changes the state, and reports it now. */
+  /** Updates the state and reports it immediately. */
   update(change: Partial<NodeState>): void {
     this.#state = { ...this.#state, ...change };
     this.report();
   }
 
-  /** Lets an optional part add to each status. */
+  /** Registers a function that lets an optional part of the kubelet add to each status update. */
   include(addition: () => Addition | Promise<Addition>): void {
     this.#additions.push(addition);
   }
@@ -111,7 +111,7 @@ export class NodeReporter {
     if (isNews) this.report();
   }
 
-  /** To be called after a change, to report it now. */
+  /** Triggers an immediate status update. Call this after a change. */
   report(): void {
     this.#pause.wake();
   }
@@ -275,19 +275,25 @@ export function parseTaints(texts: readonly string[]): Taint[] {
   });
 }
 
-/** A patch merges addresses by type, which would collapse a node's two InternalIPs into one. So the whole list is replaced. */
+/**
+ * Returns a patch that replaces the whole address list if two addresses have the same type. A strategic merge patch merges addresses by
+ * type, which would collapse a node's two InternalIPs into one.
+ */
 function wholeAddresses(addresses: NodeStatus['addresses'] = []): object {
   const types = new Set(addresses.map(({ type }) => type));
   return types.size === addresses.length ? {} : { addresses: [...addresses, { $patch: 'replace' }] };
 }
 
-/** A patch does not change missing fields, so resources that were removed have to be set to null. */
+/**
+ * Returns null for each of the Node's allocatable extended resources. A patch leaves omitted fields unchanged, so a removed resource has to
+ * be set to null explicitly.
+ */
 function withdrawn(node: NodeObject | undefined): Record<string, null> {
   const names = Object.keys(extendedResources({ capacity: node?.status?.allocatable }));
   return Object.fromEntries(names.map((name) => [name, null]));
 }
 
-/** The fields that the kubelet writes. Changes to other fields are ignored. */
+/** Returns the status fields that the kubelet writes, so that changes to other fields are ignored. */
 function kubeletFields(node: NodeObject | undefined, usesCniPlugin: boolean): NodeObject['status'] {
   const status = node?.status ?? {};
   const { addresses, capacity, allocatable, daemonEndpoints, nodeInfo, volumesInUse = [] } = status;
@@ -300,7 +306,7 @@ function kubeletFields(node: NodeObject | undefined, usesCniPlugin: boolean): No
     allocatable,
     conditions,
     daemonEndpoints,
-    // Older API servers drop this field, which must not count as a change.
+    // Older API servers drop this field, so fill it in to avoid treating its absence as a change.
     declaredFeatures: status.declaredFeatures ?? [...DECLARED_FEATURES],
     images: status.images,
     nodeInfo,

@@ -12,7 +12,7 @@ const MI = 2 ** 20;
 const KUBELET = 7;
 const CONTAINER = 8;
 
-/** A cgroup that has used `seconds` of CPU time and `mi` MiB of memory, plus 50 MiB of reclaimable cache. */
+/** Returns the files of a v2 cgroup that has used `seconds` of CPU time and `mi` MiB of memory, plus 50 MiB of reclaimable cache. */
 const v2 = (path: string, mi: number, seconds: number): Files => ({
   [`sys/fs/cgroup${path}/memory.current`]: `${(mi + 50) * MI}\n`,
   [`sys/fs/cgroup${path}/memory.stat`]: `inactive_file ${50 * MI}\n`,

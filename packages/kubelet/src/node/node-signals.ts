@@ -13,7 +13,10 @@ export interface NodeSignalsOptions {
   imagePath(): Promise<string | undefined>;
 }
 
-/** Measures what is left of the resources that pods share. Resources that cannot be measured here are left out. */
+/**
+ * Measures the eviction signals: how much memory, disk space and how many PIDs are available. Signals that cannot be measured on this node
+ * are omitted.
+ */
 export async function nodeSignals(options: NodeSignalsOptions): Promise<Measurements> {
   const [memory, node, image, pids] = await Promise.all([
     memorySignal(options),
@@ -46,7 +49,7 @@ export async function diskSignals(path: string): Promise<Disk | undefined> {
   }
 }
 
-/** The available memory: the declared amount minus the usage of all processes and pods, without caches that the kernel can free. */
+/** Measures available memory: the declared capacity minus the working set of all processes and pods, which excludes reclaimable caches. */
 async function memorySignal(options: NodeSignalsOptions): Promise<Measurement | undefined> {
   const capacity = options.memoryBytes;
   const stats = await options.nodeStats();

@@ -62,7 +62,7 @@ test('a lease that was changed or deleted by someone else is reacquired', async 
   await end();
 });
 
-test('a hanging server delays one renewal, but the lease is not lost', async () => {
+test('a hung API request delays one lease renewal, but the lease is not lost', async () => {
   const { clock, client, lease, end } = startLease();
   await clock.advance(500);
   let hangs = true;
@@ -110,7 +110,7 @@ test('the pod CIDR is stored atomically, and only valid CIDRs are accepted', asy
   assert.equal(new PodCidrFile(path).cidr, '10.244.1.0/24');
 });
 
-test('system information uses Go’s names', async () => {
+test("system information uses Go's OS and architecture names", async () => {
   const system = await systemInfo();
   assert.equal(system.os, 'linux');
   assert.notEqual(system.arch, 'x64');

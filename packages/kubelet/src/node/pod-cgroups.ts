@@ -35,14 +35,14 @@ function controllersOf({ missingControllers = [] }: NodeSize): string[] {
   return ['memory', 'cpu'].filter((name) => !missingControllers.includes(name));
 }
 
-/** Returns undefined if pods have no cgroups. */
+/** Creates the manager of the pod cgroups, or returns undefined if this node does not use pod cgroups. */
 export function podCgroups({ facts, log, workers }: KubeletContext): PodCgroups | undefined {
   const { cgroupRoot: root, size, unreserved: allocatable } = facts;
   if (root === undefined || controllersOf(size).length === 0) return undefined;
   return new PodCgroups({ root, log, size, allocatable, pods: () => workers.admitted() });
 }
 
-/** The cgroups above those of the containers: `kubepods`, the QoS classes, and one for each pod. */
+/** Manages the parent cgroups of containers: `kubepods`, the QoS cgroups, and one cgroup per pod. */
 export class PodCgroups {
   readonly #options: PodCgroupsOptions;
   readonly #parent: string;
@@ -112,7 +112,7 @@ export class PodCgroups {
     await this.#weighClasses();
   }
 
-  /** The memory that the pod uses, including its volumes in memory. Undefined if it has no cgroup. */
+  /** Returns the pod's memory usage, including memory-backed volumes, or undefined if the pod has no cgroup. */
   async memoryUsage(pod: PodObject): Promise<number | undefined> {
     const cgroup = this.parentOf(pod);
     if (cgroup === undefined || !this.#controllers.includes('memory')) return undefined;
@@ -140,7 +140,7 @@ export class PodCgroups {
     );
   }
 
-  /** Pods that have a cgroup. */
+  /** Returns the UIDs of the pods that have a cgroup. */
   async podUids(): Promise<readonly string[]> {
     const folders = Object.values(QOS_FOLDERS).map((folder) => this.#folder(this.#parent + folder));
     const names = await Promise.all(folders.map((folder) => readdir(folder).catch(() => []))); // no pod cgroups exist yet
@@ -179,7 +179,10 @@ export class PodCgroups {
     }
   }
 
-  /** In cgroup v2, a controller's files only exist if the parent cgroup delegates that controller. */
+  /**
+   * Enables the controllers in the cgroup's ancestors. In cgroup v2, a controller's files only exist if the parent delegates that
+   * controller.
+   */
   async #delegate(cgroup: string): Promise<void> {
     if (this.#delegating.has(dirname(cgroup))) return;
     await mkdir(join(this.#mount, dirname(cgroup)), { recursive: true });

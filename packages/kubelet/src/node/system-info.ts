@@ -8,7 +8,7 @@ import type { KubeletFlags } from '../flags.ts';
 import { ARCH } from '../runtime/types.ts';
 import { lowestOomScore } from '../user-namespace.ts';
 
-/** What the kubelet learns from the machine when it starts. */
+/** Information about the machine that the kubelet collects at startup. */
 export interface Machine {
   readonly nodeName: string;
   readonly system: SystemInfo;
@@ -50,7 +50,7 @@ export async function systemInfo(): Promise<SystemInfo> {
   };
 }
 
-/** `rootDir` is on the disk that pods share. */
+/** Returns the machine's capacity. Ephemeral storage is the size of the disk that contains `rootDir`, which pods share. */
 async function machineCapacity(rootDir: string): Promise<Record<string, string>> {
   const disk = await diskBytes(rootDir);
   return {

@@ -24,7 +24,7 @@ export interface OptionalPart {
   start?(signal: AbortSignal): Promise<void>;
   /** Background work that runs until the signal is aborted. */
   run?(signal: AbortSignal): Promise<void>;
-  /** Called with each change of the node's own Node. */
+  /** Called whenever this node's Node object changes. */
   onNode?(node: NodeObject): Promise<void>;
   /** The drivers that register with this part, and their plugin type. */
   readonly drivers?: readonly [type: string, drivers: PluginSet<RegisteredPlugin>];
@@ -43,7 +43,7 @@ export interface OptionalPart {
   /** Returns the resources and runtime options that this part gives a container that is about to start. */
   grant?(pod: PodObject, container: ContainerSpec): Grant | Promise<Grant>;
   completeStatus?(status: PodStatus, pod: PodObject): PodStatus;
-  /** Why a running pod cannot be resized, or undefined if it can. */
+  /** Returns the reason why a running pod cannot be resized, or undefined if it can. */
   resizeProblem?(pod: PodObject): string | undefined;
   /** Called when the pod has terminated, and again when it is deleted. */
   release?(podUid: string): Promise<void>;
@@ -59,7 +59,7 @@ export interface Grant {
   readonly annotations?: Readonly<Record<string, string>>;
 }
 
-/** The rejection for a pod whose devices, CPUs or memory could not be allocated. */
+/** Builds the `UnexpectedAdmissionError` rejection for a pod whose devices, CPUs or memory could not be allocated. */
 export function allocationRefusal(error: unknown): Refusal {
   const message = `Allocate failed due to ${errorMessage(error)}, which is unexpected`;
   return { reason: 'UnexpectedAdmissionError', message };

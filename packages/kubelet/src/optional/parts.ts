@@ -32,7 +32,7 @@ export async function loadOptionalParts(
   return parts;
 }
 
-/** A manager is needed if one of its flags is set, or if it has a state file to check. */
+/** Determines which parts the node needs. A manager is needed if one of its flags is set, or if it has a state file to check. */
 function needsOf({ facts, flags, folder }: PartContext): Needs {
   const isSet = (prefix: string) =>
     Object.entries<KubeletFlagSpec>(kubeletFlags).some(

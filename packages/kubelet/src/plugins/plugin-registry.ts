@@ -145,7 +145,7 @@ export class PluginRegistry {
   }
 }
 
-/** The sockets in the folder and its subfolders: key → path. */
+/** Finds the sockets in the folder and its subfolders. Returns a map from each socket's key to its path. */
 async function socketsIn(folder: string, depth = 1): Promise<Map<string, string>> {
   const found = new Map<string, string>();
   for (const entry of await readdir(folder, { withFileTypes: true })) {

@@ -4,7 +4,7 @@ export interface RegisteredPlugin {
 }
 
 export interface PluginSetOptions<T extends RegisteredPlugin> {
-  /** Throws if the plugin cannot be used. The plugin is then told that its registration failed. */
+  /** Connects to a plugin. Throws if the plugin cannot be used, in which case the plugin is notified that its registration failed. */
   connect(name: string, socket: string, versions: readonly string[]): Promise<T>;
   /** Called when plugins were added or removed. Throws if that could not be reported. */
   onChange?(plugins: readonly T[]): Promise<void>;
@@ -13,7 +13,7 @@ export interface PluginSetOptions<T extends RegisteredPlugin> {
 /** The registered plugins of one type. */
 export class PluginSet<T extends RegisteredPlugin> {
   readonly #options: PluginSetOptions<T>;
-  /** By the key of their sockets. */
+  /** The plugins, indexed by socket key. */
   readonly #plugins = new Map<string, T>();
 
   constructor(options: PluginSetOptions<T>) {
@@ -24,7 +24,7 @@ export class PluginSet<T extends RegisteredPlugin> {
     return [...this.#plugins.values()];
   }
 
-  /** The most recently registered plugin with this name. */
+  /** Returns the most recently registered plugin with this name. */
   get(name: string): T | undefined {
     return [...this.#plugins.values()].findLast((plugin) => plugin.name === name);
   }

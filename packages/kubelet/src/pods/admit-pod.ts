@@ -6,7 +6,10 @@ import { sysctlRefusal } from '../core/sysctls.ts';
 import type { PodObject } from '../core/types.ts';
 import type { PodDeps } from './deps.ts';
 
-/** These checks are synchronous, so that two pods cannot both get the last unit of a resource. */
+/**
+ * Runs the node's admission checks, and returns the rejection, if any. The checks are synchronous, so that two pods cannot both get the
+ * last unit of a resource.
+ */
 export function nodeRefusal(deps: PodDeps, pod: PodObject): Refusal | undefined {
   const { facts, nodes, parts, reporter, runtime, workers } = deps;
   if (workers.isClosed)

@@ -43,8 +43,8 @@ export async function carryOut(worker: Worker, plan: PodPlan, before: PodRuntime
     view.reportStatus(before);
     return false;
   }
-  // These are prepared at the same time: the sandbox, the volumes, the images, and the objects for the environment.
-  // The runtime loads the pause image for the first sandbox, so a container with that image has to wait for it.
+  // Prepare the sandbox, the volumes, the images and the objects for the environment concurrently. The runtime loads the pause image for
+  // the first sandbox, so a container that uses that image has to wait for it.
   const hasPauseImage = Promise.withResolvers<void>();
   const imageOf = async ({ container: { spec } }: StartAction) => {
     if (spec.image === PAUSE_IMAGE) await hasPauseImage.promise;
@@ -103,7 +103,7 @@ export async function carryOut(worker: Worker, plan: PodPlan, before: PodRuntime
   return startedCount > 0;
 }
 
-/** Kills and removes the runs without a grace period or hooks. The sandbox and the volumes stay. */
+/** Kills and removes the containers in `runs` without a grace period or hooks. The sandbox and the volumes are kept. */
 export async function restartAll(
   { deps, view, waker }: Worker,
   runs: readonly ContainerRecord[],
@@ -121,7 +121,10 @@ export async function restartAll(
   waker.retryAfter(WHOLE_POD, RESTART_ALL_PAUSE_MS);
 }
 
-/** As in upstream, only host-network pods start before the CNI plugin is ready. The plugin itself runs in such a pod. */
+/**
+ * Returns true and schedules a retry if the pod must wait for the CNI plugin. As in upstream, only host-network pods start before the
+ * plugin is ready, since the plugin itself runs in such a pod.
+ */
 async function waitsForNetwork({ deps, view, waker }: Worker, plan: PodPlan): Promise<boolean> {
   if (plan.newSandbox === undefined || view.pod.spec.hostNetwork === true) return false;
   const problem = await deps.runtime.networkProblem?.();
@@ -148,7 +151,7 @@ async function sandboxFor(
   return traced(deps.clock, 'sandbox', undefined, () => runSandbox(deps, view.pod, before, settings));
 }
 
-/** The runtime handler of the pod's RuntimeClass. */
+/** Returns the runtime handler of the pod's RuntimeClass. */
 async function handlerOf({ objects }: PodDeps, pod: PodObject): Promise<string | undefined> {
   const { runtimeClassName } = pod.spec;
   if (runtimeClassName === undefined || runtimeClassName === '') return undefined;
@@ -245,7 +248,7 @@ async function tryStart(
     const record = await traced(deps.clock, 'container', name, () =>
       deps.starts.run(() => startContainer(deps, input), true),
     );
-    // A hook has no timeout, but a pod that is being deleted does not wait for it.
+    // Hooks have no timeout, so stop waiting for the hook if the pod is deleted.
     const hook = postStart(deps, input, record);
     hook.catch(() => undefined); // `Promise.race` reports the error, unless the pod is already being deleted
     await Promise.race([hook, view.ending]);

@@ -39,7 +39,7 @@ export interface PodDeps extends PodManagerDeps {
   readonly serviceEnv: (pod: PodObject) => Map<string, string>;
 }
 
-/** `web_default(uid)`, the form in which upstream names pods in messages. */
+/** Formats a pod as `web_default(uid)`, as upstream does in messages. */
 export function podText(pod: PodObject): string {
   return `${pod.metadata.name}_${pod.metadata.namespace}(${pod.metadata.uid})`;
 }

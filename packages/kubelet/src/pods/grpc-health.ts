@@ -20,7 +20,7 @@ export function probeGrpc(host: string, port: number, service: string, timeoutMs
     const fail = (output: string) => finish({ ok: false, output });
     const within = `within ${timeoutMs / 1000}s`;
     const deadline = 'context deadline exceeded';
-    // Upstream's client keeps trying to connect until the timeout, regardless of the error.
+    // Report every connection error as a timeout, because upstream's client keeps trying to connect until the timeout.
     const noConnection = () =>
       fail(`timeout: failed to connect service "${hostPort(host, port)}" ${within}: ${deadline}`);
     let isConnected = false;
@@ -77,7 +77,9 @@ function rpcError(code: string, message: string): string {
   return `rpc error: code = ${CODES[Number(code)] ?? `Code(${code})`} desc = ${message}`;
 }
 
-/** An uncompressed message whose field 1 has the service's name; empty for the server as a whole. */
+/**
+ * Encodes a health check request as an uncompressed gRPC message, with the service name in field 1. An empty name checks the whole server.
+ */
 export function frame(service: string): Buffer {
   const name = Buffer.from(service);
   const message = name.length === 0 ? name : Buffer.concat([Buffer.from([0x0a, name.length]), name]);
@@ -86,7 +88,7 @@ export function frame(service: string): Buffer {
   return Buffer.concat([header, message]);
 }
 
-/** Field 1 of the reply; 0 (unknown) if it is missing. */
+/** Returns the serving status from field 1 of the reply, or 0 (UNKNOWN) if the field is missing. */
 export function servingStatus(reply: Buffer): number {
   return reply[FRAME_HEADER_BYTES] === 0x08 ? (reply[FRAME_HEADER_BYTES + 1] ?? 0) : 0;
 }

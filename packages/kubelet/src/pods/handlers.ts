@@ -56,7 +56,7 @@ async function runCommand(
   return { ok: exitCode === 0, output };
 }
 
-/** The port may be a number or the name of one of the container's ports. */
+/** Resolves a port, given as a number or as the name of a container port, to its number. */
 export function portNumber(port: number | string, container: ContainerSpec): number {
   const number = Number(port);
   if (Number.isInteger(number)) return number;
@@ -70,7 +70,7 @@ type HttpGet = NonNullable<HandlerSpec['httpGet']>;
 const REDIRECTS_MAX = 10;
 const REDIRECT_CODES = new Set([301, 302, 303, 307, 308]);
 
-/** Redirects to the same host are followed. A redirect to another host counts as a success with a warning. */
+/** Runs an HTTP probe, following redirects to the same host. A redirect to another host is treated as a success with a warning. */
 async function probeHttp(spec: HttpGet, target: HandlerTarget, timeoutMs: number): Promise<Outcome> {
   const signal = AbortSignal.timeout(timeoutMs);
   const headers: Record<string, string> = { 'User-Agent': 'kube-probe/1.36', Accept: '*/*' };
@@ -132,7 +132,7 @@ async function getOnce(
   });
 }
 
-/** Upstream's texts for connection errors. */
+/** Upstream's messages for connection errors. */
 const REFUSALS: Readonly<Record<string, string>> = {
   ECONNREFUSED: 'connection refused',
   EHOSTUNREACH: 'no route to host',

@@ -11,7 +11,7 @@ export interface PlegOptions extends Pick<KubeletContext, 'runtime' | 'clock' | 
   readonly onStates: (states: readonly StateEntry[]) => void;
 }
 
-/** A runtime that takes longer to answer is treated as unavailable. */
+/** The runtime is treated as unavailable if it takes longer than this to respond. */
 const ANSWER_MS_MAX = 30_000;
 const RETRY_MS_MIN = 100;
 const RETRY_MS_MAX = 1_000;

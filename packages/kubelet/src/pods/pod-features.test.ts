@@ -164,7 +164,7 @@ const webStatus = () => podNamed('p')?.status?.containerStatuses?.[0];
 const inProgress = () => getCondition(podNamed('p')?.status?.conditions, 'PodResizeInProgress');
 const inEffect = async () => (await kubelet.runtime.listPods()).containers[0]?.resources;
 
-test('RESIZE-2 a memory limit below the usage is delayed, and the status shows the limit that is in effect', async (t) => {
+test('RESIZE-2 a memory limit is not lowered below current usage, and the status shows the limit in effect', async (t) => {
   kubelet = await startTestKubelet();
   await runPod(testPod('p', {}, { resources: memory('128Mi') }));
   const stats = t.mock.method(kubelet.runtime, 'containerStats', async () => ({ memoryBytes: 40_000_000 }));
@@ -246,7 +246,7 @@ test('a pod with restartPolicy Never does not fail while the new image of its co
   assert.equal(podNamed('p')?.status?.phase, 'Running');
 });
 
-test('events name the container that they are about', async () => {
+test('container events identify the container in involvedObject.fieldPath', async () => {
   kubelet = await startTestKubelet();
   await runPod(testPod('p', { initContainers: [{ name: 'prepare', image: 'i' }] }));
   const startedParts = () =>

@@ -81,7 +81,7 @@ export class PodManager {
     this.#begin();
   }
 
-  /** Follows the container runtime until the signal is aborted. The workers then stop, and their pods keep running. */
+  /** Watches the container runtime until the signal is aborted. The workers then stop, but their pods keep running. */
   async run(signal: AbortSignal): Promise<void> {
     await runPleg(
       {
@@ -201,8 +201,8 @@ export class PodManager {
 }
 
 /**
- * Whether a reset deleted and restored the pod while the watch was disconnected. Only a reset clears a pod's `deletionTimestamp` or
- * `startTime`.
+ * Reports whether a lab reset deleted and restored the pod while the watch was disconnected. Only a reset clears a pod's
+ * `deletionTimestamp` or `startTime`.
  */
 function wasRestored(old: PodObject, pod: PodObject): boolean {
   return (

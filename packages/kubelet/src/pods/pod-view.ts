@@ -58,7 +58,7 @@ export class PodView {
   /** The pod's state in the API: not being deleted, being deleted, or already deleted. */
   #presence: 'wanted' | 'deleting' | 'deleted' = 'wanted';
   #status: PodStatus | undefined;
-  /** What the last status was derived from. */
+  /** The observed state from which the last status was computed. */
   #lastObserved: Observed | undefined;
   readonly #deps: PodDeps;
   readonly #terminationMessages = new Map<string, string>();
@@ -79,7 +79,7 @@ export class PodView {
     this.pod = withAllocation(pod, this.#allocation);
   }
 
-  /** The pod with its requested resources, if they differ from the allocated ones. */
+  /** Returns the pod with its requested resources if they differ from the allocated resources, and otherwise undefined. */
   get wantedResize(): PodObject | undefined {
     return isResized(this.#asked, this.#allocation) ? this.#asked : undefined;
   }
@@ -115,7 +115,7 @@ export class PodView {
     return isPodTerminal({ status: this.previous() });
   }
 
-  /** The state in the runtime: from memory, or from the runtime itself if it may have changed. */
+  /** Returns the pod's cached runtime state, or reads it from the runtime if it may have changed. */
   async readRuntime(): Promise<PodRuntime> {
     const { uid } = this.pod.metadata;
     if (this.runtime === undefined) {
@@ -140,7 +140,7 @@ export class PodView {
     return this.readRuntime();
   }
 
-  /** The newest known status. Readiness gates and other components' conditions are taken from the API. */
+  /** Returns the newest known status. Readiness gates and other components' conditions are taken from the API. */
   previous(): DeepReadonly<PodStatus> | undefined {
     const inApi = this.pod.status;
     if (this.#status === undefined || isPodTerminal({ status: inApi })) return inApi;
@@ -187,7 +187,7 @@ export class PodView {
     if (hostPortsOf(this.pod, '0.0.0.0').length > 0) network.kick();
   }
 
-  /** Whether this running container was ready before the kubelet restarted. */
+  /** Reports whether this running container was ready before the kubelet restarted. */
   wasReady(record: ContainerRecord): boolean {
     const id = `${this.#deps.runtime.scheme}://${record.id}`;
     return containerStatusesOf(this.pod.status).some(({ containerID, ready }) => containerID === id && ready);

@@ -165,7 +165,7 @@ export class PodWorker implements WorkerHandle {
 
   kick(): void {
     if (this.#loop === 'stopped') return;
-    // Changes in one turn of the event loop lead to a single pass.
+    // Defer the pass to a microtask, so that changes in one event loop iteration cause a single pass.
     if (this.#loop === 'idle') queueMicrotask(() => void this.#origin.run(() => this.#run())); // WORKER-1
     this.#loop = 'due';
   }
@@ -179,7 +179,7 @@ export class PodWorker implements WorkerHandle {
       }
     } catch (error) {
       this.#view.runtime = undefined;
-      // When an unavailable runtime comes back, all workers are woken anyway.
+      // Do not schedule a retry if the runtime is down, because all workers are woken when it recovers.
       if (!(error instanceof RuntimeError && error.reason === 'down')) {
         this.#log.warn('failed to sync pod', { err: error });
         this.#waker.failed(PASS);
@@ -239,7 +239,7 @@ export class PodWorker implements WorkerHandle {
     }
     if (refusal === undefined) return;
     const { reason, message } = refusal;
-    // If the rejected pod is the API server, the event cannot be delivered.
+    // Log the rejection too, because the event cannot be delivered if the rejected pod is the API server.
     this.#log.warn('Pod admission denied', { reason, message });
     this.#admission = 'refused';
     this.#view.failure = { reason, message: `Pod was rejected: ${message}` };
@@ -391,7 +391,7 @@ function isClaimed({ ephemeral, persistentVolumeClaim }: VolumeSpec): boolean {
   return ephemeral !== undefined || persistentVolumeClaim !== undefined;
 }
 
-/** Whether a change in the API can affect the volume: its content, the size of its claim, or the tokens for its driver. */
+/** Reports whether a change in the API can affect the volume: its content, its claim's size, or its driver's tokens. */
 function isFromApi(volume: VolumeSpec): boolean {
   const { configMap, secret, projected, downwardAPI, ephemeral, persistentVolumeClaim, csi } = volume;
   return [configMap, secret, projected, downwardAPI, ephemeral, persistentVolumeClaim, csi].some(

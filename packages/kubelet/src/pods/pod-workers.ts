@@ -2,7 +2,7 @@ import type { Refusal } from '../core/admission.ts';
 import type { PodObject, PodRuntime } from '../core/types.ts';
 import type { ContainerRecord, RuntimeEvent } from '../runtime/types.ts';
 
-/** A pod's worker, as the other parts of the kubelet see it. */
+/** The interface of a pod worker that the other parts of the kubelet use. */
 export interface WorkerHandle {
   readonly uid: string;
   readonly pod: PodObject;
@@ -21,7 +21,7 @@ export interface WorkerHandle {
   invalidate(): void;
   /** To be called when the kubelet stops. The pod keeps running. */
   stop(): void;
-  /** Asks for another pass. */
+  /** Requests another sync pass. */
   kick(): void;
   /** To be called when the result of one of the pod's probes has changed. */
   onProbeResult(): void;
@@ -52,22 +52,22 @@ export class PodWorkers {
     return this.pods().find((pod) => pod.metadata.namespace === namespace && pod.metadata.name === name);
   }
 
-  /** Pods that were admitted and have not terminated. */
+  /** Returns the pods that were admitted and have not terminated. */
   admitted(): readonly PodObject[] {
     return this.addresses().map(({ pod }) => pod);
   }
 
-  /** The admitted pods with their IP addresses. */
+  /** Returns the admitted pods with their IP addresses. */
   addresses(): readonly Pick<WorkerHandle, 'pod' | 'podIps'>[] {
     return [...this.byUid.values()].filter(({ usesResources }) => usesResources);
   }
 
-  /** False once the pod has terminated. Until the pods have been listed from the API, every pod counts as active. */
+  /** Returns false once the pod has terminated. Until the pods have been listed from the API, every pod is considered active. */
   isActive(uid: string): boolean {
     return !this.hasSynced || this.byUid.get(uid)?.usesResources === true;
   }
 
-  /** All known containers, including exited ones. */
+  /** Returns all known containers, including exited ones. */
   containers(): readonly ContainerRecord[] {
     return [...this.byUid.values()].flatMap(({ knownRuntime }) => knownRuntime?.containers ?? []);
   }

@@ -7,7 +7,7 @@ import { postStart } from './start-container.ts';
 const DAY_MS = 24 * 60 * 60_000;
 const record = { id: 'c1', name: 'web' } as ContainerRecord;
 
-/** A container with a hook, on a runtime where the hook exits with this code. */
+/** Sets up a container with a postStart hook that exits with `exitCode`. */
 function hookThatEnds(exitCode: number) {
   const calls: [string, ...unknown[]][] = [];
   const runtime = {

@@ -134,7 +134,7 @@ test('a stopped pod is no longer probed', async () => {
   assert.equal(clock.pendingTimers, 0);
 });
 
-test('HTTP and TCP handlers: status codes, refused connections, timeouts', async (context) => {
+test('HTTP and TCP probes handle status codes, refused connections and timeouts', async (context) => {
   const server = createServer((request, response) => {
     if (request.url === '/slow') return;
     if (request.url === '/moved') {
@@ -161,7 +161,7 @@ test('HTTP and TCP handlers: status codes, refused connections, timeouts', async
     );
   assert.deepEqual(await http('/'), { ok: true, output: 'me' });
   assert.deepEqual(await http('/bad'), { ok: false, output: 'HTTP probe failed with statuscode: 500' });
-  // A redirect within the host is followed, and its target's answer counts.
+  // A redirect to the same host is followed, and the final response decides the result.
   assert.equal((await http('/moved')).ok, false);
   assert.match((await http('/slow')).output, /context deadline exceeded/);
   assert.equal((await runHandler({ tcpSocket: { port } }, target, 300)).ok, true);

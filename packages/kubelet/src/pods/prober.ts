@@ -20,7 +20,7 @@ type ProbeSpec = NonNullable<ContainerSpec['livenessProbe']>;
 interface Verdict {
   readonly kind: ProbeKind;
   readonly spec: ProbeSpec;
-  /** Undefined until there is a result. */
+  /** Whether the probe passes. Undefined until the first result. */
   passes: boolean | undefined;
   inRow: number;
   /** For traces: when the wait for the next change of the result started. */
@@ -36,7 +36,7 @@ interface Probed {
   readonly podIp: string;
   readonly verdicts: Map<ProbeKind, Verdict>;
   isStopped: boolean;
-  /** Only the readiness probe still runs. */
+  /** True while the container is terminating, when only the readiness probe still runs. */
   isTerminating?: boolean;
 }
 

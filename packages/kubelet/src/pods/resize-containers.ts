@@ -13,7 +13,7 @@ import { type ContainerSpec, newestByName, podContainers, type PodRuntime } from
 import type { ContainerRecord } from '../runtime/types.ts';
 import { killContainer, type Worker } from './carry-out.ts';
 
-/** Interval at which a deferred resize is tried again, because other pods may have ended. */
+/** The retry interval for a deferred resize, which may fit once other pods have terminated. */
 const RETRY_MS = 5_000;
 /** The key under which retries are scheduled for resizing running containers. */
 const RESIZE = 'resize';
@@ -46,7 +46,7 @@ export function decideResize({ deps, view, waker }: Worker): void {
   }
   view.allocate();
   deps.event(wanted, 'Normal', 'ResizeStarted', 'Pod resize started');
-  // The error and retry delay of an earlier resize do not apply to this one.
+  // Clear the error and retry delay of any earlier resize.
   view.resizing = undefined;
   waker.succeeded(RESIZE);
 }
@@ -94,7 +94,7 @@ export async function resizeContainers(worker: Worker, runtime: PodRuntime): Pro
   return true;
 }
 
-/** Returns false if the resize has failed. It is then tried again later. */
+/** Resizes containers without restarting them. Returns false if that fails, in which case it is retried later. */
 async function resizeInPlace(worker: Worker, changes: readonly Change[]): Promise<boolean> {
   const { deps, view, waker } = worker;
   const { pod } = view;
@@ -121,7 +121,10 @@ async function resizeInPlace(worker: Worker, changes: readonly Change[]): Promis
   return true;
 }
 
-/** RESIZE-2: cgroup v1 would reject such a limit, and cgroup v2 would kill processes. */
+/**
+ * RESIZE-2: throws if a new memory limit is not above the current usage. cgroup v1 would reject such a limit, and cgroup v2 would kill
+ * processes.
+ */
 async function checkMemoryUsage({ deps, view }: Worker, changes: readonly Change[]): Promise<void> {
   const problems: string[] = [];
   const check = (what: string, limit: number, usage = 0) => {

@@ -61,7 +61,7 @@ function sandboxConfig(
   const { 'cluster-dns': clusterDns, 'cluster-domain': clusterDomain } = flags;
   const sysctls = pod.spec.securityContext?.sysctls ?? [];
   const { hostnameOverride } = pod.spec;
-  // An override replaces both the host name and the subdomain, but only inside the pod: DNS records do not change.
+  // `hostnameOverride` replaces both the host name and the subdomain, but only inside the pod: DNS records do not change.
   const named = hostnameOverride
     ? { ...pod, spec: { ...pod.spec, hostname: hostnameOverride, subdomain: '' } }
     : pod;

@@ -54,7 +54,7 @@ import type { VolumePaths } from '../volumes/volume-manager.ts';
 import type { PodDeps } from './deps.ts';
 import { runHandler } from './handlers.ts';
 
-/** The container could not be started. The error becomes its waiting reason until the next attempt. */
+/** Thrown if a container cannot be started. The error becomes the container's waiting reason until the next attempt. */
 export class StartError extends Error {
   readonly waiting: WaitingReason;
   readonly retryAfterMs: number | undefined;
@@ -263,7 +263,7 @@ function failed(deps: PodDeps, { pod, action }: StartInput, reason: string, mess
   return new StartError(reason, message);
 }
 
-/** An ephemeral container may share the process namespace of another one. */
+/** Returns the ID of the container whose process namespace an ephemeral container shares (`targetContainerName`), if any. */
 function targetOf({ pod, action, runtime }: StartInput): string | undefined {
   const { name } = action.container.spec;
   const target = pod.spec.ephemeralContainers?.find(
@@ -287,7 +287,7 @@ export async function postStart(deps: PodDeps, input: StartInput, record: Contai
   // Hooks have no timeout.
   const { ok, output } = await runHandler(hook, target, TIMER_MS_MAX);
   if (ok) return;
-  // The output may contain secrets, and more users can read events than the pod's status.
+  // Omit the hook's output from the event, because it may contain secrets, and more users can read events than the pod's status.
   deps.event(pod, 'Warning', 'FailedPostStartHook', 'PostStartHook failed', container.name);
   const graceSeconds = pod.spec.terminationGracePeriodSeconds ?? GRACE_SECONDS_DEFAULT;
   await deps.runtime.stopContainer(record.id, graceSeconds);

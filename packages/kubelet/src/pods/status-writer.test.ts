@@ -81,7 +81,7 @@ test("STATUS-4 the status is rewritten if others change the kubelet's conditions
 const DISRUPTION = { type: 'DisruptionTarget', status: 'True', reason: 'EvictionByEvictionAPI' };
 const READY = { type: 'Ready', status: 'True' };
 
-test('STATUS-5 a condition that others have just set stays, although the kubelet has not seen it yet', async () => {
+test('STATUS-5 a condition set by another client is preserved, even if the kubelet has not seen it yet', async () => {
   const { client, pod, writer, status } = setUp();
   client.mutate(Pod, 'default/p', (object) => {
     object.status = { conditions: [DISRUPTION] };
@@ -91,7 +91,7 @@ test('STATUS-5 a condition that others have just set stays, although the kubelet
   assert.deepEqual(status(), { phase: 'Running', conditions: [READY, DISRUPTION] });
 });
 
-test('STATUS-5 a condition that others have changed or removed is not reverted', async () => {
+test('STATUS-5 a condition that another client has changed or removed is not reverted', async () => {
   const { client, pod, writer, status } = setUp();
   const withdrawn = { type: 'DisruptionTarget', status: 'False' };
   client.mutate(Pod, 'default/p', (object) => {

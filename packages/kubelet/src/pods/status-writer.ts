@@ -59,7 +59,7 @@ export class StatusWriter {
     const entry = this.#pending.get(uid) ?? {
       pod,
       status,
-      // After a restart, the API usually has this status already.
+      // Skip the write if the API already has this status, as it usually does after a kubelet restart.
       written: semanticEqual(pod.status, status) ? JSON.stringify(status) : undefined,
       accepted: undefined,
       isWriting: false,
@@ -81,7 +81,7 @@ export class StatusWriter {
     await this.#pending.get(uid)?.running;
   }
 
-  /** Call this when the API object that held the status has been deleted or rolled back. */
+  /** Forces the next status to be written even if it is unchanged. Call this when the pod's API object has been deleted or rolled back. */
   rewrite(uid: string): void {
     const entry = this.#pending.get(uid);
     if (entry !== undefined) entry.written = undefined;
@@ -116,7 +116,7 @@ export class StatusWriter {
     }
   }
 
-  /** Writes the status to the cached pod, and reads the pod again after a conflict. */
+  /** Patches the status, based on the cached pod. After a conflict, fetches the pod again. */
   async #replace(known: PodObject, status: PodStatus): Promise<Pod> {
     try {
       return await this.#patch(known, status);
@@ -146,12 +146,12 @@ export class StatusWriter {
   }
 }
 
-/** Whether etcd was restored from a snapshot. The API then has an old status, although the kubelet has written a newer one. */
+/** Reports whether etcd was restored from a snapshot. In that case the API has an older status than the kubelet last wrote. */
 export function isRolledBack(before: PodObject, pod: PodObject): boolean {
   return versionOf(pod) < versionOf(before);
 }
 
-/** The informer may not have seen the kubelet's last write yet. */
+/** Returns the newer of the cached pod and the result of the last write, because the informer may not have seen that write yet. */
 function newer(pod: PodObject, accepted: PodObject | undefined): PodObject {
   return accepted?.metadata.uid === pod.metadata.uid && versionOf(accepted) > versionOf(pod) ? accepted : pod;
 }
@@ -160,7 +160,7 @@ function versionOf(pod: PodObject | undefined): number {
   return Number(pod?.metadata.resourceVersion ?? 0);
 }
 
-/** Whether another client has changed one of the kubelet's conditions after the last write. */
+/** Reports whether another client has changed one of the kubelet's conditions since the last write. */
 function isOverruled(pod: PodObject, status: PodStatus, accepted: PodObject | undefined): boolean {
   if (versionOf(pod) <= versionOf(accepted)) return false;
   const theirs = pod.status?.conditions;

@@ -9,7 +9,7 @@ import { stopContainers } from './stop-pod.ts';
 
 const identity = { name: 'p', namespace: 'default', uid: 'u' };
 
-/** A pod with two sidecars and an app. `endsAfterMs` is the time that each needs to stop. */
+/** Sets up a pod with two sidecars and an app container. `endsAfterMs` is how long each container takes to stop. */
 function setUp(endsAfterMs: Record<string, number>) {
   const clock = new FakeClock();
   const startMs = clock.monotonic();
@@ -64,7 +64,7 @@ test('sidecars stop after the app in reverse order, within the remaining grace p
   ]);
 });
 
-test('an app that uses up the grace period leaves its sidecars two seconds', async () => {
+test('sidecars still get two seconds to stop if the app uses up the grace period', async () => {
   const { clock, stops, stop } = setUp({ app: 99_000 });
   const { done } = stop(10);
   await clock.advance(20_000);

@@ -27,7 +27,7 @@ export function stopContainers(
   const { clock } = deps;
   const running = runtime.containers.filter((record) => record.state === 'running');
   const order = podContainers(pod);
-  /** The index among the sidecars; -1 for a regular container. */
+  /** Returns the container's index among the sidecars, or -1 for a regular container. */
   const sidecarIndex = ({ name }: ContainerRecord) =>
     order.findIndex(({ kind, spec }) => kind === 'sidecar' && spec.name === name);
   const podIp = runtime.sandboxes[0]?.ip ?? '';

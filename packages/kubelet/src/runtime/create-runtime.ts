@@ -7,7 +7,7 @@ export interface RuntimeChoice extends Pick<KubeletContext, 'flags' | 'nodeName'
   readonly podCidr: () => string | undefined;
 }
 
-/** Only loads the code of the selected runtime. */
+/** Creates the selected runtime, and imports only that runtime's code. */
 export async function createRuntime({ flags, nodeName, clock, podCidr }: RuntimeChoice): Promise<Runtime> {
   const endpoint = flags['container-runtime-endpoint'];
   if (endpoint === 'hollow') {

@@ -4,10 +4,10 @@ import { buffer } from 'node:stream/consumers';
 import { pauseElf } from './docker/pause-elf.ts';
 import { ARCH, RuntimeError } from './types.ts';
 
-/** The image of the pause container, the first one of every pod. */
+/** The image of the pause container, which is the first container of every pod. */
 export const PAUSE_IMAGE = 'kubelab/pause:1';
 
-/** This image as a `docker save` archive for the machine's architecture. */
+/** Builds the pause image as a `docker save` archive for the machine's architecture. */
 export async function pauseArchive(): Promise<Readable> {
   const { pack } = await import('tar-stream');
   const elf = pauseElf(ARCH);

@@ -14,11 +14,11 @@ interface ProcessEntry {
  */
 export async function killProcessTree(containerId: string, pid: number): Promise<void> {
   const processes = await processesOf(containerId);
-  // A process may have just exited.
+  // Ignore errors, because a process may have just exited.
   for (const target of treeOf(processes, pid)) attempt(() => process.kill(target, 'SIGKILL'));
 }
 
-/** The process and its descendants, by their pids in this namespace. */
+/** Returns the PIDs of the process and its descendants, as seen in this PID namespace. */
 export function treeOf(processes: readonly ProcessEntry[], enginePid: number): number[] {
   // The last pid is the one inside the container, unless it is the only one: a pod with `hostPID` has no PID namespace of its own.
   const root = processes.find(({ namespacePids: pids }) =>

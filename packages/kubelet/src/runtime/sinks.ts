@@ -1,6 +1,6 @@
 import { Writable } from 'node:stream';
 
-/** A stream that passes each chunk to `take`. If `take` returns a promise, the next chunk waits for it. */
+/** Creates a writable stream that passes each chunk to `take`. If `take` returns a promise, the next chunk waits for it. */
 export function sinkOf(take: (chunk: Buffer) => Promise<void> | void): Writable {
   return new Writable({
     write(chunk: Buffer, _encoding, done) {
@@ -11,7 +11,7 @@ export function sinkOf(take: (chunk: Buffer) => Promise<void> | void): Writable 
   });
 }
 
-/** Resolves when the sink has drained. */
+/** Writes a chunk, and resolves when the sink has drained. */
 export function write(sink: Writable, piece: Buffer): Promise<void> {
   if (sink.destroyed || sink.write(piece)) return Promise.resolve();
   return new Promise((resolve) => {

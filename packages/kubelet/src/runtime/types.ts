@@ -17,9 +17,11 @@ export interface Runtime {
   readonly writesLogFiles?: boolean;
   /** True if the runtime mounts image volumes itself (`Mount.image`). Otherwise the kubelet unpacks them with `exportImage`. */
   readonly mountsImages?: boolean;
-  /** `docker://20.10.24`, as in nodeInfo.containerRuntimeVersion. */
+  /** Returns the runtime's name and version, such as `docker://20.10.24`, for nodeInfo.containerRuntimeVersion. */
   version(): Promise<string>;
-  /** The security features that the runtime supports. If this method is absent, it supports only capabilities and seccomp. */
+  /**
+   * Returns the security features that the runtime supports. If this method is absent, the runtime supports only capabilities and seccomp.
+   */
   features?(): Promise<EngineFeatures>;
   /**
    * Returns upstream's error message if the pod network is not ready, or else undefined. Only runtimes that use CNI plugins implement this
@@ -42,20 +44,20 @@ export interface Runtime {
   containerStatus(id: string): Promise<ContainerRecord>;
   /** Changes the resources of a running container. */
   updateContainerResources(id: string, resources: AppliedResources): Promise<void>;
-  /** Moves a running container to other CPUs. Absent where containers have no processes. */
+  /** Moves a running container to other CPUs. Not implemented by runtimes whose containers have no processes. */
   updateContainerCpus?(id: string, cpusetCpus: string): Promise<void>;
 
-  /** CRI's ListPodSandbox and ListContainers in one call, with all statuses, restricted to this kubelet's pods. */
+  /** Lists this kubelet's sandboxes and containers with their statuses. Combines CRI's ListPodSandbox and ListContainers. */
   listPods(podUid?: string): Promise<PodListing>;
-  /** Only ids and states, so that frequent calls are cheap. */
+  /** Lists only IDs and states, so that it is cheap to call often. */
   listStates(): Promise<readonly StateEntry[]>;
-  /** Resolves when the stream of events ends, because the engine is unavailable or the signal was aborted. */
+  /** Calls `onEvent` for each runtime event. Resolves when the stream ends, because the engine is unavailable or the signal was aborted. */
   subscribe(onEvent: (event: RuntimeEvent) => void, signal: AbortSignal): Promise<void>;
 
   execSync(id: string, command: readonly string[], timeoutMs: number): Promise<ExecResult>;
-  /** Resolves with the exit code. */
+  /** Runs a command in the container, and resolves with its exit code. */
   exec(id: string, command: readonly string[], tty: boolean, io: StreamIo): Promise<number>;
-  /** Resolves when the container ends or the client disconnects. */
+  /** Attaches to the container's streams. Resolves when the container exits or the client disconnects. */
   attach(id: string, io: StreamIo): Promise<void>;
   /** Connects to a port on the pod's `localhost`. */
   portForward(sandboxId: string, port: number): Promise<Duplex>;
@@ -69,24 +71,24 @@ export interface Runtime {
   pullImage(image: string, credentials: RegistryCredentials | undefined): Promise<void>;
   /** Loads a `docker save` archive that contains the image with the name `image`. */
   loadImage(tar: Readable, image: string): Promise<void>;
-  /** All files of an image as an archive, for image volumes. */
+  /** Returns an image's files as an archive, for image volumes. */
   exportImage(image: string): Promise<Readable>;
   listImages(): Promise<readonly ImageInfo[]>;
   removeImage(image: string): Promise<void>;
 
   containerStats(id: string): Promise<ContainerStats | undefined>;
-  /** Size of a container's own files and its log on the node's disk, without volumes. */
+  /** Returns the disk space used by a container's own files and its log, excluding volumes. */
   containerDiskBytes(id: string): Promise<number>;
   /** Returns the folder in which the runtime stores images, or undefined if there is none. */
   imagePath(): Promise<string | undefined>;
-  /** The usage of the whole node. */
+  /** Returns the resource usage of the whole node. */
   nodeStats(): Promise<ContainerStats | undefined>;
   close(): void;
 }
 
 export type RuntimeErrorReason = 'not-found' | 'down' | 'refused';
 
-/** The engine has returned an error or has not answered. */
+/** Thrown if the engine returns an error or does not respond. */
 export class RuntimeError extends Error {
   readonly reason: RuntimeErrorReason;
   constructor(reason: RuntimeErrorReason, message: string, options?: ErrorOptions) {
@@ -96,7 +98,7 @@ export class RuntimeError extends Error {
   }
 }
 
-/** Returns undefined if the container or image does not exist (any more). */
+/** Ignores a `not-found` error for a container or image, and rethrows any other error. */
 export function ignoreNotFound(error: unknown): undefined {
   if (!(error instanceof RuntimeError) || error.reason !== 'not-found') throw error;
 }
@@ -127,7 +129,7 @@ export interface DnsConfig {
 
 export interface PortMapping {
   readonly protocol: 'tcp' | 'udp' | 'sctp';
-  /** Empty for all addresses of the node. */
+  /** The host address. Empty means all of the node's addresses. */
   readonly hostIp: string;
   readonly hostPort: number;
   readonly containerPort: number;
@@ -144,7 +146,7 @@ export interface PodSandboxConfig {
   readonly domainname?: string | undefined;
   /** Whether the kernel's host name is set to the fully qualified domain name. */
   readonly hasFullHostname?: boolean;
-  /** Undefined for the node's own resolv.conf. */
+  /** The pod's DNS settings, or undefined to use the node's resolv.conf. */
   readonly dns: DnsConfig | undefined;
   readonly hostAliases: readonly { readonly ip: string; readonly hostnames: readonly string[] }[];
   readonly namespaces: NamespaceOptions;
@@ -197,7 +199,7 @@ export interface DeviceMapping {
   readonly permissions: string;
 }
 
-/** The default of the kernel and of upstream. */
+/** The CPU quota period, which is the default in both the kernel and upstream. */
 export const CPU_PERIOD_US = 100_000;
 
 /** The CPUs and NUMA nodes that a container may use, in the kernel's list format (`0-3,8`). Absent means all. */
@@ -264,7 +266,7 @@ export interface ContainerConfig {
   readonly stdinOnce: boolean;
   readonly tty: boolean;
   readonly namespaces: NamespaceOptions;
-  /** The container whose process namespace an ephemeral one shares. */
+  /** For an ephemeral container, the container whose process namespace it shares. */
   readonly targetContainerId?: string | undefined;
   /** The same runtime handler as the container's sandbox. */
   readonly runtimeHandler?: string | undefined;
@@ -279,7 +281,7 @@ export interface ContainerConfig {
 
 export type ContainerRunState = 'created' | 'running' | 'exited';
 
-/** One container in the runtime, running or ended. */
+/** A running or exited container in the runtime. */
 export interface ContainerRecord {
   readonly id: string;
   readonly pod: PodIdentity;
@@ -339,7 +341,7 @@ export interface StreamIo {
 export interface LogOptions {
   readonly follow: boolean;
   readonly timestamps: boolean;
-  /** Undefined for all lines. */
+  /** How many lines to return from the end of the log, or undefined for all lines. */
   readonly tailLines: number | undefined;
   readonly sinceMs: number | undefined;
   /** Only supported by runtimes that write log files. */
@@ -366,8 +368,8 @@ export interface ImageInfo {
 }
 
 /**
- * The server address is left out on purpose, because a runtime ignores the credentials if it parses that address as a host other than the
- * image's registry.
+ * The credentials for a registry. The server address is omitted on purpose, because a runtime ignores the credentials if it parses that
+ * address as a host other than the image's registry.
  */
 export interface RegistryCredentials {
   readonly username: string;

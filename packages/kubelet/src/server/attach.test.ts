@@ -17,7 +17,7 @@ interface Line {
   readonly text: string;
 }
 
-/** A container that writes some lines before a client is attached, and others while it is. */
+/** A runtime whose container writes some lines before a client attaches, and more while the client is attached. */
 class TalkingRuntime extends HollowRuntime {
   readonly log: Line[] = [];
   state: 'running' | 'exited' = 'running';

@@ -13,9 +13,9 @@ const END_POLL_MS = 50;
 const END_POLLS_MAX = 100;
 
 /**
- * Attaches clients to containers. `kubectl run -i` attaches when the pod runs, and the container may have written something or ended by
- * then. The first client that attaches to a container that has just started therefore gets its output from the beginning. Since 1.36
- * kubectl reads the log before it attaches; the output then continues where the log ended.
+ * Attaches clients to containers. `kubectl run -i` attaches once the pod is running, and the container may have written output or exited by
+ * then. So the first client that attaches to a newly started container receives its output from the beginning. Since 1.36, kubectl reads
+ * the log before it attaches; in that case the output continues where the log ended.
  */
 export class Attacher {
   readonly #runtime: Runtime;
@@ -28,7 +28,7 @@ export class Attacher {
     this.#clock = clock;
   }
 
-  /** To be called when a client has read a container's whole log. */
+  /** Records that a client has read a container's whole log, so that a following attach skips those bytes. */
   logWasRead(id: string, bytes: number): void {
     this.#forget();
     this.#logReads.set(id, { bytes, atMs: this.#clock.now() });
@@ -55,7 +55,10 @@ export class Attacher {
     return this.#clock.now() - startedAtMs < JUST_STARTED_MS;
   }
 
-  /** The live output is held back until the log has been sent, because the two may overlap. */
+  /**
+   * Sends the container's log and then its live output. The live output is buffered until the log has been sent, because the two may
+   * overlap.
+   */
   async #attachFromStart(record: ContainerRecord, io: StreamIo, rest: Skipping): Promise<void> {
     const { id } = record;
     const sinceMs = this.#clock.now();
@@ -79,7 +82,7 @@ export class Attacher {
     attached.catch(() => undefined); // awaited below
     await this.#readLog(record, { untilMs: sinceMs - 1 }, rest(io), io.signal);
     await Promise.race([attached, this.#clock.sleep(SETTLE_MS)]);
-    // The log is complete when the runtime says that the container has exited.
+    // Wait for the runtime to report that the container has exited, because only then is the log complete.
     if (hasEnded) hasEnded = await this.#ends(id);
     const isComplete = hasEnded;
     const logged = { stdout: [] as Buffer[], stderr: [] as Buffer[] };

@@ -49,7 +49,7 @@ const VERBS: Readonly<Record<string, string>> = {
   DELETE: 'delete',
 };
 
-/** The subresources of `nodes` that grant access to a path, as in upstream's kubelet. Any one of them is enough. */
+/** Returns the `nodes` subresources that grant access to a path, as in upstream's kubelet. Permission for any one of them is enough. */
 export function subresourcesOf(url: string): readonly string[] {
   const first = url.split(/[/?]/)[1];
   switch (first) {

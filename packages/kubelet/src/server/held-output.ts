@@ -46,7 +46,7 @@ export class HeldOutput extends Writable {
   }
 }
 
-/** Ends a stream; resolves when all of it has been written or nobody reads it any more. */
+/** Ends a stream, and resolves when all its data has been written or the reader has gone away. */
 export function flushed(sink: Writable): Promise<void> {
   return new Promise((resolve) => {
     if (sink.closed) resolve();

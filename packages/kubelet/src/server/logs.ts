@@ -49,7 +49,7 @@ export function isWholeLog({ previous, limitBytes, stream, options }: LogQuery):
   return !previous && !follow && !timestamps && !isRestricted && stream === 'All';
 }
 
-/** Finds the run whose log is requested. Throws the message that kubectl prints. */
+/** Returns the container instance whose log is requested. Throws an error with the message that kubectl prints. */
 export async function runForLog(
   runtime: Runtime,
   pod: PodObject,
@@ -61,11 +61,11 @@ export async function runForLog(
   }
   const { containers } = await runtime.listPods(pod.metadata.uid);
   const runs = runsOf(containers, name).filter(({ startedAtMs }) => startedAtMs !== undefined);
-  // The previous run is the one in the status's Last State, even while the container waits for its next run.
+  // The previous instance is the one in `lastState`, even while the container is waiting to restart.
   const status = containerStatusesOf(pod.status).find((each) => each.name === name);
   const lastId = status?.lastState?.terminated?.containerID;
   const [newest, older] = runs;
-  // For a container that will not be restarted, its last run is the current one, not the previous one.
+  // If a container will not be restarted, its last instance is the current one, not the previous one.
   const isCurrent = status?.state?.terminated?.containerID === `${runtime.scheme}://${newest?.id}`;
   const before =
     runs.find(({ id }) => lastId === `${runtime.scheme}://${id}`) ??
@@ -85,12 +85,12 @@ export async function runForLog(
   );
 }
 
-/** While a container is waiting to restart, its last run counts as the previous one. */
+/** While a container is waiting to restart, its last instance is treated as the previous one. */
 function previousOf(newest: ContainerRecord | undefined): ContainerRecord | undefined {
   return newest?.state === 'exited' ? newest : undefined;
 }
 
-/** Resolves with the number of bytes that were sent. */
+/** Sends a container's log to the client, and resolves with the number of bytes sent. */
 export async function sendLog(
   runtime: Runtime,
   run: ContainerRecord,
@@ -103,7 +103,7 @@ export async function sendLog(
   response.flushHeaders();
   let left = query.limitBytes ?? Number.POSITIVE_INFINITY;
   let sentBytes = 0;
-  // A single writer for both streams, because lines could otherwise change their order.
+  // Use a single writer for stdout and stderr, so that lines are not reordered.
   const wanted = new Writable({
     signal: stop.signal,
     write(chunk: Buffer, _encoding, done) {

@@ -1,4 +1,4 @@
-/** `/logs/…`: the files below /var/log as in upstream's kubelet, and `?query=` for the log of a service. */
+/** Serves `/logs/…`: the files below /var/log, as in upstream's kubelet, and a service's log with `?query=`. */
 import { createReadStream } from 'node:fs';
 import { readdir, readFile, realpath, stat } from 'node:fs/promises';
 import type { ServerResponse } from 'node:http';
@@ -46,7 +46,7 @@ export async function serveNodeLogs(
   );
 }
 
-/** Resolves the real path of a request. Links that lead outside of the folder are refused. */
+/** Resolves a request path to a real path in `folder`. Throws a 404 error if it does not exist or a symlink leads outside the folder. */
 async function within(folder: string, path: string): Promise<string> {
   const [root, real] = await Promise.all([
     realpath(folder).catch(() => folder),

@@ -55,7 +55,7 @@ async function previousRun(
   return (await runForLog(runtime, pod, 'app', true)).id;
 }
 
-test("the previous log belongs to the run in the status's Last State", async () => {
+test('the previous log comes from the container instance in lastState', async () => {
   assert.equal(
     await previousRun([run(2, 'exited'), run(1, 'exited')], 'run-2'),
     'run-2',

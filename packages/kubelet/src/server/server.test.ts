@@ -41,7 +41,7 @@ const pod: PodObject = {
 };
 const namespaces = { hostNetwork: false, hostPid: false, hostIpc: false, sharePid: false };
 
-/** A hollow runtime that returns its input, to test the protocol. */
+/** A hollow runtime whose exec echoes its input, for testing the streaming protocol. */
 class EchoRuntime extends HollowRuntime {
   override async exec(...args: unknown[]): Promise<never> {
     const [, command, , io] = args as [string, string[], boolean, StreamIo];
@@ -267,7 +267,7 @@ describe('the kubelet’s port', () => {
     assert.equal((await logs('app', '?tailLines=x')).code, 400);
   });
 
-  test('log queries', () => {
+  test('log query parameters are parsed into log options', () => {
     const query = (text: string) => logQuery(new URLSearchParams(text), 100_000).options;
     assert.deepEqual(query('follow=true&tailLines=5&sinceSeconds=10&timestamps=true'), {
       follow: true,

@@ -34,7 +34,7 @@ export interface KubeletServerOptions extends Pick<KubeletContext, 'runtime' | '
   readonly requests: Tally;
   /** Shown as `/configz`. */
   readonly configuration: Readonly<Record<string, unknown>>;
-  /** The checks of `/healthz`. */
+  /** The health checks that `/healthz` runs. */
   readonly checks: Readonly<Record<string, () => boolean>>;
   readonly authorizer: Authorizer;
   pods(): readonly PodObject[];
@@ -45,16 +45,16 @@ interface Endpoints extends KubeletServerOptions {
   readonly attacher: Attacher;
 }
 
-/** The kubelet's port: logs, exec, attach, pods and stats. Every request is authorized. */
+/** Starts the kubelet's HTTPS server, which serves logs, exec, attach, pods and stats. Every request goes through authorization. */
 export async function startServer(options: KubeletServerOptions): Promise<Server> {
   const first = certificates(options);
   const server = createServer({
     ...first,
     ...IDLE_CONNECTION,
-    // The command of an exec is part of its URL.
+    // Allow large headers, because an exec request carries its command in the URL.
     maxHeaderSize: HEADER_BYTES_MAX,
     requestCert: true,
-    // Clients without a certificate may have a token, which the authorizer checks.
+    // Accept clients without a certificate, because they may send a token, which the authorizer checks.
     rejectUnauthorized: false,
     minVersion: 'TLSv1.2',
   });
@@ -183,7 +183,7 @@ async function upgrade(
   }
 }
 
-/** Connects to a port of a pod. Errors have the text that kubectl prints. */
+/** Connects to a port in a pod. Errors contain the message that kubectl prints. */
 async function dialPod(runtime: Runtime, pod: PodObject, port: number): Promise<Duplex> {
   const { name, uid } = pod.metadata;
   try {
@@ -201,7 +201,7 @@ function podList(items: readonly object[]): object {
   return { kind: 'PodList', apiVersion: 'v1', metadata: {}, items };
 }
 
-/** The pods in the runtime, with only the fields that the runtime knows. */
+/** Lists the runtime's running pods, with only the fields that the runtime knows. */
 function runningPods({ sandboxes, containers }: PodListing): object[] {
   return sandboxes
     .filter(({ isReady }) => isReady)
@@ -220,7 +220,7 @@ function pathOf(url: URL): string[] {
   return url.pathname.split('/').slice(1).map(decodeURIComponent);
 }
 
-/** Finds the pod of `{namespace}/{pod}`. Upstream also accepts a uid after the name, which clients do not send. */
+/** Looks up the pod for a `{namespace}/{pod}` path. Upstream also accepts a UID after the name, but clients do not send one. */
 function podOf(options: KubeletServerOptions, namespace = '', name = ''): PodObject {
   const pod = options.find(namespace, name);
   if (pod === undefined) throw new HttpError(404, `pod "${name}" not found`);

@@ -7,7 +7,7 @@ import { Readable } from 'node:stream';
 import { eventually } from '@kubelab/component-base/testing';
 import { connectEngine, type Engine } from '../runtime/docker/engine.ts';
 
-/** The reason why real containers cannot be tested here; undefined if they can. */
+/** Returns why tests with real containers must be skipped on this machine, or undefined if they can run. */
 export function engineSkipReason(): string | undefined {
   if (process.getuid?.() !== 0) return 'needs root to start a separate Docker engine';
   const folders = ['/usr/sbin', '/usr/bin', '/sbin', '/bin', '/usr/local/bin'];
@@ -109,7 +109,7 @@ function spawnEngine(name: string, folder: string): { stop(): Promise<void> } {
   };
 }
 
-/** Removes what earlier, aborted tests have left: namespaces and folders named after a process that no longer exists. */
+/** Removes leftovers from aborted test runs: namespaces and folders named after a process that no longer exists. */
 function removeLeftOvers(): void {
   const isLeft = (name: string) => {
     const pid = /^kltest-(\d+)-/.exec(name)?.[1];
@@ -145,7 +145,7 @@ function tryRemove(folder: string): void {
   }
 }
 
-/** The machine's static busybox as an image. */
+/** Imports this machine's static busybox binary into the engine as an image. */
 export async function importBusybox(engine: Engine, image = 'busybox:test'): Promise<void> {
   const { pack } = await import('tar-stream');
   const tar = pack();

@@ -60,7 +60,7 @@ export function testFlags(changed: Partial<KubeletFlags> = {}): KubeletFlags {
   return { ...parseFlags(kubeletFlags, { argv: ARGV }), ...changed };
 }
 
-/** Starts a complete kubelet with an API in memory. It is hollow unless a runtime is given. */
+/** Starts a complete kubelet with an in-memory API. The kubelet is hollow unless a runtime is given. */
 export async function startTestKubelet(options: TestKubeletOptions = {}): Promise<TestKubelet> {
   const clock = options.clock ?? realClock;
   const log = options.log ?? silentLogger;
@@ -116,7 +116,7 @@ export async function startTestKubelet(options: TestKubeletOptions = {}): Promis
 
 type PodSpec = NewObject<Pod>['spec'];
 
-/** A pod with one container on this node, with the API's defaults. */
+/** Returns a single-container pod that is bound to the test node, with API defaults applied. */
 export function testPod(
   name: string,
   spec: Partial<PodSpec> = {},

@@ -21,7 +21,7 @@ export interface ProjectedFile {
   readonly userId?: number | undefined;
 }
 
-/** The files of a volume with API data: relative paths with their content. */
+/** The files of a volume that holds API data, such as a ConfigMap, keyed by relative path. */
 export type Payload = ReadonlyMap<string, ProjectedFile>;
 
 const DATA = '..data';
@@ -84,7 +84,7 @@ function writePayload(folder: string, payload: Payload, groupId: number | undefi
     if (path.includes('/')) mkdirSync(dirname(file), { recursive: true, mode: 0o755 });
     writeFileSync(file, content);
     if (userId !== undefined || groupId !== undefined) chownSync(file, userId ?? -1, groupId ?? -1);
-    // If the volume has a group, it must be able to read the files.
+    // If the volume has an fsGroup, make the files readable by that group.
     chmodSync(file, groupId === undefined ? mode : mode | 0o440);
   }
 }

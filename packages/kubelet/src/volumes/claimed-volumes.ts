@@ -64,13 +64,13 @@ export async function setUpClaimedVolume(
         mountOptions,
       })
     : await pathOf(bound.volume, options.guard);
-  // A hostPath volume keeps its ownership, but a local volume is changed to the pod's fsGroup.
+  // Apply the pod's fsGroup to local volumes only. The ownership of a hostPath volume is never changed.
   if (groupId !== undefined && local !== undefined && !isReadOnly && !isBlock)
     await takeOwnership(path, groupId, fsGroupChangePolicy);
   return asDevice(path);
 }
 
-/** Unlike a hostPath, the path of a local volume is never created. */
+/** Returns the node path of a local or hostPath volume. Unlike a hostPath, a local volume's path is never created. */
 function pathOf({ spec }: PersistentVolume, guard: HostPathGuard): Promise<string> {
   const { local, hostPath, volumeMode } = spec;
   if (local === undefined) return setUpHostPath(hostPath ?? { path: '' }, guard);
@@ -78,7 +78,7 @@ function pathOf({ spec }: PersistentVolume, guard: HostPathGuard): Promise<strin
   return setUpHostPath({ path: local.path, type: 'Directory' }, guard);
 }
 
-/** Containers name a device in `volumeDevices` and a file system in `volumeMounts`. */
+/** Throws unless containers reference a block volume only in `volumeDevices`, and a file system volume only in `volumeMounts`. */
 function checkUse(pod: PodObject, volume: string, isBlock: boolean): void {
   const containers = podContainers(pod).map(({ spec }) => spec);
   const isNamed = (list: readonly { readonly name: string }[] | undefined) =>

@@ -22,7 +22,7 @@ export async function boundClaim(client: KubeClient, pod: PodObject, name: strin
   return { claim, volume };
 }
 
-/** Volumes of upstream's former built-in plugins, and the CSI drivers that replace them. */
+/** Maps upstream's former in-tree volume plugins to the CSI drivers that replace them. */
 const REPLACED: Readonly<Record<string, string>> = {
   awsElasticBlockStore: 'ebs.csi.aws.com',
   azureDisk: 'disk.csi.azure.com',
@@ -47,7 +47,7 @@ const UNSERVED = [
   'storageos',
 ];
 
-/** The reason why a volume's source cannot be mounted here, with a hint. */
+/** Returns an error that explains why this node cannot mount the volume source, and what to use instead. */
 export function unservedSource(source: object, name: string): VolumeError {
   const kind = Object.keys(source).find((key) => key in REPLACED || UNSERVED.includes(key));
   if (kind === undefined) return new VolumeError('no volume plugin matched');

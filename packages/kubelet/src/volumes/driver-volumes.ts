@@ -5,9 +5,11 @@ import type { UsageFigures } from './volume-usage.ts';
 
 /** The volumes that CSI drivers provide. The optional part `csi` implements this. */
 export interface DriverVolumes {
-  /** The path of an inline volume, or of the volume of the claim `bound`. Undefined if it is not a CSI volume. */
+  /**
+   * Sets up an inline CSI volume, or the volume of the claim `bound`, and returns its path. Returns undefined if it is not a CSI volume.
+   */
   setUp(pod: PodObject, volume: VolumeSpec, bound?: BoundClaim): Promise<string | undefined>;
-  /** Undefined if no driver reports the volume's usage. */
+  /** Returns the volume's usage, or undefined if no driver reports it. */
   usage(podUid: string, volume: string): Promise<UsageFigures | undefined>;
   podUids(): Promise<readonly string[]>;
   tearDown(podUid: string): Promise<void>;

@@ -2,7 +2,7 @@ import { mkdir, open, realpath, stat } from 'node:fs/promises';
 import { dirname, isAbsolute, join, relative, resolve } from 'node:path';
 import { VolumeError } from './volume-error.ts';
 
-/** The usual sockets and folders of engines. Access to one of them allows control over the whole node. */
+/** The usual sockets and folders of container engines. Access to any of them gives control over the whole node. */
 const ENGINE_PATHS = [
   '/run/docker.sock',
   '/var/run/docker.sock',
@@ -20,9 +20,9 @@ const ENGINE_PATHS = [
  *   HOSTPATH-1  only the real path is mounted, and never one inside a protected path; protected paths below it are hidden
  */
 export interface HostPathGuard {
-  /** The real path to mount. Throws if it is protected. */
+  /** Returns the real path to mount. Throws if the path is protected. */
   resolve(path: string): Promise<string>;
-  /** Protected paths below a mounted one. An empty mount hides each of them. */
+  /** Returns the protected paths below `path`. Each is hidden with an empty mount. */
   hiddenBelow(path: string): Promise<readonly string[]>;
 }
 
@@ -42,7 +42,7 @@ export function hostPathGuard(ownPaths: readonly string[]): HostPathGuard {
     async hiddenBelow(path) {
       const reals = await Promise.all(guarded.map((name) => realpath(name).catch(() => undefined)));
       const below = reals.flatMap((real) => (real !== undefined && contains(path, real) ? [real] : []));
-      // Paths inside another hidden one need no separate mount.
+      // Skip paths that are inside another hidden path, because they need no separate mount.
       return [...new Set(below)].filter(
         (one) => !below.some((other) => other !== one && contains(other, one)),
       );
@@ -56,7 +56,7 @@ export function contains(outer: string, inner: string): boolean {
   return path === '' || !(path === '..' || path.startsWith('../') || isAbsolute(path));
 }
 
-/** Resolves all symlinks, as far as the path exists. */
+/** Resolves symlinks in the part of the path that exists, and appends the rest unchanged. */
 async function realPathOfExisting(path: string): Promise<string> {
   const full = resolve(path);
   try {

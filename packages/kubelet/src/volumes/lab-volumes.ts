@@ -15,7 +15,7 @@ const SHARED_DRIVER = 'shared.storage.kubelab.dev';
 /** The annotation by which the controller manager requests the removal of folders: `node/pvc-…` and `shared/pvc-…`, separated by commas. */
 export const REMOVE_FOLDERS = 'storage.kubelab.dev/remove';
 
-/** Holds the content of a volume that pods see as a device. */
+/** The backing file of a raw block volume. */
 const DEVICE_FILE = 'disk.img';
 const LOST_DEVICE = /\/pvc-[0-9a-f-]+\/disk\.img \(deleted\)$/;
 const HANDLE = /^pvc-[0-9a-f-]+$/;
@@ -56,7 +56,7 @@ export class LabVolumes {
     this.#options = options;
   }
 
-  /** Returns undefined for other drivers. */
+  /** Creates a lab volume if necessary and returns its path. Returns undefined if the volume belongs to another driver. */
   async setUp(
     { driver, volumeHandle }: { readonly driver: string; readonly volumeHandle: string },
     { groupId, deviceBytes }: { groupId?: number | undefined; deviceBytes?: number | undefined } = {},

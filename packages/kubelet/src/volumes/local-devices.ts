@@ -9,14 +9,14 @@ import { VolumeError } from './volume-error.ts';
 const DEFAULT_TYPE = 'ext4';
 
 export interface LocalDevice {
-  /** A block device, or a file with the content of one. */
+  /** The path of a block device or a disk image file. */
   readonly path: string;
   readonly fsType?: string | undefined;
   readonly isReadOnly: boolean;
   readonly mountOptions: readonly string[];
 }
 
-/** Mounts the devices behind `local` volumes. An empty device gets a file system first. */
+/** Mounts the devices that back `local` volumes. An empty device is formatted first. */
 export class LocalDevices {
   readonly #mounts: PodMounts;
   /** Without this lock, two pods that start together would both find the device empty. */
@@ -62,13 +62,13 @@ async function mountDevice(folder: string, source: LocalDevice): Promise<void> {
   }
 }
 
-/** Options that disable prompts and the blocks reserved for root. */
+/** mkfs options that disable prompts and the blocks reserved for root. */
 const QUIET: Readonly<Record<string, readonly string[]>> = {
   ext3: ['-F', '-m0'],
   ext4: ['-F', '-m0'],
 };
 
-/** The type of the file system or partition table on a device; empty if there is nothing on it. */
+/** Returns the type of the file system or partition table on a device, or an empty string if the device is blank. */
 async function contentOf(device: string): Promise<string> {
   // Exit code 2 means that nothing was found, in which case there is no output.
   const script = 'blkid -p -s TYPE -s PTTYPE -o export "$1" || [ $? = 2 ]';

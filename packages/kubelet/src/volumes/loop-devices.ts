@@ -32,7 +32,7 @@ export async function loopDevice(file: string): Promise<string> {
   }
 }
 
-/** The file's existing loop device. */
+/** Returns the loop device that the file is attached to, if any. */
 export async function loopOf(file: string): Promise<string | undefined> {
   const listed = await runCommand('losetup', ['--noheadings', '--output', 'NAME', '--associated', file]);
   return listed.split('\n')[0]?.trim() || undefined;

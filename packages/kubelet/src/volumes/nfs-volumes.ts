@@ -32,7 +32,7 @@ export class NfsVolumes {
   }
 }
 
-/** Mounts with the machine's own `mount.nfs`. */
+/** Mounts an NFS share with the machine's `mount.nfs`. */
 export async function mountShare(
   folder: string,
   share: NfsShare,

@@ -18,7 +18,7 @@ interface VolumeDeps extends KubeletContext {
   readonly parts: readonly OptionalPart[];
 }
 
-/** A volume manager with every source of volumes that this node has. */
+/** Creates a volume manager with all the volume sources that this node supports. */
 export function nodeVolumes(deps: VolumeDeps): VolumeManager {
   const { client, facts, flags, images, log, objects, parts, runtime, tokens } = deps;
   const { hasOwnMounts } = facts;

@@ -10,11 +10,11 @@ interface Entry {
   readonly object: Promise<Stored | undefined>;
 }
 
-/** Pods that start together need the same objects, so values are cached for this long. */
+/** How long objects are cached. Pods that start together often need the same objects. */
 export const FRESH_MS = 1_000;
 const ENTRIES_MAX = 500;
 
-/** Reads ConfigMaps, Secrets and RuntimeClasses by name, because a kubelet may only read those to which its pods refer. */
+/** Reads ConfigMaps, Secrets and RuntimeClasses by name, because a kubelet may only read the objects that its pods reference. */
 export class ObjectStore {
   readonly #client: KubeClient;
   readonly #clock: Clock;
@@ -25,7 +25,7 @@ export class ObjectStore {
     this.#clock = clock;
   }
 
-  /** Returns undefined if it does not exist. */
+  /** Returns the ConfigMap, or undefined if it does not exist. */
   async configMap(namespace: string, name: string): Promise<ConfigMap | undefined> {
     return this.#get(ConfigMap, namespace, name);
   }

@@ -1,4 +1,4 @@
-/** The files of volumes with API data. */
+/** Builds the files of volumes that contain API data, such as ConfigMaps and Secrets. */
 import { fieldValue, type FieldContext, resourceFieldValue } from '../core/field-ref.ts';
 import { containerNamed, type PodObject, type VolumeSpec } from '../core/types.ts';
 import type { ProjectedFile } from './atomic-writer.ts';
@@ -18,7 +18,7 @@ type Files = Map<string, ProjectedFile>;
 type Items = readonly { readonly key: string; readonly path: string; readonly mode?: number | undefined }[];
 type Projection = NonNullable<NonNullable<VolumeSpec['projected']>['sources']>[number];
 
-/** The files of a configMap, secret, downwardAPI or projected volume; undefined for other volumes. */
+/** Returns the files of a configMap, secret, downwardAPI or projected volume, or undefined for other volume types. */
 export async function volumePayload(
   pod: PodObject,
   volume: VolumeSpec,
@@ -78,7 +78,10 @@ function decoded(data: Readonly<Record<string, string>> | undefined, encoding: B
   return new Map(Object.entries(data ?? {}).map(([key, text]) => [key, Buffer.from(text, encoding)]));
 }
 
-/** If the pod's user or group is known, nobody else may read a credential. The atomic writer adds group read access. */
+/**
+ * Builds a credential file. If the pod's user or group is known, the mode is 0600 so that nobody else can read it. The atomic writer adds
+ * group read access.
+ */
 function credentialFile(pod: PodObject, text: string, defaultMode: number): ProjectedFile {
   const { userId, groupId } = ownersOf(pod);
   return {

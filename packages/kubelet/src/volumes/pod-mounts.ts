@@ -44,7 +44,7 @@ export class PodMounts {
 
 export async function isMounted(folder: string, type = ''): Promise<boolean> {
   const mounts = await readFile('/proc/self/mounts', 'utf8').catch(() => '');
-  // The kernel writes a space in a path as \040.
+  // The kernel's mount table escapes a space in a path as \040.
   return mounts.includes(` ${folder.replaceAll(' ', '\\040')} ${type}`);
 }
 

@@ -22,7 +22,7 @@ interface TokenReply {
 const REFRESH_AFTER_SHARE = 0.8;
 const TOKEN_AGE_MS_MAX = 24 * 3600 * 1000;
 
-/** Tokens of service accounts that are bound to their pods. */
+/** Requests and caches service account tokens that are bound to pods. */
 export class TokenManager {
   readonly #client: KubeClient;
   readonly #clock: Clock;
@@ -37,7 +37,7 @@ export class TokenManager {
     return (await this.status(pod, parameters)).token;
   }
 
-  /** A token with the time at which it expires. */
+  /** Returns a token and its expiration time. A cached token is reused until it is due for renewal. */
   async status(
     pod: PodObject,
     { audience, expirationSeconds }: TokenParameters,

@@ -46,13 +46,16 @@ export interface VolumeManagerOptions extends Omit<ClaimedVolumesOptions, 'nfs' 
   readonly hasOwnMounts?: boolean;
   /** If true, volume data from the API, such as ConfigMaps, is checked but not written to disk, and containers get no mounts. */
   readonly skipsFiles?: boolean;
-  /** The files of an image volume as an archive. */
+  /** Opens the contents of an image volume as an archive stream. */
   openImage(pod: PodObject, volume: VolumeSpec): Promise<Readable>;
   /** Pulls the image of a volume and returns the runtime's name for it, if the runtime mounts images itself. */
   imageToMount?(pod: PodObject, volume: VolumeSpec): Promise<string | undefined>;
 }
 
-/** The path of each volume of a pod on the node. For an image that the runtime mounts, it is `IMAGE_MARK` and its name. */
+/**
+ * Maps each of a pod's volumes to its path on the node. For an image that the runtime mounts, the value is `IMAGE_MARK` followed by the
+ * image name.
+ */
 export type VolumePaths = ReadonlyMap<string, string>;
 
 const IMAGE_MARK = 'image:';
@@ -104,7 +107,7 @@ export class VolumeManager {
       return this.#options.nfs.setUp(pod.metadata.uid, volume.name, volume.nfs, []);
     if (volume.csi !== undefined)
       return (await this.#options.csi?.()?.setUp(pod, volume)) ?? missingDriver(volume.csi.driver);
-    // A node that writes no volume files does not fetch the token volume either, which would cost two API requests for every pod.
+    // If the node writes no volume files, skip the token volume, which would cost two API requests per pod.
     const hasToken = volume.projected?.sources?.some((source) => source.serviceAccountToken !== undefined);
     if (this.skipsFiles && hasToken === true) return this.#folderOf(pod, volume);
     const payload = await volumePayload(pod, volume, sources);
@@ -131,7 +134,8 @@ export class VolumeManager {
       await mountMemory(folder, memorySize(pod, volume.emptyDir.sizeLimit));
     }
     if (groupId !== undefined) await chown(folder, 0, groupId);
-    // Any user in the pod may write. If the volume has a group, new files inherit that group. A tmpfs keeps its sticky bit.
+    // Make the folder writable by any user in the pod. With an fsGroup, set the setgid bit so that new files inherit the group. A tmpfs
+    // keeps its sticky bit.
     const sticky = volume.emptyDir.medium === 'Memory' ? 0o1000 : 0;
     await chmod(folder, sticky | (groupId === undefined ? 0o777 : 0o2777));
     return folder;
@@ -143,7 +147,7 @@ export class VolumeManager {
     if (labVolumes !== undefined) await cleanFolders(client, labVolumes, node);
   }
 
-  /** Secrets and tokens of all pods are below one folder. */
+  /** Creates the single folder that holds the secrets and tokens of all pods. */
   readonly #prepareSecrets = onceWithRetry(async () => {
     if (this.#options.hasOwnMounts === true) await mountMemory(this.#secretFolder());
     else await mkdir(this.#secretFolder(), { recursive: true, mode: 0o700 });
@@ -164,7 +168,7 @@ export class VolumeManager {
     return join(this.#options.rootDir, 'pods', uid);
   }
 
-  /** The mounts of a container's volumes. */
+  /** Returns the mounts for a container's volumes. */
   async mounts(
     pod: PodObject,
     container: ContainerSpec,
@@ -207,7 +211,7 @@ export class VolumeManager {
     return mounts;
   }
 
-  /** A container's raw block volumes. */
+  /** Returns the device mappings for a container's raw block volumes. */
   devices(pod: PodObject, container: ContainerSpec, paths: VolumePaths): DeviceMapping[] {
     return (container.volumeDevices ?? []).map(({ name, devicePath }) => {
       const hostPath = paths.get(name);
@@ -238,7 +242,7 @@ export class VolumeManager {
     return empty;
   }
 
-  /** An empty file to which the container may write a message. */
+  /** Creates an empty file for the container's termination message, and returns its mount. */
   terminationLog(pod: PodObject, container: ContainerSpec, attempt: number): Mount {
     const hostPath = this.#terminationLogPath(pod.metadata.uid, container.name, attempt);
     if (!this.skipsFiles) {
@@ -254,7 +258,7 @@ export class VolumeManager {
     };
   }
 
-  /** Reads at most 4 KiB, as in upstream. */
+  /** Reads a container's termination message, truncated to 4 KiB as in upstream. */
   async terminationMessage(uid: string, container: string, attempt: number): Promise<string> {
     const text = await readFile(this.#terminationLogPath(uid, container, attempt)).catch(() => undefined);
     return text?.subarray(0, 4096).toString('utf8') ?? '';
@@ -264,7 +268,7 @@ export class VolumeManager {
     return join(this.podFolder(uid), 'containers', container, String(attempt), 'termination-log');
   }
 
-  /** The usage of a pod's volumes, except those that only contain data from the API. */
+  /** Returns the usage of a pod's volumes, except for volumes that only contain API data. */
   async usage(pod: PodObject): Promise<VolumeUsage[]> {
     const { uid } = pod.metadata;
     const used = await this.emptyDirUsage(pod);
@@ -288,7 +292,7 @@ export class VolumeManager {
     return found.flat();
   }
 
-  /** The size of each emptyDir on the disk by volume name. */
+  /** Returns the size of each disk-backed emptyDir, keyed by volume name. */
   async emptyDirUsage(pod: PodObject): Promise<Map<string, number>> {
     const volumes = (pod.spec.volumes ?? []).filter(
       ({ emptyDir }) => emptyDir !== undefined && emptyDir.medium !== 'Memory',
@@ -300,7 +304,7 @@ export class VolumeManager {
     );
   }
 
-  /** Uids of all pods with a folder here. */
+  /** Returns the UIDs of all pods that have a folder on this node. */
   async podUids(): Promise<string[]> {
     const names = (folder: string) => readdir(folder).catch(() => []);
     const found = [
@@ -358,7 +362,7 @@ function isAlwaysReadOnly(pod: PodObject, name: string): boolean {
   return emptyDir === undefined && hostPath === undefined && ephemeral === undefined;
 }
 
-/** A memory-backed volume counts towards the pod's memory limit, so it may not be larger than that limit. */
+/** Returns the size of a memory-backed volume: the smaller of `sizeLimit` and the pod's memory limit, which the volume counts towards. */
 function memorySize(pod: PodObject, sizeLimit: string | number | undefined): number | undefined {
   const limits = [bytesOf(sizeLimit ?? 0), podLimits(pod)['memory'] ?? 0].filter((bytes) => bytes > 0);
   return limits.length === 0 ? undefined : Math.min(...limits);

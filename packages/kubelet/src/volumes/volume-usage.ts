@@ -17,7 +17,7 @@ export interface VolumeUsage {
 
 export type UsageFigures = Omit<VolumeUsage, 'name' | 'claim'>;
 
-/** The usage of the file system that contains a folder. Undefined for a block device. */
+/** Returns the usage of the file system that contains a folder, or undefined for a block device. */
 export async function diskFigures(path: string): Promise<UsageFigures | undefined> {
   try {
     if (!(await stat(path)).isDirectory()) return undefined;

@@ -251,25 +251,29 @@ describe('a pod’s volumes', () => {
 
   const asRoot = { skip: process.getuid?.() !== 0 && 'only root can change the owner of files' };
 
-  test('only the pod’s user and group can read its token, if they are known', asRoot, async () => {
-    const other = { initContainers: [{ name: 'other', securityContext: { runAsUser: 5 } }] };
-    const cases: [Partial<Pod['spec']>, number[]][] = [
-      [{}, [0o644, 0, 0]],
-      [{ securityContext: { runAsUser: 1000 } }, [0o600, 1000, 0]],
-      [{ securityContext: { fsGroup: 2000 } }, [0o640, 0, 2000]],
-      [{ securityContext: { runAsUser: 1000, fsGroup: 2000 } }, [0o640, 1000, 2000]],
-      [{ securityContext: { runAsUser: 1000 }, ...other }, [0o644, 0, 0]],
-    ];
-    for (const [index, [spec, expected]] of cases.entries()) {
-      const volume = {
-        name: `v${index}`,
-        projected: { sources: [{ serviceAccountToken: { path: 'token' } }] },
-      };
-      const paths = await volumes.setUp(pod({ ...spec, volumes: [volume] }));
-      const { mode, uid, gid } = await stat(join(paths.get(volume.name) ?? '', 'token'));
-      assert.deepEqual([mode & 0o777, uid, gid], expected);
-    }
-  });
+  test(
+    "the token file is readable only by the pod's user and fsGroup, if they are known",
+    asRoot,
+    async () => {
+      const other = { initContainers: [{ name: 'other', securityContext: { runAsUser: 5 } }] };
+      const cases: [Partial<Pod['spec']>, number[]][] = [
+        [{}, [0o644, 0, 0]],
+        [{ securityContext: { runAsUser: 1000 } }, [0o600, 1000, 0]],
+        [{ securityContext: { fsGroup: 2000 } }, [0o640, 0, 2000]],
+        [{ securityContext: { runAsUser: 1000, fsGroup: 2000 } }, [0o640, 1000, 2000]],
+        [{ securityContext: { runAsUser: 1000 }, ...other }, [0o644, 0, 0]],
+      ];
+      for (const [index, [spec, expected]] of cases.entries()) {
+        const volume = {
+          name: `v${index}`,
+          projected: { sources: [{ serviceAccountToken: { path: 'token' } }] },
+        };
+        const paths = await volumes.setUp(pod({ ...spec, volumes: [volume] }));
+        const { mode, uid, gid } = await stat(join(paths.get(volume.name) ?? '', 'token'));
+        assert.deepEqual([mode & 0o777, uid, gid], expected);
+      }
+    },
+  );
 
   test('new folders of a sub-path get the mode and the group of the volume', asRoot, async () => {
     const wanted = pod({
@@ -316,7 +320,7 @@ describe('a pod’s volumes', () => {
       spec: { accessModes: ['ReadWriteOnce'], resources: {}, volumeName: 'pv' },
       status: { phase: 'Bound' },
     });
-    // Only root can give a file to a group of which it is not a member.
+    // Only root can chown a file to a group that it does not belong to.
     const fsGroup = process.getuid?.() === 0 ? 4321 : (process.getgid?.() ?? 0);
     const wanted = pod({
       securityContext: { fsGroup },
@@ -367,7 +371,7 @@ describe('a pod’s volumes', () => {
     assert.equal(mount?.readOnly, true);
   });
 
-  test('tearing down removes the pod’s folder and nothing of a hostPath', async () => {
+  test("teardown removes the pod's folder but not the contents of hostPath volumes", async () => {
     const host = join(folder, 'host-data');
     await mkdir(host);
     await writeFile(join(host, 'keep'), '');

@@ -36,7 +36,9 @@ const OPTIONAL_CAPABILITIES = POD_CAPABILITIES.map((name) => `\${KUBELAB_CAP_${n
 
 type Service = Readonly<Record<string, unknown>>;
 
-/** The content of `docker-compose.yml` as data. Each process is a service and has the same command as with the docker driver. */
+/**
+ * Returns the contents of `docker-compose.yml` as an object. Each process is a service with the same command as under the docker driver.
+ */
 export function composeFile(): Readonly<Record<string, unknown>> {
   const plan = composePlan();
   const members = Object.fromEntries(plan.members.map((member) => [member.name, serviceOf(plan, member)]));
@@ -49,7 +51,7 @@ export function composeFile(): Readonly<Record<string, unknown>> {
   };
 }
 
-/** The overlay file that Compose merges into `docker-compose.yml` for a lab with IPv6. */
+/** Returns the overlay file that Compose merges into `docker-compose.yml` for a lab with IPv6. */
 export function composeOverlay(family: 'dual' | 'ipv6'): Readonly<Record<string, unknown>> {
   const plan = composePlan(undefined, family);
   const base = composePlan();
@@ -95,8 +97,9 @@ function initService() {
 }
 
 /**
- * `docker compose run --rm kubectl get nodes`. The profile keeps `up` from starting it. It depends on no service, because Compose would
- * then start members that were killed on purpose. The project's folder is its working folder, so that `-f` finds files there.
+ * Returns the service for `docker compose run --rm kubectl get nodes`. Its profile prevents `up` from starting it. It has no dependencies,
+ * because Compose would restart members that were killed on purpose. Its working directory is the project folder, so that `-f` finds files
+ * there.
  */
 function kubectlService(plan: LabPlan): Service {
   const servers = membersOf(plan, 'lb').map((balancer) => `--server=https://${inside(balancer, 'rest')}`);
@@ -140,7 +143,7 @@ function serviceOf(plan: LabPlan, member: MemberPlan): Service {
   const command = commandOf(plan, member);
   const common = {
     image: IMAGE,
-    // The service `init` builds the image; no registry has it.
+    // Never pull the image: the `init` service builds it, and it is not in any registry.
     pull_policy: 'never',
     hostname: member.name,
     restart: 'unless-stopped',
@@ -188,7 +191,10 @@ function serviceOf(plan: LabPlan, member: MemberPlan): Service {
   }
 }
 
-/** All services need the certificates. API servers start after etcd, and therefore stop before it. */
+/**
+ * Returns a service's `depends_on`. All services wait for `init`, which creates the certificates. API servers start after etcd, and
+ * therefore stop before it.
+ */
 function dependencies(plan: LabPlan, member: MemberPlan): Service {
   const stores = member.kind === 'apiserver' ? membersOf(plan, 'etcd') : [];
   return {

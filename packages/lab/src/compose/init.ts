@@ -41,7 +41,8 @@ export const composeInit: ComponentOptions<typeof initFlags> = {
   async start({ flags, env, log, clock, fatal }) {
     const refusal = await refusalOfEngine(env);
     if (refusal !== undefined) {
-      // A JSON log line alone is easy to miss in the output of Compose, which starts no other service after this failure.
+      // Also print the error as plain text, because a JSON log line is easy to miss in Compose's output, and no other service starts after
+      // this failure.
       process.stderr.write(`Error: ${refusal}. See docs/machines.md for alternatives.\n`);
       return fatal('the engine cannot run nodes');
     }
@@ -61,7 +62,7 @@ export const composeInit: ComponentOptions<typeof initFlags> = {
     }
     await mkdir(join(flags.folder, 'images'), { recursive: true });
     if (flags['owner-of'] !== undefined) {
-      // The user who started the lab has to be able to read the kubeconfig and to remove the whole folder.
+      // Change the folder's owner, so that the user who started the lab can read the kubeconfig and delete the folder.
       const err = await giveToOwnerOf(flags['owner-of'], flags.folder);
       if (err !== undefined) log.warn("could not change the owner of the lab's files", { err });
     }

@@ -18,7 +18,7 @@ interface Made {
   readonly day?: number;
 }
 
-/** The containers of a project whose ports on the host are all 1000 above the usual ones. */
+/** Returns the containers of a Compose project whose host ports are all 1000 above the defaults. */
 function project(name: string, { family, isRunning = true, day = 10 }: Made = {}): ServiceContainer[] {
   const plan = composePlan(undefined, family);
   return plan.members.map((member) => ({
@@ -41,7 +41,7 @@ function project(name: string, { family, isRunning = true, day = 10 }: Made = {}
   }));
 }
 
-test("the plan has the names and ports of the project's containers", () => {
+test('the plan contains the container names and published ports of the Compose project', () => {
   const plan = planOfContainers(project('shop'));
   assert.ok(plan);
   assert.equal(plan.compose?.containers['node-2'], 'shop-node-2-1');
@@ -50,7 +50,7 @@ test("the plan has the names and ports of the project's containers", () => {
   assert.deepEqual(findMember(plan, 'dashboard-1')?.published, { http: 7480 });
 });
 
-test('the plan has the addresses of the overlay that was used', () => {
+test('the plan uses the IP family of the Compose project', () => {
   for (const family of ['ipv4', 'dual', 'ipv6'] as const)
     assert.equal(planOfContainers(project('shop', { family }))?.ipFamily ?? 'ipv4', family);
 });

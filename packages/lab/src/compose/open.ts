@@ -24,7 +24,10 @@ export interface ServiceContainer {
   };
 }
 
-/** The lab of the `docker-compose.yml` in the current folder or above it, if the engine has its containers. */
+/**
+ * Opens the lab of the `docker-compose.yml` in the current folder or a parent folder. Returns undefined if there is no such lab or its
+ * containers do not exist.
+ */
 export async function composeLab(): Promise<OpenLab | undefined> {
   const folder = findFolder(process.cwd());
   if (folder === undefined) return undefined;
@@ -38,7 +41,7 @@ function findFolder(from: string): LabFolder | undefined {
   return dirname(from) === from ? undefined : findFolder(dirname(from));
 }
 
-/** The containers of all Compose projects that were started from this folder, including through symbolic links. */
+/** Lists the containers of all Compose projects that were started from this folder, including through symlinks. */
 async function containersFrom(project: string): Promise<ServiceContainer[]> {
   const format = `{{.ID}} {{.Label "${COMPOSE_LABELS.folder}"}}`;
   const filter = `label=${COMPOSE_LABELS.oneOff}=False`;

@@ -29,7 +29,7 @@ export const COMPOSE_PORTS: readonly { readonly port: number; readonly variable?
   ...[0, 1, 2].map((index) => ({ port: FIRST_STORE_PORT + index })),
 ];
 
-/** The plan of the lab that `docker-compose.yml` describes: the default lab, whose members find one another by name. */
+/** Returns the plan of the lab that `docker-compose.yml` describes: the default lab, with members that address each other by host name. */
 export function composePlan(apiPort = API_PORT, ipFamily: LabIpFamily = 'ipv4'): LabPlan {
   const ports = [FIRST_STORE_PORT, FIRST_STORE_PORT + 1, FIRST_STORE_PORT + 2].values();
   const allocate = {

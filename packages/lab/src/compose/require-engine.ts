@@ -18,7 +18,7 @@ export function refusalInside({ hasContainerEnv, uidMap }: Inside): string | und
   return `Compose is not supported on an engine that is rootless or remaps users: use "./kubelab up" if it is rootless, or ${USE_ROOTFUL}`;
 }
 
-/** Checks the container that this process runs in, unless the user has turned the check off. */
+/** Returns why the engine of the current container cannot run nodes, or undefined if it can or the user has disabled the check. */
 export async function refusalOfEngine(env: NodeJS.ProcessEnv): Promise<string | undefined> {
   if (env[ANY_ENGINE] === '1') return undefined;
   return refusalInside({

@@ -10,12 +10,12 @@ import type { LabPlan, MemberPlan } from './plan.ts';
 import { isPart } from './upstream.ts';
 
 export const KUBEADM_PKI = '/etc/kubernetes/pki';
-/** The only flag that names a file which the component writes to. */
+/** The only flag whose value is a file that the component writes to. */
 export const AUDIT_LOG = 'audit-log-path';
 /** A placeholder in a flag's value for the address that the member listens on. */
 export const MEMBER_ADDRESS = '$(MEMBER_ADDRESS)';
 
-/** A file that a flag names. */
+/** A file that a flag references. */
 export interface ComponentFile {
   readonly flag: string;
   /** The path in the flag. */
@@ -33,7 +33,7 @@ export function componentMounts(plan: Pick<LabPlan, 'componentMounts'>, kind: st
   return (isPart(kind) ? plan.componentMounts?.[kind] : undefined) ?? [];
 }
 
-/** The mounted files that these flags name. */
+/** Returns the mounted files that the flags in `args` reference. */
 export function componentFiles(
   args: Readonly<Record<string, string>>,
   mounts: readonly NodeMount[],
@@ -46,7 +46,7 @@ export function componentFiles(
   );
 }
 
-/** The member's own copy of a file in kubeadm's certificate folder. Undefined for other paths. */
+/** Maps a path in kubeadm's certificate folder to the member's copy of that file. Returns undefined for other paths. */
 export function ownPkiFile(path: string, config: string): string | undefined {
   if (!path.startsWith(`${KUBEADM_PKI}/`)) return undefined;
   return `${config}/pki/${path.slice(KUBEADM_PKI.length + 1).replaceAll('/', '-')}`;

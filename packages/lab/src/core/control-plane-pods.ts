@@ -1,6 +1,6 @@
 /**
- * The control plane as static pods of control-plane nodes, as kubeadm sets it up: the manifests, and the node of each member. Each member
- * keeps the address that the plan gives it, and its node has that address in addition to its own. Pure.
+ * Runs the control plane as static pods on control-plane nodes, as kubeadm does: builds the manifests and assigns each member to a node.
+ * Each member keeps its address from the plan, which is added to its node as an extra address. Pure.
  */
 import { quantityValue } from '@kubelab/api/quantity';
 import { KUBERNETES_VERSION } from '@kubelab/component-base';
@@ -15,22 +15,22 @@ export const MEMBER_IMAGE = 'kubelab/member:1';
 
 const COMPONENTS: Readonly<Partial<Record<MemberKind, string>>> = PROGRAM_NAMES;
 
-/** The members that run as pods of this node. */
+/** Returns the members that run as static pods on `node`. */
 export function hostedBy(plan: Pick<LabPlan, 'members'>, node: string): MemberPlan[] {
   return plan.members.filter(({ host }) => host === node);
 }
 
-/** The nodes that run the control plane. Empty unless it runs as static pods. */
+/** Returns the names of the control-plane nodes. The set is empty unless the control plane runs as static pods. */
 export function controlPlaneNodes(plan: Pick<LabPlan, 'members'>): Set<string> {
   return new Set(plan.members.flatMap(({ host }) => (host === undefined ? [] : [host])));
 }
 
-/** The role label and the taint of control-plane nodes, which keeps ordinary pods away. */
+/** Returns the control-plane role label, and the taint that keeps ordinary pods off control-plane nodes. */
 export function controlPlaneSettings(): NodeSettings {
   return { labels: { [CONTROL_PLANE_ROLE]: '' }, taints: [`${CONTROL_PLANE_ROLE}:NoSchedule`] };
 }
 
-/** The node that a member runs on. Members are spread over the nodes in turn. Undefined for members that remain processes. */
+/** Assigns a member to a node, round-robin. Returns undefined for members that do not run as static pods. */
 export function hostOf(kind: MemberKind, index: number, nodes: readonly string[]): string | undefined {
   if (nodes.length === 0 || COMPONENTS[kind] === undefined) return undefined;
   return nodes[(index - 1) % nodes.length];
@@ -50,7 +50,7 @@ export function memberImage({ layout }: Pick<LabPlan, 'layout'>, kind: MemberKin
   return layout === 'kubeadm' ? `localhost/${componentOf(kind)}:${tag}` : MEMBER_IMAGE;
 }
 
-/** The name of a member's static pod. The first member of its kind on a node has the same name as with kubeadm. */
+/** Returns the name of a member's static pod. The first member of each kind on a node gets the name that kubeadm uses. */
 export function manifestName(plan: Pick<LabPlan, 'members'>, member: MemberPlan): string {
   const component = componentOf(member.kind);
   const [first] = hostedBy(plan, member.host ?? '').filter(({ kind }) => kind === member.kind);
@@ -62,8 +62,8 @@ export function manifestFile(plan: Pick<LabPlan, 'members' | 'layout'>, member: 
 }
 
 /**
- * The pod CIDR of a control-plane node, whose engine starts before an API server could assign one. It is taken from the end of the
- * cluster's range, because other nodes get theirs from the beginning.
+ * Returns a fixed pod CIDR for a control-plane node, whose engine starts before an API server could assign one. It is taken from the end of
+ * the cluster CIDR, because other nodes' CIDRs are allocated from the beginning.
  */
 export function fixedPodCidr(clusterCidr: string, nodeIndex: number): string {
   const parts = splitList(clusterCidr).flatMap((cidr) => {
@@ -77,7 +77,7 @@ export function fixedPodCidr(clusterCidr: string, nodeIndex: number): string {
   return parts.join(',');
 }
 
-/** A hostPath volume and its mount, which by default is read-only and has the same path. */
+/** A hostPath volume and its mount. By default, the mount is read-only and uses the same path as on the host. */
 export interface HostVolume {
   readonly name: string;
   readonly path: string;
@@ -144,12 +144,12 @@ export function memberManifest(plan: LabPlan, member: MemberPlan, program: Membe
   };
 }
 
-/** The number of control-plane nodes in a lab whose control plane runs as pods. */
+/** Returns the number of control-plane nodes that a lab needs to run its control plane as pods. */
 export function controlPlaneCount(request: { readonly etcd: number; readonly apiservers: number }): number {
   return Math.max(request.etcd, request.apiservers);
 }
 
-/** The number of nodes for ordinary pods, as counted by `--nodes`. */
+/** Returns the number of worker nodes, which is what `--nodes` specifies. */
 export function workerCount(plan: Pick<LabPlan, 'members'>): number {
   return plan.members.filter(({ kind }) => kind === 'node').length - controlPlaneNodes(plan).size;
 }

@@ -10,7 +10,7 @@ const memberOf = (plan: LabPlan, name: string) =>
   describeLab(plan).members.find((member) => member.name === name) ?? assert.fail(name);
 
 suite('the description of a lab', () => {
-  test('says how each member runs', () => {
+  test('reports whether each member runs as a process, a container or a static pod', () => {
     assert.equal(memberOf(testPlan(), 'etcd-1').runsAs, 'process');
     assert.equal(memberOf(testPlan({ driver: 'docker' }), 'etcd-1').runsAs, 'container');
     assert.equal(memberOf(testPlan({ controlPlanePods: true }), 'etcd-1').runsAs, 'static-pod');

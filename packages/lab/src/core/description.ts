@@ -1,6 +1,6 @@
 /**
- * The description of a lab: its members, what each of them runs, and its capabilities. The stored plan has optional fields for the driver
- * and for each mode. They are interpreted here, so that other code can ask for what it needs instead of for a mode. Pure.
+ * Describes a lab: its members, what each of them runs, and its capabilities. This module interprets the stored plan's optional driver and
+ * mode fields, so that other code can check for a capability instead of a mode. Pure.
  */
 import { UsageError } from '@kubelab/component-base';
 import type { Gap } from './gaps.ts';
@@ -82,7 +82,7 @@ const DRIVERS: Readonly<Record<DriverName, DriverCapabilities>> = {
 
 export const DRIVER_NAMES = Object.keys(DRIVERS) as readonly DriverName[];
 
-/** For code that runs before there is a plan, such as the checks of `up` and `doctor`. */
+/** Returns a driver's capabilities. Used by code that runs before a plan exists, such as the checks in `up` and `doctor`. */
 export function describeDriver(driver: DriverName): DriverCapabilities {
   return DRIVERS[driver];
 }
@@ -93,7 +93,7 @@ export function describeDriver(driver: DriverName): DriverCapabilities {
 export interface MemberDescription extends MemberPlan {
   /** How the member runs. Several members may share one process or container; see the field `process`. */
   readonly runsAs: 'process' | 'container' | 'static-pod';
-  /** The path of the upstream program that the member runs. Undefined if it runs kubelab's own. */
+  /** The path of the upstream program that the member runs, or undefined if it runs kubelab's implementation. */
   readonly program: string | undefined;
   /** False if the member shares a container, which the engine can only stop as a whole. */
   readonly canStopAlone: boolean;
@@ -115,11 +115,11 @@ export function describeMember(plan: LabPlan, member: MemberPlan): MemberDescrip
   };
 }
 
-/** Capabilities that a command can demand with `requireCapability`. */
+/** Capabilities that a command can require with `requireCapability`. */
 interface RequiredCapabilities {
   /** The lab has its own API servers and certificate authority. The folder of a node that joined another lab has neither. */
   readonly hasControlPlane: boolean;
-  /** `save` and `reset` work. */
+  /** Whether the lab supports `save` and `reset`. */
   readonly canBeSaved: boolean;
   readonly canBeBackedUp: boolean;
   /** The API servers record which write caused which, for `trace`. */
@@ -132,7 +132,7 @@ interface RequiredCapabilities {
 
 export interface LabDescription extends DriverCapabilities, RequiredCapabilities {
   readonly members: readonly MemberDescription[];
-  /** The kernel features that nodes run without. */
+  /** The kernel features that the nodes lack. */
   readonly gaps: readonly Gap[];
   /** The name of the lab whose cluster the nodes belong to. It differs from the plan's name for a node that joined. */
   readonly cluster: string;
@@ -158,7 +158,7 @@ export interface LabDescription extends DriverCapabilities, RequiredCapabilities
   readonly canRebuildEtcd: boolean;
   /** The API servers have a gRPC port in addition to REST. */
   readonly hasGrpcApi: boolean;
-  /** The API servers create the RBAC roles of the lab's members. Otherwise `up` does, before it starts those members. */
+  /** The API servers create the RBAC roles for the lab's members. Otherwise `up` creates the roles before it starts those members. */
   readonly hasBuiltInRoles: boolean;
   /**
    * Whether pods that are bound to a nonexistent node are kept. The pods that represent the control plane rely on this, but upstream's pod
@@ -171,7 +171,10 @@ export interface LabDescription extends DriverCapabilities, RequiredCapabilities
   readonly remote: Pick<JoinedLab, 'server' | 'images' | 'registryForward'> | undefined;
 }
 
-/** Plans are immutable, and a description is needed for each of up to a thousand members. */
+/**
+ * Caches each plan's description, because it is needed for each of up to a thousand members. Plans are immutable, so entries never go
+ * stale.
+ */
 const descriptions = new WeakMap<LabPlan, LabDescription>();
 
 export function describeLab(plan: LabPlan): LabDescription {
@@ -218,7 +221,7 @@ function resolve(plan: LabPlan): LabDescription {
   };
 }
 
-/** Throws a usage error that says why the lab lacks the capability. `hint` replaces the usual advice. */
+/** Throws a `UsageError` with the reason if the lab lacks the capability. `hint` replaces the default hint. */
 export function requireCapability(
   plan: LabPlan,
   capability: keyof RequiredCapabilities,

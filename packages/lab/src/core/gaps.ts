@@ -1,4 +1,4 @@
-/** Kernel features that nodes can do without, and what a lab loses when they are missing. Pure. */
+/** Optional kernel features, and what a lab loses when they are missing. Pure. */
 
 const EFFECTS = {
   cgroups:
@@ -37,7 +37,7 @@ export function controllerGap(feature: 'cpu' | 'memory'): Gap {
 
 export const BRIDGE_GAP: Gap = { feature: 'br_netfilter', why: 'br_netfilter is not loaded' };
 
-/** The warning that `up` prints once. */
+/** Formats the warning about missing kernel features that `up` prints once. */
 export function gapsNotice(gaps: readonly Gap[]): string {
   const lines = gaps.map((gap) => `  - ${effectOf(gap)} (${gap.why})`);
   return ['this machine restricts the lab; run "kubelab doctor" for advice:', ...lines].join('\n');

@@ -22,7 +22,9 @@ export interface LabNetworks {
   readonly serviceCidr: string;
 }
 
-/** The networks of a new lab. For dual-stack, each is a comma-separated pair. Throws usage errors. */
+/**
+ * Returns the pod and Service CIDRs of a new lab. For dual-stack, each is a comma-separated pair. Throws `UsageError` for invalid subnets.
+ */
 export function labNetworks(family: LabIpFamily, network: LabNetwork | undefined): LabNetworks {
   const pods = subnets('podSubnet', network?.podSubnet, family, DEFAULT_POD_CIDRS);
   const services = subnets('serviceSubnet', network?.serviceSubnet, family, DEFAULT_SERVICE_CIDRS);
@@ -75,14 +77,14 @@ export function memberCidrIpv6({ memberCidr }: Pick<LabPlan, 'memberCidr'>): str
   return `fd00:10:89:${memberCidr.split('.')[2]}::/64`;
 }
 
-/** Whether members have an IPv6 address beside their IPv4 one. */
+/** Reports whether members have an IPv6 address in addition to their IPv4 address. */
 export function hasIpv6(plan: Pick<LabPlan, 'ipFamily' | 'driver'>): boolean {
   return (
     describeDriver(plan.driver).hasMemberNetwork && plan.ipFamily !== undefined && plan.ipFamily !== 'ipv4'
   );
 }
 
-/** All addresses of a member that the plan knows, IPv4 first. Containers get theirs from the engine. */
+/** Returns a member's addresses from the plan, IPv4 first. The list is empty for a container, whose addresses the engine assigns. */
 export function memberAddresses(plan: LabPlan, { address }: MemberPlan): string[] {
   if (address === undefined) return [];
   return hasIpv6(plan) ? [address, memberIpv6(plan, address)] : [address];
@@ -115,7 +117,7 @@ interface InterfaceAddress {
   readonly scopeid?: number;
 }
 
-/** The addresses in the Node object, one for each IP family of the cluster. */
+/** Returns the comma-separated addresses for the Node object, one for each of the cluster's IP families. */
 export function nodeIps(plan: LabPlan, member: MemberPlan): string | undefined {
   const all = memberAddresses(plan, member);
   const told = all.filter((address) => FAMILIES[plan.ipFamily ?? 'ipv4'].includes(ipFamilyOf(address)));

@@ -34,11 +34,11 @@ export interface NodeLink {
   readonly vni: number;
 }
 
-/** The ConfigMap in kube-system that holds a `NodeLink` for each node on another machine, by the node's name. */
+/** The ConfigMap in kube-system that holds a `NodeLink` for each node on another machine, keyed by node name. */
 export const JOIN_LINKS = 'kubelab-links';
 export const VNI_MAX = 2 ** 24 - 1;
 
-/** Invalid entries are skipped, because anyone with a bootstrap token can write to the ConfigMap. */
+/** Parses the links in the ConfigMap. Invalid entries are skipped, because anyone with a bootstrap token can write to it. */
 export function parseLinks(data: Readonly<Record<string, string>> = {}): NodeLink[] {
   return Object.values(data).flatMap((text) => {
     const { address, machine, vni } = attempt(() => JSON.parse(text) as Partial<NodeLink> | null) ?? {};

@@ -1,6 +1,6 @@
 /** The add-ons of a cluster that `kubelab kind` creates. Other labs have no such list, and always run all built-in components. Pure. */
 
-/** kind's workloads in `kube-system`. While a node has a pod of one of them, the node runs kubelab's equivalent component. */
+/** kind's workloads in `kube-system`. While a pod of one of these workloads is on a node, the node runs kubelab's equivalent component. */
 export const KIND_WORKLOADS = ['coredns', 'kube-proxy', 'kindnet'] as const;
 /** The add-ons that other labs have but kind does not. `ingress` includes the Gateway API. */
 export const KIND_EXTRAS = ['ingress', 'load-balancer', 'metrics'] as const;
@@ -10,7 +10,7 @@ export type KindExtra = (typeof KIND_EXTRAS)[number];
 export type KindAddon = KindExtra | KindWorkload;
 
 export interface KindAddons {
-  /** Absent in labs of `kubelab up`, and in kind clusters of earlier versions. */
+  /** Absent in labs created by `kubelab up`, and in kind clusters created by earlier versions. */
   readonly kindAddons?: readonly KindAddon[] | undefined;
 }
 

@@ -53,7 +53,7 @@ function ownFiles(plan: LabPlan, member: MemberPlan): Readonly<Record<string, st
   return isPart(kind) && manifestName(plan, member) === componentOf(kind) ? FILES[kind] : {};
 }
 
-/** The files that a member adds to its node's `/etc/kubernetes`, with the paths of their sources in the lab's folder. */
+/** Returns the files that a member adds to its node's `/etc/kubernetes`, mapped to their source paths in the lab's folder. */
 export function kubeadmFiles(plan: LabPlan, member: MemberPlan): Record<string, string> {
   const own = Object.entries(ownFiles(plan, member)).map(([file, source]): [string, string] => [
     file,
@@ -71,7 +71,7 @@ export function kubeadmFiles(plan: LabPlan, member: MemberPlan): Record<string, 
   };
 }
 
-/** The server in a node's kubeconfigs. As with kubeadm, only a cluster with several API servers uses a load balancer. */
+/** Returns the server URL for a node's kubeconfigs. As with kubeadm, only a cluster with several API servers uses a load balancer. */
 export function kubeadmServer(plan: LabPlan): string {
   const [first, ...others] = membersOf(plan, 'apiserver');
   return `https://${inside(first === undefined || others.length > 0 ? balancerOf(plan) : first, 'rest')}`;
@@ -82,7 +82,7 @@ export interface KubeadmCommand {
   readonly command: readonly string[];
   /** The kubelab component that the program name stands for. */
   readonly component: string;
-  /** The environment variables with that component's other flags. */
+  /** Environment variables that pass the component's remaining flags. */
   readonly variables: Readonly<Record<string, string>>;
 }
 
@@ -105,7 +105,7 @@ export function kubeadmCommand(plan: LabPlan, member: MemberPlan, { config }: Me
     flags.filter((word) => !own.includes(word)),
     extraArgsOf(plan, member, paths),
   );
-  // Like upstream's API server, this one has to exit if it cannot reach etcd at startup.
+  // Make the API server exit if it cannot reach etcd at startup, as upstream's does.
   if (kind === 'apiserver') own.push('--etcd-startup-timeout=20s');
   const variables = own.map((word): [string, string] => [
     `kubelab-${component}-${flagName(word)}`.replaceAll('-', '_').toUpperCase(),
@@ -118,7 +118,7 @@ export function kubeadmCommand(plan: LabPlan, member: MemberPlan, { config }: Me
   };
 }
 
-/** The flags that kubeadm sets but other labs leave at their defaults, and the flags that need different values in a static pod. */
+/** Returns the flags that kubeadm sets but other labs leave at their defaults, and the flags that need different values in a static pod. */
 function addedFlags(plan: LabPlan, member: MemberPlan, kubeconfig: string | undefined) {
   // The engine assigns a container's address, so only the kubelet knows it.
   const address = member.address ?? '$(HOST_IP)';
@@ -159,7 +159,7 @@ function addedFlags(plan: LabPlan, member: MemberPlan, kubeconfig: string | unde
   };
 }
 
-/** The hostPath volumes that kubeadm gives this component. `data` is etcd's folder on the node. */
+/** Returns the hostPath volumes that kubeadm mounts for this component. `data` is etcd's data folder on the node. */
 export function kubeadmVolumes({ kind }: MemberPlan, data: string): HostVolume[] {
   const folder = (name: string, path: string) => ({ name, path, type: 'DirectoryOrCreate' });
   const certs = folder('k8s-certs', KUBEADM_PKI);

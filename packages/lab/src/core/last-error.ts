@@ -5,7 +5,7 @@ interface LogLine {
   readonly err?: { readonly message?: string } | string;
 }
 
-/** The last error in a member's log, in one line. Log lines are JSON objects, except those that Node itself prints. */
+/** Returns the last error in a member's log as a single line. Log lines are JSON objects, except for lines that Node.js itself prints. */
 export function lastError(lines: readonly string[]): string {
   const said = lines.filter((line) => line.trim() !== '');
   for (const line of said.toReversed()) {
@@ -33,7 +33,7 @@ function parseLine(line: string): LogLine | undefined {
   try {
     return JSON.parse(line) as LogLine;
   } catch {
-    // Node or a shell printed the line, not a logger.
+    // The line is not JSON, so it came from Node.js or a shell rather than a logger.
     return undefined;
   }
 }

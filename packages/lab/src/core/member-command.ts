@@ -27,10 +27,13 @@ export interface MemberPaths {
 }
 
 const HISTORY_MS = 30 * 60_000;
-/** A Service claims and releases one key per node port in a single transaction. etcd's default of 128 would limit its ports. */
+/**
+ * The value of etcd's `--max-txn-ops`. A Service claims and releases one key per node port in a single transaction, so the default of 128
+ * would limit its number of ports.
+ */
 const TXN_OPS_MAX = 4096;
 
-/** The controllers of `addons-1`: DNS, storage, load balancers, the Gateway API, and serving certificates of nodes that join. */
+/** The controllers that `addons-1` runs: DNS, storage, load balancers, the Gateway API, and serving certificates for joining nodes. */
 const ADDONS = [
   'cluster-dns-controller',
   'storage-class-installer',
@@ -76,7 +79,7 @@ function ownCommand(plan: LabPlan, member: MemberPlan, paths: MemberPaths): stri
   }
 }
 
-/** The URLs of the API servers, separated by commas. */
+/** Returns the API servers' URLs, separated by commas. */
 export function masters(plan: LabPlan): string {
   const { remote, hasGrpcApi } = describeLab(plan);
   if (remote !== undefined) return remote.server;
@@ -159,7 +162,7 @@ function apiserverFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): 
   });
 }
 
-/** Members that were planned by an earlier version have no metrics port. */
+/** Returns the flags for a member's metrics endpoint, or none if an earlier version planned the member without a metrics port. */
 function metricsPort(plan: LabPlan, member: MemberPlan): Readonly<Record<string, string | undefined>> {
   const port = member.ports.metrics;
   if (port === undefined) return {};
@@ -204,7 +207,7 @@ function apiAddresses({ listen, members }: LabPlan, port: number | undefined): r
   return listen.address === '0.0.0.0' && isTaken ? listen.names : [listen.address];
 }
 
-/** Forwards the ports for Ingresses to all nodes. Labs of earlier versions have no such ports. */
+/** Returns the forwards from the Ingress ports to all nodes. Labs created by earlier versions have no such ports. */
 function ingressForwards(plan: LabPlan, balancer: MemberPlan): string[] {
   const nodes = membersOf(plan, 'node');
   return (['web', 'webTls'] as const).flatMap((port) => {
@@ -217,7 +220,7 @@ function ingressForwards(plan: LabPlan, balancer: MemberPlan): string[] {
   });
 }
 
-/** A forward such as `127.0.0.1:8080=10.89.1.101:80` for each published port of a node. */
+/** Returns a forward such as `127.0.0.1:8080=10.89.1.101:80` for each TCP port that a node publishes. */
 function nodePortForwards(plan: LabPlan): string[] {
   return membersOf(plan, 'node').flatMap(({ address, node }) =>
     (node?.ports ?? [])
@@ -226,9 +229,10 @@ function nodePortForwards(plan: LabPlan): string[] {
   );
 }
 
-/** The flags of a member that takes part in leader election, followed by the flags in `own`. */
+/** Returns the flags for a member that takes part in leader election, followed by the flags in `own`. */
 function leaderFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths, own: FlagValues): string[] {
-  // A single replica has no standby to take over, so with short timeouts it would needlessly lose its Lease on a busy machine.
+  // Use upstream's longer timeouts for a single replica. It has no standby to take over, and short timeouts would needlessly cost it its
+  // Lease on a busy machine.
   const isAlone = membersOf(plan, member.kind).length === 1;
   const { leaderElection } = isAlone ? clocksOf('kubernetes') : clocksOfLab(plan);
   return flagList({
@@ -243,7 +247,7 @@ function leaderFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths, own:
   });
 }
 
-/** Members that were planned by an earlier version have no port for health checks and metrics. */
+/** Returns the flags for the health and metrics port. The port is 0 if an earlier version planned the member without one. */
 function servingPort(member: MemberPlan) {
   return { 'bind-address': listenHost(member), 'secure-port': member.ports.https ?? 0 };
 }
@@ -287,7 +291,7 @@ function addonsFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): str
   });
 }
 
-/** The settings of the controllers that only kubelab has. */
+/** Returns the flags for the controllers that exist only in kubelab. */
 function addonSettings(plan: LabPlan) {
   const { hasPodNetwork, hasBuiltInRoles } = describeLab(plan);
   return {
@@ -311,7 +315,7 @@ function balancerRanges(plan: LabPlan): string {
   return ranges.join(',');
 }
 
-/** The host ports that are forwarded to ports 80 and 443 of the nodes, such as `6080:6043`. */
+/** Returns the host ports that are forwarded to ports 80 and 443 of the nodes, such as `6080:6043`. */
 function publishedWebPorts(plan: LabPlan): string | undefined {
   const { web, webTls } = membersOf(plan, 'lb')[0]?.published ?? {};
   return web === undefined || webTls === undefined ? undefined : `${web}:${webTls}`;
@@ -342,7 +346,10 @@ function imagesFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): str
   });
 }
 
-/** Only IPv4 networks are routed, because the engine does not always give the host an address in the lab's IPv6 network. */
+/**
+ * Returns the pod and Service CIDRs for `--host-routes`. Only IPv4 networks are routed, because the engine does not always give the host an
+ * address in the lab's IPv6 network.
+ */
 function hostRoutes({ clusterCidr, serviceCidr }: LabPlan): string | undefined {
   const networks = [clusterCidr, serviceCidr].flatMap(splitList);
   return networks.filter((cidr) => ipFamilyOf(cidr) === 'IPv4').join(',') || undefined;
@@ -359,7 +366,7 @@ function nodeFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): strin
   const clocks = clocksOfLab(plan);
   const { runtime, remote } = describeLab(plan);
   const images = membersOf(plan, 'images')[0];
-  // In a large lab, intermediate pod statuses and their events would be two thirds of the writes for a pod.
+  // In a large lab, skip intermediate pod statuses and their events, which would make up two thirds of the writes for a pod.
   const terse = membersOf(plan, 'node').length > NODES_MAX ? { 'hollow-progress': false } : {};
   const args = Object.entries({ ...terse, ...member.node?.kubeletExtraArgs });
   const flags = flagList({
@@ -401,13 +408,13 @@ function nodeFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): strin
 
 const gates = ({ featureGates }: LabPlan) => ({ 'feature-gates': featureGates?.join(',') });
 
-/** All addresses of a member, separated by commas. */
+/** Returns all of a member's addresses, separated by commas. */
 function addressesOf(plan: LabPlan, member: MemberPlan): string {
   // A container listens on all addresses of both families.
   return memberAddresses(plan, member).join(',') || (hasIpv6(plan) ? '::' : listenHost(member));
 }
 
-/** A container listens on all its addresses, a process only on its own. */
+/** Returns the address to listen on: the member's address for a process, or 0.0.0.0 for a container. */
 function listenHost(member: MemberPlan): string {
   return member.address ?? '0.0.0.0';
 }
@@ -441,7 +448,7 @@ function restServers(plan: LabPlan): string {
     .join(',');
 }
 
-/** The URL of the control service. It runs in the supervisor, or in the image server if the lab has no supervisor. */
+/** Returns the URL of the control service, which runs in the supervisor, or in the image server if the lab has no supervisor. */
 function controlUrl(plan: LabPlan, member: MemberPlan | undefined): string | undefined {
   if (describeLab(plan).hasSupervisor)
     return member === undefined ? undefined : `https://127.0.0.1:${member.ports.control}`;

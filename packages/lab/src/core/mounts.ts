@@ -1,7 +1,7 @@
-/** Mounts of the machine's files, and the paths in them. Pure. */
+/** Describes mounts of host files, and resolves paths inside them. Pure. */
 import { posix } from 'node:path';
 
-/** A folder of the machine that is mounted into the node. Pods can use it by `hostPath`. */
+/** A host folder that is mounted into the node. Pods can access it through a `hostPath` volume. */
 export interface NodeMount {
   readonly hostPath: string;
   readonly containerPath: string;
@@ -25,7 +25,7 @@ export function isWithin(path: string, folder: string): boolean {
   return !/^\.\.(\/|$)/.test(posix.relative(posix.resolve('/', folder), posix.resolve('/', path)));
 }
 
-/** The absolute path on the machine. */
+/** Returns the mount's absolute path on the host. */
 export function hostPathOf({ hostPath, isInLab }: NodeMount, labFolder: string): string {
   return isInLab === true ? posix.join(labFolder, hostPath) : hostPath;
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { marksPatch } from './node-marks.ts';
 
-test('a Node gets its role, labels and taints once, and keeps its existing taints', () => {
+test("a Node's role, labels and taints are applied only once, and existing taints are preserved", () => {
   const annotations = { 'kubelab.dev/settings-applied': 'true' };
   const [own, given] = [
     { key: 'a', effect: 'NoExecute' },

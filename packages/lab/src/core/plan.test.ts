@@ -143,7 +143,7 @@ suite('lab plan', () => {
     assert.equal(listeners(7443), '--listen=10.89.7.31:6443,0.0.0.0:7443');
   });
 
-  test('the balancer listens on the loopback port that the kubeconfig names', () => {
+  test('the load balancer listens on the loopback port used in the kubeconfig', () => {
     const plan = planLab(request, allocator());
     const words = memberCommand(plan, member(plan, 'lb-1'), { config: '/c', data: '/d' });
     assert.ok(

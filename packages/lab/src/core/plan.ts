@@ -50,7 +50,7 @@ export interface LabOptions extends KubeProxyOptions {
   /** More DNS names and IP addresses for the API servers' certificates. */
   readonly certSans?: readonly string[] | undefined;
   readonly registries?: RegistrySettings | undefined;
-  /** `Name=true`, for all members; `group/version=true`, for the API servers. */
+  /** Feature gates (`Name=true`) for all members, and runtime config entries (`group/version=true`) for the API servers. */
   readonly featureGates?: readonly string[] | undefined;
   readonly runtimeConfig?: readonly string[] | undefined;
   /** How much log data of deleted pods each node keeps. The default is 100Mi. */
@@ -80,7 +80,7 @@ export interface LabBasics extends LabOptions, KindAddons {
 export interface LabPlan extends LabBasics, PartChoices {
   /** Replaces `name` in the names of containers and namespaces, if a lab in another home folder already uses that name. */
   readonly nameOnMachine?: string | undefined;
-  /** True if the nodes are hollow only because no other driver worked when the lab was made. */
+  /** True if the nodes are hollow only because no other driver worked when the lab was created. */
   readonly isFallback?: boolean | undefined;
   /** The kernel features that the machine lacked when the lab was created. */
   readonly gaps?: readonly Gap[] | undefined;
@@ -96,11 +96,11 @@ export interface LabPlan extends LabBasics, PartChoices {
   readonly layout?: 'kubeadm' | undefined;
   /** Present if the user installs the CNI plugin. */
   readonly cni?: 'none' | undefined;
-  /** Present if systemd is the first process of each node. */
+  /** Set if systemd runs as PID 1 on each node. */
   readonly init?: 'systemd' | undefined;
   /** The lab that this node has joined. The node is then the plan's only member. */
   readonly joined?: JoinedLab | undefined;
-  /** Present in the lab of `docker compose up`. That plan is read from the engine for each command, and never stored. */
+  /** Set for a lab that `docker compose up` created. Its plan is derived from the engine for each command, and is never stored. */
   readonly compose?: ComposeProject | undefined;
   readonly members: readonly MemberPlan[];
 }
@@ -124,9 +124,9 @@ export interface ApiListener {
 export interface MemberPlan {
   readonly name: string;
   readonly kind: MemberKind;
-  /** The member's number among its kind, starting at 1. */
+  /** The member's index among members of the same kind, starting at 1. */
   readonly index: number;
-  /** The member's own address. Absent where members are found by name (`docker`). */
+  /** The member's IP address. Absent with the `docker` driver, where members are addressed by host name. */
   readonly address?: string | undefined;
   /** The ports on which the member listens, by name. */
   readonly ports: Readonly<Record<string, number>>;
@@ -134,7 +134,7 @@ export interface MemberPlan {
   readonly published: Readonly<Record<string, number>>;
   /** The node that runs the member as a static pod. Absent if it is a process or a container of its own. */
   readonly host?: string | undefined;
-  /** The name of the process that the member shares with others. Absent if it has its own. */
+  /** The name of the process that the member shares with other members. Absent if it has a dedicated process. */
   readonly process?: string | undefined;
   /** True if the node registers with a pod CIDR derived from its index, instead of waiting for one to be assigned. */
   readonly hasFixedPodCidr?: boolean | undefined;
@@ -182,7 +182,7 @@ export interface JoinedLab extends JoinInfo {
   readonly link?: { readonly vni: number; readonly remote: string } | undefined;
 }
 
-/** The names of the nodes in a lab for lessons, which are those that Killercoda's scenarios expect. */
+/** The node names in a lab for lessons. Killercoda's scenarios expect these names. */
 export const LESSON_NODES = ['controlplane', 'node01'] as const;
 
 /** The kubeconfig of the kubelet on a node with systemd. */
@@ -190,18 +190,18 @@ export const KUBELET_KUBECONFIG = '/etc/kubernetes/kubelet.conf';
 
 /** The maximum number of nodes. The members share one /24, and each node has a /24 for its pods. */
 export const NODES_MAX = 100;
-/** Hollow nodes need no addresses, and share processes. */
+/** The maximum number of hollow nodes. It is higher, because they need no addresses and share processes. */
 export const HOLLOW_NODES_MAX = 1000;
 export const CONTROL_PLANE_MAX = 9;
 
-/** The n-th address of a network: `10.96.0.0/16`, 10 → `10.96.0.10`. */
+/** Returns the n-th address of a network: `10.96.0.0/16`, 10 → `10.96.0.10`. */
 export function nthAddress(cidrs: string, n: number): string {
   const network = parseNetwork(splitList(cidrs)[0] ?? '');
   if (network === undefined) throw new Error(`invalid CIDR "${cidrs}"`);
   return addressAt(network, n);
 }
 
-/** The address with this last byte in the members' network. */
+/** Returns the address in the members' network whose last octet is `lastByte`. */
 export function hostAddress(plan: Pick<LabPlan, 'memberCidr'>, lastByte: number): string {
   return `${plan.memberCidr.split('.').slice(0, 3).join('.')}.${lastByte}`;
 }
@@ -220,24 +220,24 @@ export function findMember(plan: LabPlan, name: string): MemberPlan | undefined 
   return plan.members.find((member) => member.name === name);
 }
 
-/** The base name of the lab's namespaces, cgroups, containers, volumes and kubeconfig context. */
+/** Returns the base name for the lab's namespaces, cgroups, containers, volumes and kubeconfig context. */
 export function machineName({ name, nameOnMachine }: Pick<LabPlan, 'name' | 'nameOnMachine'>): string {
   return nameOnMachine ?? name;
 }
 
-/** The `host:port` at which other members reach this one. */
+/** Returns the `host:port` at which other members reach `member`. */
 export function inside(member: MemberPlan, port: string): string {
   return `${member.address ?? member.name}:${member.ports[port]}`;
 }
 
-/** The API's `host:port` for users and joining nodes. It prefers the `--listen` address to loopback. */
+/** Returns the API's `host:port` for users and joining nodes. The `--listen` address is preferred over loopback. */
 export function apiAddress(plan: LabPlan): string {
   const own = fromHost(plan, balancerOf(plan), 'rest');
   const [name] = plan.listen?.names ?? [];
   return name === undefined ? own : `${name}:${own.split(':').at(-1)}`;
 }
 
-/** The `host:port` at which the host reaches this member. */
+/** Returns the `host:port` at which the host reaches `member`. */
 export function fromHost(plan: LabPlan, member: MemberPlan, port: string): string {
   const published = member.published[port];
   if (published !== undefined) return `127.0.0.1:${published}`;

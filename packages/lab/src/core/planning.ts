@@ -32,11 +32,11 @@ export interface LabRequest extends LabBasics {
   readonly apiPort?: number | undefined;
   /** The settings of `node-1`, `node-2` and so on. The list may be shorter than the number of nodes. */
   readonly nodeSettings?: readonly NodeSettings[] | undefined;
-  /** Applies to every node that is added. */
+  /** Extra kubelet flags for every node that is added. */
   readonly kubeletExtraArgs?: KubeletArgs | undefined;
   readonly network?: LabNetwork | undefined;
   readonly ipFamily?: LabIpFamily | undefined;
-  /** Whether the control plane runs as static pods on nodes of its own. `nodes` then counts the other nodes. */
+  /** Whether the control plane runs as static pods on dedicated nodes. If so, `nodes` is the number of worker nodes. */
   readonly controlPlanePods?: boolean | undefined;
   /** Overrides the names, labels and taints of the control-plane nodes, in order. Only used for a new lab. */
   readonly controlPlaneSettings?: readonly NodeSettings[] | undefined;
@@ -47,15 +47,15 @@ export interface LabRequest extends LabBasics {
 /** Provides free ports and networks on this machine. No two calls return the same value. */
 export interface Allocator {
   port(): number;
-  /** A free port for the API: the usual one, if it is free. */
+  /** Returns a free port for the API, preferring the default port. */
   apiPort(): number;
   /** A free port for the dashboard. */
   pagePort(): number;
   /** A free port for the lab's registry. Without this method the lab has no registry. */
   registryPort?(): number;
-  /** Free ports for Ingresses, plain and over TLS. */
+  /** Returns free HTTP and HTTPS ports for Ingresses. */
   webPorts(): { readonly web: number; readonly webTls: number };
-  /** The N of a `10.89.N.0/24` that neither another lab nor a route uses. */
+  /** Returns an N such that `10.89.N.0/24` is not used by another lab or by a route. */
   subnet(): number;
 }
 
@@ -114,9 +114,8 @@ export function planLab(request: LabRequest, allocate: Allocator): LabPlan {
 }
 
 /**
- * Adds the members that the request asks for.
- * PLAN-1: an existing member keeps its name, address and ports. etcd's membership never changes here, because that needs a Raft
- * configuration change.
+ * Adds the requested members to a plan. PLAN-1: an existing member keeps its name, address and ports. This never changes etcd's membership,
+ * which would need a Raft configuration change.
  */
 export function extendPlan(plan: LabPlan, request: LabRequest, allocate: Allocator): LabPlan {
   const isNew = plan.members.length === 0;
@@ -187,7 +186,7 @@ function freeIndexes(plan: LabPlan, kind: MemberKind, count: number): number[] {
   return free;
 }
 
-/** Replaces port 0 of the node's published ports by a free port. */
+/** Allocates a free host port for each of the node's published ports whose `hostPort` is 0. */
 function withFreePorts(node: NodeSettings | undefined, allocate: Allocator): NodeSettings | undefined {
   const ports = node?.ports?.map((port) =>
     port.hostPort === 0 ? { ...port, hostPort: allocate.port() } : port,
@@ -195,7 +194,7 @@ function withFreePorts(node: NodeSettings | undefined, allocate: Allocator): Nod
   return ports === undefined ? node : { ...node, ports };
 }
 
-/** A node's own arguments take precedence over those of all nodes. */
+/** Adds the lab-wide kubelet flags to a node's settings. The node's own flags take precedence. */
 function withKubeletArgs(
   node: NodeSettings | undefined,
   args: KubeletArgs | undefined,
@@ -203,14 +202,14 @@ function withKubeletArgs(
   return args === undefined ? node : { ...node, kubeletExtraArgs: { ...args, ...node?.kubeletExtraArgs } };
 }
 
-/** Plans one member with free ports of this machine. */
+/** Plans one member, and allocates free ports for it on this machine. */
 export function planMember(plan: LabPlan, kind: MemberKind, index: number, allocate: Allocator): MemberPlan {
   const name = `${kind}-${index}`;
   const ports = PORTS[kind];
   if (kind === 'dashboard' && plan.driver !== 'docker') return planLocalDashboard(plan, name, allocate);
   switch (plan.driver) {
     case 'hollow': {
-      // Hollow nodes do not serve Ingresses.
+      // The load balancer gets no Ingress ports, because hollow nodes do not serve Ingresses.
       const own =
         kind === 'lb'
           ? { rest: allocate.apiPort(), metrics: allocate.port() }
@@ -225,7 +224,7 @@ export function planMember(plan: LabPlan, kind: MemberKind, index: number, alloc
       const published = publishedPorts(plan, kind, allocate);
       if (kind === 'etcd') published.client = allocate.port();
       if (kind === 'dashboard') published.http = allocate.pagePort();
-      // The balancer of a light lab is in the API server's container.
+      // In a light lab, the load balancer runs in the API server's container.
       if (kind === 'lb' && plan.light === true)
         return { name, kind, index, ports: { ...ports, rest: 7443 }, published };
       return { name, kind, index, ports, published };
@@ -233,7 +232,7 @@ export function planMember(plan: LabPlan, kind: MemberKind, index: number, alloc
   }
 }
 
-/** The host ports that are forwarded to a member, in a lab with real nodes. */
+/** Allocates the host ports that are forwarded to a member, in a lab with real nodes. */
 function publishedPorts(plan: LabPlan, kind: MemberKind, allocate: Allocator): Record<string, number> {
   if (kind === 'lb')
     return { rest: allocate.apiPort(), ...(hasExtra(plan, 'ingress') ? allocate.webPorts() : {}) };
@@ -255,9 +254,9 @@ function countOf(plan: LabPlan, kind: MemberKind): number {
 
 /** Returns a copy of the plan with a new name and with ports that are free on this machine. Members keep their names and settings. Pure. */
 export function relocatePlan(plan: LabPlan, name: string, allocate: Allocator): LabPlan {
-  // A plan from a backup file must not select programs on this machine, or an external etcd.
+  // Drop machine-specific settings. A plan from a backup file must not select programs on this machine, or an external etcd.
   const { insecurePort: _, nameOnMachine: __, upstream: ___, store: ____, ...kept } = plan;
-  // `kubelab kind` must not delete a lab that it did not create.
+  // Drop the kind fields, so that `kubelab kind` does not delete a lab that it did not create.
   const { kindCluster: _cluster, isOnKindNetwork: _network, ...own } = kept;
   const subnet = describeLab(plan).hasMemberNetwork ? allocate.subnet() : 0;
   const moved: LabPlan = { ...own, name, memberCidr: `10.89.${subnet}.0/24`, members: [] };

@@ -8,7 +8,7 @@ export interface Proxies {
   readonly noProxy?: readonly string[] | undefined;
 }
 
-/** Users set either the uppercase or the lowercase form, because programs differ in which they read. */
+/** The proxy variables in both uppercase and lowercase. Users may set either form, because different programs read different ones. */
 export const PROXY_VARIABLES = ['HTTP_PROXY', 'HTTPS_PROXY', 'NO_PROXY'].flatMap((name) => [
   name,
   name.toLowerCase(),
@@ -29,7 +29,7 @@ export function hasProxy({ httpProxy, httpsProxy }: Proxies): boolean {
   return httpProxy !== undefined || httpsProxy !== undefined;
 }
 
-/** The environment variables for these proxies. Empty if there is no proxy. */
+/** Converts proxy settings to environment variables. The result is empty if there is no proxy. */
 export function proxyVariables(proxies: Proxies): Record<string, string> {
   const { httpProxy, httpsProxy, noProxy = [] } = proxies;
   return {
@@ -69,7 +69,7 @@ export function seenFromVm(text: string): string {
   return text.replace(LOOPBACK_HOST, HOST_OF_VM);
 }
 
-/** A proxy may be given without a scheme. */
+/** Reports whether a proxy URL points to loopback. The URL's scheme is optional. */
 export function isLoopbackUrl(url: string | undefined): boolean {
   const host = URL.parse(url?.includes('://') === true ? url : `http://${url}`)?.hostname ?? '';
   return url !== undefined && /^(localhost|127\.[\d.]+|\[::1\])$/.test(host);

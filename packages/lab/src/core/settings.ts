@@ -11,7 +11,7 @@ export type Timings = 'lab' | 'light' | 'kubernetes';
 export type NodeRuntime = 'docker' | 'containerd' | 'crio';
 /** The CNI plugin of real nodes: the built-in one, or none until the user installs one. */
 export type LabCni = 'kubelab' | 'none';
-/** The first process of real nodes. */
+/** The init process (PID 1) of real nodes. */
 export type NodeInit = 'kubelab' | 'systemd';
 /** The IP families of a lab, named as in kind. */
 export type LabIpFamily = 'ipv4' | 'ipv6' | 'dual';
@@ -55,11 +55,11 @@ export interface LabNetwork {
 export interface RegistrySettings {
   /** URLs of mirrors of Docker Hub. */
   readonly mirrors?: readonly string[] | undefined;
-  /** URLs of mirrors of other registries, by their host. `_default` stands for all others. Only for containerd. */
+  /** Mirror URLs for other registries, keyed by registry host. `_default` matches any unlisted registry. Only for containerd. */
   readonly hostMirrors?: Readonly<Record<string, readonly string[]>> | undefined;
   /** A folder on the nodes with a `HOST/hosts.toml` for each registry. Only for containerd. */
   readonly hostsDir?: string | undefined;
-  /** The `host:port` of registries without TLS, or with a certificate of an unknown CA. */
+  /** The `host:port` of registries that have no TLS, or whose certificate is signed by an unknown CA. */
   readonly insecure?: readonly string[] | undefined;
   /** The `host:port` of registries and mirrors whose certificates are not verified, but which must use TLS. Only for containerd. */
   readonly unverified?: readonly string[] | undefined;
@@ -82,7 +82,7 @@ export interface LabConfig extends KubeProxyOptions, KindAddons, Omit<PartChoice
   readonly etcd?: number | undefined;
   readonly apiservers?: number | undefined;
   readonly nodes?: readonly NodeSettings[] | undefined;
-  /** Applies to every node. A node's own flags take precedence. */
+  /** Extra kubelet flags for every node. A node's own flags take precedence. */
   readonly kubeletExtraArgs?: KubeletArgs | undefined;
   /** The components that run upstream's programs, and the folder that contains those programs. */
   readonly upstream?: readonly Part[] | undefined;
@@ -90,14 +90,14 @@ export interface LabConfig extends KubeProxyOptions, KindAddons, Omit<PartChoice
   readonly certSans?: readonly string[] | undefined;
   readonly insecurePort?: number | undefined;
   readonly apiPort?: number | undefined;
-  /** An address of this machine on which others reach the API. */
+  /** An address of this machine at which other machines can reach the API. */
   readonly apiAddress?: string | undefined;
   readonly network?: LabNetwork | undefined;
   readonly ipFamily?: LabIpFamily | undefined;
   readonly registries?: RegistrySettings | undefined;
-  /** `Name=true`, for all members. */
+  /** Feature gates for all members, in the form `Name=true`. */
   readonly featureGates?: readonly string[] | undefined;
-  /** `resource.k8s.io/v1beta1=true`, for the API servers. */
+  /** The API servers' `--runtime-config` entries, such as `resource.k8s.io/v1beta1=true`. */
   readonly runtimeConfig?: readonly string[] | undefined;
   /** The phases of kubeadm that a kind configuration skips: `addon`, `addon/coredns` or `addon/kube-proxy`. */
   readonly skippedPhases?: readonly string[] | undefined;

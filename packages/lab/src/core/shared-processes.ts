@@ -11,7 +11,7 @@ const NODES_PER_PROCESS = 250;
 /** The members of a light lab run in the supervisor's process, because each extra process would add a third to the lab's memory. */
 export const SUPERVISOR = 'supervisor';
 
-/** The name of the process that a new member shares with others. Undefined if it gets one of its own. Pure. */
+/** Returns the name of the shared process that a new member runs in, or undefined if it gets a dedicated process. Pure. */
 export function sharedProcessOf(
   request: { readonly driver: DriverName; readonly light?: boolean | undefined; readonly nodes: number },
   kind: MemberKind,

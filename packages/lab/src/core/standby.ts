@@ -14,7 +14,7 @@ const REPLACED_BY_ANOTHER: ReadonlySet<MemberKind> = new Set([
  */
 export function withoutStandby(members: readonly MemberPlan[]): Record<'needed' | 'standby', MemberPlan[]> {
   const isFirst = (member: MemberPlan) => members.find(({ kind }) => kind === member.kind) === member;
-  // Static pods are started by their node.
+  // Static pods are never treated as standby, because their node starts them.
   const isStandby = (member: MemberPlan) =>
     REPLACED_BY_ANOTHER.has(member.kind) && !isFirst(member) && member.host === undefined;
   return {
@@ -23,7 +23,9 @@ export function withoutStandby(members: readonly MemberPlan[]): Record<'needed' 
   };
 }
 
-/** The members that can start immediately. With upstream's API server, the others start after the lab's RBAC roles are created. */
+/**
+ * Returns the members that can start immediately. With upstream's API server, the rest must wait until the lab's RBAC roles are created.
+ */
 export function firstToStart(plan: LabPlan, needed: readonly MemberPlan[]): readonly MemberPlan[] {
   if (describeLab(plan).hasBuiltInRoles) return needed;
   return needed.filter(({ kind }) => kind === 'etcd' || kind === 'apiserver' || kind === 'lb');

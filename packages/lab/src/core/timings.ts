@@ -24,7 +24,7 @@ export interface Clocks {
   readonly unhealthyZoneThreshold: number;
   /** The number of nodes per second whose pods are evicted. */
   readonly nodeEvictionRate: number;
-  /** The slower eviction rate, for zones that are larger than the size in the next field. In smaller zones, eviction stops. */
+  /** The slower eviction rate, for zones that are larger than `largeClusterSizeThreshold`. In smaller zones, eviction stops. */
   readonly secondaryNodeEvictionRate: number;
   readonly largeClusterSizeThreshold: number;
 }
@@ -64,9 +64,11 @@ const CLOCKS: Readonly<Record<Exclude<Timings, 'light'>, Clocks>> = {
   },
 };
 
-/** Each Lease renewal is a write to etcd, so a larger lab renews less often. */
+/** The target rate of Lease renewals across all nodes. Each renewal is a write to etcd, so nodes in a larger lab renew less often. */
 const RENEWALS_PER_SECOND = 100;
-/** With longer intervals, it would take nearly half a minute to notice a dead node. */
+/**
+ * The maximum factor by which node timings are slowed down. With longer intervals, detecting a dead node would take nearly half a minute.
+ */
 const SLOWDOWN_MAX = 7;
 
 const LIGHT_SLOWDOWN = 5;
@@ -75,9 +77,9 @@ export function clocksOf(timings: Timings): Clocks {
   return timings === 'light' ? withSlowerNodes(LIGHT_SLOWDOWN) : CLOCKS[timings];
 }
 
-/** The timings of this lab. They are slower with more than 100 nodes. */
+/** Returns a lab's timings. They are slowed down if the lab has more than 100 nodes. */
 export function clocksOfLab(plan: LabPlan): Clocks {
-  // A single etcd member has no peers to send heartbeats to, and the heartbeat timer would cause most of a light lab's wake-ups.
+  // Slow down the heartbeat of a single etcd member. It has no peers, and the heartbeat timer would cause most of a light lab's wake-ups.
   if (plan.timings === 'light' && membersOf(plan, 'etcd').length === 1)
     return { ...clocksOf('light'), storeHeartbeatMs: 1000, storeElectionMs: 5000 };
   const slowdown = Math.min(SLOWDOWN_MAX, Math.ceil(membersOf(plan, 'node').length / RENEWALS_PER_SECOND));

@@ -59,7 +59,7 @@ export function upstreamFlags(
       '--controllers=*,bootstrapsigner,tokencleaner',
       '--use-service-account-credentials=true',
       '--allocate-node-cidrs=true',
-      // The program creates this folder, which by default is a system folder of the host.
+      // The program creates this folder, so override the default, which is a system folder on the host.
       `--flex-volume-plugin-dir=${data}/volume-plugins`,
     ],
   };

@@ -40,7 +40,7 @@ export function isPart(kind: string): kind is Part {
   return (PARTS as readonly string[]).includes(kind);
 }
 
-/** The path of upstream's program for members of this kind. Undefined if they are kubelab's. */
+/** Returns the path of the upstream program for members of this kind, or undefined if they run kubelab's implementation. */
 export function upstreamProgram({ upstream }: PartChoices, kind: string): string | undefined {
   return isPart(kind) ? upstream?.[kind] : undefined;
 }
@@ -88,7 +88,8 @@ const SET_BY_LAB: Readonly<Record<Part, readonly string[]>> = {
 };
 
 export function isSetByLab(part: Part, flag: string): boolean {
-  // Upstream's programs read an underscore in a flag's name as a hyphen, and etcd takes one dash as well as two.
+  // Normalize the name first: upstream's programs treat an underscore in a flag name as a hyphen, and etcd accepts one or two leading
+  // dashes.
   return SET_BY_LAB[part].includes(flag.replaceAll('_', '-').replace(/^-+/, ''));
 }
 

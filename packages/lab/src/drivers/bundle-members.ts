@@ -10,14 +10,14 @@ import { lastError } from '../core/last-error.ts';
 const CHECKOUT = resolve(import.meta.dirname, '../../../..');
 const BUNDLER = join(CHECKOUT, 'scripts/package/members.ts');
 const BUNDLES = join(CHECKOUT, '.cache/members');
-/** The `kubelab` script checks the same paths for changes. */
+/** The source files of the bundles. The `kubelab` script checks the same paths for changes. */
 const SOURCES = [
   'packages/*/src/**/*.{ts,json}',
   'packages/*/package.json',
   'scripts/package/*.ts',
   'package-lock.json',
 ];
-/** Some file systems round the times of files down by this much. */
+/** Some file systems round file timestamps down by up to this much. */
 const FILE_TIME_MS = 2000;
 
 /** Rebuilds the bundles that lab members run from, if the checkout's sources have changed since the last build. */
@@ -32,7 +32,10 @@ export async function bundleMembers(): Promise<void> {
   await markChecked(hash, before).catch(() => undefined);
 }
 
-/** Writes a marker file into the bundles. It contains the checkout's path, and its timestamp says when the bundles were up to date. */
+/**
+ * Writes a marker file next to the bundles. It contains the checkout's path, and its timestamp records when the bundles were last known to
+ * be up to date.
+ */
 async function markChecked(hash: string, time: Date): Promise<void> {
   const own = join(BUNDLES, `checked.${process.pid}`);
   await writeFile(own, `${CHECKOUT}\n`);
@@ -56,7 +59,7 @@ async function runBundler(hash: string): Promise<void> {
   }
 }
 
-/** The hash of the current sources, which is also the name of their bundle folder. */
+/** Returns the hash of the current sources, which is also the name of their bundle folder. */
 export function sourcesHash(): string {
   const hash = createHash('sha256');
   const files = globSync(SOURCES, { cwd: CHECKOUT }).filter((file) => !file.endsWith('.test.ts'));

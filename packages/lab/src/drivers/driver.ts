@@ -14,9 +14,9 @@ export interface MemberStatus {
   readonly pid?: number | undefined;
   /** Whether the member was cut off from the others on request. */
   readonly isCut?: boolean | undefined;
-  /** The id of the member's container, if it is one. */
+  /** The id of the member's container, if it runs in one. */
   readonly container?: string | undefined;
-  /** How often the member has exited and been restarted. */
+  /** The number of times that the member has exited and been restarted. */
   readonly restarts?: number | undefined;
 }
 
@@ -41,7 +41,7 @@ export interface TerminalOptions {
  * missing parts and leaves the existing ones alone.
  */
 export interface Driver {
-  /** Prepares what all members need: networks, volumes, images. `tell` shows a line of progress. */
+  /** Prepares the networks, volumes and images that all members need. `tell` prints a progress message. */
   prepare(lab: DriverLab, tell: (line: string) => void): Promise<void>;
   /** Waits for the lab's engine, if it has one, and returns the engine's current time. A virtual machine's clock lags after a sleep. */
   wake?(tell: (line: string) => void): Promise<number>;
@@ -63,26 +63,26 @@ export interface Driver {
   clearLeftovers(lab: DriverLab): Promise<void>;
   /** Stops all members and their supervisor, in reverse start order. Their data is kept. */
   stopAll(lab: DriverLab): Promise<void>;
-  /** The command that writes a member's log to its standard output. */
+  /** Returns the command that writes a member's log to standard output. */
   logCommand(lab: DriverLab, member: MemberPlan, follow: boolean): Promise<readonly string[]>;
   lastLines(lab: DriverLab, member: MemberPlan): Promise<readonly string[]>;
-  /** The command that runs `docker <args>` against a node's engine, or against another socket on the node. */
+  /** Returns the command that runs `docker <args>` against a node's engine, or against another socket on the node. */
   dockerCommand(
     lab: DriverLab,
     node: MemberPlan,
     args: readonly string[],
     options?: TerminalOptions & { readonly socket?: string },
   ): Promise<readonly string[]>;
-  /** The command that runs `kubelab <words>` on a node. */
+  /** Returns the command that runs `kubelab <words>` on a node. */
   kubelabOnNode(lab: DriverLab, node: MemberPlan, words: readonly string[]): Promise<readonly string[]>;
-  /** The command that runs `args` in the member's container or namespaces. */
+  /** Returns the command that runs `args` in the member's container or namespaces. */
   shellCommand(
     lab: DriverLab,
     member: MemberPlan,
     args: readonly string[],
     options?: TerminalOptions,
   ): Promise<readonly string[]>;
-  /** The member's folders, as a command from `shellCommand` sees them. */
+  /** Returns the paths of the member's folders, as seen by a command from `shellCommand`. */
   pathsOf(lab: DriverLab, member: MemberPlan): MemberPaths;
   /** Copies an entry of the member's data folder to `target` on this machine. The member need not be running. */
   copyData(lab: DriverLab, member: MemberPlan, entry: string, target: string): Promise<void>;
@@ -92,11 +92,11 @@ export interface Driver {
     member: MemberPlan,
     write: (folder: string) => Promise<void>,
   ): Promise<void>;
-  /** The folders that hold the data of persistent volumes: one for each node, and the shared one. */
+  /** Returns the folders that store persistent volume data: one per node, plus the shared folder. */
   volumePlaces(lab: DriverLab): Promise<Place[]>;
   /** Kills these controller managers and schedulers for the duration of a reset. Returns a function that starts them again. */
   hold(lab: DriverLab, members: readonly MemberPlan[]): Promise<() => Promise<void>>;
-  /** Whether the node's DNS resolves the name. */
+  /** Reports whether the node's DNS resolves the name. */
   resolves(lab: DriverLab, node: MemberPlan, name: string): Promise<boolean>;
   /** Stops all members and removes everything except the lab's folder. */
   destroy(lab: DriverLab, options: { readonly images: boolean }): Promise<void>;

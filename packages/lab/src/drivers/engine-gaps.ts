@@ -23,7 +23,7 @@ export function engineGaps(engine: Engine): Gap[] {
  */
 export async function threadedObstacle(engine: Engine): Promise<Obstacle | undefined> {
   if (engine.state !== 'running' || !engine.isHere || engine.info.CgroupVersion !== '2') return undefined;
-  // The machine's own root cgroup has no type.
+  // The host's real root cgroup has no `cgroup.type` file, so treat a missing file as `domain`.
   const type = (await readFile('/sys/fs/cgroup/cgroup.type', 'utf8').catch(() => 'domain')).trim();
   if (type === 'domain') return undefined;
   return {

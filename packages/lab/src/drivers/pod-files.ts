@@ -22,7 +22,9 @@ export interface PodProgram {
   readonly folders: readonly string[];
   readonly node: string;
   readonly variables?: Readonly<Record<string, string>>;
-  /** The command that runs `kubelab <words>` with the Node.js executable `node`. The variable `KUBELAB_NODE` has the same path. */
+  /**
+   * Returns the command that runs `kubelab <words>` with the Node.js executable `node`. The `KUBELAB_NODE` variable contains the same path.
+   */
   command(words: readonly string[], node: string): string[];
 }
 
@@ -33,7 +35,8 @@ export async function podFiles(lab: DriverLab, member: MemberPlan, program: PodP
   if (lab.plan.layout === 'kubeadm') return kubeadmPodFiles(lab, member, program);
   const { paths, folders, variables } = program;
   const words = memberCommand(lab.plan, member, paths);
-  // A node in a container has several addresses, and only its kubelet knows which one the cluster uses.
+  // A member without a fixed address advertises `$(HOST_IP)`, because a node in a container has several addresses, and only its kubelet
+  // knows which one the cluster uses.
   const hasAddress = member.address !== undefined;
   if (member.kind === 'apiserver' && !hasAddress) words.push('--advertise-address=$(HOST_IP)');
   const env = Object.entries({ PATH, ...variables }).map(([name, value]) => ({ name, value }));
@@ -117,7 +120,7 @@ export function kubeadmKubeconfig(text: string, other: { server?: string; user?:
   });
 }
 
-/** Formats an object as kubeadm does. The library is loaded here, because most labs have no static pods. */
+/** Formats an object as YAML in kubeadm's style. The YAML library is imported lazily, because most labs have no static pods. */
 async function yamlText(value: object): Promise<string> {
   const { yaml } = await import('@kubelab/api/yaml');
   const style = { indentSeq: false, lineWidth: 0, sortMapEntries: true, aliasDuplicateObjects: false };

@@ -27,7 +27,7 @@ const STATES: Readonly<Record<KeptState, MemberState>> = {
   down: 'down',
 };
 
-/** The common part of `netns` and `hollow`: members are children of the lab's supervisor. */
+/** The base class of the `netns` and `hollow` drivers, whose members are child processes of the lab's supervisor. */
 export abstract class ProcessDriver implements Driver {
   abstract prepare(lab: DriverLab, tell: (line: string) => void): Promise<void>;
   abstract dockerCommand(
@@ -55,7 +55,7 @@ export abstract class ProcessDriver implements Driver {
     return ask(lab, { op: 'kill', member: name });
   }
   async discard(lab: DriverLab, member: MemberPlan): Promise<void> {
-    // A lab that is down may have no supervisor to ask.
+    // Skip the kill if no supervisor is running, which can happen when the lab is down.
     if (await isSupervised(lab)) await this.kill(lab, member);
     const { folder } = lab;
     for (const path of [folder.data(member.name), folder.config(member.name), folder.log(member.name)])
@@ -126,7 +126,7 @@ export abstract class ProcessDriver implements Driver {
     return Promise.resolve(words);
   }
 
-  /** The node sees the host's files, including kubelab's. */
+  /** Uses the host's kubelab command, because the node can see the host's files. */
   kubelabOnNode(lab: DriverLab, node: MemberPlan, words: readonly string[]): Promise<readonly string[]> {
     const { command, args } = kubelabCommand(words);
     return this.shellCommand(lab, node, [command, ...args]);
@@ -164,7 +164,7 @@ export abstract class ProcessDriver implements Driver {
     // Other systems lack GNU tar and find. They only have hollow nodes, whose pods write no files.
     if (process.platform !== 'linux') return [];
     const local = async (name: string, path: string) => {
-      // A folder that cannot be read must not be saved as empty.
+      // Treat only a missing folder as empty on error, so that an unreadable folder is not saved as empty.
       const isEmpty = await readdir(path).then(
         (entries) => entries.length === 0,
         (error: NodeJS.ErrnoException) => error.code === 'ENOENT',

@@ -10,7 +10,7 @@ import { nodeProcess } from './netns/node-spec.ts';
 const SMALL_NODES_MAX = 100;
 const GROW_WITH_NODES: readonly MemberKind[] = ['apiserver', 'controller-manager', 'scheduler'];
 
-/** The command with which a member runs as a process of this machine (`netns` and `hollow`). */
+/** Returns the command that runs a member as a process on this machine (`netns` and `hollow` drivers). */
 export function processSpec(lab: DriverLab, member: MemberPlan): ProcessSpec {
   const { folder, plan } = lab;
   if (member.kind === 'node' && plan.driver === 'netns') return nodeProcess(lab, member);

@@ -111,7 +111,7 @@ test("symlinks in a node's folder are not followed when pod files are written fr
   assert.deepEqual(await readdir(outside), []);
 });
 
-test("each pod's image has its component's name and version, and an archive of its own in the lab", async (t) => {
+test("each pod's image is named after its component and version, and has a separate archive in the lab", async (t) => {
   const { lab, read, startAll } = await labOf(t, KUBEADM);
   await ensurePki(lab);
   await startAll();
@@ -124,7 +124,7 @@ test("each pod's image has its component's name and version, and an archive of i
   assert.equal(archives.size, 4);
 });
 
-test("a new lab has kubeadm's files, and each pod mounts those that its flags name", async (t) => {
+test("a new lab has kubeadm's files, and each static pod mounts the files that its flags reference", async (t) => {
   const { lab, path, read, startAll } = await labOf(t, KUBEADM);
   await ensurePki(lab);
   await startAll();
@@ -154,7 +154,7 @@ test("a new lab has kubeadm's files, and each pod mounts those that its flags na
     assert.equal((await stat(path(file))).mode & 0o777, 0o600, file);
 });
 
-test("the administrators have kubeadm's groups, and serving certificates have the node's name", async (t) => {
+test("admin certificates have kubeadm's groups, and serving certificates include the node name", async (t) => {
   const { lab, read, startAll } = await labOf(t, KUBEADM);
   await ensurePki(lab);
   await startAll();

@@ -14,12 +14,15 @@ const MANIFESTS = 'manifests';
 /** Folders that hold programs and their libraries, on any machine and in the members' image. */
 export const SYSTEM_FOLDERS = ['/usr', '/lib', '/lib64', '/bin', '/etc/ssl'];
 
-/** Control-plane nodes get the image of these pods from the lab's image server, as there may be no registry. */
+/**
+ * Adds the static pods' image to the lab's image store. Control-plane nodes fetch it from the image server, because there may be no
+ * registry.
+ */
 export async function prepareHosts({ plan, folder }: DriverLab): Promise<void> {
   if (controlPlaneNodes(plan).size > 0) await writeEmptyImage(folder.images, MEMBER_IMAGE);
 }
 
-/** The folder on this machine that is `/etc/kubernetes` on the node. */
+/** Returns the host folder that the node sees as `/etc/kubernetes`. */
 export function nodeConfigFolder(lab: DriverLab, node: string): string {
   return join(lab.folder.data(node), 'etc/kubernetes');
 }
@@ -89,7 +92,7 @@ export async function moveManifestAway(lab: DriverLab, member: MemberPlan, onNod
   await node.move(`${MANIFESTS}/${name}`, name);
 }
 
-/** The members whose manifests were moved away or deleted on their nodes, rather than by `moveManifestAway`. */
+/** Returns the members whose manifests were moved away or deleted on their nodes, rather than by `moveManifestAway`. */
 export async function withoutManifests(lab: DriverLab): Promise<MemberPlan[]> {
   const found: MemberPlan[] = [];
   for (const member of lab.plan.members.filter(({ host }) => host !== undefined)) {
@@ -100,7 +103,7 @@ export async function withoutManifests(lab: DriverLab): Promise<MemberPlan[]> {
   return found;
 }
 
-/** The folder `/etc/kubernetes` of a member's node. The node's root can create links in it, which this machine must not follow. */
+/** The `/etc/kubernetes` folder of a member's node. The node's root user can create symlinks in it, which the host must not follow. */
 class NodeConfig {
   /** A folder on the same file system that is not part of `/etc/kubernetes`. */
   readonly #privateFolder: string;
@@ -121,7 +124,7 @@ class NodeConfig {
     return join(this.#privateFolder, `${file}.sha256`);
   }
 
-  /** Whether the file was generated earlier, and is missing now. */
+  /** Reports whether the file was generated earlier but is now missing. */
   async isRemoved(file: string): Promise<boolean> {
     return existsSync(this.recordOf(file)) && (await this.read(file)) === undefined;
   }
@@ -135,7 +138,7 @@ class NodeConfig {
       const path = await this.#pathOf(file);
       const stats = await lstat(path);
       if (stats.isFile()) return await readFile(path, 'utf8');
-      // An overlay marks a deleted file with a character device.
+      // overlayfs marks a deleted file with a character device (a whiteout).
       return stats.isCharacterDevice() ? undefined : '';
     } catch (error) {
       return (error as NodeJS.ErrnoException).code === 'ENOENT' ? undefined : '';
@@ -154,7 +157,7 @@ class NodeConfig {
     await this.#moveTo(draft, file);
   }
 
-  /** Does nothing if the file has already been moved. */
+  /** Moves a file. Does nothing if it has already been moved. */
   async move(from: string, to: string): Promise<void> {
     const script = '[ ! -e "$1" ] || { mkdir -p "$3" && mv "$1" "$2"; }';
     if (this.#onNode !== undefined) return this.#run(this.#onNode, script, [from, to, dirname(to)]);
@@ -185,8 +188,8 @@ export function refuseToCutPod(member: string, node: string): never {
 }
 
 /**
- * The command that prints the log of a member's newest container. It reads the files in `podLogs` if the node has a CRI runtime, and
- * otherwise asks the node's engine with the command `docker`.
+ * Returns the command that prints the log of a member's newest container. The command reads the files in `podLogs` if the node has a CRI
+ * runtime, and otherwise runs `docker` against the node's engine.
  */
 export function staticPodLog(
   plan: LabPlan,

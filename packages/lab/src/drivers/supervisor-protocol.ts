@@ -3,7 +3,7 @@ import { errorMessage, listen } from '@kubelab/component-base';
 import { hasCode } from '../files.ts';
 import type { KeptProcess } from '../processes/process-manager.ts';
 
-/** Requests of the command line to a lab's supervisor: one line of JSON, answered by one line. */
+/** A request from the CLI to a lab's supervisor. The request and its response are each one line of JSON. */
 export type SupervisorRequest =
   | { readonly op: 'status' | 'links' | 'shutdown' }
   /** `others` are started after `member`. Supervisors of earlier versions ignore this field. */

@@ -22,8 +22,8 @@ const PAGE_PORT = 6480;
 const REGISTRY_PORT = 5000;
 const WEB_PORTS = { web: 6080, webTls: 6043 };
 /**
- * The range in which free ports are looked for. The kernel uses ports above 32768 for outgoing connections, so a client could take one
- * before its member listens. Node ports start at 30000.
+ * The range to search for free ports. The kernel uses ports above 32768 for outgoing connections, so a client could take such a port before
+ * a member listens on it. Node ports start at 30000.
  */
 const PORT_MIN = 20_000;
 const PORT_MAX = 29_999;
@@ -60,7 +60,7 @@ export async function claimPlan(
   throw new Error('could not reserve free ports, because other labs are starting at the same time');
 }
 
-/** Ports that were requested by number. */
+/** Returns the ports that the user requested explicitly. */
 function fixedPorts({ insecurePort, apiPort, nodeSettings = [] }: LabRequest): number[] {
   const published = nodeSettings.flatMap(({ ports = [] }) => ports.map(({ hostPort }) => hostPort));
   return [insecurePort ?? 0, apiPort ?? 0, ...published].filter((port) => port !== 0);
@@ -106,7 +106,8 @@ async function allocator(
       published.length,
     taken,
   );
-  // kind clusters use no well-known ports, and scripts for kind often start their own registry on port 5000.
+  // Never use the default ports for a kind cluster: kind uses no well-known ports, and scripts for kind often start their own registry on
+  // port 5000.
   const isFree = async (port: number) =>
     request.kindCluster === undefined && !taken.has(port) && (await canListen(port));
   const [isApiPortFree, isPagePortFree, isRegistryPortFree] = await Promise.all(
@@ -136,7 +137,7 @@ async function allocator(
   };
 }
 
-/** A free port for a process that is not part of a plan. */
+/** Returns a free port for a process that is not part of a plan. */
 export async function freePort(): Promise<number> {
   const others = await otherClaims('');
   const [port] = await freePorts(1, new Set(others.flatMap((claim) => claim.ports)));
@@ -155,7 +156,7 @@ async function freePorts(count: number, taken: ReadonlySet<number>): Promise<num
   return free;
 }
 
-/** Whether a program could listen on this port of loopback now. */
+/** Reports whether this loopback port is currently available for listening. */
 export async function canListen(port: number): Promise<boolean> {
   return (await listenError(port)) === undefined;
 }
@@ -181,7 +182,7 @@ async function neighbours(own: LabFolder): Promise<Claim[]> {
   );
 }
 
-/** The N of every 10.89.N.0/24 that an interface or another lab uses. */
+/** Returns N for every 10.89.N.0/24 subnet that a network interface or another lab uses. */
 function usedSubnets(others: readonly Claim[]): Set<number> {
   const ownOctets = Object.values(networkInterfaces())
     .flatMap((list) => list ?? [])

@@ -10,8 +10,8 @@ const CHECKOUT_FOLDER = resolve(import.meta.dirname, '../../../../images/certs')
 const PEM = /-----BEGIN CERTIFICATE-----[\s\w+/=]+-----END CERTIFICATE-----/g;
 
 /**
- * The certificate authorities that this machine trusts beyond the public ones, each in PEM format: those of the system's store, of
- * `NODE_EXTRA_CA_CERTS`, of `images/certs` and of the given text.
+ * Returns the non-public CA certificates that this machine trusts, in PEM format. They come from the system's trust store,
+ * `NODE_EXTRA_CA_CERTS`, `images/certs` and the given text.
  */
 export function privateAuthorities(more = ''): string[] {
   const trusted = [...getCACertificates('system'), ...getCACertificates('extra'), more].join('\n');
@@ -38,7 +38,7 @@ export function readCertificates(path: string): string[] {
   }
 }
 
-/** Normalizes the line breaks, so that certificates can be compared as strings. */
+/** Extracts the PEM certificates from the text. Line breaks are normalized, so that certificates can be compared as strings. */
 function certificatesIn(text: string): string[] {
   return [...text.matchAll(PEM)].map(([block]) => {
     const lines = block.replaceAll(/-----[A-Z ]+-----|\s/g, '').match(/.{1,64}/g) ?? [];

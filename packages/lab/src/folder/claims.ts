@@ -15,9 +15,9 @@ export interface Claim {
   /** The lab's folder. The claim is valid as long as this folder holds a lab. */
   readonly folder: string;
   readonly ports: readonly number[];
-  /** The N of its `10.89.N.0/24`, or 0 if it has none. */
+  /** N in the lab's subnet `10.89.N.0/24`, or 0 if the lab has no subnet. */
   readonly subnet: number;
-  /** The lab's name on this machine. Claims of earlier versions lack it, and use the folder's name. */
+  /** The lab's name on this machine. Claims written by earlier versions omit it, and the folder's name is used instead. */
   readonly name?: string | undefined;
 }
 
@@ -32,7 +32,7 @@ export function claimOf(folder: string, plan: LabPlan): Claim {
     ...(member.node?.ports ?? []).map(({ hostPort }) => hostPort),
   ]);
   const ports = plan.insecurePort === undefined ? published : [...published, plan.insecurePort];
-  // A node that joined uses the other lab's network.
+  // A joined node uses the network of the lab that it joined, so it claims no subnet.
   const subnet = describeLab(plan).hasControlPlane ? Number(plan.memberCidr.split('.')[2]) : 0;
   return { folder, ports, subnet, name: machineName(plan) };
 }
@@ -45,12 +45,15 @@ export function overlap(a: Claim, b: Claim): boolean {
   );
 }
 
-/** The lab's name on this machine. */
+/** Returns the lab's name on this machine. */
 export function nameOf({ name, folder }: Claim): string {
   return name ?? basename(folder);
 }
 
-/** Namespaces are named `<lab>-<node>`, so a lab `a-node-1` also collides with a lab `a`. */
+/**
+ * Reports whether the name collides with another lab's. Network namespaces are named `<lab>-<node>`, so a lab `a-node-1` also collides with
+ * a lab `a`.
+ */
 function isNameTaken(name: string, others: readonly Claim[]): boolean {
   const isNodeOf = (node: string, lab: string) =>
     node.startsWith(`${lab}-node-`) && /^\d+$/.test(node.slice(lab.length + '-node-'.length));
@@ -66,7 +69,7 @@ export function withOwnName(plan: LabPlan, others: readonly Claim[]): LabPlan {
   return { ...plan, nameOnMachine: `${plan.name}-${number}` };
 }
 
-/** Creates the folder of claims, and returns the path in it that belongs to a lab, without an extension. */
+/** Creates the claims folder, and returns the path of a lab's claim file without its extension. */
 export async function claimsPathOf(folder: string): Promise<string> {
   await mkdir(CLAIMS_FOLDER, { recursive: true });
   // The folder is open to all users, like /tmp. If another user made it, it already has these permissions.
@@ -82,7 +85,7 @@ export async function withdrawClaim(folder: string): Promise<void> {
   await rm(fileOf(folder), { force: true });
 }
 
-/** The claims of all other labs of this machine. Claims of removed labs are deleted. */
+/** Returns the claims of all other labs on this machine, and deletes the claims of removed labs. */
 export async function otherClaims(folder: string): Promise<Claim[]> {
   const files = await readdir(CLAIMS_FOLDER).catch(() => []);
   const claims = await Promise.all(
@@ -97,7 +100,7 @@ async function readClaim(path: string): Promise<Claim | undefined> {
   const text = await readFile(path, 'utf8').catch(() => '');
   const claim = parseClaim(text);
   if (claim !== undefined && (await isKept(claim.folder, path))) return claim;
-  // Another user's file cannot be removed, but it does no harm.
+  // Ignore errors: another user's file cannot be removed, but is harmless.
   await rm(path, { force: true }).catch(() => undefined);
   return undefined;
 }

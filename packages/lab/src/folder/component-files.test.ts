@@ -10,7 +10,7 @@ import { testPlan } from '../testing/plans.ts';
 import { writeComponentFiles } from './component-files.ts';
 import { LabFolder } from './folder.ts';
 
-test('a process finds mounted files, and the files that those files refer to', async (t) => {
+test('a component can access its mounted files and the files that they reference', async (t) => {
   const home = await mkdtemp(join(tmpdir(), 'component-files-'));
   t.after(() => rm(home, { recursive: true }));
   const [folder, host] = [new LabFolder('lab', home), join(home, 'host')];

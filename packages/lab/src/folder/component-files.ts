@@ -35,7 +35,7 @@ export async function writeComponentFiles({ folder, plan }: DriverLab): Promise<
     const place = { mounts, labFolder: folder.path, config: folder.config(name) };
     for (const { flag, path, mount, link } of files) {
       const file = hostPathOf(mount, folder.path);
-      // If the file is missing, an engine would create it as a folder owned by root.
+      // Create the file if it is missing, because the engine would otherwise create a root-owned folder in its place.
       if (flag === AUDIT_LOG && !existsSync(file)) {
         await mkdir(dirname(file), { recursive: true });
         await appendFile(file, '', { mode: 0o600 });

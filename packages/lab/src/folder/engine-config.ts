@@ -60,8 +60,8 @@ export function withMachineSettings(host: unknown, settings: EngineSettings): En
 }
 
 /**
- * The environment variables of the node's engine. The proxies come from the settings, or else from the node's own environment, as under
- * Compose. `ownNetworks` bypass the proxies. Pure.
+ * Returns the environment variables for the node's engine. The proxies come from the settings, or else from the node's environment, as
+ * under Compose. `ownNetworks` bypass the proxies. Pure.
  */
 export function engineEnvironment(
   { env = {} }: EngineSettings,
@@ -92,7 +92,7 @@ export function readMachineConfig(): Promise<unknown> {
   return readJson('/etc/docker/daemon.json');
 }
 
-/** The proxies that the Docker client gives to containers: those for `DOCKER_HOST`, or else the default ones. */
+/** Returns the proxies that the Docker client passes to containers: the entry for `DOCKER_HOST`, or else the default entry. */
 export async function readClientProxies(env = process.env): Promise<Proxies> {
   const config = await readJson(join(env.DOCKER_CONFIG || join(homedir(), '.docker'), 'config.json'));
   const { proxies } = (config ?? {}) as { readonly proxies?: Record<string, Record<string, unknown> | null> };
@@ -105,7 +105,9 @@ export async function readClientProxies(env = process.env): Promise<Proxies> {
   });
 }
 
-/** Returns undefined if the file cannot be read. Reporting errors in the file is left to the machine's engine. */
+/**
+ * Reads a JSON file. Returns undefined if it is unreadable or invalid, because the host's engine is responsible for reporting such errors.
+ */
 function readJson(path: string): Promise<unknown> {
   return readText(path)
     .then(JSON.parse)

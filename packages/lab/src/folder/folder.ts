@@ -79,7 +79,7 @@ export class LabFolder {
   config(member: string): string {
     return join(this.path, 'members', member);
   }
-  /** A file that exists while the member is cut off from the others. */
+  /** Returns the path of the marker file that exists while the member is cut off from the network. */
   cutFile(member: string): string {
     return join(this.path, 'members', `${member}.cut`);
   }
@@ -117,7 +117,7 @@ export class LabFolder {
     }
   }
 
-  /** Whether the folder holds a lab, which is the case if it has a state that kubelab wrote. */
+  /** Reports whether the folder contains a lab, that is, a state file that kubelab wrote. */
   async isLab(): Promise<boolean> {
     const texts = await Promise.all([STATE_FILE, COPY_FILE].map((file) => this.#readText(file)));
     return texts.some((text) => text !== undefined && parseState(text) !== undefined);
@@ -162,8 +162,8 @@ export class LabFolder {
   }
 
   /**
-   * Removes the entries that kubelab created, and the folder if it is then empty. Returns the entries that stay.
-   * HOME-1: a folder without a lab's state is never changed.
+   * Removes the entries that kubelab created, and the folder if it is then empty. Returns the remaining entries. HOME-1: a folder without a
+   * lab's state file is never changed.
    */
   async remove(): Promise<string[]> {
     if (!(await this.isLab())) return [];

@@ -31,7 +31,7 @@ test('a removal waits while another process holds the lock, and continues when t
   assert.deepEqual(awaited, [other.pid]);
 });
 
-test('LOCK-1 only one concurrent command creates the lab, and its creation lock does not block its own removal of the lab', async () => {
+test('LOCK-1 only one concurrent command creates the lab, and it can remove the lab without deadlocking', async () => {
   const folder = { name: 'x', path: `/labs/${randomUUID()}` };
   let exists = false;
   const create = async () => {

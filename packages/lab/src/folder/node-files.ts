@@ -43,7 +43,7 @@ export async function writeNodeFiles({ folder, plan }: DriverLab): Promise<void>
     await writeFile(join(certs, 'authorities.pem'), authorities.join(''));
     const inside = describeMember(plan, node).runsAs === 'container' ? '/etc/kubelab/certs' : certs;
     const settings = engineSettings(plan, node, registries, inside);
-    // A proxy's URL may hold a password.
+    // Only the owner may read the file, because a proxy URL may contain a password.
     await writeFile(join(config, 'node.json'), JSON.stringify(settings, undefined, 2), { mode: 0o600 });
     if (hasSystemd) await writeSshKeys(folder, node.name);
   }
@@ -57,7 +57,10 @@ export async function readProxyFiles(plan: LabPlan | undefined): Promise<ProxyFi
   };
 }
 
-/** Go programs read all certificates in the folders that `SSL_CERT_DIR` names. Pure. */
+/**
+ * Builds the settings for a node's engine. `certs` is added to `SSL_CERT_DIR`, because Go programs trust all certificates in those folders.
+ * Pure.
+ */
 export function engineSettings(
   plan: LabPlan,
   node: MemberPlan,
@@ -72,7 +75,7 @@ export function engineSettings(
     unverified: plan.registries?.unverified,
     hostsDir: plan.registries?.hostsDir,
     env: { ...proxyVariables({ ...registries, noProxy }), SSL_CERT_DIR: `${SYSTEM_CERTIFICATES}:${certs}` },
-    // For a node in a container, the machine's engine mounts the folders.
+    // A node in a container needs no `mounts`, because the host's engine mounts the folders.
     mounts: describeMember(plan, node).runsAs === 'container' ? undefined : node.node?.mounts,
   };
 }

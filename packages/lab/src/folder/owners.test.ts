@@ -23,7 +23,7 @@ suite("ownership of a lab's files", {
     return { model, outside, lab };
   }
 
-  test('gives everything in the folder to the user, without following links', async (t) => {
+  test('changes the owner of everything in the folder to the user, without following symlinks', async (t) => {
     const { model, outside, lab } = prepare(t);
     assert.equal(await giveToOwnerOf(model, lab), undefined);
     for (const path of ['.', 'blobs', 'blobs/one', 'link'])

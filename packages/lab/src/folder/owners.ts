@@ -26,7 +26,7 @@ export async function giveToOwnerOf(model: string, folder: string): Promise<stri
   return refusal;
 }
 
-/** Whether the path is or contains another user's folder, which this user cannot empty. Always false for root. */
+/** Reports whether the path is or contains another user's folder, which this user cannot empty. Always false for root. */
 export async function hasForeignFolder(path: string): Promise<boolean> {
   const own = process.getuid?.() ?? 0;
   const entry = await lstat(path).catch(() => undefined);

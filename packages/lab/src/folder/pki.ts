@@ -17,7 +17,8 @@ export async function ensurePki(lab: Lab, membersNowMs = Date.now()): Promise<bo
   const { ensureLabPki, labPkiExpiry, RENEW_BEFORE_MS } = await import('@kubelab/pki');
   // Certificates have to be valid by both the host's and the members' clock.
   const nowMs = Math.min(membersNowMs, Date.now());
-  // The files of the Compose lab are created by its service `init`, which does not run when members are started from here.
+  // In the Compose lab, the `init` service creates the certificates, but it does not run when kubelab starts the members. So renew them
+  // here if they expire soon.
   if (!describeLab(plan).managesMembers) {
     const { leavesMs } = await labPkiExpiry(folder.path, labPkiPlan(plan));
     if (leavesMs - nowMs >= RENEW_BEFORE_MS) return false;
@@ -25,7 +26,7 @@ export async function ensurePki(lab: Lab, membersNowMs = Date.now()): Promise<bo
   return ensureLabPki(folder.path, labPkiPlan(plan), nowMs);
 }
 
-/** Undefined for a node that joined, whose kubelet renews its own certificates. */
+/** Returns when the lab's certificates expire, or undefined for a joined node, whose kubelet renews its own certificates. */
 export async function pkiExpiry({ folder, plan }: Lab): Promise<PkiExpiry | undefined> {
   if (!describeLab(plan).hasControlPlane) return undefined;
   return (await import('@kubelab/pki')).labPkiExpiry(folder.path, labPkiPlan(plan));

@@ -5,7 +5,7 @@ import type { OutsideStore } from '../core/upstream.ts';
 import type { DriverLab } from '../drivers/driver.ts';
 import type { GatewayAccess } from '../saves/store-gateway.ts';
 
-/** The URLs of the lab's etcd as seen from this machine, and the paths of its admin credentials. */
+/** Returns the lab's etcd URLs as seen from this machine, and the paths of the etcd admin credentials. */
 export function storeAccess({ folder, plan }: DriverLab): OutsideStore {
   const file = (name: string) => join(folder.path, 'pki/etcd', name);
   return (
@@ -18,7 +18,7 @@ export function storeAccess({ folder, plan }: DriverLab): OutsideStore {
   );
 }
 
-/** Like `storeAccess`, but with the files' contents, for a `StoreGateway`. */
+/** Like `storeAccess`, but returns the files' contents instead of their paths, for use with a `StoreGateway`. */
 export async function gatewayAccess(lab: DriverLab): Promise<GatewayAccess> {
   const { urls, caFile, certFile, keyFile } = storeAccess(lab);
   const read = async (file: string | undefined) => (file === undefined ? undefined : readFile(file, 'utf8'));

@@ -193,7 +193,7 @@ async function* unpackTo(target: string, kind: Packing, path: string): AsyncGene
 
 function unpackHere(kind: 'gzip' | 'zstd', path: string): AsyncIterable<Buffer> {
   const plain = kind === 'gzip' ? createGunzip() : createZstdDecompress();
-  // The error is reported to the reader of the uncompressed stream.
+  // Ignore the error here, because the reader of the uncompressed stream receives it too.
   pipeline(createReadStream(path), plain).catch(() => undefined);
   return plain;
 }
@@ -239,7 +239,7 @@ async function readEntries(
   archive.on('entry', (header, stream, next) => {
     const name = header.name.replace(/^(\.\/)+/, '');
     stream.on('end', next);
-    // A truncated tar fails both here and in the pipeline, which reports the error.
+    // Ignore this error: a truncated tar also fails the pipeline, which reports it.
     stream.on('error', () => undefined);
     if (!isWanted(name)) return void stream.resume();
     if ((header.size ?? 0) > MANIFEST_BYTES_MAX) return next(new Error(`its ${name} is larger than 4 MiB`));
@@ -255,7 +255,7 @@ async function readEntries(
   return found;
 }
 
-/** Copies the tar with this `manifest.json`. */
+/** Copies the tar, with a `manifest.json` that contains `entries`. */
 async function rewrite(from: string, to: string, entries: readonly ManifestEntry[]): Promise<void> {
   const source = extract();
   const target = pack();

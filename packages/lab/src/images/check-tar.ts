@@ -9,11 +9,11 @@ export interface TarRules {
   readonly file: string;
   readonly entriesMax: number;
   readonly bytesMax: number;
-  /** Whether the entry is pod data, which may be a device or a link to anywhere. Only pods follow such links. */
+  /** Reports whether the entry is pod data, which may be a device or a link to any path. Only pods follow such links. */
   readonly isOfPods?: (name: string) => boolean;
   /** Whether entries other than pod data may be symbolic links, provided that they point inside the archive. */
   readonly mayLinkInside?: boolean;
-  /** The rules for an entry that is a tar itself. */
+  /** Returns the rules for an entry that is itself a tar archive. */
   readonly inner?: (name: string) => TarRules | undefined;
 }
 
@@ -26,7 +26,7 @@ const LINK_NAMES_BYTES_MAX = 64 << 20;
 /** The allowance for headers, padding and read-ahead. An archive with more data than this outside its entries is rejected. */
 const SLACK_BYTES = 8 << 20;
 
-/** The free space on this folder's disk. */
+/** Returns the free space on this folder's file system, in bytes. */
 export async function freeBytes(folder: string): Promise<number> {
   const { bavail, bsize } = await statfs(folder);
   return bavail * bsize;
@@ -38,7 +38,7 @@ export async function checkTar(parts: AsyncIterable<Uint8Array>, rules: TarRules
   const entries = extract();
   let bytesLeft = SLACK_BYTES;
   entries.on('entry', (header, content, next) => {
-    // A truncated tar fails both here and in the pipeline, which reports the error.
+    // Ignore this error: a truncated tar also fails the pipeline, which reports it.
     content.on('error', () => undefined);
     bytesLeft = (header.size ?? 0) + SLACK_BYTES;
     const read = async () => {
@@ -62,7 +62,7 @@ export async function checkTar(parts: AsyncIterable<Uint8Array>, rules: TarRules
   await pipeline(counted, entries);
 }
 
-/** Whether a path is absolute or contains `..`. */
+/** Reports whether a path is absolute or contains `..`. */
 export function leadsOut(path: string): boolean {
   return path.startsWith('/') || path.split('/').includes('..');
 }

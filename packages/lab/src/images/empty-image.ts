@@ -17,7 +17,7 @@ export async function writeEmptyImage(folder: string, name: string): Promise<voi
   layer.finalize();
   const files = await buffer(layer);
   const config = imageConfig(createHash('sha256').update(files).digest('hex'), {
-    // The name gives each image an id of its own.
+    // Include the name, so that each image gets a distinct id.
     Env: ['PATH=/usr/bin:/bin', `IMAGE_NAME=${name}`],
   });
   const archive = pack();
@@ -33,7 +33,7 @@ export async function writeEmptyImage(folder: string, name: string): Promise<voi
   await store.add({ path, images: [{ id: `sha256:${config.digest}`, tags: [name] }] });
 }
 
-/** The config of a single-layer image for this machine's architecture, and its SHA-256, which is the image's id. */
+/** Returns the config of a single-layer image for this machine's architecture, and the config's SHA-256, which is the image id. */
 export function imageConfig(
   layerDigest: string,
   config: { readonly Env: readonly string[]; readonly Cmd?: readonly string[] },

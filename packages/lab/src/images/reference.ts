@@ -10,7 +10,7 @@ export function normalizeImage(name: string): string {
 }
 
 /**
- * Whether the image that an engine has found for `name` is really a different image, judging by its tags. For example, podman finds
+ * Reports whether the image that an engine found for `name` is actually a different image, judging by its tags. For example, podman finds
  * `localhost/web:1` for `web:1`. Digests and ids always match exactly.
  */
 export function isOtherImage(name: string, tags: readonly string[]): boolean {
@@ -18,7 +18,7 @@ export function isOtherImage(name: string, tags: readonly string[]): boolean {
   return !tags.some((tag) => normalizeImage(tag) === normalizeImage(name));
 }
 
-/** The name with the tag that engines assume if it has none. */
+/** Appends the default tag `:latest` if the name has no tag or digest. */
 export function withTag(name: string): string {
   return name.includes('@') || name.slice(name.lastIndexOf('/') + 1).includes(':') ? name : `${name}:latest`;
 }

@@ -33,7 +33,7 @@ export class ImageStore {
   /** Adds an archive under every image name that it contains, and returns the names. */
   async add({ path: archive, images }: EngineArchive): Promise<string[]> {
     const names = images.flatMap(({ tags }) => tags);
-    // Tools such as Tilt load several images at the same time.
+    // Lock the store, because tools such as Tilt load several images concurrently.
     await using _turn = await takeTurn(this.#folder);
     const file = `${hash('sha256', images.map(({ id }) => id).join()).slice(0, 16)}.tar`;
     await copyFile(archive, join(this.#folder, `${file}.new`));

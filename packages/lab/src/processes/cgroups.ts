@@ -4,14 +4,16 @@ import { hasCode } from '../files.ts';
 
 const ROOT = '/sys/fs/cgroup';
 
-/** cgroup v2 has a controllers file at its root, v1 has a folder for each controller. */
+/**
+ * Reports whether the machine uses cgroup v2. v2 has a `cgroup.controllers` file at its root, whereas v1 has a folder for each controller.
+ */
 export function isUnified(): boolean {
   return existsSync(join(ROOT, 'cgroup.controllers'));
 }
 
 /**
- * The folders of a cgroup: one on v2, one per hierarchy on v1. On v1 the unified hierarchy is included, because runtimes put processes
- * there.
+ * Returns a cgroup's folders: one on v2, and one per hierarchy on v1. On v1 the unified hierarchy is included, because runtimes put
+ * processes there.
  */
 export function cgroupFolders(name: string): string[] {
   if (isUnified()) return [join(ROOT, name)];
@@ -21,7 +23,7 @@ export function cgroupFolders(name: string): string[] {
     .map((entry) => join(ROOT, entry.name, name));
 }
 
-/** The controllers for resource limits that the cgroup lacks. */
+/** Returns the resource limit controllers that are not available in the cgroup. */
 export function missingControllers(name: string): ('cpu' | 'memory')[] {
   const files = isUnified()
     ? { cpu: join(name, 'cpu.max'), memory: join(name, 'memory.max') }

@@ -23,7 +23,7 @@ export async function recordPids(
   startOf = startTimeOf,
 ): Promise<void> {
   const records: RecordedProcess[] = [];
-  // Members that share a process need one record.
+  // Deduplicate by pid, because members that share a process need only one record.
   for (const { name, pid } of new Map(processes.map((each) => [each.pid, each])).values()) {
     const startTicks = pid === undefined ? undefined : await startOf(pid);
     if (pid !== undefined && startTicks !== undefined) records.push({ name, pid, startTicks });
@@ -39,7 +39,7 @@ export async function endLeftovers(
   startOf = startTimeOf,
 ): Promise<void> {
   const text = await readFile(join(folder, file), 'utf8').catch(() => '[]');
-  // If the file was truncated by a full disk, its content is lost.
+  // Treat the file as empty if it was truncated by a full disk.
   const records = attempt(() => JSON.parse(text) as RecordedProcess[]) ?? [];
   for (const { name, pid, startTicks } of records) {
     if ((await startOf(pid)) !== startTicks) continue;

@@ -4,7 +4,7 @@ import { silentLogger } from '@kubelab/component-base';
 import { FakeClock, settle } from '@kubelab/component-base/testing';
 import { ProcessManager, type RunningProcess } from './process-manager.ts';
 
-/** Fake processes that exit when they get a signal. */
+/** Creates a spawner of fake processes that exit when they receive a signal. */
 function fakeSpawner() {
   const live: (RunningProcess & {
     end(how: string): void;
@@ -122,7 +122,7 @@ suite('ProcessManager', () => {
     assert.deepEqual(process?.signals, ['pause', 'resume', 'pause', 'resume', 'SIGTERM']);
   });
 
-  test('stopAll stops processes in reverse start order, and each group together', async () => {
+  test("stopAll stops groups of processes in reverse start order, and each group's processes concurrently", async () => {
     const { live, manager } = setUp();
     for (const name of ['etcd-1', 'etcd-2', 'node-1', 'node-2']) manager.start(name, spec);
     const asked = () => live.filter(({ signals }) => signals.length > 0).map(({ name }) => name);

@@ -15,7 +15,7 @@ export interface ProcessSpec {
   readonly cgroup?: string | undefined;
   /** If true, the process stays in the process manager's process group and dies with the manager. Otherwise it gets its own group. */
   readonly sharesGroup?: boolean | undefined;
-  /** The time that the process has for its shutdown before it is killed. The default is 10 s. */
+  /** How long the process may take to shut down before it is killed. The default is 10 s. */
   readonly stopTimeoutMs?: number | undefined;
   /** Present for a member that shares a process. The other fields then describe that process. */
   readonly shared?: SharedSpec | undefined;
@@ -31,7 +31,7 @@ export interface SharedSpec {
   readonly cutFile: string;
 }
 
-/** SIGPWR tells a kubelet that its node shuts down. */
+/** A signal that stops a process. SIGPWR tells a kubelet that its node is shutting down. */
 export type EndSignal = 'SIGTERM' | 'SIGPWR' | 'SIGKILL';
 
 export interface RunningProcess {

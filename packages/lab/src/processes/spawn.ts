@@ -52,7 +52,7 @@ export function spawnProcess(
 
 /** Signals all descendants of a process. This reaches the pods of a node without a cgroup, which are in process groups of their own. */
 function signalDescendants(pid: number, signal: NodeJS.Signals): void {
-  // A process may exit at any time.
+  // Ignore read errors, because a process may exit at any time.
   const children = (attempt(() => readdirSync(`/proc/${pid}/task`)) ?? []).flatMap(
     (thread) =>
       attempt(() => readFileSync(`/proc/${pid}/task/${thread}/children`, 'utf8'))?.match(/\d+/g) ?? [],
@@ -63,7 +63,7 @@ function signalDescendants(pid: number, signal: NodeJS.Signals): void {
   }
 }
 
-/** The log may fail to open on a full disk. The member then runs without a log. */
+/** Opens the log file for appending. If the disk is full, returns `ignore`, so that the member runs without a log. */
 function openLog(path: string): number | 'ignore' {
   try {
     return openSync(path, 'a', 0o600);

@@ -3,7 +3,10 @@ import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { hasCode } from '../files.ts';
 
-/** Returns a process's start time, which distinguishes it from a later process with the same pid. Undefined if it is gone or a zombie. */
+/**
+ * Returns a process's start time, which distinguishes it from a later process with the same pid. Returns undefined if the process has
+ * exited or is a zombie.
+ */
 export type StartTimeOf = (pid: number) => Promise<string | undefined>;
 
 /** Reads field 22 of `/proc/<pid>/stat`. */
@@ -13,7 +16,10 @@ const startTimeByProc: StartTimeOf = async (pid) => {
   return fields?.[0] === 'Z' ? undefined : fields?.[19];
 };
 
-/** For macOS, which has no `/proc`. The language and the time zone are fixed, because the caller's may change. */
+/**
+ * Reads the start time with `ps`, for macOS, which has no `/proc`. The locale and time zone are fixed, because the caller's settings may
+ * change.
+ */
 export const startTimeByPs: StartTimeOf = (pid) =>
   new Promise((resolve) => {
     const env = { PATH: `${process.env.PATH}:/bin:/usr/bin`, LC_ALL: 'C', TZ: 'UTC0' };
@@ -26,7 +32,7 @@ export const startTimeByPs: StartTimeOf = (pid) =>
 export const startTimeOf: StartTimeOf = (pid) =>
   existsSync('/proc/self/stat') ? startTimeByProc(pid) : startTimeByPs(pid);
 
-/** Whether a process has this pid, even one of another user. */
+/** Reports whether a process with this pid exists, even if it belongs to another user. */
 export function isRunning(pid: number): boolean {
   try {
     return process.kill(pid, 0);

@@ -9,7 +9,7 @@ import { saveFiles, VolumeRestore } from './claim-files.ts';
 const skip = process.platform !== 'linux';
 const FILE = 'two\nlines';
 
-/** Four saved volumes, of which two were then changed and one was removed, and a fifth that is new. */
+/** Creates and saves four volumes, then changes two, removes one and adds a fifth. */
 async function changedPlace(t: TestContext) {
   const root = await mkdtemp(join(tmpdir(), 'kubelab-volumes-'));
   t.after(() => rm(root, { recursive: true }));
@@ -37,7 +37,9 @@ async function changedPlace(t: TestContext) {
   return { root, place, at, saved, restore };
 }
 
-test('volumes that differ are restored or removed, and others are left alone', { skip }, async (t) => {
+test('volumes that differ from the save are restored or removed, and unchanged volumes are left alone', {
+  skip,
+}, async (t) => {
   const { at, restore } = await changedPlace(t);
   assert.deepEqual(await restore(), ['pvc-1', 'pvc-2', 'pvc-3', 'pvc-5']);
   assert.deepEqual(await readdir(at()), ['pvc-1', 'pvc-2', 'pvc-3', 'pvc-4']);
@@ -68,7 +70,7 @@ test('RESET-4 the current volume is kept if its staged replacement is missing', 
   assert.equal(await readFile(at('pvc-1', FILE), 'utf8'), 'two');
 });
 
-test('RESET-4 after a kill at any rename, each volume is whole, and the next reset finishes', {
+test('RESET-4 if a reset is killed at any rename, every volume stays intact and the next reset completes', {
   skip,
 }, async (t) => {
   const mv = spawnSync('sh', ['-c', 'command -v mv'], { encoding: 'utf8' }).stdout.trim();

@@ -1,9 +1,12 @@
-/** The data of volumes from the lab's own storage classes. Each volume is a folder, either on one node or shared by all. */
+/**
+ * Saves and restores the data of volumes from the lab's built-in storage classes. Each volume is a folder, either on one node or shared by
+ * all nodes.
+ */
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { pack, type Place, runAt, unpack } from './volume-archive.ts';
 
-/** For each volume a digest of its files' names, sizes, times, modes and owners. */
+/** Maps each volume to a digest of its files' names, sizes, times, modes and owners. */
 type Digests = Readonly<Record<string, string>>;
 export type DigestsByPlace = Readonly<Record<string, Digests>>;
 
@@ -27,8 +30,9 @@ for volume in pvc-*; do
   find "$volume" -type s -o -type d -printf '%p %m %U %G\\0' -o -printf '%p %y %m %U %G %s %T@ %l\\0' | sort -z | sha256sum
 done`;
 /**
- * Replaces each `+volume` with its staged copy, and removes each `-volume`. A loop device would keep the old file of a block volume open.
- * `mv --exchange` needs coreutils 9.5. Without it there are two renames, and `DIGESTS` recovers from a kill between them.
+ * Replaces each `+volume` with its staged copy, and removes each `-volume`. A block volume's loop device is detached first, because it
+ * would keep the old file open. `mv --exchange` needs coreutils 9.5. Without it, the script uses two renames, and `DIGESTS` recovers if it
+ * is killed between them.
  */
 const SWAP = `trap '' INT TERM HUP
 cd "$0" && staging=$1 && shift && mkdir -p "$staging/old" || exit 2
@@ -74,7 +78,7 @@ export interface ChangedVolumes {
 export class VolumeRestore implements AsyncDisposable {
   readonly #saved: DigestsByPlace;
   readonly #folder: string;
-  /** Unique, because the tar of a killed reset may still be writing to its own folder. */
+  /** The staging folder's name is unique, because the tar process of a killed reset may still be writing to an earlier staging folder. */
   readonly #staging = `.reset-${randomUUID()}`;
   readonly #staged = new Map<string, ChangedVolumes>();
 
@@ -112,7 +116,7 @@ export class VolumeRestore implements AsyncDisposable {
     });
   }
 
-  /** Anything that cannot be removed now is removed by the next reset. */
+  /** Removes the staging folders. Anything that cannot be removed now is removed by the next reset. */
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.allSettled(
       [...this.#staged.values()].map(({ place }) =>

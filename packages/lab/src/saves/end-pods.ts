@@ -37,7 +37,7 @@ export async function endPods(
           annotations: { ...pod.metadata.annotations, [ENDED_BY_RESET]: pod.metadata.uid },
           finalizers: undefined,
           deletionTimestamp: rfc3339(Date.now()),
-          // With a grace period of 0, the API server would remove the pod at the kubelet's next status update.
+          // Use 1 s, because with a grace period of 0 the API server would remove the pod at the kubelet's next status update.
           deletionGracePeriodSeconds: 1,
         };
         return [{ key, value: valueOf({ ...pod, metadata }), ifRevision: stored?.revision }];

@@ -10,7 +10,7 @@ import { configurationsOf } from './node-configuration.ts';
 import { SaveFolder } from './save-folder.ts';
 import type { Revived, Site } from './site.ts';
 
-/** The `Site` of a lab whose plan is known. Throws a usage error if the lab cannot be saved. */
+/** Returns the `Site` for a lab whose plan is known. Throws a usage error if the lab cannot be saved. */
 export function labSite(lab: OpenLab): Site {
   const { plan, driver } = lab;
   requireCapability(plan, 'canBeSaved');

@@ -6,7 +6,10 @@ import { hasCode } from '../files.ts';
 import { isRunning } from '../processes/start-time.ts';
 
 const TOUCH_MS = 1000;
-/** The pid of a lock holder in a container cannot be checked. It counts as dead when it has not touched the file for this long. */
+/**
+ * A lock holder is considered dead if it has not touched the lock file for this long, because the pid of a holder in a container cannot be
+ * checked.
+ */
 const SILENCE_MS = 15_000;
 const POLL_MS = 50;
 
@@ -38,7 +41,7 @@ export async function takeTurn(folder: string, onWait?: () => void): Promise<Asy
   };
 }
 
-/** Whether a save or a reset is running. */
+/** Reports whether a save or a reset is running. */
 export async function isTurnTaken(folder: string): Promise<boolean> {
   const file = await stat(join(folder, '.lock')).catch(() => undefined);
   return file !== undefined && Date.now() - file.mtimeMs < SILENCE_MS;

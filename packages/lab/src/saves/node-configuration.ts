@@ -21,7 +21,7 @@ export async function readConfigurations(
   return nodes.length === 0 ? undefined : Object.fromEntries(await Promise.all(archives));
 }
 
-/** The configurations of the nodes that are running. */
+/** Returns the configurations of the running nodes. */
 export async function configurationsOf(lab: OpenLab): Promise<NodeConfigurations | undefined> {
   if (!describeLab(lab.plan).hasSystemd) return undefined;
   const states = await lab.driver.status(lab);
@@ -33,7 +33,7 @@ export async function configurationsOf(lab: OpenLab): Promise<NodeConfigurations
   return readConfigurations(await Promise.all(nodes));
 }
 
-/** The running nodes whose configuration differs from the saved one. */
+/** Returns the running nodes whose configuration differs from the save. */
 export async function changedNodes(
   lab: OpenLab,
   saved: NodeConfigurations | undefined,

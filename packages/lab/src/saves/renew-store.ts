@@ -45,7 +45,7 @@ async function lastRenewal(lab: OpenLab): Promise<Renewal | undefined> {
 const noteRenewal = (lab: OpenLab, renewal: Renewal) =>
   replaceFile(renewalFile(lab), JSON.stringify(renewal), { flush: true });
 
-/** Waits until every etcd member responds. Returns the problem if one does not, or if etcd rejects writes. */
+/** Waits until every etcd member responds. Returns a description of the problem if a member does not respond, or if etcd rejects writes. */
 export async function findEtcdProblem(
   lab: OpenLab,
   store: StoreGateway,

@@ -101,12 +101,12 @@ export async function resetLab(
   return await withUndo(site, { name: save.name, objects: saved, changesMore }, undo, async () => {
     lab = await withoutLaterNodes(lab, save);
     await reconfigure(edited);
-    // etcd's static pod may have to start again.
+    // If etcd cannot be rebuilt, wait for the reset's full timeout, because etcd's static pod may have to restart.
     const etcdMs = describeLab(lab.plan).canRebuildEtcd ? undefined : options.waitMs;
     if (edited.length > 0) fault = await findEtcdProblem(lab, store, etcdMs);
     if (fault !== undefined) await renew(fault);
     const outcome = await putBack().catch(async (error: unknown) => {
-      // If etcd is nearly full, it has no room for the reset's writes.
+      // A nearly full etcd has no room for the reset's writes, so rebuild it and retry.
       if (!(error instanceof StoreRefusal && error.message.includes('space exceeded'))) throw error;
       await renew(error.message);
       return putBack();
@@ -118,7 +118,8 @@ export async function resetLab(
 }
 
 /**
- * Waits for a list request, which returns once the API server's cache has the reset's writes. Deleted webhooks are then no longer called.
+ * Waits for a list request to succeed, which happens once the API server's cache contains the reset's writes. After that, deleted webhooks
+ * are no longer called.
  */
 async function apiAnswers(lab: OpenLab, waitMs: number): Promise<void> {
   for (const untilMs = performance.now() + waitMs; ; await delay(50)) {
@@ -129,7 +130,10 @@ async function apiAnswers(lab: OpenLab, waitMs: number): Promise<void> {
   }
 }
 
-/** kubectl caches a server's API versions for six hours, and would keep requesting one that a reset has removed. */
+/**
+ * Deletes kubectl's discovery cache for the lab. kubectl caches a server's API versions for six hours, and would keep requesting a version
+ * that a reset has removed.
+ */
 async function forgetDiscovery(kubeconfig: string): Promise<void> {
   const server = /https:\/\/([^\s"'/]+:\d+)/.exec(await readFile(kubeconfig, 'utf8').catch(() => ''))?.[1];
   if (server === undefined) return;

@@ -95,7 +95,7 @@ export class Reset {
     const { site, saved, revived, restartsPods } = this.#options;
     await logFault(dirname(site.saves.path), 'reset', []);
     this.#nodes = new Set(Object.keys(await site.nodes()));
-    // The containers of a node that was down are gone, whatever the pods' status says.
+    // Restart the pods of nodes that were down, because their containers are gone regardless of the pods' status.
     const wereDown = new Set(revived.flatMap(({ name, wasDown }) => (wasDown ? [name] : [])));
     for (const key of podsWhere(
       saved,
@@ -260,7 +260,7 @@ export class Reset {
       ? await store.ask<{ readonly ID: string }>('lease/grant', { TTL: EVENT_SECONDS })
       : undefined;
     while (changes.length > 0) {
-      // A hundred Events of normal size fit into one request. A large Event is sent on its own.
+      // Batch up to 100 Events of normal size into one request, and send each large Event separately.
       const large = changes.slice(0, EVENTS_AT_ONCE).findIndex(({ value = '' }) => value.length > 8192);
       const some = changes.splice(0, large < 0 ? EVENTS_AT_ONCE : Math.max(1, large));
       await store.ask('kv/txn', { success: some.map((change) => operationOf(change, lease?.ID)) });

@@ -17,7 +17,7 @@ export const FIRST_READY = 'first-ready';
 /** The name of the save that undoes the last reset. */
 export const BEFORE_RESET = 'before-reset';
 
-/** The file `<name>.json`. */
+/** A save's metadata, stored in `<name>.json`. */
 export interface Save {
   readonly format: 'kubelab-save';
   readonly version: 1;
@@ -27,10 +27,10 @@ export interface Save {
   readonly objectCount: number;
   readonly bytes: number;
   readonly nodes: Readonly<Record<string, NodeSettings>>;
-  /** Only in labs with systemd, for the nodes that were running. */
+  /** The configurations of the nodes that were running. Only set in labs with systemd. */
   readonly configurations?: NodeConfigurations;
   readonly volumes: DigestsByPlace;
-  /** The folder beside this file with the objects and the archives of volumes. */
+  /** The folder next to this file that contains the objects and the volume archives. */
   readonly data: string;
   /** The SHA-256 of each file in that folder. Saves of earlier versions have none. */
   readonly checksums?: Readonly<Record<string, string>>;
@@ -123,7 +123,7 @@ export class SaveFolder {
     return join(this.path, data);
   }
 
-  /** Replaces a save of the same name. `addFiles` writes the archives of volumes into the folder that it gets. */
+  /** Writes a save, replacing any save with the same name. `addFiles` writes the volume archives into the folder that is passed to it. */
   async write(
     { objects, ...facts }: SaveContents,
     addFiles: (folder: string) => Promise<DigestsByPlace>,
@@ -175,7 +175,7 @@ export class SaveFolder {
     await this.#sweep(replaced);
   }
 
-  /** Whether the automatic first save is still pending, because the new lab has not become ready yet. */
+  /** Reports whether the automatic first save is still pending, because the new lab has not become ready yet. */
   get isFirstDue(): boolean {
     return existsSync(this.#dueFile);
   }
@@ -279,7 +279,9 @@ async function checksumOf(file: string): Promise<string> {
   return hash.digest('hex');
 }
 
-/** For saves without checksums. Throws unless the archive can be read to its end and has all of these volumes. */
+/**
+ * Validates an archive from a save without checksums. Throws unless the archive can be read to its end and contains all of these volumes.
+ */
 async function readThrough(file: string, handles: readonly string[]): Promise<void> {
   const { checkTar } = await import('../images/check-tar.ts');
   const missing = new Set(handles);

@@ -24,7 +24,7 @@ export async function saveLab(site: Site, name: string, onWait?: () => void): Pr
   return await writeState(site, { ...(await readState(site)), name }, await site.places());
 }
 
-/** Makes the save that `reset` uses by default. */
+/** Creates the save that `reset` uses by default. */
 export async function saveFirstReady(site: Site, hasGateways: boolean): Promise<void> {
   await using _turn = await takeTurn(site.saves.path);
   // A failed save is not retried, because the lab may have been used by then.
@@ -37,7 +37,10 @@ export async function saveFirstReady(site: Site, hasGateways: boolean): Promise<
   await writeState(site, { ...state, name: FIRST_READY }, places);
 }
 
-/** The Gateway API's CRDs are installed when the first node is Ready. If the save lacked them, every reset would reinstall them. */
+/**
+ * Waits for the Gateway API CRDs, which are installed when the first node is Ready. If the save lacked them, every reset would reinstall
+ * them.
+ */
 async function gatewaysInstalled(site: Site): Promise<void> {
   using store = new StoreGateway(await site.access());
   await store.connect();
@@ -69,7 +72,7 @@ export async function writeState(
 
 /** Creates the first save as soon as all nodes are Ready and have their labels. Used for labs that were not started by `kubelab up`. */
 export async function saveWhenReady(site: Site, signal: AbortSignal): Promise<void> {
-  // The etcd members may start later than the caller.
+  // Retry on errors, because the etcd members may start later than the caller.
   while (!(await nodesReady(site, signal).catch(() => false))) await delay(RETRY_MS, undefined, { signal });
   if (site.saves.isFirstDue) await saveFirstReady(site, true);
 }

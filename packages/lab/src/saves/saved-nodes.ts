@@ -11,7 +11,7 @@ import { recordMarks } from '../folder/node-files.ts';
 import { inTurns } from '../operate.ts';
 import type { Save } from './save-folder.ts';
 
-/** The nodes that were added since the save. */
+/** Returns the nodes that were added since the save. */
 export function laterNodes({ plan }: OpenLab, save: Save): MemberPlan[] {
   return membersOf(plan, 'node').filter(({ name }) => !(name in save.nodes));
 }
@@ -26,7 +26,7 @@ export async function withoutLaterNodes(lab: OpenLab, save: Save): Promise<OpenL
   });
 }
 
-/** The names of the nodes that were removed since the save. */
+/** Returns the names of the nodes that were removed since the save. */
 export function removedNodes({ plan }: OpenLab, save: Save): string[] {
   const present = new Set(plan.members.map(({ name }) => name));
   return Object.keys(save.nodes).filter((name) => !present.has(name));

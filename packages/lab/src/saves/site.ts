@@ -9,10 +9,10 @@ import type { GatewayAccess } from './store-gateway.ts';
 export interface Site {
   readonly saves: SaveFolder;
   access(): Promise<GatewayAccess>;
-  /** The lab's own nodes by name. */
+  /** Returns the settings of the lab's own nodes, by node name. */
   nodes(): Promise<Readonly<Record<string, NodeSettings>>>;
   places(): Promise<readonly Place[]>;
-  /** The units and configuration files of the running nodes, if they have systemd. */
+  /** Returns the systemd units and configuration files of the running nodes, if they use systemd. */
   configurations?(): Promise<NodeConfigurations | undefined>;
   /** Starts, resumes and reconnects members as needed, apart from those in `except`. */
   revive(except?: readonly string[]): Promise<readonly Revived[]>;

@@ -15,7 +15,7 @@ export interface GatewayAccess {
   readonly key?: string | undefined;
 }
 
-/** The gateway sends numbers as text and bytes in base64, and leaves out zeros. */
+/** A key-value pair from etcd's JSON gateway, which encodes numbers as strings and bytes as base64, and omits zero values. */
 export interface KeyValue {
   readonly key: string;
   readonly value?: string;
@@ -42,7 +42,7 @@ const REQUESTS_AT_ONCE = 8;
 export const keyBytes = (key: string) => Buffer.from(key, 'latin1').toString('base64');
 export const keyText = (bytes: string) => Buffer.from(bytes, 'base64').toString('latin1');
 
-/** A client for etcd's JSON gateway. Loading the gRPC client would take longer than saving a new lab. */
+/** A client for etcd's JSON gateway. It is used instead of the gRPC client, which takes longer to load than a new lab takes to save. */
 export class StoreGateway implements Disposable {
   readonly urls: readonly string[];
   readonly #agent: Agent;
@@ -64,12 +64,12 @@ export class StoreGateway implements Disposable {
     }
   }
 
-  /** A linearizable read, which only a member with a quorum answers. */
+  /** Sends a linearizable read, which succeeds only if the member has a quorum. */
   probe(url: string): Promise<Ranged> {
     return this.askMember(url, 'kv/range', { key: keyBytes('/registry/health') });
   }
 
-  /** Retries until a member responds. All requests of saves and resets are idempotent. */
+  /** Sends a request, and retries until a member responds. This is safe, because all requests from saves and resets are idempotent. */
   async ask<T>(path: string, body: object): Promise<T> {
     for (const untilMs = performance.now() + REQUEST_MS; ; await delay(RETRY_MS)) {
       try {

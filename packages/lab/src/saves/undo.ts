@@ -33,7 +33,10 @@ export interface Target {
  */
 const UNFINISHED = '.unfinished';
 
-/** Runs a reset. Without options it saves nothing. `undo` in the result names the save that undoes it, if one was made. */
+/**
+ * Saves the current state and then runs a reset. Without `options`, nothing is saved. The result's `undo` is the name of the undo save, if
+ * one was created.
+ */
 export async function withUndo<T>(
   site: Site,
   target: Target,

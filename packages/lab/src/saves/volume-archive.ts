@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { type FileHandle, open } from 'node:fs/promises';
 import { text } from 'node:stream/consumers';
 
-/** A folder of volumes. */
+/** A folder that contains volumes. */
 export interface Place {
   /** The name in archives and messages: a node's name, or `shared`. */
   readonly name: string;
@@ -30,7 +30,7 @@ export async function unpack(place: Place, entries: readonly string[], file: str
   await runAt(place, ['sh', '-c', script, place.path, ...EXACT.extract, ...entries], { input: archive });
 }
 
-/** Runs a command where the folder is, and returns its output. */
+/** Runs a command with access to the folder, by prefixing it with `place.via`, and returns its output. */
 export async function runAt(
   place: Place,
   words: readonly string[],
@@ -51,5 +51,5 @@ export async function runAt(
 const XATTRS = ['--xattrs', '--xattrs-include=*', '--xattrs-exclude=security.selinux'];
 /** With these options GNU tar preserves sparse files and extended attributes, except SELinux labels, which are specific to the host. */
 export const EXACT = { create: ['--format=posix', '--sparse', ...XATTRS], extract: XATTRS } as const;
-/** Warnings of tar that are expected, because pods keep writing while their data is read. */
+/** Matches the tar warnings that are expected, because pods keep writing while their data is read. */
 export const HARMLESS = /changed as we read it|removed before we read it|File shrank by|socket ignored/;

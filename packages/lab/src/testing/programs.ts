@@ -31,7 +31,7 @@ export function onlyPrograms(t: TestContext, scripts: Readonly<Record<string, st
   return folder;
 }
 
-/** A fake `docker` command with this output. */
+/** Returns the script of a fake `docker` command that prints the given responses. */
 export function dockerScript({ client, endpoint = '', version = '', info = '' }: EngineAnswers): string {
   const cases = Object.entries({ '--version': client, context: endpoint, version, info });
   return `case $1 in ${cases.map(([word, text]) => `${word}) echo '${text}';;`).join(' ')} esac`;

@@ -54,7 +54,9 @@ function longForm(word: string): string {
   return value === undefined ? long : `${long}=${value}`;
 }
 
-/** Whether the command is read-only, and can therefore be interrupted if its caller disconnects. Other commands run to completion. */
+/**
+ * Reports whether the command is read-only, and can therefore be interrupted if its caller disconnects. Other commands run to completion.
+ */
 export function isInterruptible([verb = '', ...rest]: readonly string[]): boolean {
   return ['status', 'logs', 'why', 'trace'].includes(verb) || rest.includes('--watch=true');
 }

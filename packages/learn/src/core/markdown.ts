@@ -28,7 +28,7 @@ export function parseMarkdown(text: string): TextNode[] {
   return convertAll(parseFragment(marked.parse(prepared, { async: false })).childNodes, 0);
 }
 
-/** The matching elements in document order, without matches that are nested in another match. */
+/** Returns the matching elements in document order. Matches that are nested in another match are omitted. */
 export function elementsOf(
   nodes: readonly TextNode[],
   isWanted: (element: TextElement) => boolean,

@@ -8,13 +8,13 @@ export interface Needs {
   /** Programs that the lesson calls and does not install. */
   readonly programs: readonly string[];
   readonly images: readonly string[];
-  /** The hosts that it downloads from. */
+  /** The hosts that the lesson downloads from. */
   readonly hosts: readonly string[];
   /** Relative paths, such as `assets/web.yaml`, that assume the scripts run in the lesson's own folder. */
   readonly assets: readonly string[];
 }
 
-/** Matches these programs where a command begins. */
+/** Returns a regular expression that matches any of these programs at the start of a shell command. */
 function called(names: string): RegExp {
   return new RegExp(
     `(?:^|[;&|({]|\\b(?:sudo|then|do|if|until|while|ssh \\S+) )[ \\t"'!]{0,20}(${names})(?=[ \\t;|)]|$)`,
@@ -76,7 +76,7 @@ const PACKAGES: readonly (readonly [RegExp, string])[] = [
   [called('pip3?(?= install)'), 'packages from pip, which require network access'],
 ];
 
-/** `code` is everything that may be run or applied, and `prose` is the lesson's Markdown. */
+/** Finds a lesson's requirements. `code` is everything that may be run or applied, and `prose` is the lesson's Markdown. */
 export function needsOf(code: string, prose: string): Needs {
   const commands = code.replaceAll(/^[ \t]*#.*$/gm, '').replaceAll('\\\n', ' ');
   const found = (pattern: RegExp, text: string) => [

@@ -5,7 +5,7 @@ import { table } from './terminal-text.ts';
 export const PROGRESS_VERSION = 1;
 
 export interface StepProgress {
-  /** When the step was first passed, and how many seconds after it was first shown. */
+  /** When the step was first passed. `seconds` is the time from first showing the step to passing it. */
   readonly passedAt?: string;
   readonly seconds?: number;
   /** Whether the learner asked for the hint or the solution before passing. */
@@ -15,13 +15,16 @@ export interface StepProgress {
 
 export interface Progress {
   readonly version: typeof PROGRESS_VERSION;
-  /** Indexed by lesson and step. The key of a built-in lesson is its name, and that of any other is its folder. */
+  /** The progress by lesson and step. Built-in lessons are keyed by name, and other lessons by folder. */
   readonly lessons: Readonly<Record<string, Readonly<Record<string, StepProgress>>>>;
 }
 
 export const NO_PROGRESS: Progress = { version: PROGRESS_VERSION, lessons: {} };
 
-/** A step is identified by its file rather than its number, so its record survives when a new step is inserted before it. */
+/**
+ * Returns the key of a step's progress record. It is the step's file rather than its number, so the record survives when a new step is
+ * inserted before it.
+ */
 export function stepKey({ text, title }: Page): string {
   return text ?? title;
 }
@@ -30,7 +33,10 @@ export function progressOf({ lessons }: Progress, lesson: string, step: Page): S
   return lessons[lesson]?.[stepKey(step)] ?? {};
 }
 
-/** LEARN-3: once a step is passed, its record never changes, even if the learner repeats the lesson. */
+/**
+ * Returns the progress with `change` applied to the step. LEARN-3: once a step is passed, its record never changes, even if the learner
+ * repeats the lesson.
+ */
 export function withStep(progress: Progress, lesson: string, step: Page, change: StepProgress): Progress {
   const before = progressOf(progress, lesson, step);
   if (before.passedAt !== undefined) return progress;

@@ -52,7 +52,9 @@ const ABILITIES: Readonly<Record<Driver, readonly string[]>> = {
   ],
 };
 
-/** The text before the consent question. LEARN-5: a lesson cannot inject control characters or line breaks into it. */
+/**
+ * Returns the notice that is shown before the consent prompt. LEARN-5: a lesson cannot inject control characters or line breaks into it.
+ */
 export function riskNotice(lessons: readonly LessonFiles[], driver: Driver): string {
   const described = lessons.flatMap(({ title, folder, files }) => {
     const findings = findRisks(files);

@@ -16,9 +16,9 @@ export interface Page {
 }
 
 export interface Asset {
-  /** 0 is the first node. */
+  /** The zero-based index of the target node. */
   readonly nodeIndex: number;
-  /** A pattern of files in the lesson's folder `assets`. */
+  /** A glob pattern, relative to the lesson's `assets` folder. */
   readonly file: string;
   readonly target: string;
   readonly chmod: string | undefined;
@@ -36,7 +36,10 @@ export interface Scenario {
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** Throws an error that names the invalid field. Unknown fields are ignored, because they configure Killercoda's own UI. */
+/**
+ * Parses `index.json`. If a field is invalid, the error includes its name. Unknown fields are ignored, because they configure Killercoda's
+ * own UI.
+ */
 export function parseScenario(text: string, fallbackTitle: string): Scenario {
   const top = fieldsOf(JSON.parse(text), 'the file');
   const details = fieldsOf(top.details, 'details');
@@ -61,7 +64,7 @@ export function parseScenario(text: string, fallbackTitle: string): Scenario {
   };
 }
 
-/** The paths of a course's items, in their order. */
+/** Parses `structure.json`, and returns the paths of the course's items in order. */
 export function parseStructure(text: string): string[] {
   return listOf(fieldsOf(JSON.parse(text), 'the file').items, 'items').flatMap(
     (item, index) => lineOf(fieldsOf(item, `items[${index}]`), 'path', `items[${index}].`) ?? [],
@@ -111,7 +114,7 @@ function listOf(value: unknown, place: string): readonly unknown[] {
   return value;
 }
 
-/** Titles are printed on terminals, so control characters become spaces. */
+/** Reads a string field as a single line. Control characters are replaced with spaces, because titles are printed on terminals. */
 function lineOf(fields: Fields, name: string, prefix: string): string | undefined {
   const value = fields[name] ?? '';
   if (typeof value !== 'string') throw new Error(`${prefix}${name} is not text`);

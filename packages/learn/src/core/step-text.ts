@@ -18,14 +18,14 @@ const EDITED_FILE = /^[ \t]*(?:vim?|nano) ([\w./~-]{1,200}\.ya?ml)\s*(?![^])/m;
 const APPLY = 'kubectl apply --force --grace-period=1 --timeout=40s -f -';
 const EDITOR = /^[ \t]*(?:#|vim? |nano ).*$/gm;
 
-/** Whether this is a <details> element whose summary announces a hint or a solution. */
+/** Reports whether the element is a <details> element whose summary announces the given kind of help (a hint or a solution). */
 export function isHelp(element: TextElement, help: Help): boolean {
   if (element.tag !== 'details') return false;
   const summary = elementsOf(element.children, ({ tag }) => tag === 'summary').map(textOf)[0] ?? '';
   return SUMMARIES[help].test(summary) && (help === 'solution' || !SUMMARIES.solution.test(summary));
 }
 
-/** The content of the <details> elements with this kind of help. */
+/** Returns the content of the <details> elements that contain the given kind of help. */
 export function helpIn(text: readonly TextNode[], help: Help): TextNode[] {
   return elementsOf(text, (element) => isHelp(element, help))
     .flatMap(({ children }) => children)
@@ -33,8 +33,8 @@ export function helpIn(text: readonly TextNode[], help: Help): TextNode[] {
 }
 
 /**
- * The commands that a learner would run: code marked `{{exec}}`, and the shell blocks and manifests in a solution. If a step marks no code
- * outside its <details> elements, all its blocks are used. Hints are always skipped.
+ * Returns the commands that a learner would run: code marked `{{exec}}`, and the shell blocks and manifests in a solution. If a step marks
+ * no code outside its <details> elements, all its blocks are used. Hints are always skipped.
  */
 export function commandsIn(text: readonly TextNode[], kind: Page['kind'] = 'step'): string[] {
   const isFolded = ({ tag }: TextElement) => tag === 'details';
@@ -66,7 +66,7 @@ export function commandsIn(text: readonly TextNode[], kind: Page['kind'] = 'step
 
 /**
  * Guesses the file name for a manifest in the text. If the preceding command opens a file in an editor and a later command uses that file,
- * it is chosen. Otherwise it is the file that the next commands apply without creating it.
+ * returns that file. Otherwise returns the file that the next commands apply without creating it first.
  */
 function fileFor(before: string, later: readonly string[]): string | undefined {
   const [, edited] = EDITED_FILE.exec(before) ?? [];

@@ -18,7 +18,7 @@ export function terminalText(nodes: readonly TextNode[], columns: number): strin
   return [...parts, wrap(run, columns)].filter((part) => part !== '').join('\n\n');
 }
 
-/** Rows of cells in aligned columns. */
+/** Formats the rows as a table with aligned columns. */
 export function table(rows: readonly (readonly string[])[]): string {
   const widths = (rows[0] ?? []).map((_, column) => Math.max(...rows.map((row) => row[column]?.length ?? 0)));
   return rows

@@ -17,7 +17,7 @@ const codeOf = (text: string) =>
     each.action,
   ]);
 
-test('the marker after a piece of code decides whether it can be run or copied', () => {
+test('the {{...}} marker after a code snippet determines whether it can be run or copied', () => {
   assert.deepEqual(codeOf('`a` `b`{{}} `c`{{exec}}, `d`{{exec interrupt}} `e`{{copy}}'), [
     ['a', 'copy'],
     ['b', undefined],
@@ -38,7 +38,7 @@ test('the marker after a piece of code decides whether it can be run or copied',
   );
 });
 
-test('LEARN-1 scripts, styles, handlers and comments are left out, and a placeholder stays text', () => {
+test('LEARN-1 scripts, styles, event handlers and comments are stripped, but <pod-name> is kept as text', () => {
   const text =
     '<script>a()</script><style>b</style><p onclick="c()" style="d">e <!-- f --><iframe src="g">h</iframe><pod-name></p>';
   assert.deepEqual(parseMarkdown(text), [{ tag: 'p', children: ['e ', '<pod-name>'] }]);

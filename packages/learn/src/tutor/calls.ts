@@ -165,7 +165,7 @@ export class Calls {
     };
   }
 
-  /** An empty string closes stdin. */
+  /** Writes the text to the child's stdin. An empty string closes stdin. */
   #write({ stdin }: ChildProcessWithoutNullStreams, text: string): void {
     if (text === '') stdin.end();
     else stdin.write(text, this.#caller.encoding);

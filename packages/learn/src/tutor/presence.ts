@@ -37,7 +37,7 @@ export function ensureTutor(folder: LabFolder, [command = '', ...args]: readonly
   writeFileSync(file, String(child.pid));
 }
 
-/** Returns false if the lab is gone, or has another tutor. */
+/** Touches the tutor's PID file. Returns false if the lab was removed or has another tutor. */
 export function renewPidFile(folder: LabFolder): boolean {
   try {
     if (readFileSync(pidFile(folder), 'utf8') !== String(process.pid)) return false;

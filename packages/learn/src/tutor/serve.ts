@@ -23,7 +23,7 @@ export type { Press };
 
 const AGAIN_MS = 1000;
 
-/** Resolves when the lab has been stopped or removed. */
+/** Runs the tutor for a lab, and resolves when the lab has been stopped or removed. */
 export async function serveLab(lab: OpenLab, kubelab: readonly string[], press: Press): Promise<void> {
   const tutor = { lab, kubelab, press, feed: new ViewFeed(lab) };
   const machine = firstMachine(lab);

@@ -19,7 +19,7 @@ export class ViewFeed {
     this.#lab = lab;
   }
 
-  /** `send` gets a `LessonView` as JSON. Returns the function that ends the subscription. */
+  /** Subscribes to lesson changes: `send` is called with a `LessonView` as JSON. Returns a function that unsubscribes. */
   subscribe(send: (view: string) => void): () => void {
     this.#pages.add(send);
     this.#seen = undefined;

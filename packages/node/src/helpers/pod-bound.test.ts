@@ -24,7 +24,7 @@ test('a helper runs only while its pod exists, and a new pod restarts it only af
   assert.deepEqual(await after(['b']), []);
   assert.deepEqual(await after(['b', 'c']), ['stop', 'start']);
   assert.deepEqual(await after([]), ['stop']);
-  // A reset restores a pod with its uid.
+  // A reset can restore a pod with its original UID.
   assert.deepEqual(await after(['c']), ['start']);
   await helper.stop();
   assert.deepEqual(seen, ['stop']);

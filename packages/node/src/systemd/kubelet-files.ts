@@ -34,7 +34,10 @@ ExecStart=
 ExecStart=/usr/bin/kubelet $KUBELET_KUBECONFIG_ARGS $KUBELET_CONFIG_ARGS $KUBELET_KUBEADM_ARGS $KUBELET_EXTRA_ARGS
 `;
 
-/** `settings` are the flags that the kubelet has on a node without systemd. `extraArgs` are the user's, as `name=value`. */
+/**
+ * Returns the kubelet's systemd unit and configuration files. `settings` are the flags that the kubelet would get on a node without
+ * systemd. `extraArgs` are the user's flags, as `name=value`.
+ */
 export function kubeletFiles(
   settings: FlagValues,
   extraArgs: readonly string[],

@@ -25,7 +25,7 @@ case $1 in
   *) echo "$*" >>calls ;;
 esac`;
 
-/** A folder that stands for a node's root, with the default files installed. */
+/** Creates a folder that acts as a node's root file system, with the default files installed. */
 async function fakeNode(t: TestContext) {
   const root = mkdtempSync(join(tmpdir(), 'kubelab-machine-'));
   t.after(() => rmSync(root, { recursive: true }));
@@ -63,7 +63,7 @@ test('SYSTEMD-2 new defaults replace unedited files, and leave edited and delete
   rmSync(at(PROGRAM));
   await install('three');
   assert.equal(existsSync(at(PROGRAM)), false);
-  // A new container has only the files on the volume.
+  // Simulate a new container, which has only the files on the volume.
   rmSync(at('etc/kubelab-installed'));
   await install('three');
   assert.deepEqual([read(CONFIG), read(PROGRAM)], ['edited', 'three']);

@@ -56,12 +56,15 @@ export async function setUpSystemd(
   });
 }
 
-/** containerd watches the folder, so it can start before the node has a pod CIDR. */
+/** Installs the CNI files for the pod network. containerd watches their folder, so it can start before the node has a pod CIDR. */
 export async function installPodNetwork(podCidr: string): Promise<void> {
   await installDefaults(await bridgeFiles(STANDARD_CNI, podCidr));
 }
 
-/** Keeps `/etc/kubernetes` and the machine ID, which names the journal's folder, when the node's container is replaced. */
+/**
+ * Stores `/etc/kubernetes` and the machine ID on the volume, so that they persist when the node's container is replaced. The journal's
+ * folder is named after the machine ID.
+ */
 async function keepOnVolume(data: string): Promise<void> {
   const id = join(data, 'machine-id');
   if (!existsSync(id)) await writeFile(id, await run(['systemd-id128', 'new']));
@@ -84,7 +87,7 @@ async function installSshKeys(config: string): Promise<void> {
   await writeFile(join(SSH_FOLDER, 'known_hosts'), `* ${await install('host')}`);
 }
 
-/** The kubelet's kubeconfig, certificates and keys. As with kubeadm, one file has both the client certificate and its key. */
+/** Returns the kubelet's kubeconfig, certificates and keys. As with kubeadm, one file contains both the client certificate and its key. */
 async function credentialFiles(config: string): Promise<Files> {
   const read = (file: string) => readFile(join(config, file), 'utf8');
   const client = `${CERT_DIR}/kubelet-client-current.pem`;
@@ -98,7 +101,7 @@ async function credentialFiles(config: string): Promise<Files> {
   };
 }
 
-/** SYSTEMD-2: the script keeps the files that the user has edited or deleted. */
+/** Installs the default files with `machine.sh`. SYSTEMD-2: files that the user has edited or deleted are not overwritten or recreated. */
 async function installDefaults(files: Files): Promise<void> {
   await writeFiles(DEFAULTS, files);
   if ((await runHere(['bash', MACHINE, 'install'])) !== 0)

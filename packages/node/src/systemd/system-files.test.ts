@@ -14,7 +14,7 @@ test('containerd gets the proxies that are set', () => {
   assert.equal(files['/run/kubelab/containerd.env'], 'HTTPS_PROXY="http://me:a\\"b@proxy"\n');
 });
 
-test("sshd's configuration includes a file with its addresses, of which none is link-local", () => {
+test("sshd's configuration includes a file of listen addresses, which omits link-local addresses", () => {
   const addresses = [
     { address: '127.0.0.1' },
     { address: '::1', scopeid: 0 },

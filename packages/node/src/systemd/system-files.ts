@@ -21,7 +21,10 @@ GlobalKnownHostsFile /etc/ssh/ssh_known_hosts ${SSH_FOLDER}/known_hosts
 `,
 };
 
-/** sshd's addresses, without link-local ones. They may change at every boot, so they are not in `/etc/ssh`, which a reset restores. */
+/**
+ * Returns the file with sshd's listen addresses, excluding link-local ones. The addresses may change at every boot, so the file is outside
+ * `/etc/ssh`, which a reset restores.
+ */
 export function sshAddressFiles(addresses: readonly NetworkInterfaceInfo[]): Files {
   const lines = addresses
     .filter(({ scopeid }) => !scopeid)
@@ -39,7 +42,7 @@ StartLimitInterval=0
 RestartSec=1
 `;
 
-/** The files that are written again at every boot. `runtimeEnv` has the container runtime's proxies and certificate folders. */
+/** Returns the files that are rewritten at every boot. `runtimeEnv` contains the container runtime's proxies and certificate folders. */
 export function bootFiles(runtimeEnv: Readonly<Record<string, string | undefined>>): Files {
   const variables = Object.entries(runtimeEnv).flatMap(([name, value]) =>
     value ? `${name}=${JSON.stringify(value)}\n` : [],
@@ -53,7 +56,7 @@ export function bootFiles(runtimeEnv: Readonly<Record<string, string | undefined
       '[Journal]\nStorage=persistent\nSystemMaxUse=64M\nReadKMsg=no\nAudit=\n',
     '/run/systemd/system/kubelab-node.service': NODE_UNIT,
     '/run/systemd/system/multi-user.target.d/kubelab.conf': '[Unit]\nWants=kubelab-node.service\n',
-    // SYSTEMD-1: Debian's unit would run modprobe.
+    // SYSTEMD-1: clear ExecStartPre, because Debian's unit would run modprobe.
     '/run/systemd/system/containerd.service.d/00-kubelab.conf':
       '[Service]\nExecStartPre=\nEnvironmentFile=/run/kubelab/containerd.env\n',
     '/run/kubelab/containerd.env': variables.join(''),

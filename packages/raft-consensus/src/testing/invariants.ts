@@ -50,7 +50,7 @@ export class Invariants {
     }
   }
 
-  /** State machine safety: no two members ever apply different entries at the same index; none skips one. */
+  /** Checks state machine safety: no two members ever apply different entries at the same index, and no member skips an entry. */
   checkApplied(member: Member): void {
     for (let at = member.history.length - 1; at >= 0; at--) {
       const entry = member.history[at];
@@ -90,7 +90,7 @@ export class Invariants {
     }
   }
 
-  /** After a crash the log is what the disk has. */
+  /** Resets the tracked log of a restarted member to the entries on its disk. */
   restarted(member: Member): void {
     const log = new Map(member.storedEntries.map((entry) => [entry.index, entry] as const));
     this.#watched.set(member.id, { raft: member.raft, status: member.raft.status(), log });
@@ -110,7 +110,7 @@ export class Invariants {
       assert(now.lastIndex >= before.lastIndex, 'RAFT-3', `leader ${now.id} truncated its log`);
   }
 
-  /** Election safety and leader completeness. */
+  /** Checks election safety and leader completeness. */
   #checkLeader(status: Status, before: Status | undefined): void {
     const known = this.#leaderOf.get(status.term);
     assert(
@@ -147,7 +147,8 @@ export class Invariants {
   }
 
   /**
-   * Log matching, by induction: the same index and term always means the same content after the same term.
+   * Checks log matching by induction: entries with the same index and term must have the same content, and their predecessors the same
+   * term.
    */
   #checkMatching(entry: Entry, prevTerm: number | undefined): void {
     const key = `${entry.index}/${entry.term}`;

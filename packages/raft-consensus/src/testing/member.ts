@@ -115,7 +115,7 @@ export class Member {
     return ready;
   }
 
-  /** The application snapshots what it has applied, then drops the log up to `index`. */
+  /** Takes a snapshot of the applied state, and then drops the log up to `index`. */
   compact(index: number): void {
     const disk = this.#disk;
     const term = disk.entries.find((entry) => entry.index === index)?.term;
@@ -143,7 +143,7 @@ export class Member {
     this.raft = this.#boot();
   }
 
-  /** A snapshot of the current state. */
+  /** Returns a snapshot of the current state. */
   snapshot(): Snapshot {
     const metadata = { index: this.applied, term: this.history.at(-1)?.term ?? 0, conf: this.conf };
     return { metadata, data: encodeHistory(this.history) };

@@ -27,7 +27,7 @@ export function runScript(path: string, isUpdate: boolean): { expected: string; 
   return { expected, actual };
 }
 
-/** Blocks are separated by empty lines. A block of comments alone is kept as it is. */
+/** Parses a script into blocks, which are separated by empty lines. A block that contains only comments is preserved unchanged. */
 function parse(text: string): Step[] {
   return text
     .trim()

@@ -1,4 +1,4 @@
-/** mulberry32: small, fast, and the same sequence from the same seed everywhere. */
+/** A small, fast random number generator (mulberry32). The same seed produces the same sequence on every platform. */
 export interface SeededRandom {
   float(): number;
   int(below: number): number;

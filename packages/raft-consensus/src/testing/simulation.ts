@@ -26,7 +26,7 @@ export class Simulation {
   readonly #invariants = new Invariants();
   readonly trace: string[] = [];
   #wire: Message[] = [];
-  /** Members with the same number can reach each other. */
+  /** Maps each member to its network partition. Members in the same partition can reach each other. */
   #side = new Map<string, number>();
   #isHealed = false;
   readonly #lossRate: number;
@@ -205,7 +205,7 @@ export class Simulation {
     this.#say(`partition ${MEMBERS.map((id) => this.#side.get(id)).join('')}`);
   }
 
-  /** Liveness: in a healthy network all members end with the same history, and new proposals are committed. */
+  /** Heals the network and checks liveness: all members must converge on the same history, and new proposals must be committed. */
   #heal(): void {
     this.#say('heal');
     this.#isHealed = true;

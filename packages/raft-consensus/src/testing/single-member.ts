@@ -14,7 +14,7 @@ import {
 export interface SingleMemberOptions extends Partial<RaftOptions> {
   readonly conf?: ConfState;
   readonly hardState?: Partial<HardState>;
-  /** Terms of the entries in its log, from index 1. */
+  /** The terms of the entries in the member's log, starting at index 1. */
   readonly logTerms?: readonly number[];
   /** The election timeout is `electionTicks` plus this. */
   readonly jitter?: (below: number) => number;
@@ -74,7 +74,7 @@ export class SingleMember {
     return this;
   }
 
-  /** A follower says that it has everything up to `index`. */
+  /** Simulates a follower acknowledging all entries up to `index`. */
   acknowledge(from: string, index: number): void {
     const { term } = this.raft.status();
     this.step({ type: 'append-response', from, term, index, reject: false, hintIndex: 0, hintTerm: 0 });

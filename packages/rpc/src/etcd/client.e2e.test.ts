@@ -26,7 +26,7 @@ test('a write that was never sent to a dead endpoint is retried on the next one'
   assert.equal(textOf(kvs[0]?.value ?? bytesOf('')), '1');
 });
 
-test('a create transaction succeeds once, and then returns the current value', async () => {
+test('a create transaction succeeds the first time, and returns the current value when repeated', async () => {
   const key = bytesOf('/registry/pods/default/web');
   const create = (value: string) =>
     client.txn({
@@ -91,7 +91,7 @@ test('a lease is granted, kept alive and revoked with its keys', async () => {
   assert.equal((await client.leaseKeepAlive(ID)).TTL, 0);
 });
 
-test('status names the leader among the members', async () => {
+test("status reports the leader's member ID", async () => {
   const [{ leader, version }, { members }] = await Promise.all([
     client.status(store.endpoints[0]),
     client.memberList(),

@@ -70,7 +70,7 @@ export class EtcdClient {
     return this.#endpoints.call('Cluster', 'MemberAdd', 'write', request, options);
   }
 
-  /** Asks one member: the one at `endpoint`, or else the current one. Not retried on another member. */
+  /** Returns the status of the member at `endpoint`, or of the current member by default. The call is not retried on another member. */
   status(endpoint?: string, options: CallOptions = {}): Promise<pb.StatusResponse> {
     return this.#at(endpoint, 'Status', {}, options);
   }
@@ -79,7 +79,7 @@ export class EtcdClient {
     return this.#at(endpoint, 'HashKV', { revision }, options);
   }
 
-  /** Only the leader accepts this request. */
+  /** Transfers leadership to `targetId`. `endpoint` must be the leader, because other members reject this request. */
   moveLeader(
     endpoint: string,
     targetId: pb.MemberId,

@@ -7,14 +7,14 @@ import { type EtcdUser, Login } from './login.ts';
 import { etcdServices } from './services.ts';
 
 export interface EtcdClientOptions {
-  /** `https://etcd-1:2379`, …: the first one that answers is used until it fails. */
+  /** Endpoint URLs such as `https://etcd-1:2379`. The client uses the first endpoint that responds, until that endpoint fails. */
   readonly endpoints: readonly string[];
   readonly tls?: ClientTls;
   /** The user to log in as, if etcd has authentication enabled. */
   readonly user?: EtcdUser;
   readonly log: Logger;
   readonly clock: Clock;
-  /** Limit for one call including all its retries. */
+  /** The timeout for one call, including all its retries. */
   readonly requestTimeoutMs?: number;
   /** Sends small writes on one stream if the server is etcd-lite. That stream keeps the process running until the client is closed. */
   readonly batchesWrites?: boolean;
@@ -34,7 +34,7 @@ const REQUEST_TIMEOUT_MS = 10_000;
  * long enough for a large list.
  */
 const READ_ATTEMPT_MS = 4000;
-/** A member that has not answered any call for this long is suspect: new calls go to the next one. */
+/** If a member has not responded to any call for this long, it is considered suspect and new calls are sent to the next member. */
 const SUSPECT_MS = 1500;
 /** The timeout for one write attempt while the connection is not established yet. */
 const CONNECT_ATTEMPT_MS = 2000;
@@ -128,7 +128,7 @@ export class Endpoints {
     );
   }
 
-  /** Adds the user's token, if there is a user. */
+  /** Calls `ask`, adding the user's token to the metadata if a user is configured. */
   asUser<Res>(channel: Channel, metadata: Metadata, ask: (metadata: Metadata) => Promise<Res>): Promise<Res> {
     return this.login === undefined ? ask(metadata) : this.login.ask(channel, metadata, ask);
   }
@@ -155,7 +155,7 @@ export class Endpoints {
         // Even if a write cannot be retried, its failure shows that this endpoint is down.
         if (isCutOff || isDiskFull(error) || isRpcError(error, 'UNAVAILABLE', 'DEADLINE_EXCEEDED'))
           this.moveOnFrom(channel, error);
-        // Another member may still have disk space. If none does, the caller gets the error immediately.
+        // Try another member, which may still have disk space. Once all members have been tried, return the error immediately.
         const hasOthers = isDiskFull(error) && attempt + 1 < this.#channels.length;
         const isSafe = isRetryable(error) || hasOthers || (kind === 'read' && (isHung || isCutOff));
         if (!isSafe || this.#closed) throw error;
@@ -168,7 +168,7 @@ export class Endpoints {
     }
   }
 
-  /** The listener is called once, before the channels are closed. Returns a function that removes it. */
+  /** Registers a listener that is called once, before the channels are closed. Returns a function that removes the listener. */
   onClose(listener: () => void): () => void {
     this.#closeListeners.add(listener);
     return () => this.#closeListeners.delete(listener);
@@ -189,7 +189,7 @@ function attemptTimeoutMs(kind: CallKind, channel: Channel, attempt: number): nu
   return channel.isReady ? Number.POSITIVE_INFINITY : CONNECT_ATTEMPT_MS;
 }
 
-/** No pause in the first round over all endpoints; after that the pause doubles with each round. */
+/** Returns the delay before a retry: zero during the first round over all endpoints, then doubling with each round. */
 function backoffMs(attempt: number, endpointCount: number): number {
   const round = Math.floor((attempt + 1) / endpointCount);
   return round === 0 ? 0 : Math.min(BACKOFF_MAX_MS, BACKOFF_MIN_MS * 2 ** (round - 1));

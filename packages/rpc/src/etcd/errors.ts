@@ -1,6 +1,6 @@
 import { isRpcError, type RpcError, StatusCode, UnsentError } from '../status.ts';
 
-/** The texts by which clients recognize etcd's errors. */
+/** The error messages that clients match to recognize etcd's errors. */
 export const EtcdText = {
   compacted: 'etcdserver: mvcc: required revision has been compacted',
   futureRevision: 'etcdserver: mvcc: required revision is a future revision',
@@ -18,10 +18,10 @@ function hasText(text: string) {
 export const isCompacted = hasText(EtcdText.compacted);
 export const isFutureRevision = hasText(EtcdText.futureRevision);
 export const isLeaseNotFound = hasText(EtcdText.leaseNotFound);
-/** Whether the member rejected a write without processing it, because its disk is full. */
+/** Reports whether the member rejected a write without processing it, because its disk is full. */
 export const isDiskFull = hasText(EtcdText.diskFull);
 
-/** Whether a read may be repeated on another endpoint: yes if the server, the connection or the leader failed. */
+/** Reports whether a read can be retried on another endpoint, which is the case if the server, the connection or the leader failed. */
 export function isRetryableRead(error: unknown): boolean {
   if (!isRpcError(error)) return false;
   if (error.code === StatusCode.UNAVAILABLE) return true;
@@ -30,8 +30,8 @@ export function isRetryableRead(error: unknown): boolean {
 }
 
 /**
- * Whether a write may be sent again. That is safe only if no server accepted it: there was no connection, or the server says that it
- * rejected the write before proposing. After any other failure the outcome is unknown, and only the caller can find it out.
+ * Reports whether a write can safely be retried. That requires that no server accepted it: either there was no connection, or the server
+ * rejected the write before proposing it. After any other failure the outcome is unknown, and only the caller can determine it.
  */
 export function isRetryableWrite(error: unknown): boolean {
   if (!isRpcError(error)) return false;

@@ -4,7 +4,7 @@ export function bytesOf(text: string): Uint8Array {
   return encoder.encode(text);
 }
 
-/** A key or value as text; etcd's keys are bytes, Kubernetes' are UTF-8. */
+/** Decodes a key or value as UTF-8. etcd's keys are arbitrary bytes, but Kubernetes uses UTF-8. */
 export function textOf(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('utf8');
 }
@@ -12,7 +12,7 @@ export function textOf(bytes: Uint8Array): string {
 /** Pass this as `rangeEnd` to select all keys greater than or equal to `key`. */
 export const FROM_KEY: Uint8Array = Uint8Array.of(0);
 
-/** The `rangeEnd` that selects all keys that start with `prefix`. It increments the last byte that is below 0xff. */
+/** Returns the `rangeEnd` that selects all keys with this prefix, by incrementing the last byte that is below 0xff. */
 export function prefixEnd(prefix: Uint8Array): Uint8Array {
   for (let i = prefix.length - 1; i >= 0; i--) {
     const byte = prefix[i] ?? 0;

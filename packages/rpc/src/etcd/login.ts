@@ -29,7 +29,7 @@ export class Login {
     this.#user = user;
   }
 
-  /** Makes a call with the current token, and repeats it with a new one if the token was not valid any more. */
+  /** Makes a call with the current token, and retries once with a new token if the current one is no longer valid. */
   async ask<Res>(
     channel: Channel,
     metadata: Metadata,

@@ -14,25 +14,25 @@ export interface WatchOptions {
   /** The first revision to deliver. If 0 or absent, the watch starts with the changes after its creation. */
   readonly startRevision?: number;
   readonly prevKv?: boolean;
-  /** The server reports the watch's progress periodically. */
+  /** If true, the server sends periodic progress notifications. */
   readonly progressNotify?: boolean;
   readonly filters?: readonly number[];
 }
 
 /**
- * Called in order. No event is duplicated or lost across reconnects. If that is impossible because a needed revision was compacted, `onEnd`
- * is called and nothing follows.
+ * The callbacks of a watch, which are called in order. No event is duplicated or lost across reconnects. If a needed revision was
+ * compacted, `onEnd` is called and no further callbacks follow.
  */
 export interface WatchHandlers {
-  /** All events of one or more whole revisions; `revision` is the store's revision at that time. */
+  /** Called with all events of one or more complete revisions. `revision` is the store's revision at that time. */
   onEvents(events: readonly pb.Event[], revision: number): void;
-  /** All events up to `revision` have been delivered. */
+  /** Called when all events up to `revision` have been delivered. */
   onProgress?(revision: number): void;
-  /** The server has created the watch, for the first time or again after a reconnect. `revision` is the store's revision at that time. */
+  /** Called when the server has created the watch, initially or after a reconnect. `revision` is the store's revision at that time. */
   onCreated?(revision: number): void;
   /**
-   * Called once, at the end: the revision was compacted (`isCompacted`), the server rejected the request, or the caller closed the watch
-   * (undefined).
+   * Called once when the watch ends: because the revision was compacted (`isCompacted`), the server rejected the request, or the caller
+   * closed the watch (`error` is undefined).
    */
   onEnd(error: RpcError | undefined): void;
 }
@@ -125,7 +125,7 @@ export class WatchStream {
       this.#timer?.cancel();
       this.#isCreated = true;
       this.#failureCount = 0;
-      // No event after the creation may be missed, even if the connection breaks before the first one.
+      // Record the start revision now, so that no event is missed if the connection breaks before the first event arrives.
       if (this.#nextRevision === 0) this.#nextRevision = revision + 1;
       this.#handlers.onCreated?.(revision);
       if (this.#isProgressWanted) this.requestProgress();

@@ -60,7 +60,7 @@ export class Answer implements Sender {
     this.#queue();
   }
 
-  /** Registers one listener only, even if the handler keeps writing without waiting. */
+  /** Waits for the 'drain' event with a single listener, even if the handler keeps writing without waiting. */
   #awaitDrain(): void {
     if (this.#isAwaitingDrain) return;
     this.#isAwaitingDrain = true;

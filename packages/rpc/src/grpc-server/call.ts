@@ -9,7 +9,7 @@ import { timeoutMsOf, trailersOf } from './headers.ts';
 import { MessageReader, type MessageReceiver } from './message-reader.ts';
 import type { Method } from './methods.ts';
 
-/** One RPC on its HTTP/2 stream: the part that is common to all kinds of calls. */
+/** The base class for all kinds of calls. It represents one RPC on its HTTP/2 stream. */
 export abstract class Call<M extends Method> implements CallInfo, MessageReceiver {
   readonly path: string;
   readonly deadlineMs: number | undefined;
@@ -157,7 +157,7 @@ export function deadlineExceeded(): RpcError {
   return new RpcError(StatusCode.DEADLINE_EXCEEDED, 'context deadline exceeded');
 }
 
-/** Throws an `RpcError` for an unsupported encoding. */
+/** Validates the `grpc-encoding` header. Throws an `RpcError` for an unsupported encoding. */
 function encodingOf(header: string | undefined): string | undefined {
   if (header === undefined || header === 'identity' || header === 'gzip') return header;
   const text = `grpc: Decompressor is not installed for grpc-encoding ${JSON.stringify(header)}`;

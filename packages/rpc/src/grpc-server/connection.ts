@@ -30,11 +30,11 @@ type Serve = (
   rawHeaders: readonly string[],
 ) => void;
 
-/** Flow-control window for the uploads of all calls of a client together. */
+/** The flow-control window for incoming data, shared by all calls on the connection. */
 const WINDOW_BYTES = 8 * 1024 * 1024;
 /**
- * If a client has this many bytes of responses unread, its further calls have to wait. Calls that arrive in one event loop iteration are
- * started together, because the size of their responses is not known yet.
+ * Once a client has this many bytes of unread responses, its new calls must wait. Calls that arrive in the same event loop iteration all
+ * start, because their response sizes are not known yet.
  */
 const UNREAD_BYTES_MAX = 64 * 1024 * 1024;
 
@@ -114,14 +114,14 @@ export class Connection {
 
   /** Called periodically: closes the streams that have lingered since the previous call. */
   closeLingering(): void {
-    // A client that has half-closed since then may still be reading a large response.
+    // Skip clients that have half-closed in the meantime, because they may still be reading a large response.
     for (const stream of this.#lingeredLong)
       if (!stream.readableEnded) stream.close(constants.NGHTTP2_NO_ERROR);
     this.#lingeredLong = this.#lingering;
     this.#lingering = new Set();
   }
 
-  /** Disconnects the client if it does not answer the ping. */
+  /** Sends a keepalive ping, and disconnects the client if it does not respond in time. */
   ping(): void {
     if (this.#pingTimer !== undefined || this.#session.destroyed) return;
     this.#pingTimer = setTimeout(() => this.destroy(), this.options.keepaliveTimeoutMs);
@@ -150,7 +150,7 @@ export class Connection {
 /** Ignores errors of streams and connections, because the 'close' event reports them too. */
 function ignore(): void {}
 
-/** The client of a connection, by its address and certificate. */
+/** Identifies a connection's client by its address and certificate. */
 export interface Identity {
   /** Address and port. */
   readonly peer: string;
@@ -166,7 +166,7 @@ function identityOf(socket: Socket | TLSSocket): Identity {
   const secure = socket as Partial<TLSSocket>;
   if (secure.authorized !== true) return { peer, certificate: undefined, commonName: undefined };
   const { CN } = secure.getPeerCertificate?.().subject ?? {};
-  // A subject with several common names counts as having none, because it would not be clear which one identifies the client.
+  // Ignore the common name if the subject has several, because it is unclear which one identifies the client.
   const commonName = typeof CN === 'string' && CN !== '' ? CN : undefined;
   return { peer, certificate: secure.getPeerX509Certificate?.(), commonName };
 }

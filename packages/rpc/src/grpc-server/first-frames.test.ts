@@ -27,7 +27,7 @@ function huffman(text: string): Buffer {
   return Buffer.from(padded.match(/.{8}/g)?.map((byte) => Number.parseInt(byte, 2)) ?? []);
 }
 
-/** Headers as Go writes them: method and scheme as indexes, path and authority with an indexed name. */
+/** Builds a HEADERS frame as Go does: the method and scheme are fully indexed, and the path and authority use an indexed name. */
 function goHeaders(authority: Buffer, isHuffman: boolean): Buffer {
   const path = Buffer.from('/etcdserverpb.Maintenance/Status');
   return rawFrame(
@@ -52,7 +52,7 @@ const ACKNOWLEDGED = rawFrame(FrameType.SETTINGS, ACK, 0);
 const URL_SENT = 'http://127.0.0.1:2379';
 const URL_READ = 'http:--127.0.0.1:2379';
 
-/** The bytes that nghttp2 would get. */
+/** Returns the bytes that would be passed to nghttp2. */
 function read(verdict: Verdict): Buffer {
   assert.equal(verdict.kind, 'go');
   return verdict.kind === 'go' ? Buffer.from(verdict.bytes) : Buffer.alloc(0);

@@ -34,7 +34,7 @@ export class FirstFrames {
     return isEnough ? this.end() : { kind: 'wait' };
   }
 
-  /** Called on timeout. Decides based on what has arrived. */
+  /** Called on timeout. Returns a verdict based on the bytes received so far. */
   end(): Verdict {
     if (this.#state === 'greeted') return { kind: 'refuse' };
     const at = offsetOf(this.#frames, isHeaders);
@@ -55,7 +55,7 @@ export type Verdict =
   | { readonly kind: 'go'; readonly bytes: Uint8Array };
 
 const HEAD_BYTES = 9;
-/** More than any client may send before it has read the server's SETTINGS. */
+/** The buffer limit. It is more than a client may send before it has read the server's SETTINGS. */
 const HELD_BYTES_MAX = 128 * 1024;
 const SETTINGS = Buffer.from([0, 0, 0, 4, 0, 0, 0, 0, 0]);
 
@@ -71,7 +71,7 @@ const isAcknowledgement: FrameTest = (type, flags) => type === SETTINGS_TYPE && 
 const isHeaders: FrameTest = (type, flags) =>
   type === HEADERS_TYPE && (flags & (END_HEADERS | PADDED | PRIORITY)) === END_HEADERS;
 
-/** The offset of the first complete frame that passes the test. */
+/** Returns the offset of the first complete frame that satisfies `test`. */
 function offsetOf(frames: Buffer, test: FrameTest): number | undefined {
   for (let at = 0; at + HEAD_BYTES <= frames.length; at += HEAD_BYTES + frames.readUIntBE(at, 3)) {
     const isWhole = at + HEAD_BYTES + frames.readUIntBE(at, 3) <= frames.length;
@@ -80,7 +80,7 @@ function offsetOf(frames: Buffer, test: FrameTest): number | undefined {
   return undefined;
 }
 
-/** Whether the frame after the client's SETTINGS is complete. */
+/** Reports whether the frame after the client's SETTINGS has been fully received. */
 function hasSecond(frames: Buffer): boolean {
   const head = 2 * HEAD_BYTES;
   return frames.length >= head && frames.length >= head + frames.readUIntBE(HEAD_BYTES, 3);
@@ -90,7 +90,10 @@ function hasSecond(frames: Buffer): boolean {
 const HUFFMAN_HTTP = Buffer.from([0x9d, 0x29, 0xae, 0xe3, 0x0c]);
 const PLAIN_HTTP = Buffer.from('http://');
 
-/** Changes the header block in place. It is the connection's first, so HPACK's dynamic table is still empty. */
+/**
+ * Rewrites `http://` in `:authority` to `http:--`, in place. This is the connection's first header block, so HPACK's dynamic table is still
+ * empty.
+ */
 function repairAuthority(block: Buffer): void {
   const authority = authorityIn(block);
   if (authority === undefined) return;
@@ -105,10 +108,10 @@ function repairAuthority(block: Buffer): void {
 const startsWith = (value: Buffer, start: Buffer): boolean =>
   value.length > start.length && value.compare(start, 0, start.length, 0, start.length) === 0;
 
-/** Header 1 of HPACK's static table. */
+/** The index of `:authority` in HPACK's static table. */
 const AUTHORITY = 1;
 
-/** The bytes of `:authority`, if the header has a literal value. */
+/** Returns the bytes of the `:authority` header if its value is a literal. */
 function authorityIn(block: Buffer): { readonly value: Buffer; readonly isHuffman: boolean } | undefined {
   let at = 0;
   /** Reads an HPACK integer. The upper bits of its first byte hold flags and are ignored (RFC 7541, 5.1). */

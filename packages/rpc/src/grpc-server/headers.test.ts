@@ -5,7 +5,7 @@ import { isGrpc, percentEncoded, timeoutMsOf, trailersOf } from './headers.ts';
 
 fc.configureGlobal({ seed: 1 });
 
-test('a timeout is up to eight digits and a unit', () => {
+test('grpc-timeout must be at most eight digits followed by a unit', () => {
   const cases = { '2H': 7.2e6, '3M': 1.8e5, '4S': 4000, '100m': 100, '5000u': 5, '99999999n': 99.999999 };
   for (const [header, ms] of Object.entries(cases))
     assert.equal(Math.round(1e6 * (timeoutMsOf(header) ?? 0)), Math.round(1e6 * ms));

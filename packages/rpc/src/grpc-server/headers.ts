@@ -4,14 +4,17 @@ import { RpcError, StatusCode } from '../status.ts';
 export const CONTENT_TYPE = 'application/grpc';
 export const ACCEPTED_ENCODINGS = 'identity,gzip';
 
-/** `application/grpc`, also with a codec or parameters; any other content type is not gRPC. */
+/** Reports whether the content type is `application/grpc`, optionally with a codec or parameters. */
 export function isGrpc(contentType: string | undefined): boolean {
   if (contentType === undefined || !contentType.startsWith(CONTENT_TYPE)) return false;
   const next = contentType[CONTENT_TYPE.length];
   return next === undefined || next === '+' || next === ';';
 }
 
-/** Parses `100m` to 100: up to eight digits and one of the units H M S m u n. Undefined without a header, which means no deadline. */
+/**
+ * Parses a `grpc-timeout` header, such as `100m`, into milliseconds. The format is up to eight digits and one of the units H M S m u n.
+ * Returns undefined (no deadline) if the header is absent.
+ */
 export function timeoutMsOf(header: string | undefined): number | undefined {
   if (header === undefined) return undefined;
   const [, digits, unit] = /^(\d{1,8})([HMSmun])$/.exec(header) ?? [];
@@ -23,7 +26,7 @@ export function timeoutMsOf(header: string | undefined): number | undefined {
 
 const MS_OF_UNIT: Readonly<Record<string, number>> = { H: 3.6e6, M: 6e4, S: 1000, m: 1, u: 1e-3, n: 1e-6 };
 
-/** The trailers that end a call. Combined with `TRAILERS_ONLY`, they form a complete response. */
+/** Builds the trailers that end a call. Combined with `TRAILERS_ONLY`, they form a complete response. */
 export function trailersOf({ code, details }: { code: number; details: string }): OutgoingHttpHeaders {
   return {
     'grpc-status': String(code),
@@ -46,5 +49,5 @@ export function percentEncoded(message: string): string {
   return encoded;
 }
 
-/** Clients reject header blocks that are much larger. */
+/** The maximum length of a status message. Clients reject header blocks that are much larger. */
 const MESSAGE_LENGTH_MAX = 2048;

@@ -30,7 +30,7 @@ describe('a gRPC server keeps serving', () => {
   });
   after(() => server.stop(0));
 
-  /** Checks that the server still answers another client. */
+  /** Checks that the server still responds to another client. */
   async function assertLives(): Promise<void> {
     const session = await connectRaw(`http://127.0.0.1:${port}`);
     assert.equal((await rawCall(session, { path: RANGE })).status, '0');

@@ -7,7 +7,7 @@ import { FirstFrames, type Verdict } from './first-frames.ts';
 export interface ListenerOptions {
   /** Whether HTTP/1.1 is served on this port too. */
   readonly allowHttp1: boolean;
-  /** Time limit for the first bytes of a new connection. */
+  /** The timeout for receiving a new connection's first bytes. */
   readonly handshakeTimeoutMs: number;
   readonly onHttp2: (socket: net.Socket) => void;
   readonly onHttp1: (socket: net.Socket) => void;
@@ -69,7 +69,7 @@ export class Listener {
     for (const socket of this.#silent) socket.destroy();
   }
 
-  /** Loads new certificates for the next connection, if they have been replaced. */
+  /** Reloads the TLS certificates for new connections if they have been replaced. */
   #refresh(): void {
     const now = this.#security?.current?.();
     if (now === undefined || now === this.#last) return;

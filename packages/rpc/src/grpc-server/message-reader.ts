@@ -7,7 +7,7 @@ const FLAG_COMPRESSED = 1;
 const HELD_BYTES_MIN = 1024;
 const NOTHING: Buffer = Buffer.alloc(0);
 
-/** A message framed for an HTTP/2 body: flag 0 (not compressed), length, bytes. */
+/** Frames a message for an HTTP/2 body: a zero flag (uncompressed), the length, and the bytes. */
 export function frameOf(message: Uint8Array): Buffer {
   const frame = Buffer.allocUnsafe(PREFIX_BYTES + message.length);
   frame[0] = 0;
@@ -17,13 +17,13 @@ export function frameOf(message: Uint8Array): Buffer {
 }
 
 export interface MessageReceiver {
-  /** The bytes may be a slice of a larger buffer. */
+  /** Called with each message. `bytes` may be a slice of a larger buffer. */
   message(bytes: Uint8Array): void;
 }
 
 /**
- * Splits a body, which arrives in chunks of any size, into its messages. Errors are gRPC statuses with the texts of grpc-go; after one, the
- * reader cannot be used any more.
+ * Splits a body, which arrives in chunks of any size, into messages. Errors are gRPC statuses with grpc-go's error messages. The reader
+ * cannot be used after an error.
  */
 export class MessageReader {
   readonly #bytesMax: number;
@@ -40,7 +40,7 @@ export class MessageReader {
     this.#encoding = encoding === 'identity' ? undefined : encoding;
   }
 
-  /** True in the middle of a message. */
+  /** Reports whether an incomplete message is buffered. */
   get isPartial(): boolean {
     return this.#heldBytes > 0;
   }
@@ -71,7 +71,7 @@ export class MessageReader {
     if (at < rest.length) this.#hold(rest.subarray(at));
   }
 
-  /** The buffer grows by doubling as data arrives, so a large length prefix alone allocates nothing. */
+  /** Buffers part of an incomplete message. The buffer doubles as data arrives, so a large length prefix alone allocates nothing. */
   #hold(piece: Buffer): void {
     const bytes = this.#heldBytes + piece.length;
     if (bytes > this.#held.length) {

@@ -8,7 +8,7 @@ import { frameOf } from './message-reader.ts';
 export type Method = {
   /** `/etcdserverpb.KV/Range` */
   readonly path: string;
-  /** Throws if the bytes are not such a message. */
+  /** Decodes a request. Throws if the bytes are not a valid request message. */
   readonly decode: (bytes: Buffer) => unknown;
   /** Encodes a response, framed for the HTTP/2 body. */
   readonly frame: (message: unknown) => Buffer;
@@ -38,7 +38,7 @@ export class Methods {
     for (const { path } of Object.values(definition)) this.#services.add(serviceOf(path));
   }
 
-  /** Throws the same status as grpc-go if there is no such method. */
+  /** Returns the method for a request path. Throws the same status as grpc-go if there is no such method. */
   find(path: string): Method {
     const method = this.#methods.get(path);
     if (method !== undefined) return method;

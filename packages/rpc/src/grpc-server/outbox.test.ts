@@ -4,7 +4,7 @@ import { Outbox } from './outbox.ts';
 
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-test('a single response is sent immediately, and concurrent ones are sent together at the end of the event loop iteration', async () => {
+test('the first response is sent immediately, and later ones are batched until the event loop iteration ends', async () => {
   const outbox = new Outbox();
   const sent: string[] = [];
   const add = (name: string): void => outbox.add({ flush: () => sent.push(name) });

@@ -13,7 +13,7 @@ export class Outbox {
   readonly #traffic = new Traffic();
   #senders: Sender[] = [];
 
-  /** Called once per sender in each event loop iteration. */
+  /** Flushes `sender`, either immediately or at the end of this event loop iteration. Called once per sender per iteration. */
   add(sender: Sender): void {
     if (this.#traffic.isFirstOfFew()) {
       sender.flush();

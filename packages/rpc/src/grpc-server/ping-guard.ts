@@ -4,8 +4,8 @@ const STRIKES_MAX = 2;
 const IDLE_PING_MIN_MS = 2 * 60 * 60 * 1000;
 
 /**
- * Detects clients that ping too often, by gRPC's rules: each early ping is a strike, and the count starts again whenever the server has
- * sent a message.
+ * Detects clients that ping too often, following gRPC's rules: each early ping is a strike, and the count resets whenever the server sends
+ * a message.
  */
 export class PingGuard {
   readonly #minMs: number;
@@ -13,7 +13,7 @@ export class PingGuard {
   #strikes = 0;
   #isForgiven = false;
 
-  /** `minMs` 0 turns the check off. */
+  /** A `minMs` of 0 disables the check. */
   constructor(minMs: number) {
     this.#minMs = minMs;
   }
@@ -23,7 +23,7 @@ export class PingGuard {
     this.#isForgiven = true;
   }
 
-  /** Returns true if the client has pinged too often. */
+  /** Records a ping, and returns true if the client has pinged too often. */
   pinged(nowMs: number, hasCalls: boolean): boolean {
     const minMs = hasCalls ? this.#minMs : IDLE_PING_MIN_MS;
     const isEarly = !this.#isForgiven && nowMs < this.#lastMs + minMs;

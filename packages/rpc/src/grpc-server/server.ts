@@ -63,8 +63,8 @@ const HTTP2_OPTIONS: http2.ServerOptions = {
 };
 
 /**
- * Serves gRPC services on any number of addresses. HTTP/2 itself is Node's (nghttp2); this adds gRPC's messages, statuses, deadlines and
- * limits.
+ * Serves gRPC services on any number of addresses. Node (nghttp2) provides HTTP/2; this class adds gRPC's message framing, statuses,
+ * deadlines and limits.
  */
 export class GrpcServer {
   readonly #methods = new Methods();
@@ -81,7 +81,7 @@ export class GrpcServer {
   #isStopped = false;
 
   constructor(options: ServerOptions = {}) {
-    // No limit, as in etcd, because clients open a stream for each watch.
+    // Streams are unlimited by default, as in etcd, because clients open a stream for each watch.
     const { streamsMax: maxConcurrentStreams = 2 ** 31 - 1 } = options;
     const settings = { ...HTTP2_OPTIONS.settings, maxConcurrentStreams };
     this.#http2 = http2.createServer({ ...HTTP2_OPTIONS, settings });
@@ -116,7 +116,9 @@ export class GrpcServer {
     this.addService(batchService(), { bidi: { Calls } });
   }
 
-  /** Resolves to the port; with port 0 the system chooses a free one. Plain text without `tls`. */
+  /**
+   * Listens on `address` and resolves to the bound port. With port 0, the system chooses a free port. Serves plaintext unless `tls` is set.
+   */
   async listen(address: string, tls?: ServerTls): Promise<number> {
     const listener = new Listener(
       {
@@ -181,7 +183,7 @@ export class GrpcServer {
   }
 }
 
-/** Responds on a port where HTTP/1.1 is only used to upgrade to another protocol. */
+/** Responds with 426 Upgrade Required on a port that only accepts HTTP/1.1 for protocol upgrades. */
 function upgradeRequired(_request: IncomingMessage, response: ServerResponse): void {
   response.writeHead(426, { connection: 'close' }).end();
 }

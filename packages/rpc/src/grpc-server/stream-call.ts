@@ -8,7 +8,7 @@ type StreamMethod = Exclude<Method, { kind: 'unary' }>;
 /** The number of requests that are read ahead of the handler. Further ones are held back by flow control. */
 const WAITING_MAX = 16;
 
-/** A call with any number of messages in at least one direction. */
+/** A client-streaming, server-streaming or bidirectional call. */
 export class StreamCall extends Call<StreamMethod> implements ServerStream<unknown, unknown> {
   readonly #ended = Promise.withResolvers<void>();
   readonly ended = this.#ended.promise;

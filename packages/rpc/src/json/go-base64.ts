@@ -1,6 +1,6 @@
 /**
- * Decodes standard base64 with padding, which Go's decoder insists on. Line breaks are ignored.
- * @throws Error that names the byte, as Go does
+ * Decodes standard base64. Padding is required, as in Go's decoder, and line breaks are ignored. @throws Error with the offset of the
+ * invalid byte, as in Go
  */
 export function bytesFrom(text: string): Buffer {
   const bad = GOOD.test(text) ? -1 : firstBadByte(text);
@@ -11,7 +11,7 @@ export function bytesFrom(text: string): Buffer {
 /** Matches valid base64 without line breaks, which is by far the most common case. */
 const GOOD = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;
 
-/** The position at which Go's `decodeQuantum` gives up; -1 for valid text. */
+/** Returns the offset at which Go's `decodeQuantum` would fail, or -1 if the text is valid. */
 function firstBadByte(text: string): number {
   let inGroup = 0;
   for (let at = 0; at < text.length; at++) {

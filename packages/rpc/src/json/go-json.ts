@@ -1,9 +1,9 @@
 /**
- * JSON as Go's `encoding/json` decoder reads it from a stream: one value after the other, and numbers as text, because 64 bits do not fit
- * into a double. Errors have Go's texts, which clients of etcd's gateway see.
+ * Parses JSON like Go's streaming `encoding/json` decoder: one value at a time, with numbers kept as text, because a double cannot hold
+ * 64-bit integers. Errors use Go's messages, which are visible to clients of etcd's gateway.
  */
 export type JsonValue = null | boolean | string | JsonNumber | readonly JsonValue[] | JsonObject;
-/** The keys in their order. It is a Map so that no key has a special meaning. */
+/** A JSON object with its keys in source order. It is a Map, so that no key has a special meaning. */
 export type JsonObject = ReadonlyMap<string, JsonValue>;
 
 /** A number as it was written. */
@@ -14,20 +14,17 @@ export class JsonNumber {
   }
 }
 
-/** Not JSON, or nested too deeply. */
+/** Thrown if the input is not valid JSON or is nested too deeply. */
 export class JsonSyntaxError extends Error {
   override readonly name = 'JsonSyntaxError';
 }
 
 const DEPTH_MAX = 100;
 
-/** The text ends in the middle of a value. */
+/** Thrown if the input ends in the middle of a value. */
 class Incomplete extends Error {}
 
-/**
- * The first value in a body; what follows it is ignored. Undefined for an empty body.
- * @throws JsonSyntaxError
- */
+/** Parses the first JSON value in a body and ignores the rest. Returns undefined for an empty body. @throws JsonSyntaxError */
 export function readJson(text: string): JsonValue | undefined {
   try {
     // The parser needs a following character to detect the end of a number, so append a space if the text ends with a digit.
@@ -149,7 +146,7 @@ class Reader {
     return isNext;
   }
 
-  /** The next character that is not white space. */
+  /** Skips whitespace and returns the next character without consuming it. */
   #peek(): string {
     while (this.#at < this.#text.length && ' \t\r\n'.includes(this.#text[this.#at] ?? '')) this.#at++;
     return this.#now();
@@ -176,7 +173,7 @@ function unexpected(char: string, where: string): JsonSyntaxError {
   return new JsonSyntaxError(`invalid character ${quoteChar(char)} ${where}`);
 }
 
-/** A character as Go prints it. */
+/** Quotes a character as Go does in error messages. */
 function quoteChar(char: string): string {
   if (char === "'") return String.raw`'\''`;
   if (char === '"') return `'"'`;

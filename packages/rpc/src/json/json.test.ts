@@ -74,7 +74,7 @@ suite('messages as JSON', () => {
     assert.notEqual(txn.success[0]?.requestPut, null);
   });
 
-  test('an empty body and null are an empty message', () => {
+  test('an empty body and null both decode to an empty message', () => {
     assert.equal((request('Lease', 'LeaseGrant', '') as { TTL: number }).TTL, 0);
     assert.equal((request('Lease', 'LeaseGrant', 'null') as { TTL: number }).TTL, 0);
     assert.equal((request('Lease', 'LeaseGrant', '{"TTL":null}') as { TTL: number }).TTL, 0);

@@ -22,8 +22,8 @@ type FieldValue = Int64 | string | boolean | Uint8Array | null | Fields | FieldV
 
 export interface MethodJson {
   /**
-   * Unknown fields are ignored.
-   * @throws Error with jsonpb's text if the JSON does not fit the message
+   * Converts JSON to an encoded request, ignoring unknown fields. @throws Error with jsonpb's message if the JSON does not match the
+   * message type
    */
   readonly requestFromJson: (value: JsonValue | undefined) => Buffer;
   readonly responseToJson: (bytes: Uint8Array) => string;
@@ -85,7 +85,7 @@ function valueJson(field: protobuf.Field, value: unknown): string {
   return isLong(field) ? `"${value as Int64}"` : String(value);
 }
 
-/** A string as Go's encoder writes it: safe inside HTML. */
+/** Encodes a JSON string with HTML-safe escaping, as Go's encoder does. */
 export function goString(text: string): string {
   return JSON.stringify(text).replaceAll(
     /[<>&\u2028\u2029]/g,
@@ -144,7 +144,7 @@ function enumFrom(type: protobuf.Enum, json: JsonValue): number {
   return Number(json.text);
 }
 
-/** `.etcdserverpb.RangeRequest.SortOrder` is `etcdserverpb.RangeRequest_SortOrder` in Go. */
+/** Returns an enum's Go name: `.etcdserverpb.RangeRequest.SortOrder` becomes `etcdserverpb.RangeRequest_SortOrder`. */
 function goName(type: protobuf.Enum): string {
   const [, pkg, ...names] = type.fullName.split('.');
   return `${pkg}.${names.join('_')}`;

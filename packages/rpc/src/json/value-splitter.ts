@@ -26,7 +26,7 @@ export class ValueSplitter {
     return values;
   }
 
-  /** The remainder at the end of the stream: a value without brackets, an incomplete one, or white space. */
+  /** Returns the text that remains at the end of the stream: a value without brackets, an incomplete value, or whitespace. */
   rest(): string {
     const text = this.#held;
     this.#held = '';

@@ -18,7 +18,7 @@ export interface AcceptOptions extends MessageSocketOptions {
   readonly idleTimeoutMs: number;
 }
 
-/** The server's end of a `MessageStream`. */
+/** Accepts an upgrade request and returns the server side of a `MessageStream`. */
 export function acceptMessages({ socket, head }: Upgrade, options: AcceptOptions): MessageSocket {
   socket.write(headOf(101, { Connection: 'Upgrade', Upgrade: options.protocol }));
   socket.setTimeout(options.idleTimeoutMs);
@@ -29,7 +29,7 @@ export function acceptMessages({ socket, head }: Upgrade, options: AcceptOptions
   return messages;
 }
 
-/** `text` becomes the response's body. */
+/** Rejects an upgrade request with an HTTP status, and `text` as the response body. */
 export function refuseUpgrade({ socket }: Upgrade, status: number, text: string): void {
   const fields = { 'Content-Type': 'text/plain; charset=utf-8', 'Content-Length': Buffer.byteLength(text) };
   socket.on('error', () => undefined);

@@ -50,7 +50,8 @@ export class MessageStream {
     this.#options = options;
     this.#connecting = connectSocket(options.url, options.tls, 'http/1.1');
     this.#connecting.on('error', (error) => this.#end(error));
-    // The request is only created once the socket has connected, because it would dominate the cost of retrying an unreachable address.
+    // Create the request only after the socket has connected. Otherwise, creating it would dominate the cost of retrying an unreachable
+    // address.
     this.#connecting.on(isSecure(options.url) ? 'secureConnect' : 'connect', () => this.#ask());
     this.#keepalive = setInterval(() => this.#ping(), options.keepaliveTimeMs);
   }
@@ -65,7 +66,7 @@ export class MessageStream {
     return this.#sentBytes;
   }
 
-  /** `frame` is a message with its prefix. */
+  /** Sends a message. `frame` must include the message's prefix. */
   write(frame: Uint8Array): void {
     this.#sentBytes += frame.length;
     if (this.#socket !== undefined) return this.#socket.write(frame);

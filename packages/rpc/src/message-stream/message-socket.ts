@@ -37,7 +37,7 @@ export class MessageSocket {
     return this.#socket.writableLength;
   }
 
-  /** `frame` is a message with its prefix. */
+  /** Sends a message. `frame` must include the message's prefix. */
   write(frame: Uint8Array): void {
     if (!this.#isOver) this.#socket.write(frame);
   }

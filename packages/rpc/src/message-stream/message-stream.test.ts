@@ -13,7 +13,7 @@ import type { MessageSocket } from './message-socket.ts';
 const PROTOCOL = 'test-messages';
 const MESSAGE_BYTES_MAX = 1024 * 1024;
 
-/** A server that accepts every stream, and records what it receives. */
+/** Starts a server that accepts every stream and records what it receives. */
 async function listener(t: TestContext, idleTimeoutMs = 5000) {
   const heard: string[] = [];
   const ended: Error[] = [];
@@ -129,7 +129,7 @@ test('the stream ends if the server is unreachable, stops, disconnects or never 
   mute.close();
 });
 
-test('a server that stops answering pings ends the stream', async (t) => {
+test('the client ends the stream if the server stops responding to pings', async (t) => {
   const kept: Upgrade[] = [];
   const server = new GrpcServer({
     onUpgrade: (upgrade) => {

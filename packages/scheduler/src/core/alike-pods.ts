@@ -1,7 +1,7 @@
 /**
- * Caches plugin results for unchanged nodes. Pods mostly arrive in runs of similar pods, and only one node changes between two of
- * them. If a plugin declares what it `dependsOn`, its results for the last pod are reused for the next pod with the same inputs.
- * This only saves CPU and does not change any decision (docs/adr/0057-what-a-pod-costs-the-scheduler.md).
+ * Caches plugin results for unchanged nodes. Similar pods usually arrive in a row, and only one node changes from one pod to the next. If a
+ * plugin declares `dependsOn`, its results for the previous pod are reused for the next pod with the same inputs. This only saves CPU and
+ * does not change any decision (docs/adr/0057-what-a-pod-costs-the-scheduler.md).
  */
 import type { ClusterView, FilterPlugin, Profile, Rejection, ScorePlugin } from './framework.ts';
 import type { NodeInfo } from './node-info.ts';

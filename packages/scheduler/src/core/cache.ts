@@ -21,7 +21,7 @@ export class SchedulerCache {
   readonly #placed = new Map<string, Placed>();
   #known: readonly NodeInfo[] | undefined;
 
-  /** Nodes whose Node object is known. */
+  /** Returns the nodes whose Node object is in the cache. */
   nodes(): readonly NodeInfo[] {
     if (this.#known === undefined) {
       this.#known = [...this.#nodes.values()].filter(({ isKnown }) => isKnown);
@@ -54,7 +54,7 @@ export class SchedulerCache {
     this.#known = undefined;
   }
 
-  /** To be called when the watch shows the pod on a node, which replaces any assumption. */
+  /** Records a pod that the watch reports as bound to a node, replacing the assumed pod if there is one. */
   setPod(pod: AnyPod): void {
     const info = podInfoOf(pod);
     this.#place(info, pod.spec.nodeName ?? '', false);
@@ -71,7 +71,9 @@ export class SchedulerCache {
     assert(!this.#placed.has(info.key), 'SCHED-2', `${info.key} is already assigned to a node`);
     this.#place(info, nodeName, true);
   }
-  /** To be called when the binding has failed. Has no effect if the watch has shown another state meanwhile: SCHED-3. */
+  /**
+   * Removes an assumed pod after its binding failed. Does nothing if the watch has reported a different state in the meantime (SCHED-3).
+   */
   forget(key: string, uid: string): void {
     const placed = this.#placed.get(key);
     if (placed?.isAssumed === true && placed.info.pod.metadata.uid === uid) this.removePod(key);

@@ -75,7 +75,7 @@ export function countByDomain(
   return tally.sums;
 }
 
-/** The cache key: every input that `sharesFor` reads. */
+/** Builds the cache key from every input that `sharesFor` reads. */
 function textOf({ pod: { metadata, spec }, constraint, neededKeys }: DomainQuestion): string {
   const { topologyKey, selector, honorsAffinity, honorsTaints } = constraint;
   // A selector without requirements matches either everything or nothing, and `isEmpty` distinguishes the two.

@@ -1,6 +1,9 @@
 import type { Diagnosis, Verdict } from './select-node.ts';
 
-/** `0/3 nodes are available: 1 Too many pods, 2 Insufficient cpu. no new claims to deallocate, preemption: …`, as upstream's FitError. */
+/**
+ * Formats the message of upstream's FitError, such as `0/3 nodes are available: 1 Too many pods, 2 Insufficient cpu. no new claims to
+ * deallocate, preemption: …`.
+ */
 export function fitMessage(
   diagnosis: Diagnosis,
   preemption?: string,
@@ -13,7 +16,7 @@ export function fitMessage(
   return preemption === undefined ? message : `${message} ${claims}, preemption: ${preemption}`;
 }
 
-/** Each reason with the number of nodes that it applies to, sorted as text. */
+/** Formats each reason with the number of nodes that it applies to, sorted as strings. */
 export function countReasons(verdicts: Iterable<Pick<Verdict, 'reasons'>>): string {
   const counts = new Map<string, number>();
   for (const { reasons } of verdicts) {

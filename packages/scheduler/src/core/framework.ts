@@ -21,7 +21,7 @@ import type { AnyPod, PodInfo } from './pod-info.ts';
 
 /** The reason why a node was rejected. If `filter` returns a Rejection directly, it applies to all nodes. */
 export interface Rejection {
-  /** Upstream's text, e.g. `Insufficient cpu`. The FailedScheduling event shows how many nodes have each reason. */
+  /** Upstream's reason messages, such as `Insufficient cpu`. The FailedScheduling event reports the number of nodes for each reason. */
   readonly reasons: readonly string[];
   /** True if removing pods from the node would not help. */
   readonly isUnresolvable?: boolean;
@@ -29,7 +29,7 @@ export interface Rejection {
   readonly isError?: boolean;
 }
 
-/** A rejection that evicting other pods would not change. */
+/** Creates a rejection that preemption cannot resolve. */
 export function unresolvable(reason: string): Rejection {
   return { reasons: [reason], isUnresolvable: true };
 }
@@ -46,16 +46,21 @@ export interface Rule {
 }
 
 export interface FilterPlugin extends Rule {
-  /** The events after which a pod that this plugin rejected may fit. Without one of them, it is only retried by the five-minute flush. */
+  /**
+   * The events that may make a pod schedulable after this plugin rejected it. If none of them occurs, the pod is only retried by the
+   * five-minute flush.
+   */
   readonly wakesOn: readonly ClusterEvent[];
   /**
    * True if the plugin's result depends only on the node itself. When a node changes but the plugin still rejects it for a pod, that pod is
    * not requeued (upstream's queueing hints).
    */
   readonly isNodeLocal?: boolean;
-  /** The only candidate nodes, if the pod names them (upstream's PreFilterResult). This is checked before all other filters. */
+  /**
+   * Returns the only candidate nodes if the pod specifies them by name (upstream's PreFilterResult). This is checked before all filters.
+   */
   nodeNames?(pod: PodInfo): ReadonlySet<string> | undefined;
-  /** Returns a function that checks one node, a rejection for all nodes, or undefined if the rule does not apply to this pod. */
+  /** Returns a function that checks one node, a rejection for all nodes, or undefined if the plugin does not apply to this pod. */
   filter(pod: PodInfo, cluster: ClusterView): NodeFilter | Rejection | undefined;
 }
 
@@ -66,7 +71,10 @@ export interface NodeScorer {
 }
 
 export interface ScorePlugin extends Rule {
-  /** Returns undefined if the rule has no preference for this pod. `nodes` are those that passed the filters. */
+  /**
+   * Returns a function that scores one node, or undefined if the plugin has no preference for this pod. `nodes` are the nodes that passed
+   * the filters.
+   */
   score(pod: PodInfo, cluster: ClusterView, nodes: readonly NodeInfo[]): NodeScorer | undefined;
 }
 
@@ -87,7 +95,7 @@ export type ClusterEvent =
   | 'PodGroup'
   | 'Namespace';
 
-/** The state of the cluster that rules can use. It does not change while a pod is being scheduled, because that is synchronous. */
+/** The cluster state available to plugins. It does not change while a pod is being scheduled, because scheduling is synchronous. */
 export interface ClusterView {
   readonly nodes: readonly NodeInfo[];
   readonly objects: ClusterObjects;
@@ -98,7 +106,7 @@ export interface ClusterObjects {
   node(name: string): DeepReadonly<Node> | undefined;
   namespaceLabels(name: string): Readonly<Record<string, string>> | undefined;
   namespaces(): readonly DeepReadonly<Namespace>[];
-  /** Combined selector of the services and controllers to which the pod belongs, for default topology spreading. */
+  /** Returns the combined selector of the pod's Services and controllers, for default topology spreading. */
   ownerSelector(pod: AnyPod): LabelMatcher | undefined;
   disruptionBudgets(namespace: string): readonly DeepReadonly<PodDisruptionBudget>[];
   volumeClaim(namespace: string, name: string): DeepReadonly<PersistentVolumeClaim> | undefined;
@@ -116,23 +124,23 @@ export interface ClusterObjects {
 export interface DevicePlans {
   /** Returns the plan, a string that explains why the pod has to wait, or undefined if the pod needs no devices. */
   planFor(pod: AnyPod): DevicePlan | string | undefined;
-  /** Whether drivers provide the extended resource, on nodes without a device plugin for it. */
+  /** Reports whether DRA drivers provide the extended resource on nodes that have no device plugin for it. */
   provides(resource: string): boolean;
   /** Called if no node fits. Deallocates devices that tie the pod to unsuitable nodes, and returns upstream's text for the event. */
   deallocateFor(pod: AnyPod): string;
 }
 
 export interface DevicePlan {
-  /** The reason why the node does not have the devices. */
+  /** Returns a rejection if the node cannot provide the devices. */
   refusal(node: AnyNode): Rejection | undefined;
-  /** Higher if the node has the devices that the pod prefers. */
+  /** Returns a score that is higher if the node has the pod's preferred devices. */
   preference(node: AnyNode): number;
 }
 
 /** Reserve and PreBind: runs after a node was chosen. If it throws, the choice is undone. */
 export interface PreBindPlugin {
   readonly name: string;
-  /** PreBindPreFlight: whether `preBind` has work to do. If so, the pod is nominated for its node while `preBind` runs. */
+  /** PreBindPreFlight: reports whether `preBind` has work to do. If so, the pod is nominated for its node while `preBind` runs. */
   hasWork?(pod: AnyPod): boolean;
   preBind(pod: AnyPod, nodeName: string, signal: AbortSignal, node: AnyNode): Promise<void>;
   /** Unreserve: called if the pod was not bound after all. */

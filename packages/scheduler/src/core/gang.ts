@@ -10,7 +10,7 @@ import type { AnyPod } from './pod-info.ts';
 
 export const GANG = 'GangScheduling';
 
-/** `namespace/name` of the pod's group. */
+/** Returns the `namespace/name` of the pod's PodGroup, if it has one. */
 export function groupKeyOf({ metadata, spec }: AnyPod): string | undefined {
   const name = spec.schedulingGroup?.podGroupName;
   return name === undefined ? undefined : `${metadata.namespace}/${name}`;
@@ -31,7 +31,9 @@ export interface TopologyDomain {
   readonly value: string;
 }
 
-/** Whether the group has enough pods, counting `waitingCount` unscheduled pods and those already on `nodes`. */
+/**
+ * Checks whether the group has reached its `minCount`, counting both the `waitingCount` unscheduled pods and the pods already on `nodes`.
+ */
 export function gangStateOf(
   key: string,
   groups: Pick<Lister<PodGroup>, 'get'>,

@@ -15,7 +15,7 @@ const NO_PODS: readonly PodInfo[] = [];
  */
 export class NodeInfo {
   readonly name: string;
-  /** Its index in the cache's list of nodes. */
+  /** The node's index in the cache's node list. */
   position = 0;
   #state: object = {};
   #node: AnyNode | undefined;
@@ -30,7 +30,7 @@ export class NodeInfo {
     this.name = name;
   }
 
-  /** False while only pods on the node are known, but not the node itself. */
+  /** Reports whether the Node object is known. False if only the node's pods have been seen so far. */
   get isKnown(): boolean {
     return this.#node !== undefined;
   }
@@ -94,7 +94,7 @@ export class NodeInfo {
     this.#count(info, -1);
   }
 
-  /** A copy on which changes can be tried out. */
+  /** Returns a copy that can be modified for simulations. */
   clone(): NodeInfo {
     const copy = new NodeInfo(this.name);
     copy.setNode(this.#node);

@@ -40,7 +40,7 @@ export function placeGang(
     .reduce((best, next) => (next.placed.length > best.placed.length ? next : best));
 }
 
-/** Each pod is assumed while the next ones are placed. The cache is restored at the end. */
+/** Places the pods one by one, assuming each pod in the cache before placing the next. The cache is restored at the end. */
 function placeTogether(pods: readonly QueuedPod[], profile: Profile, cluster: Cluster): GangPlaces {
   const { cache, objects, nominator, random } = cluster;
   const placed: GangPlaces['placed'][number][] = [];

@@ -1,4 +1,4 @@
-/** Terms of pod affinity and anti-affinity: which pods they match, and how many of these each topology domain has. */
+/** Evaluates pod affinity and anti-affinity terms: matches pods against them, and counts the matches in each topology domain. */
 import {
   type DeepReadonly,
   type LabelMatcher,
@@ -33,8 +33,8 @@ export function affinityTermOf(pod: AnyPod, term: DeepReadonly<PodAffinityTerm>)
 }
 
 /**
- * `matchLabelKeys` select pods with the same value as this pod, e.g. of `pod-template-hash`; `mismatchLabelKeys` select pods with any other
- * value.
+ * Builds the label matcher for a term. `matchLabelKeys` selects pods with the same label value as this pod (e.g. `pod-template-hash`);
+ * `mismatchLabelKeys` selects pods with any other value.
  */
 export function selectorOf(
   { labelSelector, matchLabelKeys = [], mismatchLabelKeys = [] }: DeepReadonly<PodAffinityTerm>,

@@ -13,7 +13,7 @@ import { type AffinityTerm, affinityTermOf } from './pod-affinity.ts';
 
 export type AnyPod = DeepReadonly<Pod>;
 
-/** A pod with the requirements that rules need, derived once. */
+/** A pod with the precomputed requirements that plugins need. */
 export interface PodInfo {
   readonly pod: AnyPod;
   readonly key: string;

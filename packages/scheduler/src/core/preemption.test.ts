@@ -116,7 +116,7 @@ test('a victim may be chosen for its anti-affinity rather than for its resources
   assert.equal(plan(vip, [[n('a'), jealous, p('other', 1, '100m')]]), 'a: jealous');
 });
 
-test('disruption budgets are respected if there is an alternative', () => {
+test('preemption avoids violating a PodDisruptionBudget if there are other victims', () => {
   const budget = (disruptionsAllowed: number): PodDisruptionBudget => ({
     metadata: { name: 'b', uid: 'b', resourceVersion: '1', creationTimestamp: '2026-01-01T00:00:00Z' },
     spec: { selector: { matchLabels: { app: 'web' } } },

@@ -1,6 +1,6 @@
 /**
- * Preemption (upstream's DefaultPreemption, a PostFilter plugin): finds the less important pods to remove, and the node. Pure;
- * `shell/preempt.ts` deletes the pods. Disruption budgets are respected if that is possible.
+ * Preemption (upstream's DefaultPreemption, a PostFilter plugin): selects a node and the lower-priority pods to remove from it. This file
+ * is pure; `shell/preempt.ts` deletes the pods. PodDisruptionBudgets are respected where possible.
  */
 import {
   type DeepReadonly,
@@ -47,7 +47,7 @@ export function planPreemption(pod: PodInfo, input: PreemptionInput): Preemption
   }
   const candidates: Candidate[] = [];
   const enough = candidatesWanted(cluster.nodes.length, input.profile.preemption);
-  // The search goes on while every candidate would violate a disruption budget.
+  // Keep searching until there are enough candidates and at least one of them violates no disruption budget.
   const isSearching = () =>
     candidates.length < enough || candidates.every(({ violationCount }) => violationCount > 0);
   const verdicts: { readonly reasons: readonly string[] }[] = [];
@@ -71,14 +71,16 @@ function candidatesWanted(nodeCount: number, search: PreemptionSearch = {}): num
   return Math.max(share, minCandidateNodesAbsolute);
 }
 
-/** Whether the pod has preempted others before, and their deletion is still in progress. */
+/** Reports whether the pod has already preempted other pods that are still terminating. */
 function waitsForVictims({ pod, priority }: PodInfo, { nodes }: ClusterView): boolean {
   const nominated = pod.status?.nominatedNodeName ?? '';
   const node = nominated === '' ? undefined : nodes.find(({ name }) => name === nominated);
   return node?.pods().some((other) => other.priority < priority && isTerminating(other.pod)) === true;
 }
 
-/** Finds the fewest and least important pods of the node whose removal makes enough room, or the reason why there are none. */
+/**
+ * Finds the fewest and least important pods on the node whose removal makes the pod fit, or returns the reasons why preemption cannot help.
+ */
 function victimsOn(
   node: NodeInfo,
   pod: PodInfo,
@@ -118,7 +120,7 @@ function splitByBudgets(pods: readonly PodInfo[], objects: ClusterObjects) {
     const { namespace = '', name, labels } = info.pod.metadata;
     let isViolating = false;
     for (const budget of objects.disruptionBudgets(namespace)) {
-      // A pod whose disruption was allowed earlier is already counted.
+      // Skip the budget if the pod is in `disruptedPods`, because its disruption has already been counted.
       const isCounted = budget.status?.disruptedPods?.[name] !== undefined;
       if (isCounted || !labelSelectorMatcher(budget.spec?.selector).matches(labels)) continue;
       const allowed = (left.get(budget) ?? budget.status?.disruptionsAllowed ?? 0) - 1;
@@ -139,7 +141,7 @@ function check(trial: NodeInfo, pod: PodInfo, { profile, cluster, nominations }:
   return Array.isArray(filters) ? runFiltersWithNominated(pod, trial, filters, nominations) : filters;
 }
 
-/** Higher priority first, then those that have been running for longer. */
+/** Orders pods by descending priority, and then by earliest start time. */
 function byImportance(a: PodInfo, b: PodInfo): number {
   return b.priority - a.priority || startOf(a) - startOf(b);
 }
@@ -155,7 +157,7 @@ function startOf({ pod }: PodInfo): number {
  */
 function compareCandidates(a: Candidate, b: Candidate): number {
   const highest = ({ victims }: Candidate) => victims[0]?.priority ?? Number.NEGATIVE_INFINITY;
-  // Upstream's offset. With negative priorities, more victims would otherwise have a lower sum.
+  // Add 2^31 to each priority, as upstream does. Otherwise, with negative priorities, more victims would yield a lower sum.
   const sum = ({ victims }: Candidate) =>
     victims.reduce((total, { priority }) => total + priority + 2 ** 31, 0);
   const latest = ({ victims }: Candidate) => (victims[0] === undefined ? 0 : startOf(victims[0]));

@@ -114,7 +114,7 @@ test('SCHQ-3 after five minutes a pod is tried without an event', () => {
   assert.equal(pop(301_000).info.pod.metadata.name, 'a');
 });
 
-test('an update wakes a pod only if it may help the pod fit, and scheduling gates block the pod', () => {
+test('a pod update requeues the pod only if it may now fit, and gated pods are not popped', () => {
   const { queue, add, pop, reject } = setUp();
   add('a');
   reject(0, 'Fit');

@@ -20,7 +20,7 @@ export interface QueuedPod {
   attemptCount: number;
   /** End of the back-off, in monotonic ms. */
   backoffUntilMs: number;
-  /** True if the last attempt failed by an error. The pod then has to wait for the whole back-off, even if the queue is otherwise empty. */
+  /** True if the last attempt failed with an error. The pod must then wait out its full backoff, even if the queue is otherwise empty. */
   isError: boolean;
   rejectedBy: ReadonlySet<string>;
   unschedulableSinceMs: number;
@@ -31,7 +31,7 @@ type Place = 'active' | 'backoff' | 'unschedulable' | 'gated';
 export interface QueueOptions {
   readonly backoffFirstMs: number;
   readonly backoffMaxMs: number;
-  /** The events that a plugin names in `wakesOn`; undefined if any event may help. */
+  /** Returns the events in a plugin's `wakesOn`, or undefined if any event may make the pod schedulable. */
   readonly wakesOn: (plugin: string) => readonly ClusterEvent[] | undefined;
 }
 
@@ -89,7 +89,7 @@ export class SchedulingQueue {
     else if (place === 'unschedulable' && mayFitNow) this.#wake(queued, nowMs);
   }
 
-  /** Returns the next pod to schedule. It is in none of the places until `reject` or `retry` puts it back. */
+  /** Removes and returns the next pod to schedule. The pod is in none of the queues until `reject` or `retry` puts it back. */
   pop(nowMs: number): QueuedPod | undefined {
     this.#flush(nowMs);
     const priority = Math.max(...this.#active.keys());
@@ -114,7 +114,7 @@ export class SchedulingQueue {
     return taken;
   }
 
-  /** Called when no node fits. The pod waits for an event. */
+  /** Marks a pod as unschedulable because no node fits. The pod then waits for a cluster event. */
   reject(queued: QueuedPod, rejectedBy: ReadonlySet<string>, nowMs: number): void {
     this.#startBackoff(queued, nowMs);
     queued.isError = false;
@@ -123,7 +123,7 @@ export class SchedulingQueue {
     this.#put('unschedulable', queued);
   }
 
-  /** Called after an error. The pod is tried again after its backoff. */
+  /** Requeues a pod after an error. The pod is retried after its backoff. */
   retry(queued: QueuedPod, nowMs: number): void {
     this.#startBackoff(queued, nowMs);
     queued.isError = true;
@@ -155,14 +155,14 @@ export class SchedulingQueue {
     return count;
   }
 
-  /** The number of pods in each place. */
+  /** Returns the number of pods in each queue: active, backoff, unschedulable and gated. */
   counts(): Readonly<Record<Place, number>> {
     const counts = { active: 0, backoff: 0, unschedulable: 0, gated: 0 };
     for (const { place } of this.#all.values()) counts[place]++;
     return counts;
   }
 
-  /** The next time at which a backoff or a five-minute timeout expires; undefined if there is none. */
+  /** Returns the next time at which a backoff or the five-minute timeout expires, or undefined if none is pending. */
   nextDueMs(): number | undefined {
     let dueMs = Number.POSITIVE_INFINITY;
     for (const { backoffUntilMs } of this.#backoff.values()) dueMs = Math.min(dueMs, backoffUntilMs);
@@ -230,7 +230,7 @@ function isGated(pod: AnyPod): boolean {
   return missingClaims(pod).length > 0 || (pod.spec.schedulingGates ?? []).length > 0;
 }
 
-/** The names of the pod's resource claims that have not been created from their templates yet. */
+/** Returns the names of the pod's resource claims that have not been created from their templates yet. */
 export function missingClaims({ spec, status }: AnyPod): string[] {
   const hasClaim = (wanted: string) =>
     status?.resourceClaimStatuses?.some(({ name }) => name === wanted) === true;

@@ -72,7 +72,7 @@ export interface PreparedFilter {
   readonly check: NodeFilter;
 }
 
-/** The filters that concern this pod, or a verdict if one of them rejects it for all nodes. */
+/** Returns the filters that apply to this pod, or a verdict if a filter rejects the pod for all nodes. */
 export function prepareFilters(
   pod: PodInfo,
   profile: Profile,
@@ -94,7 +94,7 @@ export function prepareFilters(
   return prepared;
 }
 
-/** As in upstream, only the first rejection counts. */
+/** Runs the filters on a node and, like upstream, returns only the first rejection. */
 export function runFilters(node: NodeInfo, filters: readonly PreparedFilter[]): Verdict | undefined {
   for (const { plugin, check } of filters) {
     const rejection = check(node);
@@ -103,7 +103,7 @@ export function runFilters(node: NodeInfo, filters: readonly PreparedFilter[]): 
   return undefined;
 }
 
-/** The node must also have room for the nominated pods that are at least as important. */
+/** Like `runFilters`, but the pod must also fit when the node's nominated pods of equal or higher priority are added. */
 export function runFiltersWithNominated(
   pod: PodInfo,
   node: NodeInfo,
@@ -122,7 +122,7 @@ export function runFiltersWithNominated(
   return runFilters(node, filters);
 }
 
-/** Weighted sums, in the order of `nodes`. */
+/** Returns each node's weighted total score, in the order of `nodes`. */
 export function scoreNodes(
   pod: PodInfo,
   profile: Profile,
@@ -132,13 +132,13 @@ export function scoreNodes(
   return totalsOf(scoreByRule(pod, profile, cluster, nodes), nodes.length);
 }
 
-/** The weighted scores of all nodes by one rule. */
+/** One plugin's weighted scores for all nodes. */
 export interface RuleScores {
   readonly plugin: string;
   readonly scores: readonly number[];
 }
 
-/** Returns nothing if there is only one node to choose from. */
+/** Returns each plugin's weighted node scores. Returns an empty list if there is only one node to choose from. */
 export function scoreByRule(
   pod: PodInfo,
   profile: Profile,
@@ -165,20 +165,20 @@ export function totalsOf(rules: readonly RuleScores[], count: number): number[] 
   return totals;
 }
 
-/** Chooses at random between nodes with the same score, so that they fill evenly. */
+/** Returns the highest-scoring node. Ties are broken at random, so that nodes fill evenly. */
 export function pickBest(nodes: readonly NodeInfo[], totals: readonly number[], random: Random): NodeInfo {
   const max = Math.max(...totals);
   const best = nodes.filter((_, index) => totals[index] === max);
   return best[random.int(best.length)] as NodeInfo;
 }
 
-/** In smaller clusters every node is examined. */
+/** In clusters with fewer nodes than this, every node is examined. */
 const NODES_MIN = 100;
 const PERCENT_MIN = 5;
 
 /**
- * The number of feasible nodes after which the search stops (upstream's numFeasibleNodesToFind). With `percentage` 0 or absent it is
- * about half of a small cluster, and a smaller share of larger ones.
+ * Returns the number of feasible nodes after which the search stops (upstream's numFeasibleNodesToFind). If `percentage` is 0 or absent,
+ * this is about half of a small cluster, and a smaller share of a larger cluster.
  */
 export function nodesToFind(nodeCount: number, percentage = 0): number {
   if (nodeCount < NODES_MIN || percentage >= 100) return nodeCount;

@@ -1,4 +1,7 @@
-/** Code that the filter and the score of PodTopologySpread share: the constraints of a pod, and the pods and nodes that count for them. */
+/**
+ * Helpers shared by the PodTopologySpread filter and score plugins. They determine a pod's constraints, and which pods and nodes count
+ * towards them.
+ */
 import {
   isTerminating,
   type LabelMatcher,
@@ -40,7 +43,7 @@ export function spreadConstraints(
   }));
 }
 
-/** A constraint of the scheduler's configuration for pods that have none of their own. */
+/** A default constraint from the scheduler configuration, for pods that specify no constraints. */
 export type DefaultConstraint = Pick<
   TopologySpreadConstraint,
   'maxSkew' | 'topologyKey' | 'whenUnsatisfiable'
@@ -76,7 +79,7 @@ export function nodeCounter(pod: AnyPod, constraint: SpreadConstraint): (node: N
     );
 }
 
-/** Number of pods in the namespace that the selector matches, without those that are being deleted. */
+/** Counts the node's pods in `namespace` that match the selector, excluding terminating pods. */
 export function countMatching(node: NodeInfo, namespace: string | undefined, selector: LabelMatcher): number {
   let count = 0;
   for (const { pod } of node.pods()) {

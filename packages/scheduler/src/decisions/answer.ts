@@ -12,7 +12,7 @@ import type { PlacementTable } from './explain.ts';
 export const QUESTIONS = { namespace: 'kube-system', name: 'kube-scheduler' } as const;
 const ASK = 'ask-';
 const ANSWER = 'answer-';
-/** Number of answers that are kept if clients do not remove them. */
+/** The maximum number of answers to retain if clients do not remove them. */
 const ANSWERS_MAX = 20;
 const RETRY_MS = 2000;
 
@@ -43,7 +43,7 @@ async function answerAll(questions: ConfigMap, { client, explain }: Deps): Promi
   try {
     await client.update(ConfigMap, { ...questions, data });
   } catch (error) {
-    // Another question arrived meanwhile. The watch delivers both.
+    // Ignore a conflict: it means that another question arrived in the meantime, and the watch will deliver both.
     if (!isStatus(error, 'Conflict')) throw error;
   }
 }

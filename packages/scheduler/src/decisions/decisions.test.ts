@@ -30,7 +30,7 @@ suite('scheduler decisions', () => {
     }
   });
 
-  test('each "ask-" entry is replaced by an "answer-" entry, other entries are kept, and nothing is written if none asks', () => {
+  test('answered() replaces each "ask-" entry with an "answer-" entry, and returns undefined if there are none', () => {
     const table = { pod: 'default/web', time: '', nodes: [], advice: [] } satisfies PlacementTable;
     const explain = (key: string) => (key === 'default/web' ? table : undefined);
     assert.equal(answered({ 'answer-a': 'null', note: 'x' }, explain), undefined);

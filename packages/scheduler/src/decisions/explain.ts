@@ -53,7 +53,7 @@ export function explainDecision(decision: Decision, profile: Profile, cluster: C
   return { ...head, node, nodes: [...sorted, ...rejectedNodes], advice: [] };
 }
 
-/** Runs every rule, whereas scheduling stops at the first rejection, so that people see everything that prevents the placement. */
+/** Runs every filter instead of stopping at the first rejection, so that users see everything that prevents the placement. */
 function runAllFilters(
   info: PodInfo,
   everywhere: ReturnType<typeof prepareFilters>,
@@ -89,7 +89,7 @@ function detailed(reasons: readonly string[], info: PodInfo, node: NodeInfo): st
   });
 }
 
-/** CPU amounts are in thousandths, memory is in bytes. */
+/** Formats a resource amount. The input is in millicores for CPU and in bytes for memory. */
 function amountText(name: string, amount: number): string {
   if (name === 'cpu') return String(Math.round(amount) / 1000);
   if (name === 'memory' || name === 'ephemeral-storage') return `${Math.round(amount / MIB)}Mi`;
@@ -98,7 +98,7 @@ function amountText(name: string, amount: number): string {
 
 const ADVICE_MAX = 5;
 
-/** Says what would have to change, for the nodes with the fewest obstacles. */
+/** Describes what would have to change for the pod to fit on the nodes with the fewest rejections. */
 function adviceFor(nodes: readonly NodeRow[]): string[] {
   const least = nodes[0]?.refusedBy.length;
   if (least === undefined) return ['There is no node at all.'];
@@ -126,7 +126,7 @@ function listNames(names: readonly string[]): string {
   return names.length === 1 ? (names[0] ?? '') : `${names.slice(0, -1).join(', ')} or ${names.at(-1)}`;
 }
 
-/** For each rule, what a user can do about it. */
+/** The suggested fix for a rejection by each plugin. */
 const REMEDIES: Readonly<Record<string, string>> = {
   NodeUnschedulable: 'if the node were uncordoned',
   NodeName: 'if the pod did not name another node',

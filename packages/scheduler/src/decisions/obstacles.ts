@@ -5,7 +5,7 @@ import type { AnyPod } from '../core/pod-info.ts';
 import { missingClaims } from '../core/queue.ts';
 import type { Diagnosis } from '../core/select-node.ts';
 
-/** Why the scheduler does not try to schedule this pod; undefined if it does. */
+/** Returns the reason why the scheduler does not attempt to schedule this pod, or undefined if it does attempt to. */
 export function whyUntried(pod: AnyPod, isOurs: boolean): string | undefined {
   if (isTerminating(pod)) return 'It is being deleted, so it will not be scheduled.';
   const gates = (pod.spec.schedulingGates ?? []).map(({ name }) => name);

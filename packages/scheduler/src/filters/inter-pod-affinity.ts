@@ -2,7 +2,7 @@ import { type ClusterView, type FilterPlugin, unresolvable } from '../core/frame
 import { termMatches, TopologyCounts } from '../core/pod-affinity.ts';
 import type { PodInfo } from '../core/pod-info.ts';
 
-/** Required pod affinity and anti-affinity: the pod's own, and the anti-affinity of existing pods against it. */
+/** Enforces the pod's required pod affinity and anti-affinity, and the required anti-affinity of existing pods against this pod. */
 export const interPodAffinity: FilterPlugin = {
   name: 'InterPodAffinity',
   wakesOn: ['NodeAdd', 'NodeLabel', 'AssignedPodAdd', 'AssignedPodUpdate', 'AssignedPodDelete', 'Namespace'],
@@ -13,7 +13,7 @@ export const interPodAffinity: FilterPlugin = {
     const near = new TopologyCounts();
     const far = new TopologyCounts();
     countMatches(pod, cluster, near, far);
-    // The first pod of a group with affinity to itself: no other pod matches yet, and it matches its own terms.
+    // Allow the first pod of a group that has affinity to itself: no other pod matches yet, but the pod matches its own terms.
     const isFirst = near.isEmpty && affinity.every((term) => termMatches(term, pod.pod, cluster.objects));
 
     return (node) => {
@@ -33,7 +33,7 @@ export const interPodAffinity: FilterPlugin = {
   },
 };
 
-/** The topology domains with pods whose anti-affinity excludes this one. */
+/** Returns the topology domains that contain pods whose anti-affinity excludes this pod. */
 function repelledBy({ pod }: PodInfo, { nodes, objects }: ClusterView): TopologyCounts {
   const counts = new TopologyCounts();
   for (const node of nodes) {

@@ -33,7 +33,10 @@ export function nodeAffinityWith(added: DeepReadonly<NodeAffinity> = {}): Filter
 
 export const nodeAffinity = nodeAffinityWith();
 
-/** The nodes that the pod's affinity selects by `metadata.name`, as DaemonSet pods do. Undefined if a term allows other nodes too. */
+/**
+ * Returns the nodes that the pod's affinity selects by `metadata.name`, as DaemonSet pods do. Returns undefined if any term also allows
+ * other nodes.
+ */
 function namedNodes({ spec }: AnyPod): ReadonlySet<string> | undefined {
   const required = spec.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution;
   if (required === undefined || required.nodeSelectorTerms.length === 0) return undefined;

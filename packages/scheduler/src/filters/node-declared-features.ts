@@ -1,6 +1,6 @@
 import { type FilterPlugin, unresolvable } from '../core/framework.ts';
 
-/** A pod that uses a recent kubelet feature only fits nodes that list it in `status.declaredFeatures`. */
+/** Rejects nodes whose `status.declaredFeatures` lacks a recent kubelet feature that the pod uses. */
 export const nodeDeclaredFeatures: FilterPlugin = {
   name: 'NodeDeclaredFeatures',
   wakesOn: ['NodeAdd', 'NodeDeclaredFeature'],

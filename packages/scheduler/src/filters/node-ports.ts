@@ -1,7 +1,7 @@
 import { hostPortsClash } from '@kubelab/api';
 import type { FilterPlugin } from '../core/framework.ts';
 
-/** Each host port can only be used once on a node. */
+/** Rejects nodes on which one of the pod's host ports is already in use. */
 export const nodePorts: FilterPlugin = {
   name: 'NodePorts',
   wakesOn: ['NodeAdd', 'AssignedPodDelete'],

@@ -3,7 +3,7 @@ import type { DevicePlans, FilterPlugin } from '../core/framework.ts';
 import type { NodeInfo } from '../core/node-info.ts';
 import type { PodInfo } from '../core/pod-info.ts';
 
-/** The node must have enough free cpu, memory, ephemeral storage, extended resources and room for another pod. */
+/** Rejects nodes without enough free CPU, memory, ephemeral storage or extended resources, or without room for another pod. */
 export const nodeResourcesFit = nodeResourcesFitWith();
 
 /**

@@ -5,7 +5,7 @@ import { type DefaultConstraint, type SpreadConstraint, spreadConstraints } from
 
 const REASON = "node(s) didn't match pod topology spread constraints";
 
-/** Hard constraints (DoNotSchedule): a domain's pod count may exceed that of the emptiest domain by at most maxSkew. */
+/** Enforces hard (DoNotSchedule) constraints: a domain's pod count may exceed the lowest count by at most maxSkew. */
 export const podTopologySpreadWith = (defaults: readonly DefaultConstraint[] = []): FilterPlugin => ({
   name: 'PodTopologySpread',
   wakesOn: ['NodeAdd', 'NodeLabel', 'NodeTaint', 'AssignedPodAdd', 'AssignedPodUpdate', 'AssignedPodDelete'],

@@ -3,7 +3,7 @@ import { type FilterPlugin, unresolvable } from '../core/framework.ts';
 
 const EFFECTS = ['NoSchedule', 'NoExecute'];
 
-/** Taints exclude pods that do not tolerate them. PreferNoSchedule only affects scores. */
+/** Rejects nodes with taints that the pod does not tolerate. PreferNoSchedule taints only affect scores. */
 export const taintToleration: FilterPlugin = {
   name: 'TaintToleration',
   wakesOn: ['NodeAdd', 'NodeTaint'],

@@ -18,8 +18,8 @@ import type { AnyNode } from '../core/node-info.ts';
 type AnyClaim = DeepReadonly<PersistentVolumeClaim>;
 
 /**
- * Bound volumes must be accessible from the node. A claim whose class waits for its first consumer needs a free volume that is accessible,
- * or a provisioner that can create one there.
+ * Requires bound volumes to be accessible from the node. A WaitForFirstConsumer claim needs either an accessible free volume or a
+ * provisioner that can create one for the node.
  */
 export const volumeBinding: FilterPlugin = {
   name: 'VolumeBinding',
@@ -83,7 +83,7 @@ function unboundCheck(claim: AnyClaim, objects: ClusterObjects): (node: AnyNode)
   };
 }
 
-/** The free volume that the claim would get on this node. */
+/** Returns the free volume that the claim would be bound to on this node. */
 export function volumeOnNode(
   claim: AnyClaim,
   node: AnyNode,
@@ -102,7 +102,10 @@ function isWithin(
   return matchLabelExpressions.every(({ key, values }) => values.includes(node.metadata.labels?.[key] ?? ''));
 }
 
-/** Capacity is only checked for drivers that opt in with `storageCapacity`. */
+/**
+ * Reports whether the driver has enough capacity for the claim on this node. Capacity is only checked for drivers that opt in with
+ * `storageCapacity`.
+ */
 function hasCapacity(claim: AnyClaim, node: AnyNode, driver: string, objects: ClusterObjects): boolean {
   if (objects.csiDriver(driver)?.spec.storageCapacity !== true) return true;
   return objects
@@ -118,7 +121,9 @@ function hasCapacity(claim: AnyClaim, node: AnyNode, driver: string, objects: Cl
     });
 }
 
-/** Whether the claim stays unbound until a pod that uses it has a node. */
+/**
+ * Reports whether the claim's StorageClass uses WaitForFirstConsumer, which delays binding until a pod that uses the claim is scheduled.
+ */
 export function waitsForConsumer(claim: AnyClaim, objects: ClusterObjects): boolean {
   const className = claim.spec?.storageClassName ?? '';
   return className !== '' && objects.storageClass(className)?.volumeBindingMode === 'WaitForFirstConsumer';

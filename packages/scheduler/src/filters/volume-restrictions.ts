@@ -3,7 +3,7 @@ import type { FilterPlugin } from '../core/framework.ts';
 
 const ONE_POD = 'ReadWriteOncePod';
 
-/** A ReadWriteOncePod claim can only be used by one pod at a time, on whatever node. */
+/** Ensures that a ReadWriteOncePod claim is used by only one pod at a time, across all nodes. */
 export const volumeRestrictions: FilterPlugin = {
   name: 'VolumeRestrictions',
   wakesOn: ['AssignedPodDelete', 'Volume'],
@@ -24,7 +24,7 @@ export const volumeRestrictions: FilterPlugin = {
     const reasons = [
       'node has pod using PersistentVolumeClaim with the same name and ReadWriteOncePod access mode',
     ];
-    // Preemption can only help on the node that has the other pod.
+    // Preemption can only help on the node that runs the pod that is using the claim.
     return (node) => ({ reasons, isUnresolvable: !isUsedOn.has(node.name) });
   },
 };

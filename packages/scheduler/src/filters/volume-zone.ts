@@ -10,7 +10,7 @@ const FORMER: Readonly<Record<string, string>> = {
 /** Separates the zones in the label of a multi-zone volume. */
 const SEPARATOR = '__';
 
-/** A volume with a zone is only accessible from nodes in that zone. */
+/** Rejects nodes outside the zones of the pod's volumes. */
 export const volumeZone: FilterPlugin = {
   name: 'VolumeZone',
   wakesOn: ['NodeAdd', 'NodeLabel', 'Volume'],
@@ -25,7 +25,7 @@ export const volumeZone: FilterPlugin = {
     });
     if (wanted.length === 0) return undefined;
     return ({ labels }) => {
-      // In a cluster without zones the nodes have no such labels.
+      // Accept nodes without topology labels, because a cluster without zones does not set them.
       const hasTopology = TOPOLOGY.some((key) => labels[key] !== undefined);
       return !hasTopology || wanted.every(({ key, values }) => values.includes(labels[key] ?? ''))
         ? undefined

@@ -9,7 +9,7 @@ import type {
 
 /** What a feature adds to the scheduler. */
 export interface OptionalPart {
-  /** `before` names the filter that follows it in upstream's order. */
+  /** The filter plugin to add. It is inserted ahead of the filter named by `before`, to match upstream's order. */
   readonly filter: { readonly plugin: FilterPlugin; readonly before: string };
   readonly score?: { readonly plugin: ScorePlugin; readonly weight: number };
   /** Registers with the informers, and calls `happened` when waiting pods may fit now. */

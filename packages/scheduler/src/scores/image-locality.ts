@@ -31,7 +31,7 @@ export const imageLocality: ScorePlugin = {
   },
 };
 
-/** Nodes report images with a tag, while a pod may leave `:latest` out. */
+/** Appends `:latest` to an untagged image name, because nodes always report images with a tag. */
 function withTag(image: string): string {
   return image.lastIndexOf(':') <= image.lastIndexOf('/') ? `${image}:latest` : image;
 }

@@ -11,7 +11,7 @@ export interface InterPodAffinityArgs {
   readonly ignorePreferredTermsOfExistingPods?: boolean;
 }
 
-/** Preferred pod affinity and anti-affinity: the pod's own, and that of existing pods towards it. */
+/** Scores nodes by preferred pod affinity and anti-affinity: both the pod's terms and the terms of existing pods that match it. */
 export const interPodAffinityScoreWith = (args: InterPodAffinityArgs = {}): ScorePlugin => ({
   name: 'InterPodAffinity',
   score(pod, cluster) {

@@ -12,7 +12,7 @@ export interface UtilizationScore {
 }
 
 interface Strategy {
-  /** The score of one resource. */
+  /** Computes the score for one resource. */
   readonly rate: (requested: number, capacity: number) => number;
   /** If true, resources with a score of 0 are left out of the mean. */
   readonly skipsZero?: boolean;
@@ -21,7 +21,7 @@ interface Strategy {
 const CPU_AND_MEMORY: readonly ResourceWeight[] = [{ name: 'cpu' }, { name: 'memory' }];
 /** These resources are scored for every pod. Others are only scored for pods that request them. */
 const OF_EVERY_POD = new Set(['cpu', 'memory', 'ephemeral-storage']);
-/** Configurations use scores from 0 to 10. */
+/** Converts the configuration's 0 to 10 scores to the scheduler's score range. */
 const SCORE_SCALE = SCORE_MAX / 10;
 
 /** The scoring strategy LeastAllocated of NodeResourcesFit: prefers nodes with more free resources. */
@@ -64,7 +64,9 @@ function scoreAt(shape: readonly UtilizationScore[], used: number): number {
   return before.score * SCORE_SCALE + Math.trunc(rise / (after.utilization - before.utilization));
 }
 
-/** The weighted mean over the resources, in integers as in upstream. */
+/**
+ * Creates a NodeResourcesFit score plugin that takes the weighted mean of the per-resource scores, using integer arithmetic like upstream.
+ */
 function strategyPlugin(
   resources: readonly ResourceWeight[] = CPU_AND_MEMORY,
   { rate, skipsZero = false }: Strategy,

@@ -14,7 +14,7 @@ import { taintTolerationScore } from './taint-toleration.ts';
 
 type Placed = readonly [Node, ...PodInfo[]];
 
-/** Final scores in the order of the nodes; undefined if the plugin has no preference. */
+/** Runs a score plugin and returns the final scores in node order, or undefined if the plugin has no preference. */
 function run(
   plugin: ScorePlugin,
   incoming: PodInfo,
@@ -41,7 +41,7 @@ describe('NodeResourcesFit', () => {
   test('MostAllocated prefers the fuller node', () => {
     assert.deepEqual(run(mostAllocatedOf(), pod('p', { cpu: '1', memory: '1Gi' }), nodes), [25, 75]);
   });
-  test('pods without requests count with default requests', () => {
+  test('pods without resource requests are scored with default requests', () => {
     const crowd = Array.from({ length: 10 }, (_, i) => pod(`q${i}`));
     const [crowded = 0, empty = 0] =
       run(leastAllocated, pod('p'), [[node('a'), ...crowd], [node('b')]]) ?? [];
@@ -99,7 +99,7 @@ describe('PodTopologySpread', () => {
     const [a = 0, b = 0, c = 0] = run(podTopologySpreadScore, web('p'), nodes, { ownerSelector }) ?? [];
     assert.ok(a < b && b < c, `${a} ${b} ${c}`);
   });
-  test('by default zones count as well', () => {
+  test('by default pods also spread across zones', () => {
     const zoned = (name: string, zone: string, ...pods: PodInfo[]): Placed => [
       node(name, { labels: { 'topology.kubernetes.io/zone': zone } }),
       ...pods,
@@ -111,7 +111,7 @@ describe('PodTopologySpread', () => {
   test('a pod without an owner or Service gets no score', () => {
     assert.equal(run(podTopologySpreadScore, web('p'), [[node('a')]]), undefined);
   });
-  test('an explicit soft constraint replaces the default, and nodes without its key come last', () => {
+  test('a ScheduleAnyway constraint replaces the defaults, and nodes without its topologyKey score lowest', () => {
     const constraint: TopologySpreadConstraint = {
       topologyKey: 'rack',
       maxSkew: 1,

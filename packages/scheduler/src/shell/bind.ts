@@ -51,7 +51,7 @@ async function isBoundTo(client: KubeClient, pod: AnyPod, nodeName: string): Pro
   }
 }
 
-/** Tells other components, such as an autoscaler, where the pod is about to be bound. */
+/** Sets `status.nominatedNodeName`, so that other components, such as an autoscaler, know where the pod is about to be bound. */
 export function nominate(client: KubeClient, pod: AnyPod, nominatedNodeName: string): Promise<unknown> {
   const { name, namespace, uid } = pod.metadata;
   const patch = { metadata: { uid }, status: { nominatedNodeName } };

@@ -19,7 +19,7 @@ import type { InformerFactory } from '@kubelab/client';
 import type { ClusterObjects } from '../core/framework.ts';
 import type { AnyPod } from '../core/pod-info.ts';
 
-/** Objects other than nodes and pods that plugins look up in the caches. */
+/** Returns cache lookups for the objects that plugins need besides nodes and pods. */
 export function clusterObjects(informers: InformerFactory): ClusterObjects {
   const nodes = informers.of(Node);
   const namespaces = informers.of(Namespace);

@@ -1,4 +1,4 @@
-/** Passes watch events on to the cache and the queue, and wakes waiting pods: upstream's event handlers. */
+/** The equivalent of upstream's event handlers: forwards watch events to the cache and the queue, and wakes waiting pods. */
 import {
   isPodTerminal,
   isTerminating,
@@ -25,7 +25,7 @@ export interface EventSinks {
   readonly nominator: Nominator;
   isOurs(schedulerName: string | undefined): boolean;
   nowMs(): number;
-  /** Whether the rule accepts the pod on this node now. */
+  /** Reports whether the plugin currently accepts the pod on this node. */
   mayAccept(plugin: string, pod: PodInfo, nodeName: string): boolean;
   /** Called when there may be something to schedule. */
   wake(): void;
@@ -36,7 +36,7 @@ export interface EventSinks {
 /** Finished pods use no resources and need no node, so the watch leaves them out. */
 const LIVE_PODS = { fieldSelector: 'status.phase!=Succeeded,status.phase!=Failed' };
 
-/** Returns the informer of pods. */
+/** Registers the scheduler's event handlers, and returns the pod informer. */
 export function watchCluster(informers: InformerFactory, sinks: EventSinks): Informer<Pod> {
   const { cache, queue, nominator } = sinks;
   const pods = informers.filtered(Pod, LIVE_PODS);
@@ -95,7 +95,7 @@ export function watchCluster(informers: InformerFactory, sinks: EventSinks): Inf
 
   function setWaiting(old: AnyPod | undefined, pod: AnyPod): void {
     const key = objectKey(pod);
-    // The pod's binding is in progress.
+    // Skip an assumed pod, because its binding is in progress.
     if (cache.isAssumed(key)) return;
     if (isTerminating(pod)) {
       queue.delete(key);

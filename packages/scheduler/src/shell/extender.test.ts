@@ -78,7 +78,7 @@ test('an extender filters nodes and adds its scores', async (t) => {
   assert.deepEqual(extender.asked, ['/x/filter p', '/x/prioritize p']);
 });
 
-test('an extender that manages a resource is only called for pods that request it, and an ignorable one blocks no pods', async (t) => {
+test('an unreachable extender that is ignorable blocks no pods, whether or not they request its resource', async (t) => {
   const { client, nodeOf, stop } = await startScheduler({
     urlPrefix: 'http://127.0.0.1:1/nobody',
     filterVerb: 'filter',

@@ -45,7 +45,7 @@ export class Extender implements BindPlugin {
     return this.#config.bindVerb !== undefined;
   }
 
-  /** Returns the remaining nodes, and why the others were rejected. */
+  /** Returns the nodes that pass the extender's filter, and the reason for each rejected node. */
   async filter(
     pod: AnyPod,
     nodes: readonly NodeInfo[],
@@ -66,7 +66,7 @@ export class Extender implements BindPlugin {
     return { nodes: nodes.filter(({ name }) => kept.has(name)), verdicts };
   }
 
-  /** Scores to add, by node. */
+  /** Returns the extender's score for each node, to be added to the node's total. */
   async prioritize(pod: AnyPod, nodes: readonly NodeInfo[]): Promise<ReadonlyMap<string, number>> {
     const { prioritizeVerb, weight = 1 } = this.#config;
     if (prioritizeVerb === undefined) return new Map();
@@ -93,7 +93,7 @@ export class Extender implements BindPlugin {
     if (typeof error === 'string' && error !== '') throw new Error(error);
   }
 
-  /** Returns undefined if an extender with `ignorable` does not answer. */
+  /** Calls the extender. Returns undefined if the call fails and the extender is `ignorable`. */
   async #ask(verb: string, body: unknown): Promise<unknown> {
     try {
       return await this.#send(verb, body);
@@ -124,7 +124,7 @@ export class Extender implements BindPlugin {
   }
 }
 
-/** Go matches JSON keys case-insensitively, so extenders may use any letter case. */
+/** Looks up a JSON key case-insensitively, as Go does, so extenders may use any letter case. */
 function field(object: unknown, name: string): unknown {
   if (typeof object !== 'object' || object === null) return undefined;
   const key = Object.keys(object).find((one) => one.toLowerCase() === name.toLowerCase());
@@ -151,7 +151,7 @@ interface ExtendersAnswer {
   readonly scores: readonly number[];
 }
 
-/** Each extender gets the nodes that the previous extenders accepted. */
+/** Calls the extenders in order, passing each only the nodes that the previous extenders accepted. */
 export async function askExtenders(
   pod: AnyPod,
   feasible: readonly NodeInfo[],

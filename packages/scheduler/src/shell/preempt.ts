@@ -4,7 +4,10 @@ import { type Clock, rfc3339 } from '@kubelab/component-base';
 import type { Candidate } from '../core/preemption.ts';
 import type { AnyPod } from '../core/pod-info.ts';
 
-/** Deletes the victims, each with a condition and an event that say why. The preemptor is tried again when they are gone. */
+/**
+ * Adds a `DisruptionTarget` condition to each victim, deletes it, and emits a `Preempted` event. The preemptor is retried once the victims
+ * are deleted.
+ */
 export async function evictVictims(
   pod: AnyPod,
   { nodeName, victims }: Candidate,
@@ -30,7 +33,7 @@ export async function evictVictims(
         const message = `Preempted by pod ${pod.metadata.uid} on node ${nodeName}`;
         events.event(victim, 'Normal', 'Preempted', message);
       } catch (error) {
-        // The pod is gone already.
+        // NotFound and Conflict mean that the victim has already been deleted.
         if (!isStatus(error, 'NotFound', 'Conflict')) throw error;
       }
     }),

@@ -10,8 +10,8 @@ export interface Failure {
 }
 
 /**
- * Writes why a pod has no node: as an event, and as its condition `PodScheduled`. The condition is only written if it changes, so that
- * the scheduler's own write wakes no pod.
+ * Reports why a pod could not be scheduled, in an event and in the `PodScheduled` condition. The condition is only written if it changes,
+ * so that the scheduler's own write does not wake any pod.
  */
 export function reportFailure(
   pod: AnyPod,

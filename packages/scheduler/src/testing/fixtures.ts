@@ -87,7 +87,7 @@ function complete(object: { metadata: object }, uid: string): unknown {
   };
 }
 
-/** A cluster, given as nodes with their pods. */
+/** Builds a cluster view from a list of nodes and their pods. */
 export function clusterOf(
   nodes: readonly (readonly [Node, ...PodInfo[]])[],
   objects: Partial<ClusterObjects> = {},
@@ -120,7 +120,10 @@ const NO_OBJECTS: ClusterObjects = {
 
 export type Placed = readonly [Node, ...PodInfo[]];
 
-/** Node name → why it was rejected, without entries for feasible nodes. `*` means that the pod was rejected for all nodes. */
+/**
+ * Runs a filter plugin, and returns the rejection reasons by node name. Feasible nodes are omitted, and the key `*` means that the pod was
+ * rejected for all nodes.
+ */
 export function run(
   plugin: FilterPlugin,
   incoming: PodInfo,

@@ -22,7 +22,8 @@ const WINDOW_BYTES = 64 * 1024;
 /** A window update is only sent once at least this many bytes have been consumed. */
 const UPDATE_BYTES_MIN = WINDOW_BYTES / 2;
 /**
- * Go's clients ignore flow-control windows. This much of a stream is buffered for its reader; after that, the whole connection has to wait.
+ * The maximum amount of unread data per stream. Go's clients ignore flow-control windows, so beyond this limit the whole connection is
+ * paused.
  */
 const UNREAD_BYTES_MAX = 1024 * 1024;
 const STREAMS_MAX = 1000;
@@ -111,13 +112,13 @@ export class SpdyConnection {
         await this.#take(chunk as Buffer);
       }
     } catch {
-      // After a broken connection, or bytes that are not valid SPDY, all streams end in the same way.
+      // A broken connection and invalid SPDY data are handled alike: destroy the transport, which ends all streams.
       this.#transport.destroy();
     }
     this.#isOver = true;
     this.#decoder.close();
     for (const stream of this.#streams.values()) {
-      // Data that has arrived completely can still be read.
+      // If the other end has finished sending, do not destroy the stream, so that its data can still be read.
       if (stream.hasEnded) stream.end();
       else stream.destroy(new SpdyError('the connection is closed'));
     }
@@ -246,7 +247,7 @@ export class SpdyConnection {
     void this.#send(frame);
   }
 
-  /** Resolves when the transport has taken the frame, or when the connection is closed. */
+  /** Writes a frame. Resolves when the transport's write completes, or when the connection is closed. */
   #send(frame: Buffer): Promise<void> {
     if (this.#transport.destroyed || this.#transport.writableEnded) return Promise.resolve();
     return new Promise((resolve) => this.#transport.write(frame, () => resolve()));
@@ -300,7 +301,7 @@ export class SpdyStream extends Duplex {
     this.#tell();
   }
 
-  /** Resolves when there is room for more. */
+  /** Waits until the stream's unread data is within the buffer limit. */
   async room(): Promise<void> {
     if (this.destroyed || this.readableLength <= UNREAD_BYTES_MAX) return;
     await new Promise<void>((resolve) => {

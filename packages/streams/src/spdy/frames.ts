@@ -16,7 +16,7 @@ export type Frame =
   | { readonly type: 'goaway' }
   | { readonly type: 'window-update'; readonly streamId: number; readonly bytes: number };
 
-/** The other end has violated SPDY/3.1, so the connection cannot be used any more. */
+/** Thrown if the other end violates SPDY/3.1, which makes the connection unusable. */
 export class SpdyError extends Error {
   override readonly name = 'SpdyError';
 }
@@ -47,7 +47,7 @@ export class FrameReader {
   #pending: Buffer = Buffer.alloc(0);
   #data: { readonly streamId: number; readonly isLast: boolean; left: number } | undefined;
 
-  /** Returns the frames that are complete by now. Throws SpdyError. */
+  /** Consumes a chunk and yields the frames that are now complete. Throws SpdyError for invalid data. */
   *push(chunk: Buffer): Generator<Frame> {
     this.#pending = this.#pending.length === 0 ? chunk : Buffer.concat([this.#pending, chunk]);
     for (;;) {
@@ -65,7 +65,7 @@ export class FrameReader {
     return { type: 'data', streamId: data.streamId, payload, isLast: data.isLast && data.left === 0 };
   }
 
-  /** Returns undefined for a frame that is to be ignored. */
+  /** Parses the next frame. Returns `'more'` if more bytes are needed, and undefined if there is nothing to pass on. */
   #next(): Frame | 'more' | undefined {
     if (this.#pending.length < HEAD_BYTES) return 'more';
     const first = this.#pending.readUInt32BE(0);

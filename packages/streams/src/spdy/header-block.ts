@@ -11,8 +11,8 @@ const ZLIB_HEAD = Buffer.from([0x78, 0x01]);
 const FLUSH = Buffer.from([0, 0, 0, 0xff, 0xff]);
 
 /**
- * The header blocks of one direction form one zlib stream for the whole connection. This encoder only writes stored blocks. They are valid
- * without compression, and the few words sent here would not become much shorter.
+ * Encodes header blocks, which form one zlib stream per direction for the whole connection. It only writes stored (uncompressed) blocks,
+ * which are valid zlib, because compression would save little on these short headers.
  */
 export class HeaderEncoder {
   #isFirst = true;
@@ -39,11 +39,14 @@ export class HeaderDecoder {
   readonly #inflate: Inflate = createInflate({ dictionary: HEADER_DICTIONARY });
 
   constructor() {
-    // The callback of the write reports this error.
+    // Ignore the 'error' event, because the write callback reports the same error.
     this.#inflate.on('error', () => undefined);
   }
 
-  /** Throws SpdyError. Names are in lower case, as SPDY requires. If a header has several values, the first one is used. */
+  /**
+   * Decodes a header block. Names are lowercase, as SPDY requires. If a header has several values, the first is used. Throws SpdyError for
+   * an invalid block.
+   */
   async decode(block: Buffer): Promise<Headers> {
     const chunks: Buffer[] = [];
     let length = 0;

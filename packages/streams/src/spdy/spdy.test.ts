@@ -10,7 +10,7 @@ import { HEADER_DICTIONARY } from './dictionary.ts';
 import { dataFrame, type Frame, FrameReader, pingFrame, SpdyError, synStreamFrame } from './frames.ts';
 import { HeaderDecoder, HeaderEncoder, parseHeaders } from './header-block.ts';
 
-/** Both ends of a TCP connection. */
+/** Opens a loopback TCP connection and returns both ends. */
 async function pair(t: TestContext): Promise<[Socket, Socket]> {
   const server = createServer({ allowHalfOpen: true });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
@@ -108,7 +108,7 @@ test('data that arrived completely can still be read after the connection closes
   assert.equal((await text(stream)).length, 30_000);
 });
 
-test('a client that ignores flow control, as Go’s does, is served, and its pings are answered', async (t) => {
+test('the server serves a client that ignores flow control, as Go’s does, and responds to its pings', async (t) => {
   const [raw, other] = await pair(t);
   const bytes = 300_000;
   serve(other, (stream) => stream.end(Buffer.alloc(bytes)));

@@ -30,7 +30,7 @@ export interface MemberPodsOptions {
   readonly log: Logger;
   /** The folder with `ca.crt`, `members.crt` and `members.key`. */
   readonly pki: string;
-  /** Called once a second, so it has to be cheap. Returns undefined if there is nothing to show. */
+  /** Returns the members to show as pods, or undefined if there is nothing to show. It is called once a second, so it must be cheap. */
   read(): Promise<ShownLab | undefined>;
 }
 
@@ -45,7 +45,7 @@ interface PodList {
  */
 export class MemberPods {
   readonly #options: MemberPodsOptions;
-  /** The last status of each pod, so that a pod which was deleted comes back with its restart count. */
+  /** The last status of each pod, so that a deleted pod is recreated with the same restart count. */
   readonly #statuses = new Map<string, PodStatus>();
   readonly #api: ApiClient;
   #server = '';

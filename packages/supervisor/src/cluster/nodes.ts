@@ -17,7 +17,10 @@ export interface Connection {
   readonly log: Logger;
 }
 
-/** Applies the lab's labels and taints to each Node that registers, even after it was deleted. Returns a function that stops this. */
+/**
+ * Applies the lab's labels and taints to each Node when it registers, including when it registers again after deletion. Returns a function
+ * that stops the watch.
+ */
 export function keepMarks(
   connection: Connection,
   marks: () => Promise<Readonly<Record<string, NodeMarks>>>,
@@ -39,7 +42,7 @@ export function keepMarks(
   });
 }
 
-/** Nodes on other machines write their ends of the VXLAN links into a ConfigMap. This calls `apply` whenever it changes. */
+/** Watches the ConfigMap in which nodes on other machines publish their VXLAN endpoints, and calls `apply` whenever it changes. */
 export function keepLinks(
   connection: Connection,
   apply: (links: readonly NodeLink[]) => Promise<void>,

@@ -51,7 +51,7 @@ export const containerSupervisor: ComponentOptions<typeof flags> = {
   },
 };
 
-/** Shows the members as pods, and gives the nodes their labels and taints. */
+/** Creates pods that represent the members, and applies the nodes' labels and taints. */
 function showMembers(lab: ContainerLab, server: string, { flags, clock, log, onStop }: Context): void {
   const pki = dirname(flags['client-ca-file']);
   const watch = watchContainers(lab, flags['host-routes'], clock, log);

@@ -31,7 +31,7 @@ async function ask(identity: string, method: string, url: string): Promise<numbe
 }
 
 suite('control service', () => {
-  test('CTRL-1 serves only the dashboard', async () => {
+  test('CTRL-1 control requests from any user but the dashboard are rejected with 403', async () => {
     for (const identity of ['', 'system:node:node-1', 'kubernetes-admin'])
       for (const path of ['/v1/members/node-1/kill', '/v1/saves/one', '/v1/back/7'])
         assert.equal(await ask(identity, 'POST', path), 403);
@@ -47,7 +47,7 @@ suite('control service', () => {
     assert.deepEqual(done, ['kill node-1']);
   });
 
-  test('API servers can read the usage of members as pods, but cannot operate on members', async () => {
+  test('API servers can read /stats/summary, but cannot kill a component', async () => {
     const apiServer = 'kube-apiserver-kubelet-client';
     assert.equal(await ask(apiServer, 'GET', '/stats/summary'), 200);
     assert.equal(await ask(apiServer, 'POST', '/v1/members/node-1/kill'), 404);

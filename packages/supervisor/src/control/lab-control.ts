@@ -10,7 +10,7 @@ export function labControl(lab: RunningLab): LabControl {
   const store = new StoreReader(() => lab.etcdAccess());
   return {
     async read() {
-      // The lab is shown even if etcd cannot be reached yet.
+      // Ignore etcd errors, so that the lab's status is returned even if etcd is not reachable yet.
       const [{ members, ...names }, stores] = await Promise.all([
         lab.status(),
         store.read().catch(() => new Map<string, StoreStatus>()),

@@ -45,7 +45,10 @@ export class MemberMeter {
     return found.flat();
   }
 
-  /** The usage since the newest sample that is old enough. The first call has no such sample, so it waits and takes a second one. */
+  /**
+   * Returns the process's resource usage since the newest sample that is old enough. On the first call there is no earlier sample, so it
+   * takes two samples a short time apart.
+   */
   async #usageOf(pid: number): Promise<Omit<Usage, 'members'> | undefined> {
     const known = this.#samples.get(pid);
     const first = known?.[0] ?? (await this.#sample(pid));
@@ -75,7 +78,7 @@ function isHelpers({ words }: ProcessEntry): boolean {
   return words.some((word) => word.startsWith('--kube-proxy-arg='));
 }
 
-/** Pods that share a process or a container get equal parts of its usage, so that their sum is correct. */
+/** Converts member usage to per-pod usage. Pods that share a process or container split its usage equally, so that the total is correct. */
 export function usageOfPods(found: readonly Usage[]): MemberUsage[] {
   return found.flatMap(({ members, cpuNanoCores, memoryBytes }) => {
     const pods = members.flatMap((member) => podsOfMember(member, () => []));

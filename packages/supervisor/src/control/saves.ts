@@ -1,9 +1,12 @@
-/** The dashboard's "Save" and "Go back here". This file is loaded at the first click. */
+/** Handlers for the dashboard's "Save" and "Go back here" actions. This module is loaded on first use. */
 import { goBack, requireSaveName, saveLab, type Site } from '@kubelab/lab/saves';
 
 type Reply = [code: number, body: object];
 
-/** With `new`, an existing name fails with the reason `AlreadyExists`. The dashboard then asks the user, and retries without `new`. */
+/**
+ * Saves the lab under `name`. With the option `new`, fails with `AlreadyExists` if the name is taken; the dashboard then asks the user and
+ * retries without `new`.
+ */
 export async function saves(site: Site, name: string, option: string): Promise<Reply> {
   requireSaveName(name);
   if (option === 'new' && (await site.saves.names()).includes(name))
@@ -13,7 +16,10 @@ export async function saves(site: Site, name: string, option: string): Promise<R
 
 class NoUndo extends Error {}
 
-/** Fails with the reason `NoUndo` if the current state cannot be saved. The dashboard then asks the user, and retries with `no-undo`. */
+/**
+ * Rolls the lab back to an etcd revision. Fails with `NoUndo` if the current state cannot be saved first; the dashboard then asks the user
+ * and retries with `no-undo`.
+ */
 export async function back(site: Site, revision: string, option: string): Promise<Reply> {
   if (!/^[1-9]\d{0,14}$/.test(revision)) throw new Error('expected an etcd revision');
   const undo = { onFailure: (problem: string) => Promise.reject(new NoUndo(problem)), tell: () => undefined };

@@ -40,9 +40,9 @@ export interface ControlledLab {
 
 export interface LabControl {
   read(): Promise<ControlledLab>;
-  /** Throws an error with a readable sentence if the operation is not possible. */
+  /** Performs an operation on a member. Throws an error with a user-readable message if the operation is not possible. */
   operate(member: string, operation: Operation): Promise<void>;
-  /** The last entries of an etcd member's Raft log. With `since`, it also returns the entries of all later revisions. */
+  /** Returns the last entries of an etcd member's Raft log. With `since`, also returns the entries of all later revisions. */
   log?(member: string, since: number): Promise<unknown>;
   /** Returns the log of the member that this pod represents. If the member is a node, returns the log of one of the node's processes. */
   podLog?(podName: string): Promise<PodLog | undefined>;
@@ -63,9 +63,8 @@ export interface PodLog {
 const API_SERVER_USER = 'kube-apiserver-kubelet-client';
 
 /**
- * `GET /v1/lab`, `POST /v1/members/<name>/<operation>`, `POST /v1/saves/<name>[/new]` and `POST /v1/back/<revision>[/no-undo]`.
- * CTRL-1: only the dashboard's identity is served, and only members of this lab can be operated on. API servers may read members' logs
- * and usage.
+ * Serves `GET /v1/lab`, `POST /v1/members/<name>/<operation>`, `POST /v1/saves/<name>[/new]` and `POST /v1/back/<revision>[/no-undo]`.
+ * CTRL-1: only the dashboard's identity is authorized, and only for members of this lab. API servers may also read members' logs and usage.
  */
 export async function serveControl(
   control: LabControl,
@@ -104,7 +103,7 @@ export async function serveControl(
   }
 }
 
-/** `GET /containerLogs/kube-system/<pod>/<container>`, as a kubelet serves it. */
+/** Serves `GET /containerLogs/kube-system/<pod>/<container>` as a kubelet does. */
 async function servePodLog(
   control: LabControl,
   request: IncomingMessage,
@@ -126,7 +125,7 @@ async function servePodLog(
 
 export { identityOf };
 
-/** Serves the service on loopback, for labs whose members are processes of this machine. */
+/** Starts the control service on loopback, for labs whose members run as local processes. */
 export async function listenForControl(control: LabControl, files: TlsFiles, port: number): Promise<Server> {
   const server = createServer(
     { ...files, requestCert: true, rejectUnauthorized: true, minVersion: 'TLSv1.2' },

@@ -11,7 +11,7 @@ const ANSWER_MS = 700;
 /** The timeout for searching the Raft log for the revisions of a trace. */
 const SEARCH_MS = 5000;
 
-/** etcd's JSON gateway sends numbers as text and leaves out zeros. */
+/** etcd's JSON gateway encodes numbers as strings and omits zero values. */
 interface StatusJson {
   readonly header?: { readonly member_id?: string; readonly revision?: string };
   readonly leader?: string;
@@ -34,7 +34,7 @@ export class StoreReader {
     this.#open = open;
   }
 
-  /** Returns the status by member name, without members that do not answer. */
+  /** Returns each member's status by name, omitting members that do not respond. */
   async read(): Promise<ReadonlyMap<string, StoreStatus>> {
     const names = [...(await this.#connect()).urls.keys()];
     const answers = await Promise.allSettled(
@@ -77,7 +77,7 @@ export class StoreReader {
   }
 }
 
-/** The admin credentials and URLs of a local lab's etcd. */
+/** Returns the admin credentials and URLs of a local lab's etcd. */
 export async function storeOfFolder({ folder, plan }: DriverLab): Promise<StoreAccess> {
   const pki = join(folder.path, 'pki/etcd');
   const members = membersOf(plan, 'etcd');

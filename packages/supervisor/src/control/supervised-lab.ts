@@ -23,7 +23,9 @@ import { storeOfFolder } from './store-status.ts';
  */
 const LEADERS_MS = 2000;
 
-/** A lab whose members are processes of this machine. The plan is read for each call, because commands change it. */
+/**
+ * Returns a `RunningLab` for a lab whose members run as local processes. The plan is reread on each call, because commands can change it.
+ */
 export function supervisedLab(folder: LabFolder, clock: Clock): RunningLab {
   const meter = new MemberMeter(clock);
   let leaders: readonly string[] = [];

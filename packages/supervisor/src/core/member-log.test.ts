@@ -21,7 +21,7 @@ test("selects the lines of one process from a node's log", () => {
   assert.deepEqual(chosen('', 'kubelet'), [LOG[0], LOG[3], LOG[4]]);
 });
 
-test('lines without a time belong to the line before', () => {
+test("log lines without a timestamp inherit the previous line's timestamp", () => {
   assert.deepEqual(chosen('sinceTime=2026-01-01T00:00:03Z'), [LOG[3], LOG[4]]);
   assert.equal(chosen('timestamps=true').at(-1), `2026-01-01T00:00:03Z ${LOG[4]}`);
 });

@@ -34,7 +34,7 @@ export class LineChooser {
     if (this.#component !== undefined) {
       const [, component] = COMPONENT.exec(line) ?? [];
       if (component !== undefined) this.#isOurs = component === this.#component;
-      // Messages of the engine have no component.
+      // Filter out container engine messages, which have no component.
       else if (!line.startsWith(' ')) this.#isOurs = false;
     }
     this.#lastTime = TIME.exec(line)?.[1] ?? this.#lastTime;

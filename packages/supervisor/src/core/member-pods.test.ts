@@ -64,7 +64,7 @@ suite('pods that represent members', () => {
     assert.ok(pod && isMemberPod(pod) && isMirrorPod(pod as unknown as Pod));
   });
 
-  test('a pod no longer matches if its labels were changed or it is being deleted', () => {
+  test("isSamePod returns false if the pod's labels were changed or it is being deleted", () => {
     const [wanted] = podsOf('netns');
     assert.ok(wanted);
     assert.ok(isSamePod(structuredClone(wanted.pod), wanted.pod));

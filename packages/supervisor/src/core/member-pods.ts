@@ -45,7 +45,7 @@ export interface WantedPod {
   readonly pod: MemberPod;
 }
 
-/** The pods for the members of this plan. A hollow node has neither a kube-proxy nor DNS. */
+/** Returns the pods that represent the plan's members. Hollow nodes get no pods, because they run neither kube-proxy nor DNS. */
 export function memberPods(plan: LabPlan, configOf: (member: string) => string): WantedPod[] {
   const { members, hasPodNetwork, keepsPodsWithoutNode } = describeLab(plan);
   const kindNodes = hasKindObjects(plan) ? kindControlPlanes(plan.members) : undefined;
@@ -65,8 +65,8 @@ export function kindControlPlanes(members: readonly ShownMember[]): string[] {
 }
 
 /**
- * `kindNodes` is only given for a kind cluster. There, the control plane's pods are named after these nodes, as with kubeadm, and a node's
- * components have ordinary pods instead of mirror pods.
+ * Returns the pods that represent a member. `kindNodes` is only set for a kind cluster, where control plane pods are named after those
+ * nodes, as with kubeadm, and node components run as ordinary pods instead of mirror pods.
  */
 export function podsOfMember(
   member: ShownMember,
@@ -77,7 +77,7 @@ export function podsOfMember(
   return (PARTS[member.kind] ?? []).map(({ component, labels }) => {
     // A node chooses the flags of its processes itself, so only the component's name is shown.
     const words = member.kind === 'node' ? [component] : command();
-    // Upstream's programs are named by their paths.
+    // Upstream binaries are started by absolute path, so they get no `kubelab` prefix.
     const start = words[0]?.startsWith('/') === true ? [] : ['kubelab'];
     return {
       member,
@@ -120,7 +120,7 @@ function podNameOf(
  */
 const LOG_NAMES = Object.entries({ coredns: 'dns', 'kindnet-cni': 'network-policies' });
 
-/** Finds the member that a pod represents. For a node, it also returns which component the pod is. */
+/** Finds the member that a pod represents. For a node, also returns the component that the pod represents. */
 export function memberOfPod<M extends ShownMember>(
   members: readonly M[],
   podName: string,
@@ -139,7 +139,7 @@ export function memberOfPod<M extends ShownMember>(
 
 /** Whether the existing pod still matches the desired one. If not, it is replaced, because most pod fields are immutable. */
 export function isSamePod(found: MemberPod, wanted: MemberPod): boolean {
-  // A terminating pod would wait forever, because no kubelet reports that its containers have stopped.
+  // Replace a terminating pod too. It would be stuck forever, because no kubelet reports that its containers have stopped.
   return found.metadata.deletionTimestamp === undefined && identityOf(found) === identityOf(wanted);
 }
 
@@ -169,7 +169,7 @@ export function memberPodStatus(
     lastTransitionTime: now,
     ...(isReady ? {} : { reason: 'ContainersNotReady', message: `${member.name} is not running` }),
   });
-  // Only set for members with an address of their own, as members on loopback would all share one.
+  // The pod IP is only set for members with their own address, because members on loopback would all share the same IP.
   const { address } = member;
   const hasAddress = address !== undefined && !address.startsWith('127.');
   return {
@@ -229,7 +229,7 @@ function containerStatus(
   return { ...rest, state: { terminated: ended }, lastState: old?.lastState ?? {} };
 }
 
-/** The terminated state of the container's last process. Undefined if there was none. */
+/** Returns the terminated state of the container's last process, or undefined if it has never run. */
 function endOf(
   old: ProcessStatus,
   how: string | undefined,
@@ -256,7 +256,7 @@ function exitCodeOf(how = 'SIGKILL'): number {
   return how === 'SIGTERM' ? 143 : 137;
 }
 
-/** Whether the status has to be written. Changed timestamps alone do not count. */
+/** Reports whether the status has changed enough to be written. Changes that only affect timestamps are ignored. */
 export function hasStateChanged(before: PodStatus | undefined, status: PodStatus): boolean {
   return stateText(before) !== stateText(status);
 }

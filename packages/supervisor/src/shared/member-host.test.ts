@@ -9,7 +9,7 @@ import { type ComponentContext, type FlagSpecs, realClock } from '@kubelab/compo
 import { eventually, FakeClock } from '@kubelab/component-base/testing';
 import { MemberHost } from './member-host.ts';
 
-/** Two members in this process. Each runs an echo server that it never closes and a timer, and logs when it stops. */
+/** Starts two members in this process. Each runs a timer and an echo server that it never closes, and logs when it stops. */
 async function twoMembers(t: TestContext) {
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-host-'));
   const seen = new Map<string, { port: number; ticks: number; context: ComponentContext<FlagSpecs> }>();
@@ -40,7 +40,7 @@ async function twoMembers(t: TestContext) {
   return { host, a: await start('a'), b: await start('b') };
 }
 
-/** A connection whose `echo` resolves with whether a reply arrived before it closed. */
+/** Opens a connection. Its `echo` resolves to true if a reply arrives before the connection closes. */
 function open(port: number) {
   const socket = connect(port, '127.0.0.1').on('error', () => undefined);
   const closed = new Promise<false>((resolve) => socket.once('close', () => resolve(false)));

@@ -134,7 +134,7 @@ class HostedMember implements RunningProcess {
     this.#endAs('exit 1');
   }
 
-  /** SHARE-2: from this moment the member sends and logs nothing, like a process that has died. */
+  /** SHARE-2: ends the member. From this moment it sends and logs nothing, like a process that has died. */
   #endAs(how: string): void {
     this.#isEnding = true;
     this.#scope.setCut(true);
@@ -142,7 +142,7 @@ class HostedMember implements RunningProcess {
     this.#end.resolve(how);
   }
 
-  /** The file is opened for each line, so that a thousand members do not hold a thousand files. */
+  /** Creates the member's logger. It reopens the log file for each line, so that a thousand members do not keep a thousand files open. */
   #logger(component: string, isVerbose: boolean): Logger {
     const write = (line: string) => {
       try {

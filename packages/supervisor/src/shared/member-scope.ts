@@ -36,7 +36,7 @@ export class MemberScope implements SocketGuard {
     };
   }
 
-  /** The scope of the member whose code is running. */
+  /** Returns the scope of the member whose code is currently running. */
   static current(this: void): MemberScope | undefined {
     return running.getStore();
   }

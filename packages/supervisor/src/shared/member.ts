@@ -21,7 +21,8 @@ export const sharedProcess: ComponentOptions<typeof flags> = {
   start({ flags, clock, log, fatal, onStop }) {
     if (process.send === undefined && flags.members === undefined)
       throw new UsageError("only a lab's supervisor can start this process");
-    // TLS and gRPC hold a few tiny buffers for each node, and each buffer keeps its whole pool in memory. The default pool size is 64 KiB.
+    // Reduce the pool size from its default of 64 KiB. TLS and gRPC hold a few tiny buffers per node, and each buffer keeps its whole pool
+    // in memory.
     Buffer.poolSize = 4 * 1024;
     const host = new MemberHost(clock);
     host.takeOverProcess(fatal);

@@ -16,7 +16,9 @@ interface Shared {
   readonly members: Map<string, (how: string) => void>;
 }
 
-/** Manages shared processes for the supervisor. Such a process starts with its first member and exits after its last. */
+/**
+ * Manages shared processes for the supervisor. A shared process starts with its first member, and exits when its last member has exited.
+ */
 export class SharedProcesses {
   readonly #clock: Clock;
   readonly #running = new Map<string, Shared>();

@@ -11,7 +11,7 @@ export function visitSecret(identityKey: string): Buffer {
   return Buffer.from(hkdfSync('sha256', identityKey.trim(), '', 'kubelab dashboard', 32));
 }
 
-/** `<expiry time>.<signature>`, the value of `?key=`. */
+/** Creates an access key for `?key=`, in the form `<expiry time>.<signature>`. */
 export function makeKey(secret: Uint8Array, nowMs: number): string {
   const until = Math.round(nowMs + KEY_VALID_MS).toString(36);
   return `${until}.${seal(secret, until)}`;

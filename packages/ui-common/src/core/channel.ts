@@ -29,7 +29,7 @@ export function decodeEvent(message: string): { id: number; kind: StreamEvent; t
   };
 }
 
-/** Returns undefined for an invalid message, which the dashboard never sends. */
+/** Parses a message from the browser. Returns undefined if it is invalid; the dashboard never sends invalid messages. */
 export function parsePageMessage(text: string): PageMessage | undefined {
   let value: unknown;
   try {

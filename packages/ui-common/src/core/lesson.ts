@@ -42,7 +42,7 @@ export interface CourseRow {
 
 export interface LessonView {
   readonly course: readonly CourseRow[];
-  /** Present in a lab without containers, whose learners use their own terminal with this kubeconfig. */
+  /** The kubeconfig for learners who use their own terminal. Only set in labs without containers. */
   readonly ownKubeconfig?: string | undefined;
   readonly current?: CurrentLesson | undefined;
   /** Why the lesson or the progress cannot be read. */

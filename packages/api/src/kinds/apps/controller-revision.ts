@@ -20,7 +20,7 @@ function* validateControllerRevision(revision: ControllerRevision, old?: Control
   if (old !== undefined) yield* immutable('data', revision.data, old.data);
 }
 
-/** For example, `statefulset.apps/web`. */
+/** Formats the revision's controller, such as `statefulset.apps/web`. */
 function controllerName(revision: ControllerRevision): string {
   const owner = controllerOf(revision);
   if (owner === undefined) return NONE;

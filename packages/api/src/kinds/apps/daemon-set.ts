@@ -101,7 +101,7 @@ function* validateDaemonSet({ spec }: DaemonSet, old?: DaemonSet): Errors {
     'spec.template',
   );
   yield* nonNegative('spec.minReadySeconds', spec.minReadySeconds);
-  // Upstream reports an unknown type at the path of the whole strategy.
+  // As upstream does, report an unknown type at `spec.updateStrategy`, not at its `type` field.
   yield* optionalOneOf('spec.updateStrategy', spec.updateStrategy?.type, ['RollingUpdate', 'OnDelete']);
   if (spec.updateStrategy?.type === 'RollingUpdate')
     yield* validateRollingUpdate(spec.updateStrategy.rollingUpdate);

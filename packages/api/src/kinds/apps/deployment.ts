@@ -82,7 +82,7 @@ function* validateDeployment({ spec }: Deployment, old?: Deployment): Errors {
 
 function* validateStrategy(strategy: DeploymentStrategy, path: string): Errors {
   const { type, rollingUpdate } = strategy;
-  // Upstream reports an unknown type at the path of the whole strategy.
+  // As upstream does, report an unknown type at the strategy's path, not at its `type` field.
   yield* optionalOneOf(path, type, ['Recreate', 'RollingUpdate']);
   if (type === 'Recreate' && rollingUpdate !== undefined) {
     yield forbidden(`${path}.rollingUpdate`, "may not be specified when strategy `type` is 'Recreate'");

@@ -138,7 +138,10 @@ function* validateRollingUpdate({ rollingUpdate }: UpdateStrategy, path: string)
   yield* notMoreThanAll(`${path}.maxUnavailable`, value);
 }
 
-/** Defaults and the status of claim templates are ignored, because the client did not set them. */
+/**
+ * Returns the immutable part of the spec, for comparison on update. Claim templates are reduced to their metadata and spec, because the
+ * client did not set their other fields.
+ */
 function withoutMutable(spec: StatefulSetSpec): Partial<StatefulSetSpec> {
   const rest: Partial<StatefulSetSpec> = { ...spec, serviceName: spec.serviceName ?? '' };
   for (const field of MUTABLE) delete rest[field];

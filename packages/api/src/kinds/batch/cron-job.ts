@@ -73,7 +73,10 @@ function* validateCronJob({ spec }: CronJob, old?: CronJob): Errors {
     yield notSupported('spec.jobTemplate.spec.manualSelector', true, ['nil', 'false']);
 }
 
-/** Older Kubernetes versions accepted a time zone in the schedule, so an object that already has one may keep it. */
+/**
+ * Validates the schedule. `TZ` and `CRON_TZ` are rejected unless the stored schedule already has one, because older Kubernetes versions
+ * accepted them.
+ */
 function* validateSchedule(schedule: string | undefined, timeZone: string | undefined, old = ''): Errors {
   const path = 'spec.schedule';
   if (!schedule) {
@@ -101,7 +104,7 @@ function* validateTimeZone(timeZone: string | undefined): Errors {
   else if (!isTimeZone(timeZone)) yield invalid('spec.timeZone', timeZone, `unknown time zone ${timeZone}`);
 }
 
-/** The names of the IANA database that are not made of capitalized words. */
+/** Patterns for IANA time zone names that do not consist of capitalized words, such as `CET`. */
 const ABBREVIATED = [
   /^(CET|EET|MET|WET|EST|HST|MST|EST5EDT|CST6CDT|MST7MDT|PST8PDT)$/,
   /^(PRC|ROC|ROK|GB(-Eire)?|NZ(-CHAT)?|W-SU|Australia\/(ACT|LHI|NSW))$/,
@@ -121,7 +124,7 @@ function isTimeZone(name: string): boolean {
   return [WORDS, ...ABBREVIATED].some((form) => form.test(name));
 }
 
-/** The reason why the schedule is invalid; undefined if it is valid. */
+/** Returns the reason why the schedule is invalid, or undefined if it is valid. */
 export function cronError(schedule: string): string | undefined {
   try {
     parseCron(schedule);

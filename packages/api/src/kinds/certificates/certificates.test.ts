@@ -39,7 +39,7 @@ function certificate(isCa: boolean): string {
   });
 }
 
-test('a ClusterTrustBundle must be named after its signer and have no duplicate CAs', () => {
+test("a ClusterTrustBundle's name must start with its signer name, and its CAs must be unique", () => {
   const of = (name: string, signerName: string | undefined, trustBundle: string) =>
     problems('clustertrustbundles', name, { signerName, trustBundle });
   const ca = certificate(true);

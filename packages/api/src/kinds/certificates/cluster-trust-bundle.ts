@@ -13,7 +13,7 @@ import { signerFields } from './fields.ts';
 const TRUST_BUNDLE_BYTES_MAX = 1024 * 1024;
 
 export const clusterTrustBundleRules: KindRules<ClusterTrustBundle> = {
-  // The form of the name depends on the signer: see `trustBundleNameErrors`.
+  // Only check that the name is a valid path segment. `trustBundleNameErrors` checks the rest, which depends on the signer.
   nameErrors: pathSegmentErrors,
   validate: validateClusterTrustBundle,
   fields: signerFields,

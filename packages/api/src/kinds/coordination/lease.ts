@@ -22,7 +22,7 @@ function* validateLease({ spec }: Lease): Errors {
     yield forbidden('spec.preferredHolder', 'may only be specified if `strategy` is defined');
 }
 
-/** A strategy is either defined by Kubernetes, or has a custom name with a domain prefix. */
+/** Checks that a strategy is either defined by Kubernetes or has a custom name with a domain prefix. */
 export function* validateStrategy(strategy: string): Errors {
   const field = 'spec.strategy.strategy';
   if (strategy.includes('/')) yield* because(field, strategy, qualifiedNameErrors(strategy));

@@ -17,7 +17,7 @@ export const configMapRules: KindRules<ConfigMap> = {
   ]),
 };
 
-/** Only removes nulls. Upstream also defaults `data` to an empty map, but clients never see that. */
+/** Removes `data` if it is null. Upstream also defaults `data` to an empty map, but clients never see that. */
 function defaultConfigMap(map: ConfigMap): void {
   if (map.data === null) delete map.data;
 }
@@ -40,7 +40,7 @@ function* validateConfigMap(map: ConfigMap, old?: ConfigMap): Errors {
   if (bytes > BYTES_MAX) yield tooLong('', BYTES_MAX);
 }
 
-/** Once an object has `immutable: true`, neither `immutable` nor the given fields can change. */
+/** Rejects changes to `immutable` and to `fields` once the stored object has `immutable: true`. */
 export function* validateFrozen<T extends ConfigMap | Secret>(
   object: T,
   old: T | undefined,

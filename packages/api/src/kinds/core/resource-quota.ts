@@ -16,7 +16,7 @@ import {
 } from '../shared/resources.ts';
 import { withNameAndAge } from '../shared/table.ts';
 
-/** The usage of other kinds is defined by `quota` in their own rules. */
+/** The rules for ResourceQuota objects. Each of the other kinds defines its quota usage in the `quota` field of its rules. */
 export const resourceQuotaRules: KindRules<ResourceQuota> = {
   applyDefaults: defaultResourceQuota,
   validate: validateResourceQuota,

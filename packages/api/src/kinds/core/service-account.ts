@@ -11,7 +11,7 @@ export const serviceAccountRules: KindRules<ServiceAccount> = {
   printer: agePrinter,
 };
 
-/** A ServiceAccount's Secrets are in its own namespace, so only their names are kept. */
+/** Reduces each Secret reference to its name, because a ServiceAccount's Secrets are always in the same namespace. */
 function keepSecretNames(account: ServiceAccount): void {
   if (account.secrets !== undefined) account.secrets = account.secrets.map(({ name }) => ({ name }));
 }

@@ -163,7 +163,7 @@ function* validateTypedAddress(type: string, address: string, path: string, inde
   yield* reachableIp(at, address);
 }
 
-/** As in upstream, any number is accepted as a port. Consumers of the slice skip invalid ports. */
+/** Validates the slice's ports. As in upstream, port numbers are not range-checked; consumers of the slice skip invalid ports. */
 function* validateSlicePorts({ ports }: EndpointSlice): Errors {
   if ((ports ?? []).length > PORTS_MAX) yield tooMany('ports', ports?.length ?? 0, PORTS_MAX);
   const names = new Set<string>();

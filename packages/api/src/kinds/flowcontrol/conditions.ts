@@ -2,7 +2,7 @@ import { required, unique } from '../../field-errors.ts';
 import type { FlowSchema, PriorityLevelConfiguration } from '../../generated/types.ts';
 import type { Errors } from '../shared/checks.ts';
 
-/** Condition types must be unique in a FlowSchema or PriorityLevelConfiguration. */
+/** Checks that the condition types of a FlowSchema or PriorityLevelConfiguration are non-empty and unique. */
 export function* validateConditionTypes({ status }: FlowSchema | PriorityLevelConfiguration): Errors {
   const types = new Set<string>();
   for (const [index, { type = '' }] of (status?.conditions ?? []).entries()) {

@@ -21,7 +21,7 @@ import { dnsLabel, dnsSubdomain, type Errors, oneOf } from '../shared/checks.ts'
 import { NONE, withNameAndAge } from '../shared/table.ts';
 import { validateConditionTypes } from './conditions.ts';
 
-/** A flow schema says which requests belong to a priority level. */
+/** A FlowSchema assigns matching requests to a priority level. */
 export const flowSchemaRules: KindRules<FlowSchema> = {
   statusIgnores: CLIENT_METADATA,
   applyDefaults: defaultFlowSchema,
@@ -61,7 +61,7 @@ const EVERYTHING = {
 };
 const groups = (...names: string[]) => names.map((name) => ({ kind: 'Group', group: { name } }));
 
-/** These schemas guarantee that every request has a match, so they cannot be changed. */
+/** These FlowSchemas cannot be changed, because they guarantee that every request matches a schema. */
 const MANDATORY_FLOW_SCHEMAS: Readonly<Record<string, FlowSchema['spec']>> = {
   exempt: {
     priorityLevelConfiguration: { name: 'exempt' },

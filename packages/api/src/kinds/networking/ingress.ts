@@ -78,7 +78,7 @@ const WILDCARD_SENTENCE =
   "a wildcard DNS-1123 subdomain must start with '*.', followed by a valid DNS subdomain, which must consist of " +
   "lower case alphanumeric characters, '-' or '.' and end with an alphanumeric character";
 
-/** The `*` in `*.example.com` stands for exactly one label. */
+/** Validates a host name, which may be a wildcard. The `*` in `*.example.com` matches exactly one DNS label. */
 function* validateHostName(host: string, path: string): Errors {
   if (!host.includes('*')) yield* because(path, host, dns1123SubdomainErrors(host));
   else if (!RE_WILDCARD.test(host))

@@ -9,7 +9,7 @@ import { withNameAndAge } from '../shared/table.ts';
 
 const IMMUTABLE = 'field is immutable';
 
-/** Cluster IPs are taken from the ranges of ServiceCIDRs. */
+/** Cluster IPs are allocated from the ranges that ServiceCIDRs define. */
 export const serviceCidrRules: KindRules<ServiceCIDR> = {
   subresources: { status: keepMetadata },
   validate: validateServiceCidr,

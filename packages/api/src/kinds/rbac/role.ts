@@ -10,7 +10,7 @@ export const roleRules: KindRules<Role> = {
   validate: ({ rules }) => validateEach(rules, 'rules', (rule, at) => validateRule(rule, true, at)),
 };
 
-/** A rule refers either to resources or to paths, never to both. */
+/** Validates an RBAC rule. A rule may list either resources or `nonResourceURLs`, but not both. */
 export function* validateRule(rule: PolicyRule, isNamespaced: boolean, path: string): Errors {
   const { nonResourceURLs = [], apiGroups = [], resources = [], resourceNames = [] } = rule;
   if ((rule.verbs ?? []).length === 0)

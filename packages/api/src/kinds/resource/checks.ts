@@ -30,7 +30,7 @@ export function driverName(name: string | undefined, path: string): Errors {
   return name ? validateCsiDriverName(name, path) : [required(path)];
 }
 
-/** Subdomains, separated by slashes. */
+/** Validates a pool name, which consists of DNS subdomains separated by slashes. */
 export function* poolName(name: string | undefined, path: string): Errors {
   if (!name) {
     yield required(path);
@@ -40,7 +40,7 @@ export function* poolName(name: string | undefined, path: string): Errors {
   for (const part of name.split('/')) yield* because(path, part, dns1123SubdomainErrors(part));
 }
 
-/** `model` or `gpu.example.com/model`. */
+/** Validates an attribute name with an optional domain, such as `model` or `gpu.example.com/model`. */
 export function* attributeName(name: string, path: string): Errors {
   const parts = name.split('/');
   const [domain = '', id = ''] = parts;
@@ -108,7 +108,7 @@ export type RequestNames = ReadonlySet<string>;
 
 const REFERENCES_MAX = 32;
 
-/** Names of requests to which a constraint or a configuration applies. */
+/** Validates the list of request names that a constraint or configuration applies to. */
 export function requestReferences(
   references: readonly string[] | undefined,
   path: string,
@@ -181,7 +181,7 @@ const BINDING_CONDITIONS_MAX = 4;
 
 type BindingRules = Pick<Device, 'bindingConditions' | 'bindingFailureConditions'>;
 
-/** A device with binding conditions must also have binding failure conditions, and vice versa. */
+/** Validates `bindingConditions` and `bindingFailureConditions`. If either list is set, both must be. */
 export function* validateBindingConditions(rules: BindingRules, path: string): Errors {
   const { bindingConditions: ready = [], bindingFailureConditions: failed = [] } = rules;
   const lists = { bindingConditions: ready, bindingFailureConditions: failed };

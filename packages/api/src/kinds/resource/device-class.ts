@@ -25,7 +25,7 @@ function* validateDeviceClass(
   const { selectors, config, extendedResourceName: name } = spec ?? {};
   const isStored = (field: 'selectors' | 'config') =>
     old !== undefined && semanticEqual(spec?.[field], old.spec?.[field]);
-  // Unchanged selectors were validated when they were stored.
+  // Do not recompile unchanged selectors, because they were validated when they were stored.
   yield* validateSelectors(selectors, 'spec.selectors', isStored('selectors') ? undefined : options);
   yield* check.list(config, 'spec.config', CONFIGURATIONS_MAX, ({ opaque }, at) =>
     check.validateConfiguration(opaque, at, isStored('config')),

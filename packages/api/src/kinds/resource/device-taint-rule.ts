@@ -27,7 +27,10 @@ export const deviceTaintRuleRules: KindRules<DeviceTaintRule> = {
   ),
 };
 
-/** Sets `timeAdded`. It is reset when only the effect changes, because a claim's toleration period counts from the start of the effect. */
+/**
+ * Sets the taint's `timeAdded`. If an update changes the effect but not `timeAdded`, the time is reset, because a claim's toleration period
+ * starts when the effect does.
+ */
 function stampTaint({ spec }: DeviceTaintRule, now: string, old: DeviceTaintRule | undefined): void {
   const [taint, before] = [spec?.taint, old?.spec?.taint];
   if (taint === undefined) return;

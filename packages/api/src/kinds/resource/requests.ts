@@ -1,4 +1,4 @@
-/** The defaults and the validation of requests for devices, which claims and their templates contain. */
+/** Defaulting and validation for the device requests in ResourceClaims and ResourceClaimTemplates. */
 import { forbidden, invalid, required, tooLong, validateEach } from '../../field-errors.ts';
 import type {
   DeviceClaim,
@@ -87,7 +87,7 @@ function* validateExactRequest(
   yield* validateEach(request.tolerations, `${path}.tolerations`, check.validateDeviceToleration);
 }
 
-/** `options` is omitted for expressions that are already stored, so that they are not compiled again. */
+/** Validates CEL device selectors. Callers omit `options` for expressions that are already stored, to avoid compiling them again. */
 export function validateSelectors(
   selectors: readonly DeviceSelector[] | undefined,
   path: string,

@@ -30,7 +30,7 @@ const deepRequest: Change = (request) => {
 const flatDevice: Change = ({ basic, name }) => ({ name, ...(basic as Fields | undefined) });
 const deepDevice: Change = ({ name, ...basic }) => ({ name, basic });
 
-/** Changes each item of the list at the path. A missing list stays missing. */
+/** Returns a copy of the object with `change` applied to each item of the list at `path`. If the list is missing, nothing is changed. */
 function changed<T extends object>(object: T, path: readonly string[], change: Change): T {
   const [key = '', ...rest] = path;
   const value = (object as Fields)[key];
@@ -54,7 +54,7 @@ const REQUESTS = ['spec', 'devices', 'requests'];
 
 const slices = resourceVersion('ResourceSlice', ['spec', 'devices'], deepDevice, flatDevice);
 
-/** In v1beta1 an empty node name and `allNodes: false` mean that the field is missing. */
+/** Removes an empty `nodeName` and `allNodes: false`, which mean "unset" in v1beta1. */
 function withoutEmptyNodeSelection<T extends KubeObject & { spec?: Fields }>(object: T): T {
   const { spec } = object;
   if (spec === undefined) return object;

@@ -27,18 +27,21 @@ export function isAddress(text: string): boolean {
   return addressFamily(text) !== 0 || isIP(withoutZeros(text)) === 4;
 }
 
-/** `010.0.0.1` → `10.0.0.1`. */
+/** Strips leading zeros from an IPv4 address, so that `010.0.0.1` becomes `10.0.0.1`. */
 function withoutZeros(text: string): string {
   return text.includes(':') ? text : text.replace(/(^|[./])0+(?=\d)/g, '$1');
 }
 
-/** The IPv4 address in `::ffff:10.0.0.1`; undefined for all others. */
+/** Returns the IPv4 part of an IPv4-mapped IPv6 address such as `::ffff:10.0.0.1`, or undefined for any other input. */
 function mappedAddress(text: string): bigint | undefined {
   const ip = parseIp(text);
   return ip?.family === 'IPv6' && ip.value >> 32n === 0xffffn ? ip.value & 0xffff_ffffn : undefined;
 }
 
-/** `known` lists the addresses in the stored object. They are always accepted, because they may predate the current rules. */
+/**
+ * Validates an IP address. The addresses in `known`, which come from the stored object, are always accepted, because they may predate the
+ * current rules.
+ */
 export function ipAddress(field: string, value: string | undefined, known?: readonly string[]): Errors {
   const text = value ?? '';
   const family = addressFamily(text);
@@ -71,7 +74,7 @@ export function* reachableIp(field: string, text: string): Errors {
     if (ranges.some((range) => isInNetwork(range, ip))) yield invalid(field, text, why);
 }
 
-/** See `ipAddress` for the meaning of `known`. */
+/** Validates a CIDR. As in `ipAddress`, the values in `known` come from the stored object and are always accepted. */
 export function cidr(field: string, value: string | undefined, known?: readonly string[]): Errors {
   const text = value ?? '';
   if (known?.includes(text) === true) return NONE;

@@ -5,7 +5,7 @@ const HOUR = 3600;
 const DAY = 86_400;
 const YEAR = 365 * DAY;
 
-/** `5s`, `2m3s`, `45m`, `3h12m`, `2d4h`, `40d`, `2y35d`. */
+/** Formats a duration like kubectl, for example `5s`, `2m3s`, `45m`, `3h12m`, `2d4h`, `40d` or `2y35d`. */
 export function humanDuration(ms: number): string {
   const seconds = Math.trunc(ms / 1000);
   if (seconds < -1) return '<invalid>';
@@ -27,7 +27,7 @@ function twoUnits(seconds: number, big: number, bigName: string, small: number, 
   return rest === 0 ? whole : `${whole}${rest}${smallName}`;
 }
 
-/** Time since an RFC 3339 timestamp; `<unknown>` if there is none. */
+/** Formats the time elapsed since an RFC 3339 timestamp. Returns `<unknown>` if there is no timestamp. */
 export function ageOf(timestamp: string | null | undefined, nowMs: number): string {
   const since = timestampMs(timestamp);
   return since === undefined ? '<unknown>' : humanDuration(nowMs - since);

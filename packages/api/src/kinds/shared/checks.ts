@@ -51,7 +51,7 @@ export function atMostItems(field: string, { length }: readonly unknown[], count
   return length > countMax ? [tooMany(field, length, countMax)] : NONE;
 }
 
-/** The value is required and must be one of the supported ones. */
+/** Checks that the value is set and is one of the `supported` values. */
 export function oneOf(field: string, value: string | undefined, supported: readonly string[]): Errors {
   if (value === undefined || value === '') return [required(field)];
   return supported.includes(value) ? NONE : [notSupported(field, value, supported)];
@@ -70,7 +70,7 @@ export function present(field: string, value: unknown, detail = ''): Errors {
   return value === undefined || value === null || value === '' ? [required(field, detail)] : NONE;
 }
 
-/** The value is required, and must have this format. */
+/** Checks that the value is set and passes the `format` check. */
 export function requiredAs(format: typeof dnsLabel, field: string, value: string | undefined): Errors {
   return value ? format(field, value) : [required(field)];
 }
@@ -97,7 +97,7 @@ export function portNumber(field: string, port: number | undefined): Errors {
 
 export const PROTOCOLS = ['SCTP', 'TCP', 'UDP'];
 
-/** `3` or `25%`; not negative. */
+/** Validates a non-negative integer or percentage, such as `3` or `25%`. */
 export function intOrPercent(field: string, value: number | string | undefined): Errors {
   if (typeof value === 'number') return nonNegative(field, value);
   if (value === undefined || percentOf(value) !== undefined) return NONE;

@@ -1,4 +1,4 @@
-/** The spec of a PersistentVolumeClaim, which StatefulSets and the ephemeral volumes of pods contain too. */
+/** Defaulting and validation for a PersistentVolumeClaim spec, which is also embedded in StatefulSets and ephemeral volumes. */
 import { forbidden, invalid, required } from '../../field-errors.ts';
 import type { PersistentVolumeClaimSpec, TypedLocalObjectReference } from '../../generated/types.ts';
 import { dnsLabel, dnsSubdomain, type Errors, optionalOneOf } from './checks.ts';
@@ -26,7 +26,10 @@ export function* validateAccessModes(modes: readonly string[], path: string): Er
     yield forbidden(path, 'may not use ReadWriteOncePod with other access modes');
 }
 
-/** The API group of the data source is only checked if `isNew` is true, because older versions accepted any value. */
+/**
+ * Validates a PersistentVolumeClaim spec. The data source's API group is only checked if `isNew` is true, because older versions accepted
+ * any value.
+ */
 export function* validateClaimSpec(spec: PersistentVolumeClaimSpec, path: string, isNew = true): Errors {
   const { accessModes = [], dataSource, dataSourceRef, volumeAttributesClassName } = spec;
   if (accessModes.length === 0) yield required(`${path}.accessModes`, 'at least 1 access mode is required');

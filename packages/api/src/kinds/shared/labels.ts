@@ -38,7 +38,7 @@ export function* validateLabelSelector(selector: LabelSelector | undefined, path
   }
 }
 
-/** The operators that label selectors and node selectors have in common. */
+/** Validates the operators common to label selectors and node selectors: In, NotIn, Exists and DoesNotExist. */
 export function* validateOperator(operator: string, valueCount: number, path: string): Errors {
   const at = `${path}.values`;
   if (operator === 'In' || operator === 'NotIn') {

@@ -14,7 +14,7 @@ export function* validateHostname(hostname: string | undefined, path: string): E
   if (isAddress(hostname)) yield invalid(path, hostname, 'must be a DNS name, not an IP address');
 }
 
-/** Sorted and without duplicates. */
+/** Returns the load balancer's IPs or host names, sorted and without duplicates. */
 export function balancerAddresses(status: Service['status'] | Ingress['status']): string[] {
   const addresses = (status?.loadBalancer?.ingress ?? []).map(({ ip, hostname }) => ip || hostname || '');
   return [...new Set(addresses)].filter((address) => address !== '').sort();

@@ -12,7 +12,7 @@ export type NameCheck = (name: string) => readonly string[];
 export interface MetaRules {
   readonly namespaced: boolean;
   readonly nameErrors: NameCheck;
-  /** Custom resources may have finalizers without a domain and a path, which many operators use. */
+  /** Accepts finalizer names without a domain prefix. Custom resources allow such names, and many operators use them. */
   readonly acceptsAnyFinalizer?: boolean;
 }
 
@@ -77,7 +77,10 @@ export function* validateFinalizers(finalizers: readonly string[], path: string,
   }
 }
 
-/** Checks that the identity is unchanged, and that an object that is being deleted gets no new finalizers. */
+/**
+ * Validates a metadata update. The name, namespace, UID and creation timestamp are immutable, and no finalizers may be added to an object
+ * that is being deleted.
+ */
 export function* validateObjectMetaUpdate(
   meta: ObjectMeta,
   old: ObjectMeta,
@@ -104,7 +107,7 @@ function* addedWhileDeleting(meta: ObjectMeta, old: ObjectMeta, path: string): I
   yield forbidden(`${path}.finalizers`, why);
 }
 
-/** For resources whose updates must specify a resourceVersion. */
+/** Rejects an update without a resourceVersion. Used for resources that do not allow unconditional updates. */
 export function* validateResourceVersionGiven(meta: ObjectMeta): Errors {
   if (!meta.resourceVersion) yield invalid('metadata.resourceVersion', 0, 'must be specified for an update');
 }

@@ -3,7 +3,7 @@ import type { QuotaRules } from '../../kind-rules.ts';
 /** For kinds that a quota can also count by their plain resource name, such as `services`. */
 export const byPlainName: QuotaRules = { hasPlainName: true };
 
-/** Used for Events, which must still be created when a quota is used up. */
+/** Exempts a kind from quota. Used for Events, which must still be created when a quota is exhausted. */
 export const neverCounted: QuotaRules = { isCounted: false };
 
 /** Evaluates `In`, `NotIn`, `Exists` or `DoesNotExist` for one name, which may be missing. */

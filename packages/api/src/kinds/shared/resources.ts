@@ -1,4 +1,4 @@
-/** The names and amounts of the resources of containers, pods, quotas and limit ranges. */
+/** Validates resource names and quantities in containers, pods, ResourceQuotas and LimitRanges. */
 import { forbidden, invalid, notSupported, required } from '../../field-errors.ts';
 import type { PodSpec, ResourceRequirements } from '../../generated/types.ts';
 import { ownValue } from '../../helpers/own-value.ts';
@@ -69,14 +69,14 @@ export function* validateContainerResourceName(name: string, path: string): Erro
 
 export const isStandardForQuota = (name: string) => QUOTA.has(name) || isHugePages(name);
 
-/** `count/deployments.apps` counts the objects of any resource. */
+/** Validates a resource name in a ResourceQuota. Object counts such as `count/deployments.apps` are allowed for any resource. */
 export function* validateQuotaName(name: string, path: string): Errors {
   yield* validateResourceName(name, path);
   if (!name.includes('/') && !isStandardForQuota(name))
     yield invalid(path, name, 'must be a standard resource for quota');
 }
 
-/** An amount may not be negative, and must be an integer if the resource has no fractions. */
+/** Validates a resource quantity. It must not be negative, and must be an integer for object counts and extended resources. */
 export function* validateAmount(name: string, amount: string | number, path: string): Errors {
   if (!isQuantity(amount)) {
     yield invalid(path, amount, 'must be a quantity');
@@ -99,7 +99,7 @@ export function* notBelowZero(amount: string | number, path: string): Errors {
     yield invalid(path, Number(amount), 'must be a valid resource quantity');
 }
 
-/** The amount must be a multiple of the page size. */
+/** Checks that a huge pages quantity is a multiple of the page size. */
 function* validatePages(name: string, amount: string | number, path: string): Errors {
   const size = name.slice('hugepages-'.length);
   if (!isPageSize(name) || !isQuantity(size) || !isQuantity(amount)) return;

@@ -1,4 +1,4 @@
-/** Validates the names of signers and of their trust bundles, for the kinds of `certificates.k8s.io` and for projected volumes. */
+/** Validates signer names and ClusterTrustBundle names. Used by the `certificates.k8s.io` kinds and by projected volumes. */
 import { invalid, required, tooLong } from '../../field-errors.ts';
 import { dns1123LabelErrors, dns1123SubdomainErrors } from '../../names.ts';
 import type { Errors } from './checks.ts';
@@ -7,7 +7,7 @@ const DOMAIN_BYTES_MAX = 253;
 /** The maximum length of a signer name: a domain, a slash, a namespace, a dot and an object name. */
 const SIGNER_NAME_BYTES_MAX = DOMAIN_BYTES_MAX + 1 + 63 + 1 + 253;
 
-/** `example.com/signer`: a domain and one more segment. */
+/** Validates a signer name, which is a domain followed by one path segment, such as `example.com/signer`. */
 export function* validateSignerName(field: string, name: string | undefined): Errors {
   if (!name) {
     yield required(field);
@@ -27,7 +27,7 @@ export function* validateSignerName(field: string, name: string | undefined): Er
   if (name.length > SIGNER_NAME_BYTES_MAX) yield tooLong(field, SIGNER_NAME_BYTES_MAX);
 }
 
-/** Only reports the first invalid label, because the messages for the others would be the same. */
+/** Validates the dot-separated labels of a name. Only the first invalid label is reported, to avoid repeating the same messages. */
 function* validateLabels(field: string, name: string, errorsOf: (label: string) => string[]): Errors {
   for (const label of name.split('.')) {
     const errors = errorsOf(label);

@@ -14,8 +14,8 @@ export function isReport(subresource: string | undefined): subresource is 'statu
 }
 
 /**
- * Discards changes to the metadata. As in upstream, the client is still recorded as a manager of those fields, which `statusIgnores` would
- * prevent.
+ * Discards changes to the metadata. Unlike with `statusIgnores`, the client is still recorded as the field manager of those fields, as in
+ * upstream.
  */
 export function keepMetadata({ metadata }: KubeObject, old: KubeObject): void {
   for (const field of CLIENT_METADATA) Object.assign(metadata, { [field]: old.metadata[field] });

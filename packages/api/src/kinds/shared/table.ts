@@ -11,7 +11,7 @@ export interface ColumnDefinition {
   /** `name` for the column with the object's name. */
   readonly format: string;
   readonly description: string;
-  /** Columns of priority 0 are always shown, those of 1 only with `-o wide`. */
+  /** Priority 0 columns are always shown. Priority 1 columns are only shown with `-o wide`. */
   readonly priority: number;
 }
 
@@ -52,7 +52,10 @@ export interface TablePrinter<T extends KubeObject> {
   conditions?(object: T): RowCondition[];
 }
 
-/** Parses column definitions: `Name`, `Desired:integer`, `|IP` (only with `-o wide`). The first column has the object's name. */
+/**
+ * Parses column definitions such as `Name`, `Desired:integer` and `|IP` (shown only with `-o wide`). The first column contains the object's
+ * name.
+ */
 export function columns(...words: string[]): ColumnDefinition[] {
   return words.map((word, index) => {
     const isWide = word.startsWith('|');
@@ -77,12 +80,12 @@ export const NONE = '<none>';
 export const UNSET = '<unset>';
 export const UNKNOWN = '<unknown>';
 
-/** `<none>` for an empty list. */
+/** Joins the values, or returns `<none>` if the list is empty. */
 export function joined(values: readonly string[] | undefined, separator = ','): string {
   return values === undefined || values.length === 0 ? NONE : values.join(separator);
 }
 
-/** `a=1,b=2`, sorted; `<none>` if empty. */
+/** Formats labels as a sorted list such as `a=1,b=2`, or as `<none>` if there are none. */
 export function labelsText(labels: Readonly<Record<string, string>> | undefined): string {
   return joined(
     Object.entries(labels ?? {})
@@ -91,12 +94,12 @@ export function labelsText(labels: Readonly<Record<string, string>> | undefined)
   );
 }
 
-/** The format in which Go prints pointers to booleans. */
+/** Formats an optional boolean the way upstream prints a `*bool`: `True`, `False` or `<unset>`. */
 export function boolText(value: boolean | undefined): string {
   return value === undefined ? UNSET : value ? 'True' : 'False';
 }
 
-/** Names and images of a pod spec's containers, separated by commas: the two wide columns of every workload. */
+/** Returns the cells of a workload's Containers and Images columns (`-o wide`), each as a comma-separated list. */
 export function containerCells(
   spec: { containers?: { name: string; image?: string | undefined }[] } | undefined,
 ): [string, string] {
@@ -117,7 +120,7 @@ export function shortened(values: readonly string[], empty: string): string {
   return values.slice(0, SHOWN_MAX).join(',') + (more > 0 ? ` + ${more} more...` : '');
 }
 
-/** A printer that fills in the columns Name and Age itself. `others` returns the cells of the other columns. */
+/** Returns a table printer that fills in the Name and Age columns. `others` returns the cells of the remaining columns. */
 export function withNameAndAge<T extends KubeObject>(
   words: readonly string[],
   others: (object: T, nowMs: number) => Cell[],

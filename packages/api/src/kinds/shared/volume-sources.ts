@@ -271,7 +271,10 @@ const PERSISTENT_SECRETS = [
   'nodeExpandSecretRef',
 ] as const;
 
-/** A PersistentVolume refers to an existing CSI volume, while a pod's inline volume is created for that pod. */
+/**
+ * Validates a CSI volume source. A PersistentVolume references an existing volume and so needs a `volumeHandle`, whereas an inline volume
+ * is created for its pod.
+ */
 function* validateCsi(source: Source<'csi'>, path: string, owner: SourceOwner): Errors {
   yield* validateCsiDriverName(source.driver, `${path}.driver`);
   if (!owner.isPersistent) {

@@ -7,7 +7,10 @@ export function onCreate<T extends KubeObject>(
   return (object, old) => (old === undefined ? warn(object) : []);
 }
 
-/** Only warns when the spec changes. Controllers update the status of these kinds often, and should not get the warnings each time. */
+/**
+ * Wraps `warn` so that it only runs on creation or when the spec changes. Otherwise controllers would receive the warnings on every status
+ * update.
+ */
 export function onNewSpec<T extends KubeObject>(
   warn: (object: T, isNew: boolean) => Iterable<string>,
 ): (object: T, old?: KubeObject) => Iterable<string> {

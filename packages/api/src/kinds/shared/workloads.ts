@@ -112,7 +112,7 @@ const REPLICA_SET: Counters<NonNullable<ReplicaSet['status']>> = [
   'terminatingReplicas',
 ];
 
-/** Also used for ReplicationControllers. */
+/** Validates the status of a ReplicaSet or ReplicationController. */
 export function* validateReplicaSetStatus({
   status = { replicas: 0 },
 }: ReplicaSet | ReplicationController): Errors {

@@ -79,7 +79,7 @@ export function* validateParameters(parameters: Readonly<Record<string, string>>
   if (bytes > PARAMETER_BYTES_MAX) yield tooLong('parameters', PARAMETER_BYTES_MAX);
 }
 
-/** The terms must differ from each other, and a key may appear only once in each term. */
+/** Validates `allowedTopologies`. The terms must be unique, and a key may appear only once in each term. */
 function* validateTopologies(terms: NonNullable<StorageClass['allowedTopologies']>): Errors {
   const places: Record<string, string[]>[] = [];
   for (const [index, { matchLabelExpressions = [] }] of terms.entries()) {

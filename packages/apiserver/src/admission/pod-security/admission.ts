@@ -27,8 +27,8 @@ const AUDIT_PREFIX = 'pod-security.kubernetes.io/';
 const PODS_TO_CHECK_MAX = 3000;
 
 /**
- * Enforces the Pod Security Standards according to the labels of the namespace. Pods that violate them are rejected; for workloads that
- * would create such pods there is a warning.
+ * Enforces the Pod Security Standards set by the namespace's labels. Rejects violating pods, and warns about workloads that would create
+ * such pods.
  */
 export function podSecurity(lookup: Lookup, defaults?: PodSecurityDefaults): AdmissionPlugin {
   const settings: Settings = { lookup, defaults };
@@ -67,7 +67,7 @@ function isExempted(attributes: Attributes, spec: Pod['spec'], { defaults }: Set
   return why !== undefined;
 }
 
-/** When the level becomes stricter, warns about the running pods that it would reject. */
+/** When a namespace's enforced level becomes stricter, warns about existing pods that violate the new level. */
 function checkNamespace(attributes: Attributes, settings: Settings): void {
   const { object, old, name, warn } = attributes;
   const now = policyOf(object?.metadata.labels, settings.defaults?.labels);
@@ -106,7 +106,10 @@ function existingViolations(pods: readonly Pod[], namespace: string, level: Leve
   return [...texts, ...found.toSorted()];
 }
 
-/** Moves one pod of each controller to the front, in case there are too many pods to check. A controller's pods are all similar. */
+/**
+ * Moves one pod per controller to the front of the list, in case there are too many pods to check them all. One is enough, because a
+ * controller's pods are similar.
+ */
 function firstOfEach(pods: readonly Pod[]): Pod[] {
   const seen = new Set<string>();
   const [firsts, others]: [Pod[], Pod[]] = [[], []];
@@ -183,7 +186,10 @@ function report(
   if (warned.length > 0) attributes.warn(tell(policy.warn, warned));
 }
 
-/** Only images are compared, because almost nothing else in a running pod can change. */
+/**
+ * Returns whether an update adds or changes a container image. Only images are compared, because almost nothing else in a running pod can
+ * change.
+ */
 function hasNewImages({ spec }: Pod, { spec: before }: Pod): boolean {
   return (['containers', 'initContainers', 'ephemeralContainers'] as const).some((list) => {
     const old = new Map((before[list] ?? []).map(({ name, image }) => [name, image]));

@@ -33,7 +33,7 @@ export function containersOf({ spec }: PodLike): Container[] {
   ];
 }
 
-/** The names of the containers whose security context matches the predicate. */
+/** Returns the names of the containers whose security context matches the predicate. */
 export function containersWith(
   pod: PodLike,
   isMeant: (context: NonNullable<Container['securityContext']>) => boolean,
@@ -43,7 +43,7 @@ export function containersWith(
   );
 }
 
-/** `container "a"`, `containers "a", "b"`. */
+/** Formats names for an error message, such as `container "a"` or `containers "a", "b"`. */
 export function named(word: string, names: readonly string[]): string {
   return `${plural(word, names.length)} ${quoted(names)}`;
 }
@@ -81,12 +81,15 @@ export function forbiddenProfiles(pod: PodLike, field: 'appArmorProfile' | 'secc
   return { setters: settersOf(pod, isBad), values: sortedSet(bad.map((one) => one[field]?.type ?? '')) };
 }
 
-/** Windows has no Linux capabilities, seccomp or set-user-ID, so the corresponding checks do not apply there. */
+/**
+ * Returns whether the pod is exempt from the capability, seccomp and set-user-ID checks because it runs on Windows, which lacks those
+ * features.
+ */
 export function isWindows({ spec }: PodLike, minor: number): boolean {
   return minor >= 25 && spec.os?.name === 'windows';
 }
 
-/** In a user namespace, root has no privileges on the node. */
+/** Returns whether checks may be relaxed because the pod runs in a user namespace, where root has no privileges on the node. */
 export function isInUserNamespace({ spec }: PodLike, minor: number): boolean {
   return minor >= 35 && spec.hostUsers === false;
 }

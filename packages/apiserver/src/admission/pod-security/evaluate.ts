@@ -5,7 +5,7 @@ import type { LevelVersion } from './policy.ts';
 /** The minor version of Kubernetes that this server implements, which is the meaning of `latest`. */
 const LATEST_MINOR = 36;
 
-/** All violations of the level by the pod. */
+/** Returns all of the pod's violations of the given level and version. */
 export function violationsOf(pod: PodLike, { level, minor }: LevelVersion): Violation[] {
   if (level === 'privileged') return [];
   const asked = minor === 'latest' ? LATEST_MINOR : Math.min(minor, LATEST_MINOR);
@@ -16,7 +16,7 @@ export function violationsOf(pod: PodLike, { level, minor }: LevelVersion): Viol
   return valid.filter(({ id }) => !replaced.has(id)).flatMap((check) => check.violation(pod, asked) ?? []);
 }
 
-/** `privileged (container "a" must not …), hostPort (…)`. */
+/** Formats violations for an error message, such as `privileged (container "a" must not …), hostPort (…)`. */
 export function detailText(violations: readonly Violation[]): string {
   return violations.map(({ reason, detail }) => `${reason} (${detail})`).join(', ');
 }

@@ -84,7 +84,7 @@ export function policyOf(
   }
 }
 
-/** Positive if `a` is stricter. */
+/** Compares two levels. Returns a positive number if `a` is stricter than `b`. */
 export function compareLevels(a: Level, b: Level): number {
   return LEVELS.indexOf(a) - LEVELS.indexOf(b);
 }

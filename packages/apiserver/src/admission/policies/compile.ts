@@ -16,7 +16,7 @@ export interface CompiledMutation {
   readonly mutations: readonly { readonly patchType: string; readonly program: Program }[];
 }
 
-/** Called once for each version of a policy. Throws CompileError. */
+/** Compiles a policy's expressions, once per version of the policy. Throws CompileError. */
 export const compiledValidation = oncePer((policy: ValidatingAdmissionPolicy): CompiledValidation => {
   const { spec } = policy;
   const scope = { hasParams: spec?.paramKind !== undefined, variables: spec?.variables ?? [] };
@@ -69,7 +69,7 @@ const JSON_PATCH = structOf('JSONPatch', (field) => {
   return field === 'op' || field === 'path' || field === 'from' ? STRING : undefined;
 });
 
-/** The types from which mutations are constructed: `Object{…}`, `Object.spec{…}` and `JSONPatch{…}`. */
+/** Resolves the CEL types that mutations can construct: `Object{…}`, `Object.spec{…}` and `JSONPatch{…}`. */
 export function mutationType(name: string): CelType | undefined {
   if (name === 'JSONPatch') return JSON_PATCH;
   return name === 'Object' || name.startsWith('Object.') ? structOf(name, () => DYN) : undefined;

@@ -17,7 +17,10 @@ import {
   validatingPolicyErrors,
 } from './validate.ts';
 
-/** Upstream's validation of webhooks and policies. It is separate from that of other kinds, because it has to compile expressions. */
+/**
+ * Validates webhook configurations and admission policies as upstream does. This is separate from the validation of other kinds, because it
+ * has to compile CEL expressions.
+ */
 export const admissionConfiguration: AdmissionPlugin = {
   name: 'AdmissionConfiguration',
   validate(attributes) {

@@ -19,7 +19,7 @@ suite('how admission policies are evaluated', () => {
     ],
   });
 
-  /** Runs a function with these policies, each with a binding. */
+  /** Creates the policies, each with a binding, and then calls `run`. */
   async function having(
     kind: 'validating' | 'mutating',
     policies: readonly (readonly [spec: object, binding?: object])[],
@@ -57,7 +57,7 @@ suite('how admission policies are evaluated', () => {
     ...more,
   });
 
-  test('an error names its expression, and exceeding the cost budget stops the evaluation', async () => {
+  test('an error identifies the failed expression, and exceeding the cost budget stops the evaluation', async () => {
     const missing = "expression 'object.data.x == 'y'' resulted in error: no such key: data";
     const matchConditions = [{ name: 'x', expression: "object.data.x == 'y'" }];
     await having('validating', [[{ matchConditions, validations: [{ expression: 'true' }] }]], async () => {
@@ -112,7 +112,7 @@ suite('how admission policies are evaluated', () => {
       });
   });
 
-  test('for a Namespace, namespaceObject is not set and request.namespace is its own name', async () => {
+  test("in a request for a Namespace, namespaceObject is null and request.namespace is the Namespace's name", async () => {
     const expression = 'namespaceObject == null && request.namespace == object.metadata.name';
     const spec = { matchConstraints: matchConstraints('namespaces'), validations: [{ expression }] };
     await having('validating', [[spec]], async () => {
@@ -145,7 +145,7 @@ suite('how admission policies are evaluated', () => {
     }
   });
 
-  test("metrics count each policy result with its binding's action", async () => {
+  test("policy result metrics are labelled with the binding's validation action", async () => {
     const validations = [{ expression: "object.data.x == 'y'" }];
     const actions = { validationActions: ['Warn', 'Audit'] };
     await having('validating', [[{ validations }, actions]], async () => {

@@ -83,7 +83,9 @@ export async function invocationsFor<P extends Policy, B extends Binding>(
   return { found, wrong };
 }
 
-/** The version of the resource that the rules match. A binding without match rules uses those of its policy. */
+/**
+ * Returns the resource version that the rules match, if any. A binding without resource rules matches everything that its policy matches.
+ */
 async function versionMatched(
   attributes: Attributes,
   constraints: MatchResources | undefined,

@@ -108,7 +108,10 @@ async function mutate(
   return failures;
 }
 
-/** A failed `test` operation is not an error. It only means that the patch does not apply to this object. */
+/**
+ * Applies a JSON patch. If a `test` operation fails, the patch does not apply to this object, so the object is returned unchanged instead
+ * of raising an error.
+ */
 function patchedBy(_view: Attributes, object: KubeObject, patch: unknown): KubeObject {
   try {
     return jsonPatch(object, patch);
@@ -119,7 +122,7 @@ function patchedBy(_view: Attributes, object: KubeObject, patch: unknown): KubeO
   }
 }
 
-/** Merges like server-side apply: lists by their keys, and sets as sets. */
+/** Merges an apply configuration into the object as server-side apply does: map lists are merged by key, and set lists by value. */
 function applied({ resource }: Attributes, object: KubeObject, configuration: unknown): KubeObject {
   const { apiVersion, kind, metadata } = object;
   const { managedFields, ...own } = metadata;

@@ -88,7 +88,7 @@ suite('admission policies', () => {
     );
   });
 
-  test('scaling is validated as a Scale, and only matches rules for that subresource', async () => {
+  test('a scale request is validated as a Scale object, and only matches rules for the scale subresource', async () => {
     const merge = 'application/merge-patch+json';
     const scale = () =>
       api.ask('PATCH /apis/apps/v1/namespaces/shop/deployments/small/scale', {

@@ -102,7 +102,7 @@ function kindsOf(rules: readonly RuleWithOperations[], served: readonly ServedRe
   return [...new Map(found.map((one) => [`${one.version}/${qualifiedResource(one)}`, one])).values()];
 }
 
-/** The CEL type of a kind, so that the type checker can report misspelled fields. */
+/** Returns the CEL type of a kind, so that the type checker can report misspelled fields. */
 function kindType({ schema }: ServedResource): CelType {
   if (!hasDefinition(schema)) return DYN;
   const { id, openapi } = definitionOf(schema);

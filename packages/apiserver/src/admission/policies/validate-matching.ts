@@ -1,4 +1,4 @@
-/** Upstream's validation of the rules, selectors and conditions that choose requests, for webhooks and policies. */
+/** Validates the rules, selectors and match conditions of webhooks and policies, as upstream does. */
 import {
   duplicate,
   type FieldError,
@@ -105,7 +105,7 @@ export function* conditionErrors(
   }
 }
 
-/** Checks that the expression compiles and, if types are given, returns one of them. */
+/** Checks that the expression compiles and, if `kinds` is given, that its result has one of those types. */
 export function* expressionErrors(
   environment: Environment,
   source: string | undefined,

@@ -153,7 +153,10 @@ function* operationErrors(match: Spec['matchConstraints'], at: string): Errors {
       yield* optionalOneOf(`${at}.resourceRules.operations`, operation, MUTATING_OPERATIONS);
 }
 
-/** Variables with errors are left out of the scope, so that one mistake is reported once. */
+/**
+ * Validates the variables and adds them to the scope. Variables whose expression is invalid are omitted, so that each mistake is reported
+ * only once.
+ */
 function withVariables(
   scope: ExpressionScope,
   variables: readonly Variable[],

@@ -152,7 +152,7 @@ class PolicyResults {
     this.#attributes.annotate('validation.policy.admission.k8s.io/validation_failure', details);
   }
 
-  /** The result of a message expression is only used if it is one short line. */
+  /** Evaluates a `messageExpression`. Returns an empty string if evaluation fails or the result is not a single short line. */
   async #messageOf(
     program: Program | undefined,
     variables: Variables,
@@ -174,7 +174,7 @@ class PolicyResults {
     this.#metrics.policy('validating', who, { problem, action });
   }
 
-  /** Applies the actions that the binding specifies. */
+  /** Applies the binding's `validationActions` to a failed validation. */
   #deny(policy: Policy, binding: Binding, message: string, index: number, reason?: string): void {
     const [policyName, bindingName] = [policy.metadata.name, binding.metadata.name];
     const actions = binding.spec?.validationActions ?? [];
@@ -195,7 +195,7 @@ function notText({ source }: Program): string {
   return `valueExpression '${source}' resulted in an unsupported return type. Return type must be either string or null.`;
 }
 
-/** Rethrows errors that do not come from the expression. */
+/** Returns the message of a CEL evaluation error. Rethrows any other error. */
 export function evaluationProblem(error: unknown): string {
   if (error instanceof EvaluationError) return errorMessage(error);
   throw error;

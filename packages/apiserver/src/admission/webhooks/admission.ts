@@ -25,7 +25,7 @@ export interface WebhookDeps extends MatchingDeps {
   readonly admissionMetrics: AdmissionMetrics;
 }
 
-/** Calls one webhook after the other; each gets the changes of the previous ones. */
+/** Calls the mutating webhooks in sequence. Each webhook receives the object as modified by the previous webhooks. */
 export function mutatingWebhooks(deps: WebhookDeps): AdmissionPlugin {
   const { lookup } = deps;
   return {
@@ -47,7 +47,7 @@ export function mutatingWebhooks(deps: WebhookDeps): AdmissionPlugin {
   };
 }
 
-/** Returns whether the webhook changed the object. `place` identifies the call in the audit event. */
+/** Calls one mutating webhook and returns whether it changed the object. `place` identifies the call in the audit event. */
 async function mutate(
   hook: Hook,
   attributes: Attributes,
@@ -147,7 +147,7 @@ async function runHook(
   }
 }
 
-/** Upstream's metric labels for a failed call. */
+/** Returns upstream's metric labels for a failed webhook call. */
 function causeOf(error: unknown): { readonly code: number; readonly cause: RejectionCause } {
   if (error instanceof CallError) return { code: error.code, cause: 'calling_webhook_error' };
   if (error instanceof Denial) return { code: error.answer.code, cause: 'no_error' };

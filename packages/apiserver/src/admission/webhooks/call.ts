@@ -31,8 +31,8 @@ export class Denial extends Error {
 }
 
 /**
- * Calls a webhook and returns the JSON patch of a mutating one. Throws CallError, Denial, or an ApiError if the server itself rejects the
- * write.
+ * Calls a webhook and, if it is a mutating webhook, returns its JSON patch. Throws CallError or Denial, or an ApiError if the API server
+ * itself rejects the write.
  */
 export async function callWebhook(
   webhook: AnyWebhook,
@@ -87,7 +87,7 @@ function decodedPatch(name: string, text: string): readonly unknown[] {
   try {
     const patch: unknown = JSON.parse(Buffer.from(text, 'base64').toString());
     if (Array.isArray(patch)) return patch;
-    // Go encodes an empty list as null, which webhooks send when there is nothing to change.
+    // Treat null as an empty patch. Go webhooks send null when there is nothing to change, because Go encodes a nil slice that way.
     if (patch === null) return [];
   } catch (error) {
     why = errorMessage(error);
@@ -100,10 +100,10 @@ function denial(webhook: string, status: Partial<Status>): ApiError {
   const why = status.message || status.reason;
   const message = why ? `${denied}: ${why}` : `${denied} without explanation`;
   const given = Number.isInteger(status.code) ? Number(status.code) : 0;
-  // Codes above the maximum are not valid in HTTP.
+  // Replace codes above CODE_MAX with 500, because they are not valid HTTP status codes.
   const code = given > CODE_MAX ? 500 : Math.max(given, 400);
   const error = apiErrorFrom({ ...status, code, message });
-  // The reason is only set if the webhook gave one, and not derived from the code.
+  // Keep the reason only if the webhook provided one. Do not derive it from the status code.
   if (!status.reason) delete error.status.reason;
   return error;
 }

@@ -21,7 +21,7 @@ export class WebhookClient {
     this.#deps = deps;
   }
 
-  /** Throws errors with the texts of Go's client, which users know from Kubernetes. */
+  /** Posts the body to a webhook. Error messages match those of Go's HTTP client, which users know from Kubernetes. */
   async post(config: WebhookClientConfig, body: string, timeoutSeconds: number): Promise<unknown> {
     const url = urlOf(config);
     // Remove duplicate and trailing slashes, as Go's client does. envtest relies on this, because it uses URLs such as

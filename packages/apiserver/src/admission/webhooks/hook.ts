@@ -20,7 +20,7 @@ interface Configuration {
   readonly webhooks?: readonly AnyWebhook[] | undefined;
 }
 
-/** All webhooks, ordered by the names of their configurations. */
+/** Returns all webhooks, sorted by configuration name. */
 export function hooksOf(configurations: readonly Configuration[]): Hook[] {
   return configurations
     .toSorted((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1))
@@ -32,8 +32,8 @@ export function hooksOf(configurations: readonly Configuration[]): Hook[] {
 const conditionsOf = oncePer((webhook: AnyWebhook) => compileAll(environmentOf({}), webhook.matchConditions));
 
 /**
- * Returns the request converted to the version that this webhook's rules name, or undefined if the webhook does not apply. Throws 403 if
- * the match conditions cannot be evaluated and the failure policy is not Ignore.
+ * Returns the request converted to the API version that the webhook's rules match, or undefined if the webhook does not apply. Throws 403
+ * if the match conditions cannot be evaluated and the failure policy is not Ignore.
  */
 export async function matchingView(
   { webhook }: Hook,

@@ -31,7 +31,10 @@ export function reviewOf(attributes: Attributes, version: string, uid: string): 
   return JSON.stringify({ kind: 'AdmissionReview', apiVersion: `${GROUP}/${version}`, request });
 }
 
-/** Returns the error that Go's decoder gives for fields of the wrong type. Without this check, such a response would count as a denial. */
+/**
+ * Returns the error message that Go's JSON decoder would report for a field of the wrong type. Without this check, such a response would be
+ * treated as a denial.
+ */
 export function decodingProblem(answer: unknown): string | undefined {
   if (typeOf(answer) !== 'object' && answer !== null) return mismatch(answer, 'value', 'v1.AdmissionReview');
   const response = (answer as { response?: unknown } | null)?.response ?? undefined;
@@ -64,7 +67,7 @@ const elementsOf = (value: unknown): unknown[] =>
   typeof value === 'object' && value !== null ? Object.values(value) : [];
 const isNoText = (value: unknown) => typeof value !== 'string';
 
-/** Go's names for JSON types. */
+/** Returns Go's name for the value's JSON type. */
 function typeOf(value: unknown): string {
   if (Array.isArray(value)) return 'array';
   return typeof value === 'boolean' ? 'bool' : typeof value;

@@ -98,7 +98,7 @@ suite('webhook requests and responses', () => {
     });
   });
 
-  test('the review of an apply has CreateOptions or UpdateOptions, and that of a Namespace has its name in request.namespace', async () => {
+  test('request.options is set correctly for an apply, and request.namespace for a Namespace', async () => {
     await having('validating', [webhook('v')], allow, async () => {
       const apply = () =>
         api.ask(`PATCH ${CONFIG_MAPS}/applied?fieldManager=me`, {
@@ -220,7 +220,7 @@ suite('webhook requests and responses', () => {
     });
   });
 
-  test("the client's timeout limits all webhooks together, even those with failurePolicy Ignore", async () => {
+  test('the request timeout applies to all webhook calls combined, even with failurePolicy Ignore', async () => {
     const slow = ['first', 'second'].map((path) =>
       webhook(path, { failurePolicy: 'Ignore', timeoutSeconds: 20 }),
     );
@@ -279,7 +279,7 @@ suite('webhook requests and responses', () => {
       );
   });
 
-  test('S6 the audit event names the mutating webhook, and has the patch only if the object may be logged', async () => {
+  test('S6 the audit event records the mutating webhook, but omits the patch if the object must not be logged', async () => {
     const respond: Respond = () => ({
       ...patch({ op: 'add', path: '/metadata/labels', value: { canary: 'c4711' } }),
       auditAnnotations: { why: 'because', 'not*valid': 'x' },

@@ -224,7 +224,7 @@ suite('admission webhooks', () => {
         spec: { ports: [{ port: 443 }] },
       });
       assert.match(await why(), /no endpoints available for service "guard"/);
-      // Written directly to the store, because the API rejects this address.
+      // Write the EndpointSlice directly to the store, because the API would reject its address.
       const slice: EndpointSlice = {
         apiVersion: 'discovery.k8s.io/v1',
         kind: 'EndpointSlice',

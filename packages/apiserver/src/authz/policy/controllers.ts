@@ -11,8 +11,8 @@ const WITHOUT_EVENTS: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * One role for each controller, with upstream's rules, so that either controller manager works with either API server. Rights that only
- * kubelab's controllers need are in roles of their own.
+ * One role for each controller, with upstream's rules, so that kubelab's and upstream's controller managers both work with either API
+ * server. Permissions that only kubelab's controllers need are in separate roles.
  */
 export const controllerRoles: readonly BootstrapRole[] = [
   ...Object.entries({ ...rulesByController(), ...rulesByOwnController() }).map(([name, rules]) =>
@@ -21,13 +21,13 @@ export const controllerRoles: readonly BootstrapRole[] = [
   // kubelab's volume binder also provisions volumes for the lab's StorageClasses. It annotates a Node to tell that node which volume
   // directories to remove.
   role('kubelab:volume-folders', 'persistent-volume-binder', [allow('patch').of('', 'nodes')]),
-  // Upstream needs no such role, because administrators approve kubelet serving certificates there.
+  // Upstream needs no such role, because it leaves the approval of kubelet serving certificates to administrators.
   role('kubelab:serving-certificates', 'certificate-controller', [
     allow('approve').of('certificates.k8s.io', 'signers', 'kubernetes.io/kubelet-serving'),
   ]),
 ];
 
-/** Bound to the controller's service account, and also to the identity of the process in which all controllers run. */
+/** Builds a role that is bound to the controller's service account and to the user `system:kube-controller-manager`. */
 function role(name: string, account: string, rules: readonly PolicyRule[]): BootstrapRole {
   return {
     name,
@@ -36,7 +36,7 @@ function role(name: string, account: string, rules: readonly PolicyRule[]): Boot
   };
 }
 
-/** The controllers that only kubelab has. */
+/** Returns the rules for the controllers that exist only in kubelab, keyed by controller name. */
 function rulesByOwnController(): Record<string, PolicyRule[]> {
   return {
     'cluster-dns-controller': [

@@ -24,13 +24,16 @@ const UNBOUND: ReadonlySet<string> = new Set([
   'system:certificates.k8s.io:certificatesigningrequests:selfnodeclient',
 ]);
 
-/** The extra roles and bindings that a lab's components need when the lab runs upstream's API server. Upstream's own are not changed. */
+/**
+ * Returns the extra roles and bindings that a lab's components need when the lab runs upstream's API server. Upstream's roles and bindings
+ * are not changed.
+ */
 export function additionsToUpstream(): AddedBinding[] {
   const all: readonly Partial<AddedBinding>[] = [...bootstrapRoles, ...namespaceRoles];
   return [
     ...all.flatMap(({ name = '', namespace, rules, subjects = [] }): AddedBinding[] => {
       if (OWN.test(name)) return [{ name, namespace, rules, subjects }];
-      // Upstream's role of this name only allows reading Services and Endpoints.
+      // Use another name, because upstream's `system:kube-dns` role only allows reading Services and Endpoints.
       if (name === 'system:kube-dns') return [{ name: 'kubelab:dns', namespace, rules, subjects }];
       return UNBOUND.has(name) ? [{ name: `kubelab:${name.split(':').at(-1)}`, role: name, subjects }] : [];
     }),

@@ -1,6 +1,6 @@
 import { allow, type BootstrapNamespaceRole, READ, serviceAccount, user } from './rule.ts';
 
-/** Roles in the system's own namespaces. */
+/** Bootstrap Roles in the system namespaces. */
 export const namespaceRoles: readonly BootstrapNamespaceRole[] = [
   {
     // For the lab's supervisor, which represents the lab's processes as pods.
@@ -10,7 +10,7 @@ export const namespaceRoles: readonly BootstrapNamespaceRole[] = [
     subjects: [user('kubelab:members')],
   },
   {
-    // For the Corefile, which users can edit.
+    // Lets the DNS server read the Corefile, which users can edit.
     namespace: 'kube-system',
     name: 'system:kube-dns',
     rules: [allow(READ).of('', 'configmaps', 'coredns')],

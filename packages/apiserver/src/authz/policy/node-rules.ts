@@ -6,7 +6,7 @@ export const NODE_RULES: readonly PolicyRule[] = [
   allow('create').of('authentication.k8s.io', 'tokenreviews'),
   allow('create').of('authorization.k8s.io', 'subjectaccessreviews localsubjectaccessreviews'),
   allow(READ).of('', 'services'),
-  // In kubelab, the kubelet sets up routes to the pods of other nodes, so it reads all nodes. It only writes its own.
+  // kubelab's kubelet reads all Nodes, because it sets up routes to pods on other nodes. It only writes its own Node.
   allow('create get list watch').of('', 'nodes'),
   allow('update patch').of('', 'nodes/status nodes'),
   events,

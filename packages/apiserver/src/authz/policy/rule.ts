@@ -19,7 +19,9 @@ export interface BootstrapNamespaceRole {
   readonly subjects: readonly Subject[];
 }
 
-/** Writes rules in a readable form: `allow('get list').of('apps', 'deployments')`. Words are separated by spaces; the core group is ''. */
+/**
+ * Builds a rule from a readable form: `allow('get list').of('apps', 'deployments')`. Lists are space-separated, and the core group is ''.
+ */
 export function allow(verbs: string) {
   const list = verbs.split(' ');
   return {

@@ -1,6 +1,6 @@
 /**
- * Tokens with which new nodes join, kept as Secrets in kube-system. `bootstrap-token.ts` verifies them. The controller manager signs with
- * them and deletes those that have expired (`bootstrap-tokens/`).
+ * Bootstrap tokens, which new nodes use to join the cluster. They are stored as Secrets in kube-system, and `bootstrap-token.ts` verifies
+ * them. The controller manager uses them for signing and deletes expired tokens (`bootstrap-tokens/`).
  */
 import type { Flags, FlagSpecs } from '@kubelab/component-base';
 import type { OptionalPart } from '../part.ts';

@@ -24,13 +24,13 @@ const NODE_NAME = 'authentication.kubernetes.io/node-name';
 interface Deps {
   readonly lookup: Lookup;
   readonly authorizer: Authorizer;
-  /** Whether parts of the status need permissions of their own (`DRAResourceClaimGranularStatusAuthorization`). */
+  /** Whether parts of a claim's status require separate permissions (`DRAResourceClaimGranularStatusAuthorization`). */
   readonly isGranular: boolean;
 }
 
 type Status = NonNullable<ResourceClaim['status']>;
 
-/** Throws an ApiError if the user may not make this write to an object of `resource.k8s.io`. */
+/** Throws an ApiError if the user is not authorized to perform this write on a `resource.k8s.io` object. */
 export async function checkDeviceAccess(attributes: Attributes, deps: Deps): Promise<void> {
   const { resource, object, operation, subresource } = attributes;
   if (object === undefined || operation === 'DELETE') return;
@@ -46,7 +46,7 @@ export async function checkDeviceAccess(attributes: Attributes, deps: Deps): Pro
   if (found.length > 0) throw errors.invalid(resource, shownName(attributes), found);
 }
 
-/** `path` is the field that requests admin access. */
+/** Returns an error if admin access is requested in a namespace that lacks the admin access label. `path` is the field that requests it. */
 async function adminErrors(
   { namespace }: Attributes,
   path: string | undefined,
@@ -105,7 +105,7 @@ async function statusErrors(
   return found;
 }
 
-/** Returns the reason if the user is not allowed, or undefined otherwise. */
+/** Authorizes an action on ResourceClaims. Returns the Forbidden message if the action is denied, or undefined if it is allowed. */
 async function refusal(
   { user, resource }: Attributes,
   what: Pick<AccessRequest, 'verb' | 'subresource' | 'namespace' | 'name'>,
@@ -141,7 +141,7 @@ function newAdminResult({ allocation }: Status, old: Status): string | undefined
   return `status.allocation.devices.results[${index}].adminAccess`;
 }
 
-/** The drivers whose device status has changed, in alphabetical order. */
+/** Returns the drivers whose device status has changed, in alphabetical order. */
 function changedDrivers(
   devices: readonly AllocatedDeviceStatus[],
   old: readonly AllocatedDeviceStatus[],
@@ -155,7 +155,7 @@ function changedDrivers(
   return [...new Set(changed.map(({ driver }) => driver))].toSorted();
 }
 
-/** Whether the claim is allocated on exactly one node, and the user is the service account of a pod on that node. */
+/** Reports whether the claim is allocated on exactly one node and the user is the service account of a pod on that node. */
 function isSameNode(user: User, { allocation }: Status): boolean {
   const terms = allocation?.nodeSelector?.nodeSelectorTerms ?? [];
   const { matchFields = [], matchExpressions = [] } = terms[0] ?? {};

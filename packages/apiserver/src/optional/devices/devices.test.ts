@@ -35,7 +35,7 @@ async function start(t: { after(end: () => Promise<void>): void }): Promise<Harn
 }
 
 suite('devices', () => {
-  test('expressions are compiled when they are written', async (t) => {
+  test('CEL expressions in device selectors are compiled on write, and invalid ones are rejected', async (t) => {
     const api = await start(t);
     const refusal = async (expression: string) => {
       const { code, json } = await api.ask(`POST ${CLAIMS}`, { body: selecting(expression) });
@@ -115,7 +115,7 @@ suite('devices', () => {
     assert.equal((await api.ask(`GET ${CLAIMS}/c`)).json.status?.devices, undefined);
   });
 
-  test('slices get a generation and taint timestamps, and support field selectors', async (t) => {
+  test('ResourceSlices get a generation and taint timestamps, and support field selectors', async (t) => {
     const api = await start(t);
     const taints = [{ key: 'broken', effect: 'NoSchedule' }];
     const made = await api.make(

@@ -1,6 +1,6 @@
 /**
- * Devices (dynamic resource allocation). `access-guard.ts` decides who may write which fields of ResourceClaims.
- * Its other parts are `optional/devices/` in `scheduler`, `controller-manager` and `kubelet`; its kinds are in `api/src/kinds/resource/`.
+ * Devices (dynamic resource allocation). `access-guard.ts` decides who may write which ResourceClaim fields. The rest of this feature is in
+ * `optional/devices/` of `scheduler`, `controller-manager` and `kubelet`. The kinds are in `api/src/kinds/resource/`.
  */
 import type { OptionalPart } from '../part.ts';
 

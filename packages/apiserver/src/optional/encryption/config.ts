@@ -5,7 +5,7 @@ import { CIPHERS } from './ciphers.ts';
 import type { KmsSettings } from './kms.ts';
 
 export interface EncryptionRule {
-  /** `secrets`, `deployments.apps`, `*.apps`, `*.` (the core group), `*.*`. */
+  /** Resource names or wildcards, such as `secrets`, `deployments.apps`, `*.apps`, `*.` (the core group) or `*.*`. */
   readonly resources: readonly string[];
   /** The first provider is used for encryption. All of them can be used for decryption. */
   readonly providers: readonly Provider[];
@@ -19,7 +19,10 @@ export type Provider =
       readonly keys: readonly { readonly name: string; readonly secret: Uint8Array }[];
     };
 
-/** Throws a TypeError that names the invalid field. For each resource, the first matching rule applies. */
+/**
+ * Parses an EncryptionConfiguration into rules. For each resource, the first matching rule applies. Throws a TypeError that identifies the
+ * invalid field.
+ */
 export function parseEncryptionConfig(text: string): EncryptionRule[] {
   const config = recordAt(parse(text.replace(/^\ufeff/, '')), 'the file');
   const { kind, apiVersion, resources, ...unknown } = config;
@@ -92,7 +95,7 @@ function kmsOf(value: unknown, path: string): KmsSettings {
   return { name, endpoint, timeoutMs };
 }
 
-/** Error messages never contain the secret itself. */
+/** Decodes a base64 key and checks its length. Error messages never contain the key itself. */
 function secretOf(value: unknown, lengths: readonly number[], path: string): Uint8Array {
   const isBase64 = typeof value === 'string' && /^[A-Za-z0-9+/\s]+={0,2}\s*$/.test(value);
   const secret = isBase64 ? Buffer.from(value, 'base64') : undefined;

@@ -14,8 +14,8 @@ import type {
 import { UnreadableValueError, type ValueTransformer } from './transformer.ts';
 
 /**
- * Encryption at rest: values are encrypted before they are stored, and decrypted when they are read. A value that cannot be decrypted is
- * returned without content but with the reason.
+ * A store with encryption at rest: it encrypts values before storing them, and decrypts them on read. If a value cannot be decrypted, the
+ * reason is returned in place of its content.
  */
 export class EncryptedStore implements Store {
   readonly #store: Store;
@@ -73,7 +73,7 @@ export class EncryptedStore implements Store {
     const closed: StoreWatchHandlers['onClosed'] = (reason, error) => {
       if (this.#watches.delete(opened)) handlers.onClosed(reason, error);
     };
-    // Keeps events in order while a KMS plugin decrypts the key for one of them.
+    // The last pending delivery. Later events wait for it, so that they stay in order while a KMS plugin decrypts an event's key.
     let waiting: Promise<void> | undefined;
     const inOrder = (deliver: () => void, prepared?: Promise<unknown>): void => {
       if (waiting === undefined && prepared === undefined) return deliver();

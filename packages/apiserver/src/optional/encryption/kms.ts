@@ -1,6 +1,6 @@
 /**
- * The provider `kms` (version 2): a plugin on a Unix socket encrypts a seed, and each value gets a key of its own that is derived from the
- * seed. The plugin is only asked when the server starts, when its key changes, and for seeds that this server has not seen yet.
+ * The `kms` provider (version 2). A plugin on a Unix socket encrypts a seed, and a separate key is derived from the seed for each value.
+ * The plugin is only called when the server starts, when the plugin's key changes, and to decrypt seeds that this server has not seen yet.
  */
 import { createHmac, randomBytes } from 'node:crypto';
 import { type Clock, errorMessage, type Logger, type Random } from '@kubelab/component-base';
@@ -80,7 +80,7 @@ export class KmsProvider implements Cipher {
     this.#channel.close();
   }
 
-  /** The reason why the plugin is currently unavailable. */
+  /** Returns the reason why the plugin is unavailable, or undefined if it is available. */
   get failure(): string | undefined {
     return this.#failure === '' ? undefined : this.#failure;
   }
@@ -98,7 +98,7 @@ export class KmsProvider implements Cipher {
     return encryptedObject().encode(stored);
   }
 
-  /** `prepare` must have been called for the value. */
+  /** Decrypts a value. `prepare` must have been called for the value first. */
   decrypt(value: Uint8Array, context: string): Uint8Array {
     const stored = encryptedObject().decode(Buffer.from(value));
     const cipher = this.#sources.get(idOf(stored));
@@ -106,7 +106,7 @@ export class KmsProvider implements Cipher {
     return cipher.decrypt(stored.encryptedData, context);
   }
 
-  /** Whether the value was encrypted with a key that the plugin has replaced since. */
+  /** Reports whether the value was encrypted with a key that the plugin has since rotated. */
   isOutdated(value: Uint8Array): boolean {
     return encryptedObject().decode(Buffer.from(value)).keyId !== this.#current?.keyId;
   }
@@ -201,7 +201,10 @@ function idOf({ keyId, encryptedDekSource }: Pick<EncryptedObject, 'keyId' | 'en
   return `${keyId} ${Buffer.from(encryptedDekSource).toString('base64')}`;
 }
 
-/** Each value starts with random bytes. Its key is derived from those bytes and the seed with HKDF-Expand (SHA-256). */
+/**
+ * Returns a cipher that prefixes each value with random bytes, and derives the value's key from those bytes and the seed with HKDF-Expand
+ * (SHA-256).
+ */
 function seededCipher(seed: Uint8Array): Cipher {
   const keyFor = (info: Uint8Array) => createHmac('sha256', seed).update(info).update(Buffer.of(1)).digest();
   return {

@@ -8,11 +8,11 @@ import type { KmsProvider } from './kms.ts';
 const ENCRYPTED = 'k8s:enc:';
 const HEAD_BYTES_MAX = 512;
 
-/** None of the keys can decrypt the value. */
+/** Thrown if none of the configured keys can decrypt a value. */
 export class UnreadableValueError extends Error {}
 
 interface Key {
-  /** `k8s:enc:aescbc:v1:key1:`; empty for identity. */
+  /** The prefix of encrypted values, such as `k8s:enc:aescbc:v1:key1:`. Empty for the `identity` provider. */
   readonly prefix: string;
   readonly cipher: Cipher | undefined;
   /** The KMS plugin that must decrypt the value's key before the value can be decrypted. */
@@ -22,7 +22,7 @@ interface Key {
 /** The providers of the type `kms`, by name. */
 export type KmsProviders = ReadonlyMap<string, KmsProvider>;
 
-/** Encrypts and decrypts values depending on their keys in the store. */
+/** Encrypts and decrypts values, selecting the encryption keys by each value's etcd key. */
 export class ValueTransformer {
   /** Keyed by the storage prefix, which ends with a slash. */
   readonly #keys = new Map<string, readonly Key[]>();
@@ -47,7 +47,10 @@ export class ValueTransformer {
     return Buffer.concat([Buffer.from(key.prefix), key.cipher.encrypt(value, storeKey)]);
   }
 
-  /** Returns a promise if a plugin has to decrypt a key before `decrypt` can be called for these values. */
+  /**
+   * Starts any KMS plugin calls that are needed before `decrypt` can handle these values. Returns a promise for the calls, or undefined if
+   * none is needed.
+   */
   prepare(
     items: readonly { readonly key: string; readonly value: Uint8Array }[],
   ): Promise<unknown> | undefined {
@@ -62,7 +65,7 @@ export class ValueTransformer {
     return waiting.length === 0 ? undefined : Promise.all(waiting);
   }
 
-  /** Throws an UnreadableValueError that names the missing or wrong key. */
+  /** Decrypts a stored value. Throws an UnreadableValueError that identifies the missing or wrong key. */
   decrypt(storeKey: string, value: Uint8Array): { readonly value: Uint8Array; readonly isOutdated: boolean } {
     const keys = this.#keysFor(storeKey);
     const head = Buffer.from(value.buffer, value.byteOffset, Math.min(value.length, HEAD_BYTES_MAX));
@@ -85,7 +88,7 @@ export class ValueTransformer {
     return { value: plain, isOutdated: key !== keys[0] || isReplaced };
   }
 
-  /** The keys of the first rule that matches the resource. */
+  /** Returns the encryption keys of the first rule that matches the resource. */
   #keysOf(resource: NamedResource): readonly Key[] {
     const rule = this.#rules.find((one) => one.resources.some((pattern) => covers(pattern, resource)));
     return rule?.keys ?? [];
@@ -96,7 +99,7 @@ export class ValueTransformer {
       const keys = this.#keys.get(storeKey.slice(0, end + 1));
       if (keys !== undefined) return keys;
     }
-    // The key of a custom resource: `/registry/example.com/widgets/…`. No other keys contain a group with a dot.
+    // Check for a custom resource key, such as `/registry/example.com/widgets/…`. No other keys contain a group with a dot.
     const [, , group = '', resource = ''] = storeKey.split('/');
     if (!group.includes('.')) return [];
     const keys = this.#keysOf({ group, resource });

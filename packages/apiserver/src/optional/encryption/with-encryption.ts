@@ -9,7 +9,7 @@ import { EncryptedStore } from './encrypted-store.ts';
 import type { KmsProvider } from './kms.ts';
 import { ValueTransformer } from './transformer.ts';
 
-/** Adds the encryption that a file configures. Throws a TypeError for an invalid file. */
+/** Wraps the store with the encryption that is configured in the file at `path`. Throws a TypeError if the file is invalid. */
 export async function withEncryption(
   store: Store,
   { path, reloads }: { readonly path: string; readonly reloads: boolean },

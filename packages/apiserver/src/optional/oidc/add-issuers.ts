@@ -43,7 +43,7 @@ function readAuthentication(flags: OidcFlags): Authentication {
   return config;
 }
 
-/** The `--oidc-*` flags are shorthand for a single issuer. Throws an Error if a required flag is missing. */
+/** Builds an issuer from the `--oidc-*` flags, which are shorthand for a single issuer. Throws an Error if a required flag is missing. */
 function issuerOfFlags(flags: OidcFlags): JwtIssuer | undefined {
   const certificateAuthority = readIfGiven(flags['oidc-ca-file'])?.toString();
   const url = flags['oidc-issuer-url'];

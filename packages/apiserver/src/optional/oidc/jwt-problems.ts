@@ -9,10 +9,10 @@ import type { ClaimOrExpression, JwtIssuer } from './jwt-issuer.ts';
 const ISSUERS_MAX = 64;
 const CLAIMS = new Environment({ variables: { claims: mapOf(STRING, DYN) } });
 const USER = new Environment({ variables: { user: DYN } });
-/** A domain and a path. */
+/** Matches a domain-prefixed path, such as `example.com/foo`. */
 const DOMAIN_PATH = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*\/.+$/i;
 
-/** `disallowed` lists the issuers of service account tokens. */
+/** Validates the `jwt` entries. `disallowed` lists the service account token issuers, which the entries must not use. */
 export function* issuerProblems(
   issuers: readonly Partial<JwtIssuer>[],
   disallowed: readonly string[],

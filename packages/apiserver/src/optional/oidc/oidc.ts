@@ -27,7 +27,7 @@ interface OidcDeps {
   readonly log: Logger;
 }
 
-/** ID tokens of all configured issuers, which may change while the server runs. */
+/** Authenticates ID tokens from all configured issuers. The issuers may change while the server runs. */
 export class OidcIssuers implements TokenAuthenticator {
   readonly #deps: OidcDeps;
   #issuers: readonly OidcTokens[] = [];
@@ -36,7 +36,7 @@ export class OidcIssuers implements TokenAuthenticator {
     this.#deps = deps;
   }
 
-  /** Throws an Error if an expression does not compile, in which case the previous issuers stay in use. */
+  /** Replaces the issuers. Throws an Error if an expression does not compile, in which case the previous issuers stay in use. */
   use(issuers: readonly JwtIssuer[]): void {
     this.#issuers = issuers.map((issuer) => new OidcTokens(issuer, this.#deps));
   }
@@ -167,7 +167,7 @@ export class OidcTokens implements TokenAuthenticator {
   }
 }
 
-/** The token is valid, but its claims are not sufficient. */
+/** Thrown if a token is valid but its claims are not sufficient. */
 class ClaimError extends Error {}
 
 type Claims = Readonly<Record<string, unknown>>;
@@ -221,7 +221,7 @@ class Mapping {
     return user;
   }
 
-  /** The value must be a string, not a list of strings. */
+  /** Returns the prefixed value of a claim or expression. Throws a ClaimError if the value is not a single string. */
   #text({ claim, prefix = '', expression }: ClaimOrExpression, claims: Claims): string | undefined {
     const found = expression ? this.#value(expression, claims) : claims[claim ?? ''];
     if (found === undefined || found === null || found === '') return undefined;

@@ -5,7 +5,10 @@ import type { ApiRequest } from '../../core/messages.ts';
 import type { User } from '../../core/user.ts';
 import type { RequestHeaderFlags } from './flags.ts';
 
-/** Returns undefined if the request does not come from a front proxy or names no user. Throws 401 if the proxy is not allowed. */
+/**
+ * Returns the user from a front proxy's request headers, or undefined if the request is not from a front proxy or contains no user name.
+ * Throws 401 if the proxy is not in `--requestheader-allowed-names`.
+ */
 export function userOfHeaders(
   request: Pick<ApiRequest, 'peer' | 'headers' | 'valuesOf'>,
   flags: RequestHeaderFlags,

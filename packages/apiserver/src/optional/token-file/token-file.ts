@@ -2,7 +2,10 @@ import { createHash, timingSafeEqual } from 'node:crypto';
 import type { User } from '../../core/user.ts';
 import type { FoundToken, TokenAuthenticator } from '../../authn/authenticator.ts';
 
-/** Reads `--token-auth-file` with lines of `token,user,uid,"group1,group2"`. Throws an Error with the number of an invalid line. */
+/**
+ * Authenticates the tokens in `--token-auth-file`, whose lines have the form `token,user,uid,"group1,group2"`. If a line is invalid, throws
+ * an Error with its line number.
+ */
 export class TokenFile implements TokenAuthenticator {
   readonly #users: { readonly digest: Buffer; readonly user: User }[] = [];
 
@@ -20,7 +23,7 @@ export class TokenFile implements TokenAuthenticator {
 
   authenticate(token: string): Promise<FoundToken | undefined> {
     const digest = digestOf(token);
-    // Compares digests in constant time, so that the duration does not show how similar a wrong token is.
+    // Compare digests in constant time, so that timing does not reveal how close a wrong token is to a valid token.
     const found = this.#users.filter((entry) => timingSafeEqual(entry.digest, digest))[0];
     return Promise.resolve(found && { user: found.user, audiences: undefined });
   }
@@ -55,7 +58,7 @@ export function csvRecords(text: string): { readonly line: number; readonly fiel
   return records;
 }
 
-/** One field, and the position of the comma, line break or end of text after it. */
+/** Parses one field. Returns its value and the position of the comma, line break or end of text that follows it. */
 function field(text: string, at: number, line: number): { value: string; end: number } {
   const plain = /[^,\n]*/y;
   const quoted = /[ \t]*"((?:[^"]|"")*)"[ \t\r]*(?=[,\n]|$)/y;

@@ -16,7 +16,7 @@ interface TokenWebhookOptions {
   readonly version: ReviewVersion;
 }
 
-/** `--authentication-token-webhook-config-file`: another service verifies tokens. Its answers are cached. */
+/** Verifies tokens by calling the webhook in `--authentication-token-webhook-config-file`, and caches the responses. */
 export class TokenWebhook implements TokenAuthenticator {
   readonly #client: JsonClient;
   readonly #options: TokenWebhookOptions;
@@ -50,7 +50,7 @@ export class TokenWebhook implements TokenAuthenticator {
     try {
       ({ status } = await this.#client.askWithRetries<TokenReview>(TIMEOUT_MS, review, { clock }));
     } catch (error) {
-      // Another authenticator may accept the token. If none does, it is rejected.
+      // Only log the failure, because another authenticator may accept the token. If none does, the token is rejected.
       log.warn('failed to call the token webhook', { err: error });
       return undefined;
     }

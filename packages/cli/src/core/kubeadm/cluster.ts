@@ -22,7 +22,7 @@ export interface ClusterSettings extends Pick<LabConfig, 'extraArgs' | 'componen
   readonly nodeMounts: readonly NodeMount[];
 }
 
-/** `extraMounts` are those of the first control plane node. */
+/** Translates a ClusterConfiguration into lab settings. `extraMounts` are the mounts of the first control plane node. */
 export function clusterSettings(comparison: Comparison, extraMounts: readonly NodeMount[]): ClusterSettings {
   const network: Record<string, string> = {};
   const skippedPhases: string[] = [];

@@ -86,7 +86,10 @@ const RESTRICTS: Readonly<Record<string, (value: string) => boolean>> = {
   'service-account-signing-endpoint': (value) => value !== '',
 };
 
-/** The flag's value for kubelab's component. Returns undefined if the flag is not passed on, and reports a notice if necessary. */
+/**
+ * Returns the flag value to pass to kubelab's component. If the flag is not passed on, returns undefined and reports a notice where
+ * necessary.
+ */
 export function componentFlag(part: Part, setting: Setting): string | undefined {
   const { key: name, text } = setting;
   if (isLoggingFlag(name)) return undefined;

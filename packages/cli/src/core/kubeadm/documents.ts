@@ -32,7 +32,7 @@ export function isTree(value: unknown): value is Tree {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-/** The minor version of Kubernetes in the tag of a node image. */
+/** Returns the Kubernetes minor version from a node image's tag. */
 export function minorOf(image: string | undefined): number | undefined {
   const minor = /:v1\.(\d+)\b/.exec(image ?? '')?.[1];
   return minor === undefined ? undefined : Number(minor);
@@ -43,7 +43,10 @@ export function versionFor(minor: number): KubeadmVersion {
   return minor < 36 ? 'v1beta3' : 'v1beta4';
 }
 
-/** Values that depend on the node, such as its address, are empty. They are there because JSON patches address list items by index. */
+/**
+ * Generates the kubeadm documents. Node-specific values, such as the address, are included as empty placeholders, because JSON patches
+ * address list items by index.
+ */
 export function generateDocuments(input: DocumentInput): Documents {
   const { version, podSubnet, serviceSubnet } = input;
   const apiVersion = `${KUBEADM_GROUP}/${version}`;
@@ -102,12 +105,15 @@ export function generateDocuments(input: DocumentInput): Documents {
   };
 }
 
-/** `extraArgs` and `kubeletExtraArgs` are a map up to v1beta3, and a list of names and values in v1beta4. */
+/**
+ * Reports whether the key is `extraArgs` or `kubeletExtraArgs`. These fields are maps up to v1beta3, and lists of names and values in
+ * v1beta4.
+ */
 export function isArgsKey(key: string): boolean {
   return key === 'extraArgs' || key === 'kubeletExtraArgs';
 }
 
-/** The flags in either form, as a map. */
+/** Converts flags to a map, from either the v1beta3 map form or the v1beta4 list form. */
 export function argsMap(value: unknown): Tree {
   if (!Array.isArray(value)) return isTree(value) ? value : {};
   return Object.fromEntries(value.filter(isTree).map((arg) => [String(arg['name']), arg['value'] ?? null]));

@@ -44,7 +44,8 @@ export function proxySettings(comparison: Comparison): ProxySettings {
     'conntrack.tcpCloseWaitTimeout': duration('conntrack-tcp-timeout-close-wait'),
     logging: NO_EFFECT,
   });
-  // The file wants plain HTTP metrics on this port of the node's address, so turn off kube-proxy's HTTPS server, which uses the same port.
+  // If the kind file configures plain HTTP metrics on port 10249 of the node's address, turn off kube-proxy's HTTPS server, which uses the
+  // same port.
   if (/^(?!127\.|\[::1\]).*:10249$/.test(settings.args['metrics-bind-address'] ?? ''))
     settings.args['secure-port'] = '0';
   return settings;

@@ -57,7 +57,7 @@ const FIXED: readonly (readonly [field: string, flag: string, rule: Rule])[] = [
   ['port', 'port', always(['10250'], MANAGED)],
 ];
 
-/** The flags for all kubelets. */
+/** Translates a KubeletConfiguration into the flags that apply to all kubelets. */
 export function kubeletConfigArgs(comparison: Comparison): KubeletArgs {
   const args: Record<string, string> = {};
   const asFlags: Rule = (setting) => {
@@ -99,7 +99,7 @@ function flagsOfField(setting: Setting): Readonly<Record<string, unknown>> {
   }
 }
 
-/** Adds one of a node's `kubeletExtraArgs` to `args`, or reports it. */
+/** Adds a flag from a node's `kubeletExtraArgs` to `args`, or reports that it is unsupported. */
 export function addKubeletArg(args: Record<string, string>, setting: Setting): void {
   const fixed = FIXED.find(([, flag]) => flag === setting.key);
   if (fixed !== undefined) fixed[2](setting);

@@ -64,7 +64,7 @@ export function folderPatches(
     });
 }
 
-/** Flags that a JSON patch appends become `extraArgs`. All other changes are reported. */
+/** Converts a static pod patch. Flags that a JSON patch appends become `extraArgs`; all other changes are reported as ignored. */
 function podPatches(
   path: string,
   section: readonly string[] | undefined,

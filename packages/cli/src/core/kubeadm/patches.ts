@@ -26,7 +26,7 @@ export interface Patch {
   readonly content: Tree | readonly unknown[];
 }
 
-/** The patches of the cluster or of a node, in the order in which they apply: merge patches, then JSON patches. */
+/** Reads the patches of the cluster or of a node, in the order in which they are applied: merge patches, then JSON patches. */
 export function readPatches(fields: Fields, parseYaml: ParseYaml): Patch[] {
   const merges = fields.list('kubeadmConfigPatches', (text, path) => {
     if (typeof text !== 'string')
@@ -53,7 +53,7 @@ export function hasPatchFor(patches: readonly Patch[], version: KubeadmVersion):
   return patches.some(({ apiVersion }) => apiVersion === `${KUBEADM_GROUP}/${version}`);
 }
 
-/** Reports the patches that kind skips. Throws a usage error if a JSON patch cannot be applied. */
+/** Applies the patches, and reports any that kind would skip. Throws a usage error if a JSON patch cannot be applied. */
 export function applyPatches(
   documents: Documents,
   patches: readonly Patch[],

@@ -21,7 +21,10 @@ export interface Registration {
   readonly skippedPhases: string[];
 }
 
-/** `configArgs` are the flags from the KubeletConfiguration. The node's own flags override them. */
+/**
+ * Translates a node's InitConfiguration or JoinConfiguration. `configArgs` are the flags from the KubeletConfiguration; the node's
+ * `kubeletExtraArgs` override them.
+ */
 export function registrationOf(
   kind: 'InitConfiguration' | 'JoinConfiguration',
   comparison: Comparison,

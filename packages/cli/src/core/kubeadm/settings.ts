@@ -52,11 +52,12 @@ export class Setting {
 
 export type Rule = (setting: Setting) => void;
 /**
- * Keyed by the setting's path. A rule gets the whole value at its path. `PATH.*` matches each key below PATH that has no rule of its own.
+ * Rules keyed by the setting's path. A rule is called with the whole value at its path. `PATH.*` matches each key below PATH that has no
+ * more specific rule.
  */
 export type Rules = Readonly<Record<string, Rule>>;
 
-/** For settings that only tune logging, or that only matter to kubeadm's own steps. */
+/** A no-op rule for settings that only tune logging, or that only affect kubeadm itself. */
 export const NO_EFFECT: Rule = () => undefined;
 
 export const ignored =
@@ -64,7 +65,10 @@ export const ignored =
   (setting) =>
     setting.ignore(why);
 
-/** For a setting that kubelab lacks. If the value is one of `values`, kubelab already behaves that way. */
+/**
+ * Returns a rule for a setting that kubelab does not support. It accepts `values`, which match kubelab's fixed behaviour, and calls
+ * `otherwise` for any other value.
+ */
 export const always =
   (values: readonly string[], otherwise: Rule): Rule =>
   (setting) => {
@@ -114,7 +118,7 @@ export function valueAt(tree: unknown, keys: readonly string[]): unknown {
   return keys.reduce((value, key) => argsMap(value)[key], tree);
 }
 
-/** Flags of Kubernetes components and of etcd that only tune logging. */
+/** Reports whether a flag of a Kubernetes component or etcd only tunes logging. */
 export function isLoggingFlag(name: string): boolean {
   return /^(v|vmodule|logger|logging-format|(also)?logtostderr|stderrthreshold|log[-_].*)$/.test(name);
 }

@@ -38,7 +38,7 @@ export interface KubeadmInput extends Omit<DocumentInput, 'version'>, FolderRead
 export interface KubeadmSettings {
   readonly cluster: ClusterSettings;
   readonly proxy: ProxySettings;
-  /** In the order of the nodes. */
+  /** One registration for each node, in the same order as the nodes. */
   readonly registrations: readonly Registration[];
 }
 
@@ -70,7 +70,10 @@ export function kubeadmSettings(input: KubeadmInput, tell: Tell): KubeadmSetting
   return { cluster, proxy: proxySettings(uploaded), registrations };
 }
 
-/** As in kind, the node image determines the version. Without an image, patches written for the previous version still apply. */
+/**
+ * Chooses the kubeadm API version from the node image, as kind does. Without an image, it chooses v1beta3 if there are patches for v1beta3
+ * but none for v1beta4.
+ */
 function chooseVersion({ patches, nodes, first }: KubeadmInput, tell: Tell): KubeadmVersion {
   const minor = minorOf(first.image);
   if (minor !== undefined) return versionFor(minor);

@@ -23,7 +23,7 @@ const BUILT_IN: Readonly<Record<Part, readonly string[]>> = {
   'controller-manager': CERTIFICATE_FOLDERS,
 };
 
-/** For each component, matches the files in kubeadm's certificate folder for which kubelab provides its own equivalent. */
+/** For each component, matches the files in kubeadm's certificate folder that kubelab provides itself. */
 const OWN_PKI: Readonly<Record<Part, RegExp | undefined>> = {
   etcd: undefined,
   apiserver:
@@ -39,7 +39,7 @@ const SYSTEM_CERTIFICATES = '/etc/ssl/certs/ca-certificates.crt';
 const AUDIT_FOLDER = { hostPath: 'data/audit', isInLab: true, readOnly: false } as const;
 const AUDIT_MOUNT: NodeMount = { ...AUDIT_FOLDER, containerPath: '/var/log/kubelab-audit' };
 
-/** Each volume mounts a path of the node (`hostPath`) into the component's pod. */
+/** Reads `extraVolumes`. Each volume mounts a path on the node (`hostPath`) into the component's pod. */
 export function readVolumes(setting: Setting): NodeMount[] {
   return setting.list.map((volume, index) => {
     const fields = new Fields(volume, `${setting.name}[${index}]`);
@@ -64,7 +64,10 @@ export interface MountedComponent {
   readonly nodeMounts: readonly NodeMount[];
 }
 
-/** Throws a usage error if a flag names a file that the component would not find in kind either. */
+/**
+ * Returns the mounts for the files that a component's flags refer to. Throws a usage error if the component would not find such a file in
+ * kind either.
+ */
 export function mountFiles(
   part: Part,
   flags: readonly ComponentFlag[],
@@ -82,7 +85,7 @@ export function mountFiles(
     const isFile = value !== '-' && (FILE_FLAG.test(name) || (value.startsWith('/') && !/prefix/.test(name)));
     if (!isFile) args[name] = value;
     if (isFile && value === '') setting.ignore("an empty path does not replace kubelab's default");
-    // The system's CAs are the default.
+    // Skip the system CA certificates unless a mount replaces them, because they are already the default.
     if (!isFile || value === '' || (value === SYSTEM_CERTIFICATES && !mountAt(mounts, value))) continue;
     hasFiles = true;
     const paths = value.split(',').map((path) => posix.resolve('/', path));

@@ -1,4 +1,4 @@
-/** Issues the certificates that the manifests expect from cert-manager, or from a Job that does not run here. */
+/** Issues the certificates that the manifests expect from cert-manager, or from a Job that does not run in a crash test. */
 import type { KubeObject, Secret, Service } from '@kubelab/api';
 import { realClock } from '@kubelab/component-base';
 import { createAuthority, issueCertificate } from '@kubelab/pki';
@@ -14,7 +14,7 @@ interface Certificate extends KubeObject {
 }
 
 const INJECTS_CA = 'cert-manager.io/inject-ca-from';
-/** How the Secrets and volumes for serving certificates are usually named. */
+/** Matches the usual names of Secrets and volumes that hold serving certificates. */
 export const CERTIFICATE_NAME = /cert|tls/i;
 const base64 = (text: string) => Buffer.from(text).toString('base64');
 

@@ -121,7 +121,7 @@ export class Installation {
       : [];
   }
 
-  /** Returns the objects whose kinds the cluster does not serve. */
+  /** Applies the objects, and returns any that were skipped because the cluster does not serve their kind. */
   async #apply(objects: readonly KubeObject[], ifExists: 'merge' | 'keep' = 'merge'): Promise<KubeObject[]> {
     if (objects.length === 0) return [];
     const { client, signal } = this.#options;

@@ -1,4 +1,4 @@
-/** Gives the operator its own Linux namespaces, and relays connections into and out of its network. */
+/** Runs the operator in separate Linux namespaces, and relays connections into and out of its network namespace. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
@@ -23,10 +23,10 @@ process.on('disconnect', () => process.exit()).on('message', (port, near) => {
 const ENTER_ROOT = 'mount -n -a -T "$1" || exit; hostname "$2" 2>/dev/null; shift 2; exec "$@"';
 
 export class Isolation implements Disposable {
-  /** Why the operator's mount namespace could not be created. `whyNoNetwork` gives the same for its network namespace. */
+  /** The reason why the operator's mount namespace could not be created. See `whyNoNetwork` for its network namespace. */
   whyNoMounts: string | undefined;
   whyNoNetwork: string | undefined;
-  /** Where the operator's connections to `apiPort` are relayed to. */
+  /** The port to which the operator's connections to `apiPort` are relayed. */
   proxyPort = 0;
   apiPort = 0;
   readonly #stack = new DisposableStack();
@@ -34,7 +34,7 @@ export class Isolation implements Disposable {
   #enter: readonly string[] = [];
   #holder: ChildProcess | undefined;
 
-  /** `apiPort` only applies in a separate network. */
+  /** Sets up the namespaces and the relay to the API proxy. `apiPort` is only used if the operator has a separate network namespace. */
   async open(wantsOwnNetwork: boolean, apiPort: number): Promise<void> {
     let user: string[] = [];
     const tryMounts = () =>
@@ -63,7 +63,7 @@ export class Isolation implements Disposable {
     return this.#holder !== undefined;
   }
 
-  /** The port on the host's loopback interface that leads to this port of the operator. */
+  /** Returns a port on the host's loopback interface that forwards to the given port of the operator. */
   hostPort(port: number): Promise<number> {
     const open = async () => {
       const server = createServer({ pauseOnConnect: true });

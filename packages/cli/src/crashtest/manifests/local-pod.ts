@@ -1,4 +1,4 @@
-/** Acts as the kubelet of the operator's Pod, for a process on this machine. */
+/** Emulates the kubelet for the operator's Pod, which runs as a process on this machine. */
 import { existsSync } from 'node:fs';
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { availableParallelism, totalmem } from 'node:os';
@@ -228,7 +228,7 @@ export class LocalPod implements OperatorPod {
       name,
       namespace: pod.metadata.namespace,
     });
-    // The operator reaches the API server through the proxy, which has its own CA.
+    // Add the proxy's CA to kube-root-ca.crt, because the operator reaches the API server through the proxy.
     return name === 'kube-root-ca.crt'
       ? ({ ...found, data: { 'ca.crt': this.#ca + (found?.data?.['ca.crt'] ?? '') } } as ConfigMap)
       : found;
@@ -262,7 +262,7 @@ export class LocalPod implements OperatorPod {
     for (const volume of pod.spec.volumes ?? []) {
       if (!container.volumeMounts?.some(({ name }) => name === volume.name)) continue;
       const files = await volumePayload(pod, volume, sources);
-      // The process runs as the current user, whichever user the Pod names.
+      // The process runs as the current user, regardless of the user that the Pod specifies.
       const payload = new Map(
         [...(files ?? [])].map(([path, { content, mode }]) => [path, { content, mode: mode | 0o400 }]),
       );

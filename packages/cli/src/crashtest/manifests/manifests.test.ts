@@ -32,7 +32,7 @@ const deployment = (name: string, spec: object) =>
   });
 const configMap = (name: string) => `apiVersion: v1\nkind: ConfigMap\nmetadata: {name: ${name}}\n`;
 
-test('manifests are read from folders and standard input, in the encodings of Windows too', async (t) => {
+test('manifests are read from folders and stdin, including files with a BOM, CRLF or UTF-16', async (t) => {
   const folder = scratch(t);
   writeFileSync(
     join(folder, 'a.yaml'),
@@ -162,7 +162,7 @@ test('mount points are created in the new root or in a volume, and never on the 
   );
 });
 
-test('the whole folder of a program in /tmp stays visible', () => {
+test('for a program under /tmp, its whole top-level folder stays visible, but not /tmp itself', () => {
   const paths = neededPaths({ words: ['python'], env: { PATH: '/tmp/venv/bin:/usr/bin' } });
   assert.ok(paths.includes('/tmp/venv') && !paths.includes('/tmp'), paths.join(' '));
 });
@@ -176,7 +176,7 @@ test('without a mount namespace, a read-only volume that cannot be mounted is a 
   assert.throws(() => explainMissing([mount], 'denied'), /would write to this machine's/);
 });
 
-test('the conversion webhook of a CRD only counts if the CRD has several versions', () => {
+test("a CRD's conversion webhook is ignored unless the CRD has several versions", () => {
   const conversion = { strategy: 'Webhook', webhook: { clientConfig: { service: { name: 'webhook' } } } };
   const countWith = (...names: string[]) => {
     const spec = { conversion, versions: names.map((name) => ({ name })) };

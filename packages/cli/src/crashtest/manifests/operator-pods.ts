@@ -15,7 +15,7 @@ interface Options extends Omit<LocalPodOptions, 'isolation' | 'runsPods'> {
   readonly jobs: number;
 }
 
-/** Undefined without `--manifests`. */
+/** Loads the operator's manifests. Returns undefined if `--manifests` was not given. */
 export async function loadManifests({
   manifests,
   operator: [program = ''],
@@ -26,15 +26,15 @@ export async function loadManifests({
   return { objects, operator, certificates: await provideCertificates(objects, operator) };
 }
 
-/** The pod's namespaces and ports last until `stack` is disposed. */
+/** Creates the operator's pod. Its Linux namespaces and ports are released when `stack` is disposed. */
 export async function createPod(options: Options, stack: DisposableStack): Promise<OperatorPod> {
   const { manifests, hostNetwork, jobs, warn } = options;
   const known = DRIVER_NAMES.find((name) => name === options.driver);
   const runsPods = known !== undefined && describeDriver(known).hasContainers;
   const isolation = stack.use(new Isolation());
-  // Only the host has routes to the lab's pods.
+  // If the lab runs real pods, default to the host network, because only the host has routes to them.
   const wantsOwnNetwork = !(hostNetwork ?? runsPods);
-  // Some clients expect the API server at kubernetes.default.svc:443.
+  // Use port 443 unless the operator needs it, because some clients expect the API server at kubernetes.default.svc:443.
   await isolation.open(wantsOwnNetwork, servesPort(manifests.objects, 443) ? 0 : 443);
   const why = isolation.whyNoMounts ?? isolation.whyNoNetwork;
   if (jobs > 1 && !isolation.hasOwnNetwork)

@@ -6,7 +6,7 @@ import { UsageError } from '@kubelab/component-base';
 export interface OperatorSpec {
   readonly workload: Deployment;
   readonly container: string;
-  /** The operator's namespace, which is also used for objects that name none. */
+  /** The operator's namespace, which is also the default for objects that do not specify one. */
   readonly namespace: string;
 }
 
@@ -44,7 +44,7 @@ export function findOperator(
     ({ container }) => container.name !== 'kube-rbac-proxy',
   ];
   const left = tests.reduce((some, test) => (some.some(test) ? some.filter(test) : some), named);
-  // If an object is defined twice, the later definition is the one that counts.
+  // If an object is defined twice, the later definition wins.
   const chosen = left.at(-1);
   if (chosen === undefined || left.some(({ id }) => id !== chosen.id))
     throw new UsageError(
@@ -97,7 +97,7 @@ export function callbacksOf(object: KubeObject): Callback[] {
   };
   if (object.kind?.endsWith('WebhookConfiguration'))
     return (webhooks ?? []).flatMap((one) => one.clientConfig ?? []);
-  // With a single version, the conversion webhook is never called, so operators often do not set it up.
+  // Skip the conversion webhook of a CRD with a single version. It is never called, so operators often do not set it up.
   if (object.kind === 'CustomResourceDefinition')
     return spec?.versions?.length === 1 ? [] : [spec?.conversion?.webhook?.clientConfig ?? []].flat();
   return object.kind === 'APIService' && spec?.service !== undefined ? [spec] : [];
@@ -108,7 +108,7 @@ export function selects({ spec }: Service, labels: Readonly<Record<string, strin
   return selector.length > 0 && selector.every(([key, value]) => labels[key] === value);
 }
 
-/** Whether a container of the manifests seems to listen on this port. */
+/** Reports whether a container in the manifests appears to listen on this port. */
 export function servesPort(objects: readonly KubeObject[], wanted: number): boolean {
   const containers = objects.filter(isWorkload).flatMap(({ spec }) => spec.template.spec?.containers ?? []);
   const ports = objects.flatMap((one) =>
@@ -120,7 +120,10 @@ export function servesPort(objects: readonly KubeObject[], wanted: number): bool
   );
 }
 
-/** Whether `caBundle` is set. Whitespace does not count, because old kubebuilder projects use a line break as a placeholder. */
+/**
+ * Reports whether `caBundle` is set. A whitespace-only value is treated as unset, because old kubebuilder projects use a line break as a
+ * placeholder.
+ */
 export function hasBundle({ caBundle = '' }: Callback): boolean {
   return (
     Buffer.from(caBundle ?? '', 'base64')

@@ -12,7 +12,7 @@ import { keptKubectl } from '../../kubectl/provide.ts';
 const KUSTOMIZATION = /^(kustomization\.ya?ml|Kustomization)$/;
 const SEPARATOR = /^---(?=\s|$)/m;
 
-/** Each source is a file, a folder, a kustomization, or `-` for the text of standard input. */
+/** Reads the objects from each source: a file, a folder, a kustomization, or `-` for standard input. */
 export async function readManifests(sources: readonly string[], stdin = ''): Promise<KubeObject[]> {
   const objects: KubeObject[] = [];
   for (const source of sources)

@@ -76,24 +76,25 @@ export function buildRoot(root: string, volumes: readonly Mount[], needed: reado
     const point = join(folder, relative(outer, target));
     if (!existsSync(point)) mkdirSync(isFolder(source) ? point : dirname(point), { recursive: true });
     if (!existsSync(point)) writeFileSync(point, '');
-    // In a user namespace, a remount fails if it would drop one of the host's restrictions.
+    // Read-only mounts also set nosuid and nodev, because in a user namespace a remount fails if it would drop a restriction that the host
+    // has set.
     return `${escaped(source)} ${escaped(join(root, target))} none rbind${isReadOnly ? ',ro,nosuid,nodev' : ''} 0 0\n`;
   });
   return lines.join('');
 }
 
-/** The paths of the host that the operator's command may depend on. */
+/** Returns the host paths that the operator's command may depend on. */
 export function neededPaths({ words, env: { HOME = '', PATH = '' } }: Launch): string[] {
   const named = words.map((word) => resolve(word.replace(/^-[\w-]+=/, ''))).filter(existsSync);
   const paths = [process.cwd(), homedir(), ...PATH.split(':'), ...named];
-  // A program in /tmp may need files around it, such as its virtual environment.
+  // Include the whole top-level folder of a path in /tmp, because a program there may need nearby files, such as its virtual environment.
   const surroundings = paths.flatMap((path) => /^\/tmp\/[^/]+/.exec(path) ?? []);
   return [HOME, '/etc/resolv.conf', ...paths, ...surroundings];
 }
 
 /**
- * Returns a warning that lists the volumes that the operator cannot get without a mount namespace. Throws if the operator could write to a
- * host folder in place of a volume.
+ * Returns a warning that lists the volumes that are unavailable without a mount namespace. Throws if the operator could write to a host
+ * folder in place of a volume.
  */
 export function explainMissing(mounts: readonly Mount[], why: string): string {
   const isWritable = (path: string): boolean =>

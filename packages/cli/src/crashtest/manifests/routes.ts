@@ -26,7 +26,7 @@ export class Routes {
     this.#isolation = isolation;
   }
 
-  /** Adds an EndpointSlice to each Service that selects the operator's Pod, also to one that the operator has created itself. */
+  /** Adds an EndpointSlice to each Service that selects the operator's Pod, including Services that the operator created itself. */
   async update(client: KubeClient, objects: readonly KubeObject[]): Promise<void> {
     for (const { metadata, spec } of this.#services(objects)) {
       const { name: service, namespace, uid } = metadata;

@@ -1,7 +1,7 @@
 import type { NetnsProbe } from '@kubelab/lab/netns';
 import type { DriverName, Engine, Host, Obstacle, ProxyFiles } from '@kubelab/lab/plan';
 
-/** The facts about a machine. A field is absent if it could not be determined. */
+/** Information that `doctor` collects about a machine. A field is absent if it could not be determined. */
 export interface Facts {
   readonly host: Host;
   readonly engine: Engine;
@@ -9,7 +9,7 @@ export interface Facts {
   readonly triesAnyEngine?: boolean | undefined;
   /** `missing` lists the tools that `up` would install. */
   readonly netns: NetnsProbe;
-  /** Present if the engine runs, but in a cgroup that cannot hold nodes. */
+  /** Set if the engine is running in a threaded cgroup, in which nodes cannot run. */
   readonly threaded?: Obstacle | undefined;
   /** The requested driver, or the lab's driver. If absent, the first driver that works is used. */
   readonly driver?: DriverName | undefined;
@@ -76,7 +76,7 @@ export interface FirewallFacts {
   readonly forward?: string | undefined;
 }
 
-/** The kernel's modules that nodes use. The kernel loads them when they are first needed. */
+/** The kernel modules that nodes use. The kernel loads them on demand. */
 export const MODULES = [
   'overlay',
   'bridge',
@@ -107,7 +107,7 @@ export function fine(found: string): Verdict {
   return { level: 'ok', found };
 }
 
-/** Whether the user chose hollow nodes, as opposed to getting them because nothing else works. */
+/** Reports whether the user chose hollow nodes, as opposed to falling back to them because no other driver works. */
 export function wantsHollowNodes({ driver }: Facts): boolean {
   return driver === 'hollow';
 }

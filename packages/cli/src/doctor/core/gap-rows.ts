@@ -88,7 +88,7 @@ export function modules(facts: Facts, driver: DriverCapabilities): Verdict | und
       : asRoot('modprobe br_netfilter', facts, driver);
   const loaded = ['br_netfilter', ...(missingModules === undefined ? [] : MODULES)].join(', ');
   const gaps = gapsOf(facts, driver, 'br_netfilter');
-  // Without nftables, no policy is enforced between nodes either.
+  // Without nftables, NetworkPolicies are not enforced between nodes either.
   const hasPolicies = gapsOf(facts, driver, 'nftables').length === 0;
   return (
     warning(gaps, hasPolicies ? mend : 'test NetworkPolicies on another machine') ??

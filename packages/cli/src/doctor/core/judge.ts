@@ -60,7 +60,7 @@ function refusal({ engine, triesAnyEngine }: Facts): Obstacle | undefined {
   return triesAnyEngine === true ? undefined : refusalOf(engine);
 }
 
-/** The driver that `up` would choose. An unsupported engine does not make it fall back to another driver. */
+/** Returns the driver that `up` would choose. `up` does not fall back to another driver just because the engine is unsupported. */
 function bestDriver({ engine, netns, threaded }: Facts): DriverName {
   const isRuledOut =
     threaded !== undefined || (sharesKernel(engine) && reasonAgainstDocker(netns.gaps ?? []) !== undefined);

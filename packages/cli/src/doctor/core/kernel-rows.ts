@@ -17,7 +17,7 @@ function gib(bytes: number): string {
   return `${(bytes / GIB).toFixed(1)} GiB`;
 }
 
-/** The kind of virtual machine in which nodes run, if it is not the machine of this process. */
+/** Returns the kind of virtual machine in which nodes run, or undefined if they run on the same machine as this process. */
 export function vmOf({ engine }: Facts, driver: DriverCapabilities): string | undefined {
   return driver.needsEngine && engine.state === 'running' && !engine.isHere ? engine.mode : undefined;
 }

@@ -40,7 +40,8 @@ export function firewall(facts: Facts, driver: DriverCapabilities): Verdict | un
   const policy = /^-P FORWARD (\w+)/m.exec(forward)?.[1];
   const programs = active.length === 0 ? 'neither ufw nor firewalld' : active.join(' and ');
   const found = `${programs}; ${policy === undefined ? 'the FORWARD policy is unknown' : `FORWARD policy ${policy}`}`;
-  // The netns driver adds the rules that it needs, and a rootless engine has its own network namespace.
+  // The firewall only matters for a rootful engine: the netns driver adds the rules that it needs, and a rootless engine has its own
+  // network namespace.
   if (!driver.needsEngine || engine.state !== 'running' || isRootless(facts, driver)) return fine(found);
   if (policy === 'DROP' && !/-j (DOCKER|ACCEPT)/.test(forward)) {
     return {
@@ -74,7 +75,7 @@ export function proxy({ proxies, proxyFiles = {}, engine }: Facts, driver: Drive
   const missed = [shell.httpsProxy ?? shell.httpProxy, ...others.map(([, url]) => url)].filter(
     (url) => url !== undefined && url !== given.httpProxy && !OF_DESKTOP.test(url),
   );
-  // Registries are reached by HTTPS.
+  // Only the HTTPS proxy matters, because images are pulled over HTTPS.
   if (given.httpsProxy === undefined && missed.length > 0) {
     const set = 'set HTTPS_PROXY to its URL when you run "kubelab up"';
     if (missed.some(isLoopbackUrl)) {

@@ -2,7 +2,7 @@
 import type { DriverCapabilities } from '@kubelab/lab/plan';
 import { type Facts, fine, type Verdict } from './facts.ts';
 
-/** Images use IDs up to that of the user `nobody`. */
+/** Images use user IDs up to 65534 (`nobody`). */
 const IDS_MIN = 65_536;
 
 export function isRootless({ engine }: Facts, driver: DriverCapabilities): boolean {

@@ -27,7 +27,7 @@ export interface ClusterConfig {
   readonly config: LabConfig;
 }
 
-/** `up` also accepts other formats, which kind rejects. */
+/** Throws unless the configuration is in kind's format. `up` also accepts other formats, but kind rejects them. */
 export function requireKindFormat(value: unknown, file: string): void {
   const fields = new Fields(value, file);
   const [apiVersion = '', kind = ''] = [fields.text('apiVersion'), fields.text('kind')];
@@ -35,7 +35,7 @@ export function requireKindFormat(value: unknown, file: string): void {
   if (kind !== 'Cluster') throw new Error(`unknown kind ${kind} for apiVersion: ${apiVersion}`);
 }
 
-/** The flag takes precedence over the variable, even if it is empty. */
+/** Returns the cluster name. The `--name` flag takes precedence over KIND_CLUSTER_NAME, even if the flag is empty. */
 export function clusterNameOf(flag: string | undefined, env: Environment, configured?: string): string {
   return (flag ?? env.KIND_CLUSTER_NAME) || configured || DEFAULT_CLUSTER;
 }
@@ -66,7 +66,7 @@ export function clusterConfig(
     name: labNameOf(cluster),
     driver,
     light: driver === 'hollow',
-    // Tests that were written for kind do not expect a busy node to lose its pods within seconds.
+    // Use Kubernetes' default timings, because tests written for kind do not expect pods to be evicted from a busy node within seconds.
     timings: 'kubernetes',
     kindAddons: addonsOf(file, env),
     nodes: nodes.map((node, index) => ({ ...node, name: node.name ?? names[index] })),

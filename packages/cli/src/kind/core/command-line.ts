@@ -43,7 +43,7 @@ export function readCall(argv: readonly string[]): Call {
   return { path, flags, words };
 }
 
-/** `--quiet` also suppresses the error message for an invalid command line. */
+/** Reports whether `--quiet` is set. This also works for an invalid command line, because the flag suppresses that error message too. */
 export function isQuiet(argv: readonly string[]): boolean {
   try {
     return readCall(argv).flags.quiet === true;
@@ -75,7 +75,7 @@ function flagsOf(path: string): KindCommand['flags'] {
   return { ...GLOBAL_FLAGS, ...(path === '' ? ROOT_FLAGS : COMMANDS[path]?.flags) };
 }
 
-/** Flags may come before, between and after the words that select the command. */
+/** Splits `argv` into the command and its remaining arguments. Flags may come before, between and after the words of the command. */
 function findCommand(argv: readonly string[]): { path: string; rest: string[] } {
   const rest = [...argv];
   let path = '';

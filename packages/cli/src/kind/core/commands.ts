@@ -29,7 +29,7 @@ const internal = {
 } as const;
 const nodes = { type: 'list', description: 'load only into these nodes, separated by commas' } as const;
 
-/** The key is the command as it is typed. */
+/** kind's commands, keyed by the command as it is typed. */
 export const KIND_COMMANDS = {
   'create cluster': {
     summary: 'Creates a cluster and waits until it is ready',
@@ -83,7 +83,7 @@ export const KIND_COMMANDS = {
 
 export type CommandName = keyof typeof KIND_COMMANDS;
 
-/** The flags of `kind` without a command. `--install` is kubelab's own. */
+/** The flags of `kind` without a command. `--install` is a kubelab extension. */
 export const ROOT_FLAGS = {
   version: { type: 'boolean', description: 'print the version' },
   install: {

@@ -1,4 +1,4 @@
-/** The names of kind's clusters, contexts and nodes, and of the labs behind them. Pure. */
+/** Derives the names of kind's clusters, contexts and nodes, and of the labs that implement them. Pure. */
 import { createHash } from 'node:crypto';
 import { isNodeName, NODE_NAME_MAX } from '@kubelab/lab/plan';
 

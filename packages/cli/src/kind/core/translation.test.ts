@@ -46,7 +46,7 @@ suite("kind's command line", () => {
     assert.deepEqual(call('delete clusters cluster').words, ['cluster']);
   });
 
-  test("errors have kind's wording", () => {
+  test("error messages match kind's", () => {
     for (const [line, message] of Object.entries({
       foo: 'unknown command "foo" for "kind"',
       constructor: 'unknown command "constructor" for "kind"',
@@ -158,7 +158,7 @@ suite('the lab of a cluster', () => {
     assert.throws(() => labOf('{}', {}, { KUBELAB_KIND_DRIVER: 'holow' }), /invalid KUBELAB_KIND_DRIVER/);
   });
 
-  test('configurations that kind rejects are rejected', () => {
+  test('configurations that are invalid in kind are rejected', () => {
     assert.throws(() => labOf('name: A_b'), /'A_b' is not a valid cluster name/);
     assert.throws(() => labOf('nodes: [{role: worker}]'), /at least one control-plane node/);
     assert.throws(() => requireKindFormat({ kind: 'Cluster' }, 'file'), /unknown apiVersion/);

@@ -38,7 +38,7 @@ function typed<T extends KubeObject>(type: ResourceType<T>, object: NewObject<T>
   return { type, object };
 }
 
-/** In the order of creation: a workload comes after its ServiceAccount. */
+/** Returns the objects in creation order, so that each workload follows its ServiceAccount. */
 export function kindObjects(plan: LabPlan): KindObject[] {
   const { hasPodNetwork } = describeLab(plan);
   const addon = (name: KindWorkload, ...objects: KindObject[]) =>
@@ -98,7 +98,7 @@ function dnsService({ dnsIp }: LabPlan): NewObject<Service> {
   };
 }
 
-/** Scripts edit the Corefile with `sed`, so it has the lines and the indentation that they expect from kubeadm. */
+/** Returns the Corefile with kubeadm's lines and indentation, because scripts that edit it with `sed` rely on them. */
 function corefile({ clusterDomain }: LabPlan): string {
   return `.:53 {
     errors
@@ -123,7 +123,10 @@ function corefile({ clusterDomain }: LabPlan): string {
 `;
 }
 
-/** A kind configuration gives all nodes the same flags for kube-proxy. */
+/**
+ * Returns kube-proxy's health and metrics addresses. They are read from the first node, because a kind configuration sets the same
+ * kube-proxy flags on all nodes.
+ */
 function proxyAddresses(plan: LabPlan) {
   const args = membersOf(plan, 'node')[0]?.node?.kubeProxyArgs ?? {};
   return {
@@ -132,11 +135,11 @@ function proxyAddresses(plan: LabPlan) {
   };
 }
 
-/** An empty mode means the default, which depends on the node's kernel. */
+/** Returns the KubeProxyConfiguration as YAML. An empty `mode` selects the default, which depends on the node's kernel. */
 function kubeProxyConfig(plan: LabPlan): string {
   const { clusterCidr, proxyMode = '""', ipvsScheduler = '""' } = plan;
   const { health, metrics } = proxyAddresses(plan);
-  // In YAML, an IPv6 address in brackets would start a list.
+  // Quote a bracketed IPv6 address, because YAML would parse it as a list.
   const quoted = (address: string) => (address.startsWith('[') ? `'${address}'` : address);
   return `apiVersion: kubeproxy.config.k8s.io/v1alpha1
 kind: KubeProxyConfiguration
@@ -150,7 +153,10 @@ mode: ${proxyMode}
 `;
 }
 
-/** Calico finds `podSubnet` with a regular expression, so this has to be block YAML without quotes. */
+/**
+ * Returns kubeadm's ClusterConfiguration. It must be block-style YAML without quotes, because Calico extracts `podSubnet` with a regular
+ * expression.
+ */
 function clusterConfiguration(plan: LabPlan): string {
   return `apiVersion: kubeadm.k8s.io/v1beta4
 kind: ClusterConfiguration

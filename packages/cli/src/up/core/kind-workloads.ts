@@ -31,7 +31,8 @@ export function corednsDeployment(hasPodNetwork: boolean): NewObject<Deployment>
       strategy: { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: 1 } },
       template: template(DNS_LABELS, {
         ...spec,
-        // The DNS server listens on the node's address. A hollow node has a loopback address, which cannot be an endpoint.
+        // Use the host network, because the DNS server listens on the node's address. Hollow nodes are the exception: their loopback
+        // address cannot be an endpoint.
         hostNetwork: hasPodNetwork,
         dnsPolicy: 'Default',
         priorityClassName: 'system-cluster-critical',
@@ -39,7 +40,7 @@ export function corednsDeployment(hasPodNetwork: boolean): NewObject<Deployment>
           { key: 'CriticalAddonsOnly', operator: 'Exists' },
           { key: CONTROL_PLANE, effect: 'NoSchedule' },
         ],
-        // kind starts CoreDNS before the workers join, so tests expect DNS to survive the loss of a worker.
+        // Prefer control-plane nodes. kind starts CoreDNS before the workers join, so tests expect DNS to survive the loss of a worker.
         affinity: {
           nodeAffinity: {
             preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, preference: onControlPlane }],
@@ -50,7 +51,7 @@ export function corednsDeployment(hasPodNetwork: boolean): NewObject<Deployment>
   };
 }
 
-/** `healthAddress` is kube-proxy's `--healthz-bind-address`. */
+/** Returns the kube-proxy DaemonSet. `healthAddress` is kube-proxy's `--healthz-bind-address`. */
 export function kubeProxyDaemonSet(healthAddress: string): NewObject<DaemonSet> {
   const labels = { 'k8s-app': 'kube-proxy' };
   const [, host = '', port] = /^\[?(.*?)\]?:(\d+)$/.exec(healthAddress) ?? [];
@@ -95,7 +96,7 @@ function podSpec(name: string, container: string, httpGet: Probe['httpGet']): Po
         name: container,
         // No real registry can have this host name.
         image: `kubelab.invalid/${name}:built-in`,
-        // Scripts append flags to these lists with JSON patches.
+        // `command` and `args` must exist, because scripts append flags to them with JSON patches.
         command: [name],
         args: ['--v=0'],
         // A closed port fails at once. The timeout is long, so that a busy node does not lose its DNS endpoint.

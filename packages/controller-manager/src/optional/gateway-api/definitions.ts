@@ -47,7 +47,7 @@ const count: Schema = { type: 'integer', format: 'int32' };
 const address = (isFound: boolean) =>
   object({ type: text(253, { default: 'IPAddress' }), [isFound ? 'value!' : 'value']: text(253) });
 const statusOf = (condition: string) => `.status.conditions[?(@.type=="${condition}")].status`;
-/** The schema of a namespace selection. Its `from` field must be one of `ways`, and defaults to `usual`. */
+/** Builds the schema of a namespace selection. Its `from` field must be one of `ways`, and defaults to `usual`. */
 const namespacesFrom = (ways: readonly string[], usual: string) =>
   object({ from: oneOf(ways, usual), selector: labelSelector }, { default: { from: usual } });
 
@@ -220,7 +220,10 @@ const BUNDLE_VERSION = 'gateway.networking.k8s.io/bundle-version';
 const APPROVED = 'api-approved.kubernetes.io';
 const APPROVED_AT = 'https://github.com/kubernetes-sigs/gateway-api';
 
-/** kubelab's definitions have the project URL in the approval annotation, while upstream's have the URL of a pull request. */
+/**
+ * Whether kubelab installed the CRD. kubelab's CRDs have the project URL in the approval annotation, while upstream's have a pull request
+ * URL.
+ */
 export function isOwn({ metadata }: CustomResourceDefinition): boolean {
   return metadata.annotations?.[APPROVED] === APPROVED_AT;
 }

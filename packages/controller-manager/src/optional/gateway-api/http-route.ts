@@ -47,7 +47,7 @@ const pathModifier = object(
   ),
 );
 
-/** The fields of an object reference, with these defaults for its group and kind. */
+/** Returns the schema fields of an object reference, with the given defaults for `group` and `kind`. */
 export const referenceTo = (usualGroup: string, usualKind: string) => ({
   group: { ...group, default: usualGroup },
   kind: { ...kind, default: usualKind },

@@ -30,7 +30,7 @@ export const map = (values: Schema, maxProperties: number): Schema => ({
   maxProperties,
 });
 
-/** An object schema. Fields whose names end with `!` are required. */
+/** Builds an object schema. Fields whose names end with `!` are required. */
 export function object(fields: Readonly<Record<string, Schema>>, more: Schema = {}): Schema {
   const names = Object.keys(fields);
   const required = names.filter((name) => name.endsWith('!')).map((name) => name.slice(0, -1));
@@ -40,7 +40,7 @@ export function object(fields: Readonly<Record<string, Schema>>, more: Schema = 
   return { type: 'object', properties, ...(required.length === 0 ? {} : { required }), ...more };
 }
 
-/** A list schema. Without keys the list is replaced as a whole; with keys its items are merged by them. */
+/** Builds a list schema. Without `keys` the list is atomic; with `keys` its items are merged by those keys. */
 export function list(items: Schema, maxItems: number, keys: readonly string[] = []): Schema {
   const merged =
     keys.length === 0
@@ -93,7 +93,7 @@ const condition = object({
 });
 export const conditions = list(condition, 8, ['type']);
 
-/** The schema of a condition list. Its default has one condition for each of `types`, with the reason Pending. */
+/** Builds the schema of a condition list. Its default contains one condition for each of `types`, with the reason Pending. */
 export const pendingConditions = (...types: readonly string[]): Schema => ({
   ...conditions,
   default: types.map((type) => ({

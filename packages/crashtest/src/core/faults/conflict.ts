@@ -13,7 +13,10 @@ export interface Conflict {
   readonly type: 'conflict';
   readonly at: Moment;
   readonly subresource: string;
-  /** How often the operator wrote this object before. The count identifies the write, whose changed fields are not known in advance. */
+  /**
+   * The number of earlier operator writes to this object. The count identifies the target write, because its changed fields are not known
+   * in advance.
+   */
   readonly earlierWrites: number;
 }
 
@@ -41,7 +44,7 @@ async function causeConflict(fault: Conflict, injection: Injection, write: Guard
   const earlier = injection.writes.filter(({ change }) => isTarget(change.object));
   const changesNothing = request.method === 'PUT' && differences(object, decodeBody(body)).length === 0;
   if (earlier.length < fault.earlierWrites || changesNothing || injection.phase !== 'armed') return;
-  // Only `managedFields` changes, so there is nothing that an operator could copy to other objects.
+  // Change only `managedFields`, so that there is nothing that an operator could copy to other objects.
   const entry = {
     manager: 'kubelab-crashtest',
     operation: 'Update',

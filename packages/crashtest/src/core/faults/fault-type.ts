@@ -1,4 +1,4 @@
-/** What a fault type has to define, and what the planner and the injector provide to it. */
+/** The interface that a fault type implements, and the interfaces that the planner and the injector provide to it. */
 import type { KubeObject, ResourceType } from '@kubelab/api';
 import type { Outcome, Step } from '../outcome.ts';
 import type { Moment, Write } from '../run.ts';
@@ -11,14 +11,14 @@ export interface FaultType<F> {
   atChange?(change: ExternalChange): Candidate<F> | undefined;
   /** Plans trials from a whole baseline run, rather than from a single write or change. */
   inRun?(outcome: Outcome): Candidate<F>[];
-  /** A note for the report if this type cannot be injected into the operator. Its trials are then dropped. */
+  /** Returns a note for the report if this fault type cannot be injected into the operator. Its trials are then dropped. */
   whyImpossible?(operator: OperatorFacts): string | undefined;
   inject(fault: F, injection: Injection): FaultHooks;
-  /** A sentence for the report, with the operator as the implied subject. */
+  /** Describes the fault in one sentence for the report, with the operator as the implied subject. */
   describe(fault: F): string;
   /** Returns a key that distinguishes trials of this type with the same `at`. */
   variantOf?(fault: F): string;
-  /** Checks the type's own fields in a replay file. */
+  /** Validates the fields that are specific to this fault type when a replay file is read. */
   isValid?(fault: F): boolean;
 }
 
@@ -37,7 +37,7 @@ export const RANK = { first: -1, best: 0, high: 1, good: 2, medium: 3, low: 4, l
 export interface OperatorWrite {
   readonly at: Moment;
   readonly write: Write;
-  /** How often the operator wrote to the same object before. */
+  /** The number of earlier operator writes to the same object. */
   readonly earlierWrites: number;
   readonly laterSteps: readonly Step[];
   /** The next creation of an object with the same id. */
@@ -79,7 +79,7 @@ export interface Injection {
   /** Resolves when an active fault is released. */
   readonly released: Promise<void>;
   readonly writes: readonly Write[];
-  /** The resources to which the operator has sent a write. */
+  /** The resources that the operator has sent write requests for. */
   readonly writtenResources: ReadonlySet<string>;
   /** How long ago the operator sent its last request. */
   readonly idleMs: number;
@@ -87,16 +87,16 @@ export interface Injection {
   hasSeenError: boolean;
   begin(phase: Exclude<Phase, 'armed'>): void;
   killOperator(): void;
-  /** Whether a watch starts from a revision older than the change at `fault.at`. */
+  /** Reports whether a watch starts from a revision older than the change at `fault.at`. */
   isBehind(watch: ApiRequest): boolean;
   /** Waits until it is known whether the pending events of a watch trigger the fault, and returns the phase. */
   phaseFor(watch: ApiRequest, isStart: boolean): Promise<Phase>;
   /** Waits before an event or a list is delivered. The trial counts this as activity. */
   delayEvent(ms: number): Promise<void>;
   idOf(object: KubeObject): string;
-  /** The current state of the object that a request addresses. */
+  /** Returns the current state of the request's target object. */
   currentObject(request: ApiRequest): Promise<KubeObject | undefined>;
-  /** The id of the object that a write would change or create. */
+  /** Returns the id of the object that a write would change or create. */
   targetOf(request: ApiRequest, body: Buffer): Promise<string>;
   /** Sends a merge patch to the API server directly. */
   patch(type: ResourceType, object: KubeObject, patch: object): Promise<KubeObject>;
@@ -120,14 +120,14 @@ export interface FaultHooks {
   beforeRequest?(request: ApiRequest, body: Buffer): Promise<void>;
   /** Called while the fault is armed, before the write is forwarded. */
   beforeGuardedWrite?(write: GuardedWrite): Promise<void>;
-  /** Called for a list that permits a stale answer. May change its query. */
+  /** Called for a list request that allows a stale response (`resourceVersion=0`). May modify the request's query. */
   onCachedList?(request: ApiRequest): void;
   /** Called when a watch starts and before each batch of its events. */
   onEvents?(watch: ApiRequest, isStart: boolean): Promise<Delivery>;
   /** Called while the fault is armed, when the cluster is quiet after `fault.until` or after the workload. */
   onQuiet?(): void;
-  /** The operator is not restarted while the fault is active. */
+  /** If true, the operator is not restarted while the fault is active. */
   readonly keepsOperatorDown?: boolean;
-  /** The operator sees deleted objects while the fault is active, so it may briefly recreate their dependents. */
+  /** If true, the operator still sees deleted objects while the fault is active, so it may briefly recreate their dependents. */
   readonly showsDeletedObjects?: boolean;
 }

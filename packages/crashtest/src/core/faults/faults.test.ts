@@ -37,7 +37,7 @@ test("a delayed write is planned only if a workload step or another client's wri
   assert.deepEqual(planned('late-write', []), ['Was delayed while creating Secret db-tls.']);
 });
 
-test('a slow list delays plain and streaming lists of its kind, once, and for 5 s at most', async () => {
+test('the slow-list fault delays the first plain or streaming list of its kind, by at most 5 s', async () => {
   const delayOf = async (path: string, state: Partial<Injection> = {}) => {
     let totalMs = 0;
     const delayEvent = async (ms: number) => void (totalMs += ms);

@@ -7,7 +7,7 @@ const SLOW_EVENT_MS = 100;
 
 export const lag: FaultType<{ readonly type: 'lag'; readonly at: Moment }> = {
   atWrite({ at, isWatched, isDuplicable }) {
-    // If an operator does not see an object that it has just created, it often creates the object again.
+    // Try creations first, because an operator that does not see an object that it has just created often creates it again.
     const rank = isDuplicable ? RANK.best : at.action === 'create' ? RANK.good : RANK.medium;
     return isWatched ? { fault: { type: 'lag', at }, rank } : undefined;
   },

@@ -1,4 +1,4 @@
-/** Holds back one of the operator's writes before it reaches the API server, so that other controllers and the workload go first. */
+/** Delays one of the operator's writes before it reaches the API server, so that other controllers and the workload write first. */
 import { isWorkloadStep } from '../outcome.ts';
 import type { Moment } from '../run.ts';
 import { actionText } from '../words.ts';
@@ -8,7 +8,10 @@ export interface LateWrite {
   readonly type: 'late-write';
   readonly at: Moment;
   readonly subresource: string;
-  /** How often the operator wrote this object before. The count identifies the write, whose changed fields are not known in advance. */
+  /**
+   * The number of earlier operator writes to this object. The count identifies the target write, because its changed fields are not known
+   * in advance.
+   */
   readonly earlierWrites: number;
 }
 

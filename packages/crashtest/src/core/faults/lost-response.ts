@@ -6,7 +6,7 @@ import { type FaultType, RANK } from './fault-type.ts';
 export const lostResponse: FaultType<{ readonly type: 'lost-response'; readonly at: Moment }> = {
   atWrite: ({ at, isDuplicable, penalty }) => ({
     fault: { type: 'lost-response', at },
-    // Most other writes are safe to retry.
+    // Try creations with a generated name first, because most other writes are safe to retry.
     rank: isDuplicable ? RANK.high : RANK.medium + penalty,
   }),
   inject: (_, injection) => ({

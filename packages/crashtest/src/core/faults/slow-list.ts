@@ -1,4 +1,7 @@
-/** Restarts the operator, and answers its first list of one kind last. Kubernetes promises no order among the lists of different kinds. */
+/**
+ * Restarts the operator, and delays its initial list of one kind so that this list completes last. Kubernetes does not guarantee any order
+ * between lists of different kinds.
+ */
 import type { Outcome } from '../outcome.ts';
 import type { Moment } from '../run.ts';
 import { isOn } from '../wire.ts';
@@ -13,7 +16,10 @@ export interface SlowList {
   readonly resource: string;
 }
 
-/** The list is answered once the operator has sent no request for `IDLE_MS`, which is shorter than a leader's usual renewal period. */
+/**
+ * The list response is sent once the operator has made no request for `IDLE_MS`, which is shorter than the usual leader lease renewal
+ * period.
+ */
 const IDLE_MS = 1000;
 const DELAY_MS_MAX = 5000;
 const POLL_MS = 100;
@@ -23,7 +29,8 @@ export const slowList: FaultType<SlowList> = {
     const own = outcome.steps.filter(
       ({ write, change }) => write && change.atMs >= outcome.run.workloadMs[0],
     );
-    // Restart both during and after the work. Without the slow kind, the operator may fail to resume its work, or may redo finished work.
+    // Plan one restart during the workload and one after it. While the list is delayed, the operator may fail to resume its work, or may
+    // redo finished work.
     const halfDone = (own.find(({ moment }) => moment.action === 'create') ?? own[0])?.moment;
     const restarts = [
       { at: outcome.lastStep, isSettled: true },
@@ -45,7 +52,7 @@ export const slowList: FaultType<SlowList> = {
       // Use `onMoment`, because `onCommitted` is called a round trip later, when another goroutine or thread may have finished the work.
       ...(fault.isSettled ? { onQuiet: kill } : { onMoment: kill }),
       async beforeRequest({ verb, resource, query }) {
-        // A watch without a revision to start from also lists the existing objects.
+        // A watch without a starting `resourceVersion` is treated as a list, because it also returns the existing objects.
         const isList =
           verb === 'list' ||
           (verb === 'watch' && (isOn(query, 'sendInitialEvents') || !isOn(query, 'resourceVersion')));

@@ -2,7 +2,7 @@ import { parseApiPath } from '@kubelab/inspect/api-path';
 import { answerFrom, decodeRecording, refusal, Replay } from '@kubelab/inspect/recording';
 import type { Source } from './source.ts';
 
-/** A source that reads the recording embedded in this file. `packed` is its gzipped text in base64. */
+/** Creates a source that reads the recording embedded in the HTML file. `packed` is the recording, gzipped and base64-encoded. */
 export async function fileSource(packed: string): Promise<Source> {
   const binary = atob(packed);
   const bytes = new Uint8Array(binary.length).map((_, index) => binary.charCodeAt(index));

@@ -20,7 +20,7 @@ export interface Lab {
 
 export const lab = new Store<Lab | undefined>(undefined);
 
-/** The lab at a past moment. Only a recording has the past state of the components. */
+/** Returns the lab's state at `at`. Past component states are only available in a recording. */
 export function labAt(present: Lab | undefined, at: Moment | undefined): Lab | undefined {
   if (at === undefined || present === undefined) return present;
   return source.replay && { ...present, members: source.replay.membersAt(at.timeMs) };

@@ -44,7 +44,7 @@ const REFUSALS = [401, 403];
 /** Keep watching a list this long after it is no longer shown, because users often go back to the previous view. */
 const LINGER_MS = 5000;
 
-/** The objects of a list, or the rows of a Table. */
+/** Returns the items of a list, or the rows of a Table. */
 export function itemsOf({ items, rows }: ListAnswer): readonly KubeObject[] {
   return items ?? rows?.map(({ cells, object: { metadata } }): Row => ({ cells, metadata })) ?? [];
 }
@@ -65,7 +65,7 @@ class LiveList {
   items: readonly KubeObject[] = [];
   columns: readonly Column[] = [];
   isLoaded = false;
-  /** Why the list is currently not being updated; undefined if it is. */
+  /** The error that currently prevents the list from being updated, if any. */
   error: ApiError | undefined;
 
   constructor(path: string, accept: string) {
@@ -168,7 +168,7 @@ class LiveList {
 
 const lists = new Map<string, LiveList>();
 
-/** All users of a path share one list. */
+/** Returns the live list for a path. All callers with the same path and `accept` type share one list. */
 export function liveList(path: string, accept = AS_OBJECTS): LiveList {
   const list = lists.get(`${accept} ${path}`) ?? new LiveList(path, accept);
   lists.set(`${accept} ${path}`, list);

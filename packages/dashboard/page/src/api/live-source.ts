@@ -88,7 +88,8 @@ async function askOnce(path: string, { method = 'GET', body, type, accept, signa
 /** A running lab, reached through the dashboard's server. */
 export const liveSource: Source = {
   isReadOnly: false,
-  // Chromium cancels all requests when the machine's addresses change, which can happen when a node starts, so reads are retried.
+  // Sends a request. Failed reads are retried, because Chromium cancels all requests when the machine's IP addresses change, which can
+  // happen when a node starts.
   async ask(path, ask) {
     for (let attempt = 1; ; attempt++) {
       try {

@@ -31,7 +31,7 @@ export async function listAt<T>(url: string, at: Moment | undefined, ask?: Ask):
   return (await kubeAt<{ items: readonly T[] | null }>(url, at, ask)).items ?? [];
 }
 
-/** In a recording, an undefined moment means its end. */
+/** Shows a recording at the given time. The end of the recording is represented by an undefined `moment`. */
 export function goToTime(replay: Replay, wantedMs: number): void {
   const timeMs = Math.max(replay.startMs, wantedMs);
   moment.set(timeMs >= replay.endMs ? undefined : { revision: replay.revisionAt(timeMs), timeMs });

@@ -30,7 +30,7 @@ export interface Answer {
 export interface StreamHandlers {
   onOpen?(): void;
   readonly onData: (text: string) => void;
-  /** `why` is empty after a normal end. */
+  /** Called when the stream ends. `why` is empty if it ended normally. */
   readonly onEnd: (why: string) => void;
 }
 

@@ -179,7 +179,7 @@ const REFUSALS: Readonly<Record<number, string>> = {
 };
 const NO_PODS: readonly PodObject[] = [];
 
-/** The pods of each node. A node whose pods have not changed keeps the same list, so that it is not rendered again. */
+/** Groups pods by node. If a node's pods have not changed, its previous array is reused, so that the node is not re-rendered. */
 function useGroups(pods: readonly PodObject[]): ReadonlyMap<string, readonly PodObject[]> {
   const last = useRef<ReadonlyMap<string, readonly PodObject[]>>(new Map());
   return useMemo(() => {
@@ -217,7 +217,7 @@ function litPods(choice: Lit | undefined, pods: readonly PodObject[]): ReadonlyS
   return new Set(pods.filter(isChosen).map(({ metadata }) => metadata.uid ?? ''));
 }
 
-/** The width of an element, updated when it changes. */
+/** Returns a ref and the width of its element, which is updated on resize. */
 function useWidth(): [RefObject<HTMLDivElement | null>, number] {
   const box = useRef<HTMLDivElement>(null);
   const [widthPx, setWidth] = useState(1000);

@@ -64,7 +64,7 @@ const Cell = memo(({ pod, hasName, isGone, isNew, isLit, onPick }: CellProps) =>
   );
 });
 
-/** The name without the hash of the template, which all pods of a Deployment share. */
+/** Returns the pod's name without the pod template hash that a Deployment's pods share. */
 function shortName(pod: PodObject): string {
   const { name } = pod.metadata;
   const workload = workloadOf(pod);
@@ -73,7 +73,10 @@ function shortName(pod: PodObject): string {
 
 const LINGER_MS = 260;
 
-/** The items, plus those removed a moment ago, so that their removal can be animated. `isNew` marks those added after the first render. */
+/**
+ * Returns the items plus any that were just removed, so that their removal can be animated. `isNew` marks items that were added after the
+ * first render.
+ */
 function useExitAnimation(items: readonly PodObject[]) {
   const last = useRef(items);
   const first = useRef(new Set(items.map(keyOf)));

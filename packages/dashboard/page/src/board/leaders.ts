@@ -9,11 +9,14 @@ const LEASES: Readonly<Record<string, string>> = {
   'kube-controller-manager': 'controller-manager',
 };
 
-/** etcd members report their leader themselves; the other components record it in their Leases. */
+/**
+ * Returns the leader of each kind of component. etcd members report their leader directly; the other components record it in their Leases.
+ */
 export function leadersOf(lab: Lab | undefined, leases: readonly LeaseObject[]): Leaders {
   const leaders = new Map<string, string>();
   const stores = (lab?.members ?? []).filter((member) => member.state === 'running' && !member.isCut);
-  // If two members name different leaders, the one with the later term is right: the other has not learned of the election yet.
+  // If two etcd members report different leaders, trust the member with the higher term. The other member has not learned of the election
+  // yet.
   const newest = stores
     .flatMap(({ store }) => (store === undefined ? [] : [store]))
     .sort((a, b) => b.term - a.term)[0];

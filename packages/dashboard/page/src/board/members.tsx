@@ -74,7 +74,7 @@ export function KillOrStart({ member, onAct }: { member: Member } & Pick<Props, 
   );
 }
 
-/** The actions that are available in the current state of a node or component. */
+/** Returns the actions that are available in the current state of a node or component. */
 export function memberActions(member: Member | undefined, onAct: Act): MenuItem[] {
   if (member === undefined || source.isReadOnly) return [];
   // A lesson cannot continue without its node, so the menu only offers recovery actions for that node.

@@ -14,7 +14,7 @@ interface Props {
   readonly onDismiss?: () => void;
 }
 
-/** The stopwatch: the stages of the recovery from a fault, each with its time on a common scale. */
+/** Shows the stopwatch: the stages of recovery from a fault, with their times on a common scale. */
 export function StopwatchCard({ watch, nowMs, hindrance, onDismiss }: Props) {
   const last = Math.max(0, ...watch.stages.map(({ tookMs }) => tookMs ?? 0));
   const totalMs = watch.isOver ? last : Math.max(last, nowMs - watch.startMs);
@@ -72,7 +72,7 @@ export function StopwatchCard({ watch, nowMs, hindrance, onDismiss }: Props) {
   );
 }
 
-/** The stopwatch of the last node fault, at the selected point in time. */
+/** Shows the stopwatch for the last node fault, as of the selected point in time. */
 export function RecordedStopwatch({ replay }: { replay: Replay }) {
   const nowMs = useStore(moment)?.timeMs ?? replay.endMs;
   const fault = lastNodeFault(replay, nowMs);

@@ -2,7 +2,7 @@ import type { Workload, WorkloadCount } from '../../../src/core/workloads.ts';
 import { FirstSteps } from './demo.tsx';
 import type { ServiceObject } from './types.ts';
 
-/** The pods that are highlighted on the board: those of a workload, or those behind a Service. */
+/** The pods that are highlighted on the board: a workload's pods or a Service's backends. */
 export interface Lit {
   readonly key: string;
   readonly workload?: Workload;

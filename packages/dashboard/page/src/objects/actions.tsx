@@ -17,7 +17,7 @@ const RESTARTED_AT = 'kubectl.kubernetes.io/restartedAt';
 const REVISION = 'deployment.kubernetes.io/revision';
 const RESTARTABLE = new Set(['deployments', 'statefulsets', 'daemonsets']);
 
-/** The actions that the object's kind allows: scale, restart, roll back, delete. */
+/** Shows the actions that the object's kind supports: scale, restart, roll back, delete. */
 export function ObjectActions({ kind, object, onDone }: Props) {
   const { namespace, name } = object.metadata;
   const path = objectPath(kind, namespace, name);
@@ -123,7 +123,7 @@ function RollBack({ deployment, path, onDone }: { deployment: AnyObject; path: s
   );
 }
 
-/** A bigint, because the revision may have more digits than a number can hold. */
+/** Returns the revision annotation as a bigint, because it may have more digits than a number can hold. */
 function revisionOf({ metadata }: AnyObject): bigint {
   const revision = metadata.annotations?.[REVISION] ?? '';
   return /^\d+$/.test(revision) ? BigInt(revision) : 0n;

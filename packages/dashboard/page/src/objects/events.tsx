@@ -14,7 +14,7 @@ export function eventTime({ lastTimestamp, series, eventTime: made, metadata }: 
 
 export function Events({ object }: { object: KubeObject }) {
   const { namespace, uid, name } = object.metadata;
-  // Events about objects without a namespace are in the default namespace.
+  // Events about cluster-scoped objects are stored in the default namespace.
   const where = namespace ?? 'default';
   const about =
     uid === undefined || object.kind === 'Node' ? `involvedObject.name=${name}` : `involvedObject.uid=${uid}`;

@@ -14,7 +14,7 @@ const REFRESH_MS = 5000;
  */
 const REFRESH_MS_PER_READ = 400;
 
-/** The result of `kubelab why`: a card for a problem, or a note for an object that is healthy or was not examined. */
+/** Shows the result of `kubelab why`: a card for a problem, or a note if the object is healthy or was not examined. */
 export function Explained({ subject }: { subject: Subject }) {
   const [diagnosis, setDiagnosis] = useState<Diagnosis | undefined>();
   const at = useStore(moment);
@@ -65,7 +65,10 @@ export function Explained({ subject }: { subject: Subject }) {
   );
 }
 
-/** Returns undefined if the object does not exist and nothing is known about it, because the object's page already says so. */
+/**
+ * Diagnoses an object. Returns undefined if the object does not exist and there is no explanation, because the object's page already
+ * reports that it is missing.
+ */
 async function diagnosisOf(...question: Parameters<typeof gather>): Promise<Diagnosis | undefined> {
   try {
     const facts = await gather(...question);

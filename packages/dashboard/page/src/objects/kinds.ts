@@ -14,10 +14,12 @@ export type AnyObject = KubeObject & {
 export type Kind = DiscoveredResource;
 
 export const kinds = new Store<readonly Kind[]>([]);
-/** Says why the list of kinds may be incomplete. */
+/** A message that explains why the list of kinds may be incomplete. */
 export const kindsProblem = new Store<string | undefined>(undefined);
 
-/** Reads the kinds again on each call, because custom resources may be added and removed. */
+/**
+ * Refreshes the list of kinds from discovery. The result is not reused between calls, because custom resources may be added and removed.
+ */
 export async function readKinds(): Promise<void> {
   const { resources, failures } = await discoverResources((path) => kube(path));
   const silent = failures.map(({ groupVersion }) => groupVersion).join(', ');
@@ -95,7 +97,7 @@ export interface KindSection {
 }
 
 export function sectionsOf(list: readonly Kind[]): KindSection[] {
-  // Two groups serve the same events; one list of them is enough.
+  // Hide `events.k8s.io`, because the core group serves the same events.
   const shown = list.filter(({ group }) => group !== 'events.k8s.io');
   const known = SECTIONS.map(([title, resources]) => ({
     title,

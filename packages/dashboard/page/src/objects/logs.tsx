@@ -25,7 +25,7 @@ const DRAW_MS = 60;
 /** An unfinished line is cut into pieces of this length. */
 const REST_CHARACTERS_MAX = 64 * 1024;
 
-/** The logs of a pod or of all pods of a workload, continued after restarts. */
+/** Shows the logs of a pod, or of all pods of a workload, and follows them across restarts. */
 export function Logs({ kind, object }: { kind: Kind; object: AnyObject }) {
   const { namespace, name } = object.metadata;
   const isPod = kind.resource === 'pods';
@@ -149,7 +149,7 @@ function followLog(namespace: string, source: string, onLine: (text: string) => 
     const take = (line: string) => {
       const space = line.indexOf(' ');
       const time = line.slice(0, space);
-      // `sinceTime` only has whole seconds, so some lines arrive twice.
+      // Skip duplicate lines, which arrive because `sinceTime` only has a precision of one second.
       if (time <= resumeAfter) return;
       lastTime = time;
       onLine(line.slice(space + 1));
@@ -172,7 +172,7 @@ function followLog(namespace: string, source: string, onLine: (text: string) => 
   }
 }
 
-/** The colour is derived from the pod's name, so it is stable. */
+/** Derives a hue from the pod's name, so that its colour is stable. */
 function hueOf(source: string): number {
   let hash = 0;
   for (const character of source) hash = (hash * 31 + character.charCodeAt(0)) % 360;

@@ -21,7 +21,7 @@ import {
 import { ObjectPage } from './object-page.tsx';
 import { TextFilter } from './text-filter.tsx';
 
-/** All kinds that the server knows, shown as the server's own tables. */
+/** Lists all kinds that the API server serves, and shows their objects in the server-side Table format. */
 export function ObjectsPage() {
   const { parts, query } = useStore(route);
   const list = useStore(kinds);

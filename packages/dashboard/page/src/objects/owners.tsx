@@ -27,7 +27,7 @@ const CHILDREN: Readonly<Record<string, readonly string[]>> = {
   services: ['endpointslices'],
 };
 
-/** The owners of an object on the left and the objects that it created on the right, as a row of columns. */
+/** Shows a row of columns, with the object's owners on the left and its dependents on the right. */
 export function Owners({ kind, object }: { kind: Kind; object: KubeObject }) {
   const list = useStore(kinds);
   const at = useStore(moment);
@@ -86,7 +86,7 @@ function PlaceLink({ place: { kind, label, object }, isHere }: { place: Place; i
   );
 }
 
-/** The most distant owner comes first. */
+/** Returns the object's chain of owners, starting with the top-level owner. */
 async function ownersOf(object: KubeObject, list: readonly Kind[]): Promise<Place[][]> {
   const columns: Place[][] = [];
   let current = object;

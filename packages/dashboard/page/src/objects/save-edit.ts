@@ -17,16 +17,22 @@ export interface Clash {
 }
 
 const YAML = 'application/yaml';
-/** An object that controllers write often may need several attempts: after each conflict the text has to be merged again. */
+/**
+ * The maximum number of save attempts. Saving an object that controllers update often can take several attempts, because the text has to be
+ * merged again after each conflict.
+ */
 const TRIES_MAX = 8;
 
-/** The object as YAML without `managedFields`, which are long and not meant for editing. */
+/** Fetches the object as YAML, without `managedFields`, which are long and not meant for editing. */
 export async function readText(path: string): Promise<string> {
   const yaml = await askText(`/k8s${path}`, { accept: YAML });
   return yaml.replace(/^ {2}managedFields:\n(?: {2}- .*\n| {4,}.*\n)*/m, '');
 }
 
-/** Writes the text, merged with what controllers and others have written since it was read. Undefined on success. */
+/**
+ * Saves the edited text, merged with any changes that others have made since it was read. Returns undefined on success, or the conflicting
+ * fields if the merge fails.
+ */
 export async function saveEdit({ path, base, text, isTrial }: ObjectEdit): Promise<Clash | undefined> {
   const query = `fieldValidation=Strict${isTrial ? '&dryRun=All' : ''}`;
   let merged = text;

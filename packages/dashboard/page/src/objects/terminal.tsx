@@ -60,7 +60,7 @@ export function Terminal({ pod }: { pod: AnyObject }) {
   );
 }
 
-/** A shell can only be opened in a running container. */
+/** Returns a message that explains why a shell cannot be opened, or undefined if the container is running. */
 function whyToWait({ status }: AnyObject, container: string): string | undefined {
   const states = (status?.containerStatuses ?? []) as readonly ContainerStatus[];
   const state = states.find(({ name }) => name === container)?.state;
@@ -81,7 +81,7 @@ export interface OpenTerminal {
   readonly close: () => void;
 }
 
-/** The terminal's code is loaded when the first terminal is opened. */
+/** Opens a terminal in `box`. The xterm.js library is loaded on first use. */
 export async function openTerminal(
   box: HTMLElement,
   path: string,
@@ -119,7 +119,10 @@ export async function openTerminal(
   };
 }
 
-/** The terminal library adds styles of its own. The UI's content security policy only allows them with its nonce. */
+/**
+ * Runs `act` and adds the CSP nonce to any style elements that it creates. xterm.js injects styles, which the UI's content security policy
+ * only allows with the nonce.
+ */
 function withStyleNonce(act: () => void): void {
   const nonce = document.querySelector<HTMLMetaElement>('meta[name=style-nonce]')?.content ?? '';
   const create = document.createElement.bind(document);

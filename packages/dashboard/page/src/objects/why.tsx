@@ -12,7 +12,7 @@ import { ApiError, kube, mergePatch } from '../api/http.ts';
 import { source } from '../api/source.ts';
 import type { AnyObject } from './kinds.ts';
 
-/** The scheduler's table for a pod: for each node, the filter that rejected it or the scores that it got. */
+/** Renders the scheduler's placement table for a pod: each node's scores, or the filter that rejected the node. */
 export function Why({ pod }: { pod: AnyObject }) {
   const { namespace = '', name } = pod.metadata;
   const nodeName = typeof pod.spec?.nodeName === 'string' ? pod.spec.nodeName : '';

@@ -18,7 +18,7 @@ interface Props {
   readonly onSaved: () => void;
 }
 
-/** The object's YAML, with the server's validation errors at the fields that they concern. */
+/** An editor for the object's YAML. It shows the server's validation errors next to the invalid fields. */
 export function YamlEditor({ path, object, onSaved }: Props) {
   const [text, setText] = useState<string | undefined>();
   const [isChanged, setChanged] = useState(false);
@@ -31,7 +31,7 @@ export function YamlEditor({ path, object, onSaved }: Props) {
   const { resourceVersion } = object.metadata;
   const retries = useRetry(!isChanged && problems.length > 0);
 
-  // A live update must not replace text that is being edited.
+  // Skip live updates while there are unsaved edits, so that the edits are not overwritten.
   useEffect(() => {
     if (isChanged) return undefined;
     let isStale = false;
@@ -186,7 +186,7 @@ function ClashNotice({ clash, onSettle }: ClashProps) {
   );
 }
 
-/** One problem for each cause in the server's error, with its line number. The YAML parser is loaded on demand. */
+/** Converts each cause in the server's error to a Problem with a line number. The YAML parser is loaded on demand. */
 async function problemsOf(error: unknown, text: string): Promise<Problem[]> {
   const status = error instanceof ApiError ? error.status : undefined;
   const causes = status?.details?.causes ?? [];

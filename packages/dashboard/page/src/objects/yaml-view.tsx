@@ -1,7 +1,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import type { AnyObject } from './kinds.ts';
 
-/** The read-only YAML of an object from the past or from a recording. */
+/** Renders a past or recorded object as read-only YAML. */
 export function YamlView({ object }: { object: AnyObject }) {
   const [text, setText] = useState('');
   const [hasManagers, setManagers] = useState(false);

@@ -9,7 +9,7 @@ const root = document.getElementById('page') ?? document.body;
 fileSource(document.getElementById('recording')?.textContent ?? '').then(
   (source) => {
     readFrom(source);
-    // For the browser's console and for scripts: `await kube('/api/v1/pods')`.
+    // Expose `kube` to the browser console and to scripts, for example `await kube('/api/v1/pods')`.
     Object.assign(globalThis, { kube });
     render(<App />, root);
   },

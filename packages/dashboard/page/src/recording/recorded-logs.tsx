@@ -8,7 +8,7 @@ import { link, route } from '../shell/route.ts';
 
 const LINES_AT_ONCE = 2000;
 
-/** All logs in a recording: those of components and those of containers, including deleted pods. */
+/** Renders a recording's component logs and container logs, including the logs of deleted pods. */
 export function RecordedLogs({ replay: { recording } }: { replay: Replay }) {
   const wanted = useStore(route).query.get('of');
   const log = recording.logs.find(({ name }) => name === wanted) ?? recording.logs[0];

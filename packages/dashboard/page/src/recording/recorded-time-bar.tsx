@@ -10,7 +10,7 @@ import { faultText } from './about.tsx';
 
 const TICK_MS = 100;
 
-/** The time bar of a recording. It spans the whole run, plays it, and steps from write to write. */
+/** Renders a recording's timeline, with controls to play the whole run or to step from write to write. */
 export function RecordedTimeBar({ replay }: { replay: Replay }) {
   const at = useStore(moment);
   const [isPlaying, setPlaying] = useState(false);

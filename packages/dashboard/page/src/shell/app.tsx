@@ -118,7 +118,7 @@ function ServerNotice() {
   );
 }
 
-/** Shows whose permissions the UI uses. */
+/** Renders a menu that shows the current user and allows switching users. */
 function Identity({ session, onSession }: { session: Session; onSession: (next: Session) => void }) {
   const change = async (token: string) => {
     onSession(await askJson<Session>('/session', { method: 'POST', body: { token } }));
@@ -141,7 +141,7 @@ function Identity({ session, onSession }: { session: Session; onSession: (next: 
   );
 }
 
-/** Shown instead of the UI while it cannot be used. */
+/** Renders a full-page error if the browser has no access key or the lab is not responding. */
 function Gate({ problem }: { problem: ApiError }) {
   const needsKey = problem.code === 401;
   return (

@@ -15,7 +15,7 @@ interface Props {
   readonly className?: string;
 }
 
-/** A button that opens a list of actions. Arrow keys move, Escape closes. */
+/** A button that opens a menu of actions. The arrow keys navigate the menu, and Escape closes it. */
 export function Menu({ label, children, items, className = 'button is-quiet' }: Props) {
   const [isOpen, setOpen] = useState(false);
   const box = useRef<HTMLDivElement>(null);

@@ -1,10 +1,10 @@
 import { attempt } from '@kubelab/component-base/errors';
 
-/** `auto` follows the system. */
+/** `auto` follows the operating system's color scheme. */
 type Theme = 'auto' | 'light' | 'dark';
 const KEY = 'kubelab-theme';
 
-/** A page that was opened from a file or in a sandbox may have no storage. */
+/** Accessing localStorage may throw if the page was opened from a file or in a sandbox. */
 const storage = attempt(() => localStorage);
 const stored = storage?.getItem(KEY);
 
@@ -18,7 +18,7 @@ function apply(): void {
 }
 apply();
 
-/** Switches between light and dark, and back to `auto` if that has the same result. */
+/** Toggles between light and dark. If the new theme matches the system's color scheme, switches to `auto` instead. */
 export function toggleTheme(): void {
   const systemIsDark = matchMedia('(prefers-color-scheme: dark)').matches;
   const isDark = theme === 'dark' || (theme === 'auto' && systemIsDark);

@@ -24,7 +24,7 @@ interface RaftView {
 }
 
 const POLL_MS = 700;
-/** A member that is fewer entries behind than this is not shown as lagging, because messages always take some time. */
+/** A member is shown as lagging once it is this many entries behind. A smaller lag is normal, because replication takes time. */
 const LAGS_FROM = 5;
 
 /** The etcd view: the leader, the log position of each member, and a summary of the latest entries. */

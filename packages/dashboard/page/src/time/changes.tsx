@@ -6,7 +6,7 @@ import { listAt, type Moment } from '../api/moment.ts';
 import { collectionPath, type Kind, kinds, readKinds } from '../objects/kinds.ts';
 import { CardHead } from '../shell/card-head.tsx';
 
-/** Resources that change all the time and say nothing about what a user did. */
+/** Resources that change constantly and do not reflect user actions. */
 const NOISY_RESOURCES = new Set(['events', 'leases', 'endpoints', 'componentstatuses']);
 const SHOWN_MAX = 200;
 

@@ -13,7 +13,7 @@ const LEASES = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases';
 
 /** Known pairs of time and revision. They never change, so they are cached until the page is reloaded. */
 let marks: readonly Known[] = [];
-/** The oldest revision that etcd still has, as far as this page has found out. */
+/** The oldest uncompacted etcd revision, as far as this page knows. */
 let floor = 1;
 
 interface Leases {
@@ -21,7 +21,7 @@ interface Leases {
   readonly items: readonly LeaseObject[] | null;
 }
 
-/** Finds the revision that etcd had at a time, or the oldest revision that it still has. */
+/** Returns etcd's revision at `timeMs`, or the oldest available revision if that one has been compacted. */
 export async function findMoment(timeMs: number): Promise<Moment & { readonly isOldest: boolean }> {
   const now = await kube<Leases>(LEASES);
   // Use the times in the Leases, because the browser's clock may differ from the cluster's.

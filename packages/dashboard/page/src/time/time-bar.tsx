@@ -16,7 +16,7 @@ const SETTLE_MS = 180;
 const MARKED =
   /^(NodeNotReady|NodeReady|Killing|Scheduled|FailedScheduling|BackOff|TaintManagerEviction|ScalingReplicaSet|Starting)$/;
 
-/** A timeline of the last minutes. Dragging its handle back shows the cluster as it was then, read from etcd's past revisions. */
+/** A timeline of the last few minutes. Dragging its handle back shows the cluster's earlier state, read from past etcd revisions. */
 export function TimeBar() {
   const at = useStore(moment);
   const [minutes, setMinutes] = useState(() => Number(localStorage.getItem(KEY)) || 30);
@@ -140,7 +140,7 @@ export function clock(timeMs: number): string {
 
 const MARKS_MAX = 300;
 
-/** A mark for each of the cluster's important events. */
+/** Renders a mark on the time bar for each important cluster event. */
 export function Marks({
   startMs,
   spanMs,

@@ -23,7 +23,7 @@ const POLL_MS = 2000;
 const ROWS_MAX = 1500;
 const TICKS = [0, 0.25, 0.5, 0.75];
 
-/** A waterfall of the effects of an object's last change. */
+/** Renders a waterfall chart of the effects of an object's last change. */
 export function TraceTab({ subject }: { readonly subject: TraceSubject }) {
   const { query } = useStore(route);
   const untilRevision = useStore(moment)?.revision;

@@ -33,7 +33,10 @@ export function applyAuthChange(auth: AuthStore, change: AuthChange, index: numb
   return {};
 }
 
-/** The password was checked before this entry was proposed; the user may have been deleted since. */
+/**
+ * Returns a token for the user. The password was checked before this entry was proposed, but the user may have been deleted since, so it is
+ * looked up again.
+ */
 function authenticate(
   auth: AuthStore,
   { name, tokenPrefix }: NonNullable<AuthChange['authenticate']>,

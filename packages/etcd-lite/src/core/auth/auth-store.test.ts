@@ -11,7 +11,7 @@ function permission(key: string, rangeEnd = '', permType: number = PermissionTyp
   return { permType, key: bytesOf(key), rangeEnd: bytesOf(rangeEnd) };
 }
 
-/** A store with the users root and u and the role r, and with auth off. */
+/** Creates a store with the users root and u, the role r, and auth disabled. */
 function storeWithUsers(): AuthStore {
   const store = new AuthStore();
   store.addUser('root', HASH, false);
@@ -53,7 +53,7 @@ describe('the auth store', () => {
     }
   });
 
-  test('AUTH-1 a no-op keeps the revision, and disabling auth increments it, as in etcd', () => {
+  test('AUTH-1 a no-op does not change the auth revision, but disabling auth increments it, as in etcd', () => {
     const store = storeWithUsers();
     const { revision } = store;
     store.grantRole('u', 'r');
@@ -98,7 +98,7 @@ describe('the auth store', () => {
     ],
   ];
   for (const [name, change, reason] of refusals)
-    test(`AUTH-1 rejects ${name} with ${reason}, and keeps its revision`, () => {
+    test(`AUTH-1 rejects ${name} with ${reason}, and does not change the auth revision`, () => {
       const store = storeWithUsers();
       const before = JSON.stringify(store.stored());
       assert.throws(

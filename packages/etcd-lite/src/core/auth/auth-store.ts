@@ -11,7 +11,7 @@ export interface User {
   readonly passwordHash: Uint8Array;
   /** Sorted. */
   readonly roles: readonly string[];
-  /** The user can only log in by a certificate. */
+  /** If true, the user can only authenticate with a client certificate. */
   readonly noPassword: boolean;
 }
 
@@ -71,7 +71,7 @@ export class AuthStore {
   get enabled(): boolean {
     return this.#enabled;
   }
-  /** A new store has revision 1. */
+  /** The auth revision, which starts at 1. */
   get revision(): number {
     return this.#revision;
   }
@@ -91,7 +91,7 @@ export class AuthStore {
     return this.#users.get(userName)?.roles.includes(role) === true;
   }
 
-  /** Cached until the next revision. */
+  /** Returns the user's merged permissions, which are cached until the auth revision changes. */
   permissionsOf(user: User): MergedPermissions {
     const known = this.#merged.get(user.name);
     if (known !== undefined) return known;
@@ -229,7 +229,7 @@ function byKey(a: Permission, b: Permission): number {
   return Buffer.compare(a.key, b.key) || Buffer.compare(a.rangeEnd, b.rangeEnd);
 }
 
-/** The order of names in etcd's buckets. */
+/** Compares names bytewise, which is their order in etcd's buckets. */
 function byBytes(a: string, b: string): number {
   return Buffer.compare(Buffer.from(a), Buffer.from(b));
 }

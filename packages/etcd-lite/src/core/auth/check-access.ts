@@ -19,8 +19,8 @@ export interface Guarded {
 // (server/etcdserver/apply/auth.go).
 
 /**
- * Checks whether the request in a log entry may be applied. This happens here and not when it is proposed, because only the log determines
- * whether the request comes before or after a change that forbids it (AUTH-3).
+ * Checks that the user may perform the request in a log entry. The check runs at apply time instead of at proposal time, because only the
+ * log orders the request relative to a change that forbids it (AUTH-3).
  */
 export function checkRequest(guarded: Guarded, request: InternalRequest): void {
   if (!guarded.auth.enabled) return;
@@ -61,7 +61,7 @@ export function checkTxn(guarded: Guarded, who: AuthInfo, request: TxnRequest): 
   for (const op of request.failure) checkOp(guarded, who, op);
 }
 
-/** Revoking a lease, or showing its keys, requires permission for all keys that are attached to it. */
+/** Checks that the user may access all keys attached to a lease, which is required to revoke the lease or list its keys. */
 export function checkLeaseKeys(
   { auth, lessor }: Guarded,
   who: AuthInfo,

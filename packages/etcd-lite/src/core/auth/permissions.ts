@@ -49,7 +49,7 @@ export function mergeRanges(ranges: readonly KeyRange[]): MergedRanges {
   return merged;
 }
 
-/** Whether the intervals cover every key of the range. */
+/** Reports whether the intervals cover every key in the range. */
 export function covers(merged: MergedRanges, range: KeyRange): boolean {
   const { start, end } = intervalOf(range);
   // Finds the last interval that starts at or before the range. As intervals are never adjacent, no other one can cover it.

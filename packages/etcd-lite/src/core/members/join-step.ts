@@ -6,7 +6,7 @@ export type JoinStep =
   | { readonly kind: 'wait' }
   /** No member has data: bootstrap the cluster, and do not vote in any term up to `term`. */
   | { readonly kind: 'found'; readonly term: number }
-  /** The cluster exists: ask its leader to join. */
+  /** The cluster already exists: send a join request to its leader. */
   | { readonly kind: 'join'; readonly leader: string; readonly urls: readonly string[] }
   | { readonly kind: 'foreign'; readonly clusterId: number };
 
@@ -41,7 +41,7 @@ export function nextJoinStep(
   return { kind: 'found', term: Math.max(1, ...answers.map(({ term }) => term)) };
 }
 
-/** Follows the response with the highest term, because it names the newest leader. */
+/** Chooses the next step from the response with the highest term, because that response identifies the most recent leader. */
 export function stepByLeader(answers: readonly ClusterDescription[]): JoinStep {
   const [newest] = answers.filter(({ leader }) => leader !== '').sort((a, b) => b.term - a.term);
   if (newest === undefined) return { kind: 'wait' };

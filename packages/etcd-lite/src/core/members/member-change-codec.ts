@@ -19,7 +19,7 @@ export function changeEntry(
   return { ...at, type: 'conf-change', data: encodeConfChange(confChangeOf(proposed)) };
 }
 
-/** Returns undefined for an entry that leaves a joint configuration. */
+/** Decodes the membership change in a `conf-change` entry. Returns undefined for an entry that exits a joint configuration. */
 export function proposedChange(entry: Entry): ProposedChange | undefined {
   const { context } = decodeConfChange(entry.data);
   return context === '' ? undefined : (JSON.parse(context) as ProposedChange);

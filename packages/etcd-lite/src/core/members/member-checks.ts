@@ -14,7 +14,7 @@ const HEALTH_INTERVAL_MS = 5000;
 /** etcd's `readyPercentThreshold`. */
 const READY_SHARE = 0.9;
 
-/** etcd's `mayAddMember`: there must be a quorum before the new member has started. */
+/** Throws unless a quorum would still exist before the new member starts, like etcd's `mayAddMember`. */
 export function checkAdd(members: ReplicatedMembers, isLearner: boolean, connections: Connections): void {
   const voters = members.voters();
   const startedCount = voters.filter(isStarted).length;
@@ -28,7 +28,7 @@ export function checkAdd(members: ReplicatedMembers, isLearner: boolean, connect
   }
 }
 
-/** etcd's `mayRemoveMember`: enough of the remaining members must have started to form a quorum. */
+/** Throws unless enough of the remaining members have started to form a quorum, like etcd's `mayRemoveMember`. */
 export function checkRemove(members: ReplicatedMembers, raftId: string, connections: Connections): void {
   if (members.get(raftId)?.isLearner === true) return;
   const voters = members.voters();
@@ -40,14 +40,17 @@ export function checkRemove(members: ReplicatedMembers, raftId: string, connecti
   if (activeCount - 1 < 1 + Math.floor((voters.length - 1) / 2)) throw new EtcdError('unhealthy');
 }
 
-/** etcd's `mayPromoteMember`: the learner counts as started. */
+/** Throws unless the started members, including the promoted learner, form a quorum, like etcd's `mayPromoteMember`. */
 export function checkPromote(members: ReplicatedMembers): void {
   const voters = members.voters();
   if (1 + voters.filter(isStarted).length < quorum(1 + voters.length))
     throw new EtcdError('notEnoughStarted');
 }
 
-/** etcd's `isLearnerReady`, decided by the leader. `match` is the last index up to which a member's log is known to match the leader's. */
+/**
+ * Throws unless the learner has caught up with the leader, like etcd's `isLearnerReady`. Runs on the leader. Both arguments are Raft match
+ * indexes: the last index known to match the leader's log.
+ */
 export function checkInSync(learnerMatch: number | undefined, leaderMatch: number): void {
   if (learnerMatch === undefined) throw new EtcdError('memberNotFound');
   if (learnerMatch < leaderMatch * READY_SHARE) throw new EtcdError('learnerNotReady');

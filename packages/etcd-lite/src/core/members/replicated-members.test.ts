@@ -66,7 +66,7 @@ describe('invalid membership changes', () => {
     some().check({ kind: 'replace', raftId: '3', member: unstarted('4', learner), learnersMax: 1 });
   });
 
-  test("CONF-2 an update may keep the member's own URL, but not take another member's", () => {
+  test("CONF-2 a member update may reuse the member's peer URL, but not another member's", () => {
     const members = some();
     members.update('1', ['http://1:2380', 'http://new']);
     assert.deepEqual(members.get('1')?.peerUrls, ['http://1:2380', 'http://new']);
@@ -86,7 +86,7 @@ describe('applying membership changes', () => {
     assert.throws(() => members.apply(add(unstarted('2'))), /CONF-1/);
   });
 
-  test('CONF-8 attributes published by another incarnation of the same id are ignored', () => {
+  test('CONF-8 published attributes are ignored if they come from another incarnation of the member ID', () => {
     const members = new ReplicatedMembers([record('1')]);
     members.publish('1', 'one', ['http://a'], 'first');
     members.publish('1', 'two', ['http://b'], 'second');
@@ -100,7 +100,7 @@ describe('applying membership changes', () => {
     assert.throws(() => some().apply(add(unstarted('5', { peerUrls: ['http://1:2380'] }))), /CONF-2/);
   });
 
-  test("a replacement takes over the old member's URL, and has no name until it starts", () => {
+  test("a replacement member takes over the old member's URL, and has no name until it starts", () => {
     const members = some();
     const member = unstarted('5', { peerUrls: ['http://2:2380'], isLearner: true, autoPromote: true });
     members.apply({ kind: 'replace', raftId: '2', member, learnersMax: 2 });

@@ -4,7 +4,7 @@ import { EtcdError } from '../errors.ts';
 
 /** The record of a member, the same on all members. */
 export interface MemberRecord {
-  /** Its id in hexadecimal, as etcdctl prints it. */
+  /** The member ID in hexadecimal, as etcdctl prints it. */
   readonly raftId: string;
   /** Empty until the member has started. */
   readonly name: string;
@@ -14,8 +14,8 @@ export interface MemberRecord {
   /** A learner that the leader promotes automatically as soon as it is in sync. */
   readonly autoPromote: boolean;
   /**
-   * A random id that the member chose when it started without data. Another incarnation with the same `raftId` has lost this one's data,
-   * including its votes and acknowledged entries. Empty if unknown.
+   * A random ID that the member chose when it started without data. If the same `raftId` appears with a different incarnation, the member
+   * has lost its data, including its votes and acknowledged entries. Empty if unknown.
    */
   readonly incarnation: string;
 }
@@ -23,7 +23,7 @@ export interface MemberRecord {
 /** A member that has not started yet. */
 export type NewMember = Pick<MemberRecord, 'raftId' | 'peerUrls' | 'isLearner' | 'autoPromote'>;
 
-/** Changes of Raft's configuration. `replace`: a member that lost its data gets a new id and starts as a learner. */
+/** A change to the Raft configuration. `replace` gives a member that lost its data a new ID and restarts it as a learner. */
 export type MemberChange =
   | { readonly kind: 'add'; readonly member: NewMember; readonly learnersMax: number }
   | { readonly kind: 'promote'; readonly raftId: string }
@@ -55,7 +55,7 @@ export class ReplicatedMembers {
     return this.#members.get(raftId);
   }
 
-  /** Sorted by id, as in etcd's list. */
+  /** Returns all members sorted by ID, as in etcd's member list. */
   all(): MemberRecord[] {
     return [...this.#members.values()].sort((a, b) => memberIdOf(a.raftId) - memberIdOf(b.raftId));
   }
@@ -72,7 +72,7 @@ export class ReplicatedMembers {
     return [...this.#removed];
   }
 
-  /** The member that is reached at one of these URLs. */
+  /** Returns the member that has any of these peer URLs. */
   at(peerUrls: readonly string[]): MemberRecord | undefined {
     return this.all().find((member) => member.peerUrls.some((url) => peerUrls.includes(url)));
   }
@@ -89,7 +89,7 @@ export class ReplicatedMembers {
     });
   }
 
-  /** Throws etcd's error if the change is not allowed. */
+  /** Updates a member's peer URLs. Throws etcd's error if the change is not allowed. */
   update(raftId: string, peerUrls: readonly string[]): void {
     const member = this.#existing(raftId);
     this.#requireFree(peerUrls, raftId);
@@ -97,8 +97,8 @@ export class ReplicatedMembers {
   }
 
   /**
-   * Throws etcd's error if the change is not allowed, with the checks in etcd's order (`RaftCluster.ValidateConfigurationChange`). All
-   * members decide on the same state, and so come to the same result.
+   * Throws etcd's error if the change is not allowed. The checks run in the same order as in etcd's
+   * `RaftCluster.ValidateConfigurationChange`. All members check against the same state, so they reach the same result.
    */
   check(change: MemberChange): void {
     switch (change.kind) {
@@ -118,7 +118,7 @@ export class ReplicatedMembers {
     }
   }
 
-  /** Must only be called after `check`. */
+  /** Applies a membership change. The caller must call `check` first. */
   apply(change: MemberChange): void {
     if (change.kind === 'remove' || change.kind === 'replace') {
       this.#members.delete(change.raftId);
@@ -159,7 +159,7 @@ export class ReplicatedMembers {
   }
 }
 
-/** CONF-8: whether the two incarnations are known to differ, which means that the member has lost its data. */
+/** CONF-8: reports whether the two incarnations are known to differ, which means that the member has lost its data. */
 export function isAnotherIncarnation(known: string, claimed: string): boolean {
   return known !== '' && claimed !== '' && known !== claimed;
 }
@@ -170,7 +170,7 @@ export function plainRecord(member: MemberRecord): MemberRecord {
   return { raftId, name, peerUrls, clientUrls, isLearner, autoPromote, incarnation };
 }
 
-/** The id as it appears in etcd's API. */
+/** Converts a hexadecimal Raft ID to the numeric member ID used in etcd's API. */
 export function memberIdOf(raftId: string): number {
   return Number.parseInt(raftId, 16);
 }

@@ -24,7 +24,7 @@ export function revisionBytes({ main, sub, isTombstone: isDeleted }: Revision): 
   return bytes;
 }
 
-/** Returns undefined for an invalid key. */
+/** Parses the revision from a database key. Returns undefined if the key is invalid. */
 export function parseRevision(bytes: Buffer): Revision | undefined {
   const isDeleted = bytes.length === REVISION_BYTES + 1 && bytes[REVISION_BYTES] === TOMBSTONE;
   if ((bytes.length !== REVISION_BYTES && !isDeleted) || bytes[8] !== SEPARATOR) return undefined;
@@ -43,7 +43,10 @@ export function entryKey(version: KeyVersion): Buffer {
   return revisionBytes({ main: modRevision, sub, isTombstone: isTombstone(version) });
 }
 
-/** A deletion's value contains only the deleted key, because the revision is in the entry's key. */
+/**
+ * Returns the encoded size of the entry's value. A tombstone's value contains only the deleted key, because the revision is in the entry's
+ * key.
+ */
 export function entryValueSize(version: KeyVersion): number {
   return isTombstone(version) ? bytesFieldSize(version.history.text.length) : version.wireLength;
 }

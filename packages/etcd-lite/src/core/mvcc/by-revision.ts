@@ -1,7 +1,7 @@
 import type { KeyHistory, KeyVersion } from './key-version.ts';
 import type { MvccStore } from './mvcc-store.ts';
 
-/** The work between two yields: histories visited, or versions sorted or merged. It is small enough not to delay other requests. */
+/** The number of histories to visit, or versions to sort or merge, between yields. It is small enough not to delay other requests. */
 const SLICE_KEYS = 128;
 const RUN_VERSIONS = 1024;
 const SLICE_VERSIONS = 4096;

@@ -10,7 +10,7 @@ interface Entry {
   isCounted: boolean;
 }
 
-/** The simplest possible implementation to compare with. */
+/** A trivial reference implementation to compare the tree with. */
 class Model {
   readonly entries = new Map<string, Entry>();
 
@@ -21,7 +21,7 @@ class Model {
   }
 }
 
-/** Few enough different keys that some occur repeatedly, but enough for three levels. */
+/** The key space is small enough to produce duplicates, but large enough for a three-level tree. */
 const keys = fc.integer({ min: 0, max: 9999 }).map((n) => String(n).padStart(4, '0'));
 const action = fc.oneof(
   {

@@ -58,11 +58,11 @@ export class CountedTree<V> {
     return node.keys[at] === key ? node.values[at] : undefined;
   }
 
-  /** `key` must not exist yet. */
+  /** Inserts an entry. `key` must not already exist. */
   insert(key: KeyText, value: V): void {
     const path: Branch<V>[] = [];
     let node = this.#root;
-    // A restart inserts keys in ascending order, which needs no search.
+    // Fast path: after a restart, keys are inserted in ascending order, so no search is needed.
     const isLast = this.#last === undefined || key > this.#last;
     if (isLast) this.#last = key;
     while (!node.isLeaf) {
@@ -112,7 +112,7 @@ export class CountedTree<V> {
     this.#removeWhereEmpty(node, path);
   }
 
-  /** Number of counted entries with `start <= key < end`. */
+  /** Returns the number of counted entries with `start <= key < end`. */
   count(start: KeyText, end: KeyText): number {
     return start < end ? this.#countBelow(end) - this.#countBelow(start) : 0;
   }
@@ -127,7 +127,7 @@ export class CountedTree<V> {
     else for (const child of node.children) yield* this.values(child);
   }
 
-  /** Number of counted entries with keys less than `key`. */
+  /** Returns the number of counted entries whose keys are less than `key`. */
   #countBelow(key: KeyText): number {
     let node = this.#root;
     let count = 0;
@@ -214,7 +214,7 @@ function visitRange<V>(
   return true;
 }
 
-/** The first index whose key is not less than `key`. */
+/** Returns the first index whose key is not less than `key`. */
 function lowerBound(keys: readonly KeyText[], key: KeyText): number {
   let low = 0;
   let high = keys.length;
@@ -226,7 +226,7 @@ function lowerBound(keys: readonly KeyText[], key: KeyText): number {
   return low;
 }
 
-/** The child that contains `key` or would contain it. Keys less than all others belong to the first child. */
+/** Returns the index of the child that contains, or would contain, `key`. A key that is less than all others belongs to the first child. */
 function childIndex<V>({ keys }: Branch<V>, key: KeyText): number {
   const at = lowerBound(keys, key);
   return keys[at] === key ? at : Math.max(0, at - 1);

@@ -116,7 +116,7 @@ export class KeyVersion extends WireForm implements VersionRecord, Tenant {
     return this.#slab.bytes.subarray(this.#at, this.#at + this.#length);
   }
 
-  /** A slice of the slab. Read or copy it immediately; the slab may be reused later. */
+  /** The value, as a view into the slab. Read or copy it immediately, because the slab may be reused. */
   get value(): Uint8Array {
     const end = this.#at + this.#length - numberFieldSize(this.lease);
     return this.#slab.bytes.subarray(end - this.#valueLength, end);
@@ -174,19 +174,19 @@ export class KeyHistory {
     this.text = text;
   }
 
-  /** The key exists now. */
+  /** Reports whether the key currently exists. */
   get isLive(): boolean {
     return this.latest !== undefined && !isTombstone(this.latest);
   }
 
-  /** In ascending order of revisions. */
+  /** Returns all versions in ascending revision order. */
   get versions(): KeyVersion[] {
     const versions: KeyVersion[] = [];
     for (let each = this.latest; each !== undefined; each = each.previous) versions.push(each);
     return versions.reverse();
   }
 
-  /** The key as it was at `revision`; undefined if it did not exist then. */
+  /** Returns the key's version as of `revision`, or undefined if the key did not exist then. */
   at(revision: number): KeyVersion | undefined {
     // Nearly all reads want the newest version, so the search starts there.
     let version = this.latest;
@@ -201,7 +201,7 @@ export class KeyHistory {
     this.latest = version;
   }
 
-  /** The versions that a read or a watch at `revision` or later may need, by ascending revision. */
+  /** Returns the versions that a read or watch at `revision` or later may need, in ascending revision order. */
   keptAt(revision: number): KeyVersion[] {
     const kept: KeyVersion[] = [];
     for (let each = this.latest; each !== undefined; each = each.previous) {
@@ -215,7 +215,7 @@ export class KeyHistory {
     return kept.reverse();
   }
 
-  /** Drops the versions that `keptAt` would leave out, and returns them, the newest first. */
+  /** Drops the versions that `keptAt` would omit, and returns them, newest first. */
   compact(revision: number): KeyVersion[] {
     let later: KeyVersion | undefined;
     let first = this.latest;

@@ -16,7 +16,7 @@ export function keyBytes(text: KeyText): Uint8Array {
   return Buffer.from(text, KEY_ENCODING);
 }
 
-/** The keys `start <= key < end`, or the one key `start`. */
+/** The keys with `start <= key < end`, or the single key `start` if `end` is undefined. */
 export interface KeyRange {
   readonly start: KeyText;
   readonly end: KeyText | undefined;

@@ -29,7 +29,7 @@ function contents(store: MvccStore, revision = 0): Record<string, string> {
   );
 }
 
-/** The simplest possible store to compare with: a complete copy for each revision. */
+/** A trivial reference store to compare with. It stores a full copy of the data for each revision. */
 class Model {
   readonly states: Record<string, string>[] = [{}, {}];
   readonly changes: { revision: number; key: string }[] = [];
@@ -125,7 +125,7 @@ describe('the versioned store', () => {
     );
   });
 
-  test('compacting a key takes linear time in its number of versions', () => {
+  test('the time to compact a key is linear in its number of versions', () => {
     const store = new MvccStore();
     for (let i = 0; i < 60_000; i++) {
       const txn = store.begin();
@@ -139,7 +139,7 @@ describe('the versioned store', () => {
     assert.equal(store.changesSince(30_000).log.length, 30_002);
   });
 
-  test('a key may have more versions than JavaScript allows arguments in a call', () => {
+  test("a key can have more versions than JavaScript's limit on function arguments", () => {
     const store = new MvccStore();
     for (let i = 0; i < 150_000; i++) {
       const txn = store.begin();
@@ -181,7 +181,7 @@ describe('the versioned store', () => {
   });
 });
 
-test('the deprecated bury and writeRevision still delete a key', () => {
+test('a key can still be deleted through the deprecated bury() and writeRevision', () => {
   const store = new MvccStore();
   const written = put(store, 'a', '1');
   const revision = store.begin().writeRevision;

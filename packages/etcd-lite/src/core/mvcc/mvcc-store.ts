@@ -8,7 +8,7 @@ import { BEYOND_ALL_KEYS, type KeyRange, type KeyText } from './keys.ts';
 import { type Slab, Slabs } from './slabs.ts';
 import type { WireKeyValue } from './wire-key-value.ts';
 
-/** The revision of an empty store. The first write makes revision 2. */
+/** The revision of an empty store. The first write creates revision 2. */
 export const FIRST_REVISION = 1;
 
 export interface RangeResult {
@@ -41,7 +41,7 @@ export class MvccStore {
   readonly #index = new CountedTree<KeyHistory>((history) => history.isLive);
   readonly #slabs = new Slabs();
   #log: KeyVersion[] = [];
-  /** Bytes of keys and values of all versions kept. */
+  /** The total size in bytes of the keys and values of all retained versions. */
   #bytes = 0;
   /** Number of `walk()` calls in progress. Sweeping waits for them. */
   #walkers = 0;
@@ -67,8 +67,8 @@ export class MvccStore {
   }
 
   /**
-   * Throws when `revision` is compacted or in the future; 0 is the newest. `at` lets a transaction see its
-   * own writes.
+   * Reads a key range at `revision`, where 0 means the latest. Throws if the revision is compacted or in the future. `at` lets a
+   * transaction see its own writes.
    */
   range(range: KeyRange, revision: number, limit = 0, at = this.#revision): RangeResult {
     if (revision > at) throw new EtcdError('futureRevision');
@@ -89,7 +89,7 @@ export class MvccStore {
     return { kvs, count };
   }
 
-  /** The index only counts current keys, so a read at a past revision has to check each key. */
+  /** Reads a range at a past revision. Each key must be checked, because the index only counts current keys. */
   #rangeOfThePast(start: KeyText, end: KeyText, revision: number, limit: number): RangeResult {
     const kvs: KeyVersion[] = [];
     let count = 0;
@@ -105,8 +105,8 @@ export class MvccStore {
   }
 
   /**
-   * One page of a range. Visits at most `keysMax` keys and stops soon after `bytesMax` bytes. `next` is where the next page begins;
-   * undefined if this was the last one. Throws as `range` does.
+   * Reads one page of a range. Visits at most `keysMax` keys and stops soon after `bytesMax` bytes. `next` is the start of the next page,
+   * or undefined after the last page. Throws the same errors as `range`.
    */
   page(range: KeyRange, revision: number, { keysMax, bytesMax }: PageLimits): Page {
     if (revision > this.#revision) throw new EtcdError('futureRevision');
@@ -135,7 +135,7 @@ export class MvccStore {
     return new MvccTxn(this, this.#revision + 1);
   }
 
-  /** Called by `MvccTxn`. */
+  /** Appends a new version of the key. Called by `MvccTxn`. */
   put(key: KeyText, value: Uint8Array, lease: LeaseId, modRevision: number, sub: number): KeyVersion {
     const history = this.#historyOf(key);
     const previous = history.isLive ? history.latest : undefined;
@@ -145,7 +145,7 @@ export class MvccStore {
     return this.#append(made);
   }
 
-  /** Called by `MvccTxn`. */
+  /** Appends a tombstone to the key's history. Called by `MvccTxn`. */
   writeTombstone(history: KeyHistory, modRevision: number, sub: number): KeyVersion {
     const numbers = { createRevision: 0, modRevision, version: 0, lease: 0, sub };
     return this.#append(this.#write(history, numbers, EMPTY_BYTES));
@@ -177,7 +177,7 @@ export class MvccStore {
     return version;
   }
 
-  /** Called by `MvccTxn`. */
+  /** Advances the store to `revision` and adds the changes to the log. Called by `MvccTxn`. */
   finish(revision: number, changes: readonly KeyVersion[]): void {
     assert(revision === this.#revision + 1, 'MVCC-2');
     this.#revision = revision;
@@ -195,7 +195,7 @@ export class MvccStore {
     this.#sweptTo = 0;
   }
 
-  /** The changes of revisions >= `from` (not compacted), oldest first. */
+  /** Returns the change log, oldest first, and the index of the first change at or after revision `from`, which must not be compacted. */
   changesSince(from: number): { readonly log: readonly KeyVersion[]; readonly start: number } {
     assert(from >= this.#compactRevision, 'MVCC-3');
     return { log: this.#log, start: firstAtLeast(this.#log, from) };
@@ -226,7 +226,7 @@ export class MvccStore {
     return this.#index.values();
   }
 
-  /** Creates a store with this content. `versions` may have the keys in any order, but those of one key in ascending order of revisions. */
+  /** Creates a store from `versions`. Keys may be in any order, but each key's versions must be in ascending revision order. */
   static restore(
     revision: number,
     compactRevision: number,
@@ -348,7 +348,7 @@ export class MvccTxn {
   get revision(): number {
     return this.#changes.length > 0 ? this.#revision : this.#revision - 1;
   }
-  /** The revision that the transaction's writes get. */
+  /** The revision assigned to the transaction's writes. */
   get writeRevision(): number {
     return this.#revision;
   }
@@ -371,7 +371,7 @@ export class MvccTxn {
     return version;
   }
 
-  /** Returns the versions that it deleted. */
+  /** Deletes the keys in the range and returns the deleted versions. */
   deleteRange(range: KeyRange): KeyVersion[] {
     const { kvs } = this.range(range);
     for (const { history } of kvs) {
@@ -381,7 +381,7 @@ export class MvccTxn {
     return kvs;
   }
 
-  /** Makes the changes visible. The store's revision moves only if there are any. */
+  /** Makes the changes visible. The store's revision only advances if there are changes. */
   commit(): void {
     if (this.#changes.length > 0) this.#store.finish(this.#revision, this.#changes);
   }

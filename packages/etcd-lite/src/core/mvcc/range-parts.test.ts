@@ -48,7 +48,7 @@ function filled(): MvccStore {
   return store;
 }
 
-/** The result for a client that merges all parts. */
+/** Merges all parts into a single response, as a client would. */
 function merged(parts: Iterable<Init<RangeResponse>>): object {
   const kvs: object[] = [];
   let last: Init<RangeResponse> | undefined;
@@ -127,7 +127,7 @@ describe('a streamed range', () => {
     assert.throws(() => [...rangeParts(store, request({ revision: 9999 }))], /future revision/);
   });
 
-  test("rejects options that need all keys at once with etcd's Unimplemented errors", () => {
+  test("rejects custom sort orders and revision filters with etcd's Unimplemented errors", () => {
     const descending = request({ sortOrder: SortOrder.DESCEND });
     const byVersion = request({ sortOrder: SortOrder.ASCEND, sortTarget: SortTarget.VERSION });
     for (const asked of [descending, byVersion]) {

@@ -7,7 +7,7 @@ import { hasFilters, hasKeyOrder, withoutValue } from './range.ts';
 /** Limits of one part, small enough that encoding it does not delay other requests. */
 const PART = { keysMax: 1000, bytesMax: 128 * 1024 } as const;
 
-/** Rejects requests whose answer needs all keys at once, with etcd's messages. */
+/** Rejects custom sort orders and revision filters, which need all keys at once. Uses etcd's error messages. */
 export function checkRangeStream(request: RangeRequest): void {
   if (!hasKeyOrder(request))
     throw new RpcError(StatusCode.UNIMPLEMENTED, 'RangeStream does not support custom sort orders');

@@ -10,15 +10,15 @@ import type { KeyVersion } from './key-version.ts';
 import { type KeyRange, keyRange } from './keys.ts';
 import type { RangeResult } from './mvcc-store.ts';
 
-/** The source of a range: the store, or a transaction with its own writes. */
+/** What a range request reads from: the store, or a transaction, which also sees its own writes. */
 export interface RangeSource {
   readonly revision: number;
   range(range: KeyRange, revision: number, limit: number): RangeResult;
 }
 
-/** etcd's Range on any source. Throws `compacted` or `futureRevision`. */
+/** Executes etcd's Range request against `source`. Throws `compacted` or `futureRevision`. */
 export function executeRange(source: RangeSource, request: RangeRequest): Init<RangeResponse> {
-  // Fetching one key more than the limit shows whether there are more. Sorting and filters need all matches, and a count needs none.
+  // Fetch one key beyond the limit to detect whether more remain. Sorting and filters need all matches, while `countOnly` needs none.
   const isCutEarly = hasKeyOrder(request) && !hasFilters(request);
   const wanted = Number(request.limit);
   const limit = request.countOnly ? 1 : isCutEarly && wanted > 0 ? wanted + 1 : 0;

@@ -53,7 +53,7 @@ export class Slabs {
     return this.#current;
   }
 
-  /** Notes that `length` bytes of the slab are not needed any more. */
+  /** Records that `length` bytes of the slab are no longer needed. */
   release(slab: Slab, length: number): void {
     slab.liveBytes -= length;
     this.#noteIfSparse(slab);
@@ -76,7 +76,7 @@ export class Slabs {
     }
   }
 
-  /** An empty slab needs no moving: the garbage collector frees it. */
+  /** Marks a slab as sparse if less than half of its content is live. Empty slabs are left to the garbage collector. */
   #noteIfSparse(slab: Slab): void {
     if (slab === this.#current) return;
     if (slab.liveBytes === 0) this.#sparse.delete(slab);

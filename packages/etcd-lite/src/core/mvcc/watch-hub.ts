@@ -14,17 +14,17 @@ export interface Watcher {
 }
 
 export interface WatchSink {
-  /** False while the client is too slow. The watcher then falls behind until `catchUp` is called. */
+  /** Returns false while the client cannot keep up. The watcher then falls behind until `catchUp` is called. */
   isWritable(): boolean;
   /** Delivers all events of one or more complete revisions. `revision` is the store's current revision. */
   events(watcher: Watcher, events: readonly Event[], revision: number): void;
   /** Called when a revision that the watcher still needs was compacted. The watcher gets no more events. */
   compacted(watcher: Watcher, compactRevision: number): void;
-  /** The watcher has fallen behind: call `catchUp` once the client has room. */
+  /** Called when the watcher has fallen behind. The sink must call `catchUp` once the client can accept more data. */
   behind(watcher: Watcher): void;
 }
 
-/** Number of changes that one call of `catchUp` looks at. */
+/** The maximum number of changes that one `catchUp` call examines. */
 const CATCH_UP_CHANGES_MAX = 2000;
 const CATCH_UP_EVENTS_MAX = 500;
 

@@ -2,18 +2,18 @@ import { errorMessage } from '@kubelab/component-base/errors';
 import { RpcError, StatusCode } from '@kubelab/rpc';
 import { type JsonValue, readJson, ValueSplitter } from '@kubelab/rpc/json';
 
-/** The JSON values in the body of a request. Errors are thrown as statuses with the texts of grpc-gateway. */
+/** Reads JSON values from a request body. Errors are thrown as gRPC statuses with grpc-gateway's messages. */
 export class JsonBody {
   readonly #body: AsyncIterable<Uint8Array>;
   readonly #bytesMax: number;
 
-  /** `bytesMax` limits one message as JSON. */
+  /** `bytesMax` is the maximum size of one JSON-encoded message. */
   constructor(body: AsyncIterable<Uint8Array>, bytesMax: number) {
     this.#body = body;
     this.#bytesMax = bytesMax;
   }
 
-  /** The only value of a unary call; undefined for an empty body. */
+  /** Reads the whole body as a single value, for a unary call. Returns undefined if the body is empty. */
   async one(): Promise<JsonValue | undefined> {
     let text = '';
     for await (const piece of this.#pieces()) {

@@ -4,8 +4,9 @@ import type { HttpRequest } from '../message.ts';
 const METADATA = 'grpc-metadata-';
 
 /**
- * A call that was made over HTTP. The header `Grpc-Metadata-Foo` is the metadata `foo`, and `Authorization` holds the token. A client
- * certificate does not identify a user here, because in etcd the gateway calls with its own certificate.
+ * A gRPC call received through the HTTP gateway. The header `Grpc-Metadata-Foo` maps to the metadata key `foo`, and `Authorization`
+ * contains the token. Client certificates do not authenticate gateway users, because etcd's gateway calls the gRPC server with its own
+ * certificate.
  */
 export class GatewayCall implements CallInfo {
   readonly path: string;

@@ -10,7 +10,7 @@ import { gateway } from './gateway.ts';
 
 type Stream = ServerStream<{ ID: number }, object>;
 
-/** A gateway to one RPC with the given handler. */
+/** Creates a gateway that serves a single RPC with the given handler. */
 function serving(
   service: 'KV' | 'Lease' | 'Watch',
   name: string,
@@ -59,7 +59,7 @@ suite('the gateway', () => {
     assert.deepEqual(seen, ['true', 't', undefined]);
   });
 
-  test('a stream returns one line per response, and its error last', async () => {
+  test('a stream returns one line per response, with any error on the last line', async () => {
     const ask = keepAlive(async (stream) => {
       for await (const { ID } of stream) {
         if (ID === 3) throw new RpcError(StatusCode.UNAVAILABLE, 'etcdserver: no leader');
@@ -104,7 +104,7 @@ suite('the gateway', () => {
     assert.equal(isEnded, true);
   });
 
-  test('a path without a handler is unimplemented', async () => {
+  test('a path without a handler returns 501 Not Implemented', async () => {
     const ask = serving('KV', 'Range', { kind: 'unary', handler: () => ({}) });
     const response = await ask('/v3/kv/put', {});
     assert.equal(response.status, 501);

@@ -8,7 +8,7 @@ import { GatewayCall, GatewayStream } from './call.ts';
 import { GATEWAY_ROUTES, type GatewayRoute } from './routes.ts';
 
 const JSON_HEADERS = { 'content-type': 'application/json' };
-/** etcd's gateway also forwards the content type of its gRPC server's answer. */
+/** etcd's gateway also forwards the content type of the gRPC response. */
 const OK_HEADERS = { ...JSON_HEADERS, 'grpc-metadata-content-type': 'application/grpc' };
 
 /** HTTP statuses for gRPC codes, as in the grpc-gateway of etcd 3.4. */
@@ -41,11 +41,11 @@ export interface GatewayOptions {
 }
 
 /**
- * etcd's JSON gateway below `/v3/`: the same handlers as for gRPC, with messages as JSON. A stream answers one `{"result":…}` per line, and
- * one `{"error":…}` if it fails.
+ * Creates etcd's JSON gateway under `/v3/`, which calls the gRPC handlers with JSON-encoded messages. A streaming response has one
+ * `{"result":…}` per line, and ends with `{"error":…}` if the stream fails.
  */
 export function gateway(rpcs: Pick<RpcTable, 'get'>, { requestBytesMax }: GatewayOptions): HttpHandler {
-  // The protos are read at the first request, since most members never get one.
+  // The proto definitions are loaded on the first request, because most members never receive a gateway request.
   let proto: ProtoJson | undefined;
   const jsonOf = oncePer(({ service, method }: GatewayRoute) =>
     (proto ??= protoJson('etcd-services')).method(service, method),
@@ -78,7 +78,7 @@ async function streamed(
   { path, request, body }: { readonly path: string; readonly request: HttpRequest; readonly body: JsonBody },
 ): Promise<HttpResponse> {
   const values = body.all();
-  // An invalid first request gets an HTTP error, not an error within the stream.
+  // Decode the first request before starting the stream, so that an invalid request fails with an HTTP error instead of an in-stream error.
   const first = await values.next();
   const head = first.done === true ? [] : [decoded(rpc, json, first.value)];
   async function* requests(): AsyncGenerator {

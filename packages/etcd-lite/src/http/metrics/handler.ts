@@ -2,7 +2,7 @@ import type { Metric, Registry } from 'prom-client';
 import { type HttpHandler, onlyGet } from '../message.ts';
 import type { Family } from './family.ts';
 
-/** `/metrics`: Node's own metrics, and the store's under etcd's names. */
+/** Serves `/metrics`: the Node.js runtime metrics, and etcd-lite's metrics under etcd's metric names. */
 export function metricsHandler(families: () => Family[]): HttpHandler {
   let registry: Promise<Registry> | undefined;
   return onlyGet(async () => {

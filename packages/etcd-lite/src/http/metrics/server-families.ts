@@ -7,7 +7,7 @@ import type { HealthCounts } from '../health.ts';
 import type { RpcTable } from '../rpc-table.ts';
 import { counter, type Family, gauge, histogram, labelled } from './family.ts';
 
-/** `etcd_server_*`, `etcd_disk_*`, `etcd_network_*`: metrics of the member and its role in the cluster. */
+/** Returns the metrics about the member and its role in the cluster: `etcd_server_*`, `etcd_disk_*` and `etcd_network_*`. */
 export function serverFamilies(member: Member, rpcs: RpcTable, health: HealthCounts): Family[] {
   const { leadership, counts, options } = member;
   const { reads, proposals, wal, peers } = member.parts;
@@ -96,7 +96,7 @@ export function serverFamilies(member: Member, rpcs: RpcTable, health: HealthCou
   ];
 }
 
-/** `etcd_network_peer_*`: traffic to the other members. */
+/** Returns the `etcd_network_peer_*` metrics, which measure peer traffic. */
 function peerFamilies(peers: PeerTransport): Family[] {
   const traffic = () => [...(peers.traffic?.() ?? [])];
   const each = (value: 'sentBytes' | 'sendFailures') => () =>
@@ -143,7 +143,7 @@ function healthFamilies(health: HealthCounts): Family[] {
   ];
 }
 
-/** `grpc_server_*`, as in go-grpc-prometheus, and two metrics of etcd's own. */
+/** Returns go-grpc-prometheus' `grpc_server_*` metrics and the two `etcd_network_client_grpc_*` byte counters. */
 function callFamilies(rpcs: RpcTable): Family[] {
   const each = (value: 'started' | 'received' | 'sent') => () =>
     rpcs.all().map(({ labels, counts }) => ({ value: counts[value], labels }));
@@ -177,7 +177,7 @@ function callFamilies(rpcs: RpcTable): Family[] {
   ];
 }
 
-/** Go's name for a gRPC code: `InvalidArgument` for INVALID_ARGUMENT. */
+/** Returns Go's name for a gRPC code, such as `InvalidArgument` for INVALID_ARGUMENT. */
 function goName(code: number): string {
   if (code === StatusCode.OK) return 'OK';
   if (code === StatusCode.CANCELLED) return 'Canceled';

@@ -2,7 +2,7 @@ import type { Member } from '../../shell/member.ts';
 import type { RpcTable } from '../rpc-table.ts';
 import { counter, type Family, gauge, histogram } from './family.ts';
 
-/** `etcd_mvcc_*` and `etcd_debugging_*`: keys, watches, leases, users. */
+/** Returns the `etcd_mvcc_*` and `etcd_debugging_*` metrics for keys, watches, leases and users. */
 export function storeFamilies(member: Member, rpcs: RpcTable): Family[] {
   const { machine, counts, leases, watches } = member;
   const watchCalls = rpcs.counts.get('/etcdserverpb.Watch/Watch');

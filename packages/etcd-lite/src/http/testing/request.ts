@@ -9,7 +9,7 @@ export interface Asked {
   readonly isSecure?: boolean;
 }
 
-/** A request without a connection. */
+/** Creates a fake request that needs no connection. */
 export function request(url: string, asked: Asked = {}): HttpRequest {
   const { pathname, searchParams } = new URL(url, 'http://localhost');
   return {
@@ -30,7 +30,7 @@ async function* pieces(texts: readonly string[]): AsyncGenerator<Uint8Array> {
   for (const text of texts) yield Buffer.from(text);
 }
 
-/** The complete body of a response. */
+/** Reads the whole response body as a string. */
 export async function textOf({ body }: HttpResponse): Promise<string> {
   if (typeof body === 'string') return body;
   let text = '';

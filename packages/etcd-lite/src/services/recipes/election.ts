@@ -32,7 +32,7 @@ export function electionService(services: LocalServices) {
     });
     const own = responses[0]?.responseRange?.kvs[0];
     const leader = { name, key, rev: succeeded ? header.revision : (own?.createRevision ?? 0), lease };
-    // The caller is a candidate already, perhaps with another value.
+    // If the caller is already a candidate with a different value, update the value.
     if (own !== undefined && Buffer.compare(own.value, value) !== 0) await put(client, leader, value);
     try {
       await waitForOlder(client, queuePrefix(name), leader.rev);
@@ -126,7 +126,7 @@ async function put(
   return header;
 }
 
-/** Does nothing if the caller is no longer the leader. */
+/** Deletes the caller's election key, if it still has the create revision `rev`. */
 async function remove(client: LocalClient, { key, rev }: LeaderKey): Promise<ResponseHeader> {
   const { header } = await client.txn({
     compare: [createdAt(key, rev)],

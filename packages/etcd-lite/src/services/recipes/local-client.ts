@@ -35,7 +35,7 @@ export interface LocalServices {
 
 /** TTL in seconds of the lease for callers without one, as in etcd's `concurrency.NewSession`. */
 const SESSION_TTL = 60;
-/** The watches here need no progress notifications, so the interval is long. */
+/** This client's watches need no progress notifications, so the interval is long. */
 const PROGRESS_INTERVAL_MS = 600_000;
 /**
  * Number of responses that may wait for a slow reader. The watch then falls behind, and continues from the history once these have been
@@ -70,7 +70,7 @@ export class LocalClient {
     return this.#ask(etcdServices.KV['DeleteRange'], this.#services.kv.deleteRange, request);
   }
 
-  /** Returns the lease, or a new one if there is none. */
+  /** Returns `lease`, or grants a new lease if `lease` is 0. */
   async session(lease: LeaseId): Promise<LeaseId> {
     if (lease !== 0) return lease;
     const { lease: service } = this.#services;

@@ -39,7 +39,7 @@ export function lockService(services: LocalServices) {
       const { kvs, header } = await client.range({ key });
       if (kvs.length > 0) return header;
     } catch (error) {
-      // The caller has given up, so it must not get the lock later.
+      // The caller has given up, so delete its key to prevent it from acquiring the lock later.
       await client.deleteRange({ key });
       throw error;
     }

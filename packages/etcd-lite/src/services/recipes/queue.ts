@@ -32,7 +32,10 @@ export function createdAt(key: Uint8Array, createRevision: number): Init<Compare
   return { key, target: CompareTarget.CREATE, result: CompareResult.EQUAL, createRevision };
 }
 
-/** Watches only the immediately preceding key, so that a change does not wake every waiting caller. */
+/**
+ * Waits until all older keys in the queue are deleted. Watches only the immediately preceding key, so that a deletion does not wake every
+ * waiter.
+ */
 export async function waitForOlder(
   client: LocalClient,
   prefix: Uint8Array,

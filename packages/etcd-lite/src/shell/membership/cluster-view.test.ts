@@ -25,7 +25,7 @@ describe('peer addresses', () => {
     assert.deepEqual([...clusterView.others()], [['b', ['http://b2', 'http://b3']]]);
   });
 
-  test('include the addresses that peers report, and a repeated report does not update the connections again', () => {
+  test('include addresses reported by peers, and ignore duplicate reports', () => {
     const { clusterView, told } = memberA();
     clusterView.met('b', ['http://b']);
     clusterView.met('b', []);
@@ -52,7 +52,7 @@ describe('peer addresses', () => {
   });
 });
 
-test('a member reports its own addresses from both its flags and the member list', () => {
+test("urlsOfSelf merges the member's URLs from its flags and from the member list", () => {
   const { clusterView, members } = memberA();
   members.update('a', ['http://a', 'http://a2']);
   assert.deepEqual(clusterView.urlsOfSelf(['http://flag', 'http://a']), [

@@ -10,7 +10,7 @@ export interface ClusterViewOptions {
   readonly founding: Pick<Founding, 'clusterId' | 'raftId'>;
   /** Returns the current member list. This is a function, because installing a snapshot replaces the list. */
   readonly members: () => ReplicatedMembers;
-  /** Called when other members were added, removed or moved. */
+  /** Called when other members were added or removed, or their peer URLs changed. */
   readonly onOthers: (others: PeerUrls) => void;
   /** Called when this member was removed. */
   readonly onRemoved: () => void;
@@ -51,7 +51,7 @@ export class ClusterView {
     return this.#isRemoved;
   }
 
-  /** The other members with the URLs at which they may be reached. */
+  /** Returns the peer URLs of the other members, keyed by Raft id. */
   others(): Map<string, string[]> {
     const others = new Map(this.members.all().map(({ raftId, peerUrls }) => [raftId, [...peerUrls]]));
     for (const [raftId, urls] of this.#met) {
@@ -77,12 +77,12 @@ export class ClusterView {
     this.changed();
   }
 
-  /** This member's URLs: those from its flags, and those set later by an update of the member list. */
+  /** Returns this member's peer URLs from its flags, plus any that a member update set later. */
   urlsOfSelf(flagged: readonly string[]): string[] {
     return [...new Set([...flagged, ...(this.self?.peerUrls ?? [])])];
   }
 
-  /** Returns 0 if `raftId` is undefined. */
+  /** Converts a Raft id to an etcd API member id. Returns 0 if `raftId` is undefined. */
   idOf(raftId: string | undefined): number {
     return raftId === undefined ? 0 : memberIdOf(raftId);
   }
@@ -93,7 +93,7 @@ export class ClusterView {
     else this.#options.onOthers(this.others());
   }
 
-  /** Called when the log or another member says that this member was removed. */
+  /** Called when the log or another member reports that this member was removed. */
   removed(): void {
     if (this.#isRemoved) return;
     this.#isRemoved = true;

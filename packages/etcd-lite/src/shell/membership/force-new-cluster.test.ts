@@ -20,7 +20,7 @@ function initial(
   };
 }
 
-/** The configuration after all entries of the log were applied. */
+/** Returns the Raft configuration after all log entries are applied. */
 function confAfter(state: InitialState, added: InitialState['log']['entries']) {
   let { conf } = state;
   for (const { type, data } of [...state.log.entries, ...added])

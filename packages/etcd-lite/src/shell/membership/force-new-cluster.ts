@@ -5,9 +5,9 @@ import { changeEntry, proposedChange } from '../../core/members/member-change-co
 import { type MemberChange, ReplicatedMembers } from '../../core/members/replicated-members.ts';
 
 /**
- * `--force-new-cluster`: returns the log entries that make this member the whole cluster after the others are permanently lost. Every entry
- * of the log counts as committed, because some of them were acknowledged and it is no longer possible to tell which. `before` are the
- * members at the beginning of the log.
+ * Implements `--force-new-cluster`: returns the log entries that make this member the only member, for use after the others are permanently
+ * lost. All log entries are treated as committed, because some were acknowledged and it is no longer possible to tell which. `before` is
+ * the member list at the start of the log.
  */
 export function entriesToBeAlone(initial: InitialState, before: ReplicatedMembers, self: string): Entry[] {
   const members = new ReplicatedMembers(before.all(), before.removed);

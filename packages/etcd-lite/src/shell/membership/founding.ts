@@ -46,7 +46,7 @@ export class FoundingDamagedError extends Error {
   }
 }
 
-/** The founding record of a new cluster, derived from the flags. */
+/** Builds the founding record of a new cluster from the flags. */
 export function foundingOf({ id, members, self }: InitialCluster): Founding {
   return {
     first: FIRST,
@@ -70,7 +70,7 @@ export function foundingOf({ id, members, self }: InitialCluster): Founding {
   };
 }
 
-/** The state before the first log entry. A member that joins knows no configuration, and so never campaigns. */
+/** Returns the state before the first log entry. A joining member starts with an empty Raft configuration, so it never campaigns. */
 export function firstState(founding: Founding): {
   readonly metadata: { readonly index: number; readonly term: number; readonly conf: ConfState };
   readonly members: ReplicatedMembers;
@@ -80,7 +80,7 @@ export function firstState(founding: Founding): {
   return { metadata: { ...first, conf }, members: new ReplicatedMembers(members) };
 }
 
-/** Returns undefined if the folder has none. Throws `FoundingDamagedError`. */
+/** Reads the founding record, or returns undefined if the folder has none. Throws `FoundingDamagedError` if the record is corrupt. */
 export async function readFounding(disk: Disk, folder: string): Promise<Founding | undefined> {
   const path = join(folder, FILE);
   const content = await disk.readFile(path);
@@ -96,7 +96,7 @@ export async function readFounding(disk: Disk, folder: string): Promise<Founding
   throw new FoundingDamagedError(path, undefined);
 }
 
-/** The write is atomic, and durable when the promise resolves. */
+/** Writes the founding record atomically. The record is durable when the promise resolves. */
 export async function writeFounding(disk: Disk, folder: string, founding: Founding): Promise<void> {
   const path = join(folder, FILE);
   const file = await disk.open(`${path}.tmp`, { create: true, truncate: true });
@@ -112,7 +112,7 @@ export async function writeFounding(disk: Disk, folder: string, founding: Foundi
   await disk.syncFolder(dirname(path));
 }
 
-/** A checksum of the content, independent of the JSON's formatting. */
+/** Returns a checksum of the record that does not depend on the file's JSON formatting. */
 function checksumOf(stored: StoredFounding): number {
   return crc32(JSON.stringify(stored));
 }

@@ -41,20 +41,19 @@ export function parseInitialCluster(
   return { id: hash53(ids.join(' ')), members, self };
 }
 
-/**
- * The id of a cluster that is restored from this snapshot. The id depends on the snapshot, so members restored from a different snapshot,
- * or not restored at all, cannot join.
- */
+/** Derives the id of a restored cluster from the snapshot digest, so that only members restored from the same snapshot can join. */
 export function restoredClusterId(id: number, snapshotDigest: string): number {
   return hash53(`${id} ${snapshotDigest}`);
 }
 
-/** The id of a member that is added later. As in etcd, it depends on the time, so that ids are never reused. */
+/**
+ * Generates the id of a member that is added to an existing cluster. As in etcd, the id depends on the time, so that ids are never reused.
+ */
 export function newMemberId(peerUrls: readonly string[], nowMs: number): string {
   return hash53(`${peerUrls.toSorted().join(',')} ${Math.floor(nowMs)}`).toString(16);
 }
 
-/** A nonzero 53-bit hash, so that ids can be represented exactly as JavaScript numbers. */
+/** Returns a nonzero 53-bit hash, so that ids can be represented exactly as JavaScript numbers. */
 function hash53(text: string): number {
   const digest = createHash('sha256').update(text).digest();
   return Number(digest.readBigUInt64BE() >> 11n) || 1;

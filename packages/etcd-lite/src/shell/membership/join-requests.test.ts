@@ -21,7 +21,7 @@ interface World {
   readonly connected?: string;
 }
 
-/** The leader `a` of a cluster in term 5. */
+/** Sets up member `a` as the leader of a cluster in term 5. */
 function leader(world: World) {
   const members =
     world.members ??
@@ -126,7 +126,7 @@ describe('the leader handling a join request from a member without data', () => 
     assert.deepEqual([asked, changes], [[], []]);
   });
 
-  test('rejects removed members, and rejects all requests if it is not the leader', async () => {
+  test('rejects removed members, and rejects all join requests on a non-leader', async () => {
     await assert.rejects(leader({}).joins.join(request('z')), /permanently removed/);
     await assert.rejects(leader({ isLeader: false }).joins.join(request('c')), { reason: 'notLeader' });
   });

@@ -20,9 +20,9 @@ export interface JoinRequestsOptions {
   readonly learnersMax: number;
   /** Resolves when a quorum confirms that this member leads. */
   readonly confirmLeadership: () => Promise<void>;
-  /** Whether messages reach that member, which shows that it is running. */
+  /** Reports whether the given member is connected, which shows that it is running. */
   readonly isConnected: (raftId: string) => boolean;
-  /** Closes that member's open streams, so that messages it sent earlier no longer count. */
+  /** Closes the given member's open streams, so that messages it sent earlier are ignored. */
   readonly forgetStreams: (raftId: string) => void;
 }
 
@@ -38,7 +38,10 @@ export class JoinRequests {
     this.#options = options;
   }
 
-  /** Rejects with `not leader`, with etcd's error for removed members, or with the reason why the change is not allowed. */
+  /**
+   * Handles a Join request. Rejects with `not leader`, with etcd's error for removed members, or with the reason why the change is not
+   * allowed.
+   */
   async join(request: JoinRequest): Promise<JoinResponse> {
     const { clusterView, leadership, raft, log } = this.#options;
     if (!leadership.isLeader) throw new EtcdError('notLeader');
@@ -83,7 +86,10 @@ export class JoinRequests {
     );
   }
 
-  /** Whether the member is one of exactly two voters. If so, every entry committed since it was added needed its acknowledgement. */
+  /**
+   * Reports whether the member is one of exactly two voters. If so, every entry committed since the member was added required its
+   * acknowledgement.
+   */
   #isSecondVoter(raftId: string): boolean {
     const { voters } = this.#options.raft.status().conf;
     return voters.length === 2 && voters.includes(raftId);

@@ -33,10 +33,10 @@ const described = (more: Partial<ClusterDescription> = {}): ClusterDescription =
 const fresh = described({ isFresh: true, term: 0, leader: '', members: [] });
 const joined: JoinResponse = { raftId: 'new', term: 3, vote: idOf('a'), members: [] };
 
-/** The response of each host. A host without one is not reachable. A function is called for each request. */
+/** The response of each host, or a function that is called for each request. Hosts that are not listed are unreachable. */
 type Answers = Readonly<Record<string, ClusterDescription | (() => ClusterDescription | JoinResponse)>>;
 
-/** The responses of the other members to Describe (key `a`) and to Join (key `join a`). */
+/** Fakes the other members' responses. For host `a`, the key `a` is the Describe response and `join a` is the Join response. */
 function world(answers: Answers) {
   const clock = new FakeClock();
   const asked: string[] = [];
@@ -97,7 +97,7 @@ describe('a first start with --initial-cluster-state=new', () => {
     assert.deepEqual([raftId, isFounder, term, vote], [idOf('c'), true, 3, idOf('a')]);
   });
 
-  test('retries while the leader cannot decide', async () => {
+  test('retries the join request after a "not leader" error', async () => {
     let refusals = 3;
     const { clock, options } = world({
       a: described(),
@@ -156,7 +156,7 @@ describe('a first start with --initial-cluster-state=existing', () => {
     await assert.rejects(joinExisting(world({}).options), /could not retrieve cluster information/);
   });
 
-  test('takes its identity from the cluster', async () => {
+  test('uses the member ID that the cluster assigned', async () => {
     const members = [record('a'), record('b'), record('c', { ...unstarted, raftId: 'cc' })];
     const { options } = world({
       a: described({ members }),
@@ -185,7 +185,7 @@ describe('a first start with --initial-cluster-state=existing', () => {
     await refused;
   });
 
-  test('CONF-4 does not start without a leader when it has started before', async () => {
+  test('CONF-4 cannot rejoin without a leader if it has started before', async () => {
     const members = [record('a'), record('b'), record('c')];
     const { clock, options } = world({ a: described({ leader: '', members }) });
     const refused = assert.rejects(

@@ -13,13 +13,13 @@ export interface JoinOptions {
   readonly call: PeerCall;
   readonly clock: Clock;
   readonly log: Logger;
-  /** Called when it is clear that this member has no data, so that other members can be told. */
+  /** Called once this member is known to have no data, so that it can report this to other members. */
   readonly onFresh: () => void;
-  /** Whether that member has sent a Describe request to this one. Only members without data send such requests. */
+  /** Reports whether the given member has sent this member a Describe request. Only members without data send Describe requests. */
   readonly hasAsked: (raftId: string) => boolean;
 }
 
-/** This member was removed from the cluster and has to stop. */
+/** Thrown when this member has been removed from the cluster and must stop. */
 export class RemovedError extends Error {
   constructor() {
     super(REMOVED_TEXT);
@@ -27,7 +27,10 @@ export class RemovedError extends Error {
   }
 }
 
-/** The cluster's members differ from those in the flags. As in etcd, the process exits with 1, not with the code for an invalid flag. */
+/**
+ * Thrown if the cluster's member list does not match the flags. As in etcd, the process exits with 1, not with the exit code for an invalid
+ * flag.
+ */
 class OtherMembersError extends Error {}
 
 const POLL_MS = 40;
@@ -59,8 +62,8 @@ export function makeJoin(
 }
 
 /**
- * `--initial-cluster-state=new` without data: resolves when it is clear whether the cluster is new or this member has lost its data. It
- * waits while too few members respond, since the cluster could not commit anything then anyway.
+ * Starts a member that has no data and `--initial-cluster-state=new`. Polls the other members to determine whether the cluster is new or
+ * this member has lost its data. Waits while too few members respond, since the cluster could not commit anything then anyway.
  */
 export async function joinAsNew(options: JoinOptions): Promise<Founding> {
   const { cluster, clock, log, call, hasAsked } = options;
@@ -109,8 +112,8 @@ export async function joinAsNew(options: JoinOptions): Promise<Founding> {
 }
 
 /**
- * `--initial-cluster-state=existing` without data: this member's identity comes from the other members. Throws an error with etcd's message
- * if the flags do not match the cluster.
+ * Starts a member that has no data and `--initial-cluster-state=existing`, fetching its identity from the other members. Throws an error
+ * with etcd's message if the flags do not match the cluster.
  */
 export async function joinExisting(options: JoinOptions): Promise<Founding> {
   const { clock, log } = options;
@@ -155,7 +158,7 @@ class ClusterMismatchError extends Error {
   }
 }
 
-/** Returns undefined if that member is no longer the leader, or cannot decide yet. */
+/** Sends a Join request to the leader. Returns undefined if that member is no longer the leader or cannot admit this member yet. */
 async function tryJoin(
   options: JoinOptions,
   leaderUrls: readonly string[],
@@ -200,8 +203,8 @@ function newcomer(
 }
 
 /**
- * Uses the first response that matches the flags. A peer may not know yet that this member was added, so a mismatch is only an error if no
- * other peer matches.
+ * Queries the peers for this member's identity, and uses the first response that matches the flags. A peer may not know yet that this
+ * member was added, so a mismatch is only an error if no other peer matches.
  */
 async function identifySelf({ cluster, call, log }: JoinOptions): Promise<Recognition> {
   const urls = cluster.members
@@ -228,7 +231,7 @@ interface Recognition {
   readonly self: MemberRecord;
 }
 
-/** etcd's `ValidateClusterAndAssignIDs`: the flags must name exactly the current members. */
+/** Checks that the flags list exactly the current members, like etcd's `ValidateClusterAndAssignIDs`. Returns this member's record. */
 function validate(cluster: InitialCluster, { members, removedMembers }: ClusterDescription): MemberRecord {
   const names = members.map(({ raftId, peerUrls }) => `{${raftId} ${peerUrls.join(',')}}`).join(' ');
   const fail = (why: string): never => {

@@ -23,7 +23,7 @@ const entryOf = (conf: ConfChange): Entry => ({
   data: encodeConfChange(conf),
 });
 
-/** The leader `a`, and the changes that it has proposed. */
+/** Sets up member `a` as the leader, and records the changes that it proposes. */
 function leader() {
   const members = new ReplicatedMembers([memberRecord('a'), memberRecord('b')]);
   const proposed: ConfChange[] = [];

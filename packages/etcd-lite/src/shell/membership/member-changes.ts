@@ -77,7 +77,7 @@ export class MemberChanges {
       return;
     }
     const waiter = proposed.proposer === clusterView.raftId ? this.#waiters.get(proposed.id) : undefined;
-    // Another member may use the same id for a change of its own.
+    // Only this member's proposals have a waiter, because another member may use the same id for a different change.
     if (waiter !== undefined) this.#waiters.delete(proposed.id);
     try {
       clusterView.members.check(proposed.change);
@@ -103,7 +103,7 @@ export class MemberChanges {
     this.#waiters.clear();
   }
 
-  /** Returns undefined if there is no leader to ask, or if the member that was asked is no longer the leader. */
+  /** Forwards the change to the leader. Returns undefined if no leader is reachable, or if that member is no longer the leader. */
   async #askLeader(change: MemberChange, untilMs: number): Promise<readonly MemberRecord[] | undefined> {
     const { leadership, clock, peers } = this.#options;
     const { leader, isLeader } = leadership;
@@ -124,8 +124,8 @@ export class MemberChanges {
   }
 
   /**
-   * Waits until this member has applied the change, so that the next request here sees it. A member that was removed
-   * gets no more entries and does not wait.
+   * Waits until this member has applied the change, so that its next request sees the change. A removed member does not wait, because it
+   * receives no more entries.
    */
   async #waitUntilApplied({ members, index }: Changed): Promise<void> {
     const { clock, raft, clusterView, heartbeatMs } = this.#options;

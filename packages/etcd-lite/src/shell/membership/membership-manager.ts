@@ -144,8 +144,8 @@ export class MembershipManager {
   }
 
   /**
-   * CONF-8: the other members know an earlier incarnation of this member, which had more data. This member must stop, because it could
-   * contradict the earlier incarnation's votes and acknowledgements.
+   * CONF-8: stops this member because its peers know an earlier incarnation of it that had more data. If it kept running, it could
+   * contradict that incarnation's votes and acknowledgements.
    */
   stopAfterDataLoss(): void {
     const { fatal, cluster } = this.#host.options;

@@ -106,7 +106,8 @@ export class Checkpointer {
         if (isDiskFull(error)) await writer.discard();
         throw error;
       }
-      // A snapshot that was restored in the meantime is newer, and must not be deleted.
+      // Do not record this checkpoint as the newest if a newer snapshot was restored in the meantime, because that snapshot must not be
+      // deleted.
       if (metadata.index > (this.#newest?.index ?? 0)) {
         this.#newest = metadata;
         this.#bytes = writer.bytes;

@@ -29,7 +29,7 @@ function transferee(
   return transfereeOf({ id: 'a', conf, progress: whole }, (id) => sinceMs[id]);
 }
 
-test('leadership goes to the longest-connected voter, even if another has one more entry', () => {
+test('leadership is transferred to the longest-connected voter, even if another has one more entry', () => {
   assert.equal(transferee({ a: {}, b: { match: 91 }, c: {} }, { b: 2000, c: 1000 }), 'c');
   assert.equal(transferee({ a: {}, b: {}, c: { match: 91 } }, { b: 1000, c: 2000 }), 'b');
 });

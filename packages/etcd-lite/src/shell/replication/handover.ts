@@ -58,8 +58,8 @@ export class Handover {
 }
 
 /**
- * Picks the next leader: of the voters that are up to date, the one that has been connected for longest (etcd's `longestConnected`),
- * because a process that has only just started is slow. Undefined if there is none.
+ * Picks the next leader: the up-to-date voter that has been connected the longest (etcd's `longestConnected`), because a newly started
+ * process is slow. Returns undefined if there is no candidate.
  */
 export function transfereeOf(
   { id: self, conf, progress }: Pick<Status, 'id' | 'conf' | 'progress'>,

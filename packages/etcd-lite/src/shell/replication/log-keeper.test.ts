@@ -9,7 +9,7 @@ import { LogKeeper } from './log-keeper.ts';
 
 const KiB = 1024;
 
-/** A member's log without Raft: entries are applied as they come. */
+/** Simulates a member's log without Raft. Entries are applied immediately. */
 class World {
   readonly conf;
   firstIndex = 1;
@@ -124,7 +124,7 @@ describe('log retention', () => {
     );
   });
 
-  test('a checkpoint lets old log entries be deleted from disk, and is written only after enough changes', async () => {
+  test('a checkpoint is written only after enough changes, and allows old log entries to be deleted', async () => {
     const world = new World(['a'], 1000);
     world.apply(1000);
     await world.keeper.checkpoint();

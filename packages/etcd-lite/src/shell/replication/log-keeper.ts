@@ -25,7 +25,7 @@ const MiB = 1024 * 1024;
 const MEMORY = { max: 12 * MiB, kept: 4 * MiB };
 /** Limits for a member without followers. Its entries are dropped while they are still in V8's young generation, which is very cheap. */
 const MEMORY_ALONE = { max: MiB / 2, kept: MiB / 4 };
-/** Entries that a follower still needs are kept up to this size: beyond it the follower gets a snapshot. */
+/** The maximum size of the entries retained for lagging followers. A follower that is further behind is sent a snapshot. */
 const MEMORY_FOR_FOLLOWERS_MAX = 64 * MiB;
 const MARK_BYTES = MiB / 8;
 
@@ -36,9 +36,9 @@ interface Mark {
 }
 
 /**
- * Decides how much of the log is kept. On disk that is everything after the newest checkpoint; this class also
- * decides when to write one. In memory it is only what other members may need soon: keeping everything since the
- * checkpoint could take half as much memory as the state itself.
+ * Decides how much of the log to retain, and when to write a checkpoint. On disk, it retains everything after the newest checkpoint. In
+ * memory, it retains only what other members may need soon, because all entries since the checkpoint could take half as much memory as the
+ * state itself.
  */
 export class LogKeeper {
   readonly #options: LogKeeperOptions;
@@ -97,7 +97,7 @@ export class LogKeeper {
     return metadata && { metadata, path: checkpointer.path(metadata) };
   }
 
-  /** A full disk is not fatal: the log keeps growing until there is space for a later checkpoint. */
+  /** Handles a failed checkpoint. A full disk is not fatal: the log keeps growing until there is space for a later checkpoint. */
   #failed(error: unknown): void {
     const { log, fatal } = this.#options;
     if (isDiskFull(error)) log.error('no space left for a checkpoint', { err: error });
@@ -135,7 +135,7 @@ export class LogKeeper {
     this.#forget(this.#marks.findLast(isOld)?.index ?? 0);
   }
 
-  /** Returns the index up to which all members have the log, or will have it once they have received a snapshot. */
+  /** Returns the highest index that all recently active followers have, or will have once they receive their snapshot. */
   #neededByOthers(): number {
     const { raft, checkpointer } = this.#options;
     const others = Object.entries(raft.status().progress).filter(([id]) => id !== raft.id);

@@ -45,7 +45,7 @@ describe('proposals', () => {
     assert.deepEqual(await answer, { header: { revision: 7 } });
   });
 
-  test('LEASE-2 are rejected after a leader change, not proposed again, if they are valid for only one term', async () => {
+  test('LEASE-2 are rejected instead of retried after a leader change if they are valid for only one term', async () => {
     const world = new World();
     const revoked = world.proposals.propose({ leaseRevoke: { ID: 1 } }, true);
     world.term = 2;
@@ -72,7 +72,7 @@ describe('proposals', () => {
     assert.deepEqual(await answer, { header: { revision: 7 } });
   });
 
-  test('SM-3 are not proposed again once a snapshot was restored, which may contain them', async () => {
+  test('SM-3 are not retried after a snapshot restore, because the snapshot may already contain them', async () => {
     const world = new World();
     const taken = world.propose();
     world.outcome = 'no-leader';

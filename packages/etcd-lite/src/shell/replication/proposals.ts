@@ -56,9 +56,9 @@ export class Proposals {
   }
 
   /**
-   * Resolves with the response once the request is applied here. Rejects with its error, or at the time limit, when the outcome is unknown.
-   * With `isForThisTerm` the request is rejected instead of proposed again if the term changes, because it may be wrong under another
-   * leader (LEASE-2).
+   * Proposes a request, and resolves with the response once this member has applied it. Rejects if the request fails or times out; after a
+   * timeout, the outcome is unknown. With `isForThisTerm`, a term change rejects the request instead of proposing it again, because it may
+   * be invalid under another leader (LEASE-2).
    */
   propose(body: RequestBody, isForThisTerm = false): Promise<Init<object>> {
     return new Promise((resolve, reject) => {
@@ -81,7 +81,7 @@ export class Proposals {
     else waiter.resolve(applied.response ?? {});
   }
 
-  /** Called when there is a leader (again): requests that could not be proposed are proposed now. */
+  /** Called when a leader becomes known. Proposes the requests that were waiting for a leader. */
   leaderKnown(): void {
     for (const waiter of this.#waiters.values()) if (waiter.term === undefined) this.#proposeAgain(waiter);
   }

@@ -24,7 +24,7 @@ function ready(parts: Partial<Ready>): Ready {
   };
 }
 
-/** A simulated core that returns what the test prepares, and records the order of events. */
+/** A fake Raft core that returns what the test has queued, and records the order of events. */
 class World {
   readonly trace: string[] = [];
   readonly waiting: Ready[] = [];
@@ -75,7 +75,7 @@ class World {
 }
 
 describe('the Raft driver', () => {
-  test('NODE-2 sends appends before the write and acknowledgements after it, then applies and advances', async () => {
+  test('NODE-2 sends appends before the disk write and acknowledgements after it, then applies and advances', async () => {
     const world = new World();
     await world.give(
       ready({ entries: [entry(1)], messages: [message('append')], messagesAfterWrite: [message('ack')] }),
@@ -145,7 +145,7 @@ describe('the Raft driver', () => {
     for (const world of [follower, leader]) await world.node.stop();
   });
 
-  test('NODE-3 a committed entry and all later ones are not applied until it is in the local log', async () => {
+  test('NODE-3 applying pauses at a committed entry until that entry is written to the local log', async () => {
     const world = new World();
     await world.give(ready({ entries: [entry(1)] }));
     await world.give(ready({ entries: [entry(2)], committed: [entry(1)] }));

@@ -119,7 +119,7 @@ export class RaftNode {
     this.#round();
   };
 
-  /** Resolves when no write is in progress. */
+  /** Stops the node, and waits for any write in progress to finish. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#tickTimer?.cancel();
@@ -203,7 +203,7 @@ export class RaftNode {
         this.#take();
       }
     } catch (error) {
-      // A record that waits for room on a full disk fails when the member stops, which is not an error.
+      // Ignore errors after a stop, because a write that is waiting for disk space is expected to fail when the member stops.
       if (!this.#isStopped) this.#fail(error);
     } finally {
       this.#isDriving = false;
@@ -211,7 +211,8 @@ export class RaftNode {
   }
 
   /**
-   * The Readies that can be written together. One with a snapshot is written alone, because the state must be restored between two writes.
+   * Returns the next Readies that can be written together. A Ready with a snapshot is written alone, because the state must be restored
+   * before the next write.
    */
   #nextBatch(): readonly Taken[] {
     const snapshotAt = this.#taken.findIndex(({ ready }) => ready.snapshot !== undefined);
@@ -231,7 +232,10 @@ export class RaftNode {
     return written;
   }
 
-  /** One record for the whole batch. Undefined if nothing has to be durable now: a new commit index alone can wait. */
+  /**
+   * Merges the batch into one WAL record. Returns undefined if nothing needs to be synced now, since a new commit index alone can be
+   * written later.
+   */
   #recordOf(batch: readonly Ready[]): Init<WalRecord> | undefined {
     const hardState = batch.findLast((ready) => ready.hardState !== undefined)?.hardState ?? this.#commitOnly;
     if (!batch.some(({ mustSync }) => mustSync)) {

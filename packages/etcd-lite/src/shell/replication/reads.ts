@@ -81,7 +81,7 @@ export class LinearizableReads {
     for (const { batch } of ready) batch.done.resolve();
   }
 
-  /** Called for a new leader, which knows nothing of earlier read-index requests. */
+  /** Called when the leader changes. Resends pending read-index requests, because the new leader has not seen them. */
   leaderKnown(): void {
     for (const batch of [...this.#asked.values()]) this.#ask(batch);
   }
@@ -98,7 +98,7 @@ export class LinearizableReads {
 
   #ask(batch: Batch): void {
     this.#asked.delete(batch.context);
-    // A new context for each attempt, because a late response to the previous one might come from a deposed leader.
+    // Use a new context for each attempt, because a late response to the previous attempt might come from a deposed leader.
     batch.context = String(++this.#contextCount);
     batch.askedMs = this.#options.clock.monotonic();
     this.#asked.set(batch.context, batch);

@@ -10,14 +10,11 @@ export interface ReplicationOptions extends Omit<RaftNodeOptions, 'raft' | 'send
   /** Limits for the duration and the size of a request. */
   readonly timeoutMs: number;
   readonly requestBytesMax: number;
-  /** The first id of this run's requests. Two runs of a member must not use the same ids. */
+  /** The first request id to use after startup. A member must not reuse ids across restarts. */
   readonly firstId: number;
 }
 
-/**
- * Raft as one member runs it: the core, its driver, the messages to the other members, and the requests that wait for
- * their log entry.
- */
+/** A member's Raft machinery: the Raft core, its driver, the messages to other members, and the pending proposals. */
 export class Replication {
   readonly raft: Raft;
   readonly node: RaftNode;
@@ -63,7 +60,9 @@ export class Replication {
     this.node.runSoon();
   }
 
-  /** Resolves when no write is in progress. Stop `proposals` first, or requests will wait until they time out. */
+  /**
+   * Stops replication, and waits for any write in progress to finish. Stop `proposals` first, or requests will wait until they time out.
+   */
   async stop(): Promise<void> {
     await this.node.stop();
     this.#batcher.stop();

@@ -9,7 +9,7 @@ const SERVER_NAME = 0;
 /** A longer ClientHello is not parsed. */
 export const HELLO_BYTES_MAX = 16_384 + 5;
 
-/** The host in lower case, '' if the client sends none, or undefined if more bytes are needed. */
+/** Returns the SNI host name in lower case, '' if the client sent none, or undefined if more bytes are needed. */
 export function serverNameOf(bytes: Buffer): string | undefined {
   if (bytes.length < 5) return undefined;
   const end = 5 + bytes.readUInt16BE(3);

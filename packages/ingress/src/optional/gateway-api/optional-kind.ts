@@ -8,7 +8,7 @@ import {
 import { type DeepReadonly, type Informer, type InformerFactory, watch, type Watched } from '@kubelab/client';
 import { GROUP } from './core/types.ts';
 
-/** The versions in order of preference. The fields that are used here are the same in all of them. */
+/** The API versions in order of preference. The fields that this controller uses are the same in every version. */
 const VERSIONS = ['v1', 'v1beta1', 'v1alpha3', 'v1alpha2'];
 
 export interface OptionalKindOptions {
@@ -37,7 +37,7 @@ export class OptionalKind<T extends KubeObject> {
     signal.addEventListener('abort', () => this.#stop(), { once: true });
   }
 
-  /** Undefined while the cluster has no such kind. */
+  /** The resource type being watched, or undefined while the cluster does not serve this kind. */
   get type(): ResourceType<T> | undefined {
     return this.#watched?.type;
   }

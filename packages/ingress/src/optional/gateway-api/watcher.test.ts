@@ -12,7 +12,7 @@ import { Gateway, GatewayClass, GROUP } from './core/types.ts';
 import { GatewayWatcher } from './watcher.ts';
 
 for (const slowKind of ['ReferenceGrant', 'Secret', 'CustomResourceDefinition']) {
-  test(`a Gateway gets its status even if the last list to arrive is empty: ${slowKind}`, async (t) => {
+  test(`a Gateway's status is written even if the last informer to sync has an empty list: ${slowKind}`, async (t) => {
     const [clock, random, stop] = [new FakeClock(), seededRandom(1), new AbortController()];
     const client = new FakeKubeClient({ clock });
     const list = client.list.bind(client);

@@ -20,7 +20,7 @@ import {
   type StreamRoute,
 } from './core/types.ts';
 
-/** Listeners cannot use the ports of the node's own processes: DNS, the kubelet, kube-proxy and this one. */
+/** Gateway listeners cannot use these ports, which belong to processes on the node: DNS, the kubelet, kube-proxy and this controller. */
 const NODE_PORTS: ReadonlySet<number> = new Set([53, 9153, 10_248, 10_249, 10_250, 10_254, 10_256]);
 /** The maximum random delay before a status write. The controller runs on every node, and the delay usually lets just one of them write. */
 const STATUS_DELAY_MS = 500;
@@ -240,7 +240,7 @@ export class GatewayWatcher {
     try {
       await client.patch(type, { name, namespace }, patch, { type: 'merge', subresource: 'status' });
     } catch (error) {
-      // Another node has written the status, or the object has changed. Its next event causes another attempt.
+      // Another node has written the status, or the object has changed. The next watch event for the object triggers a retry.
       if (isStatus(error, 'Conflict') || isStatus(error, 'NotFound')) return;
       log.warn('failed to write status', { kind: type.kind, name: keyOf(object), err: errorMessage(error) });
     }

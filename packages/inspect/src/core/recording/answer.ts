@@ -13,7 +13,10 @@ export interface RecordedAnswer {
   readonly body: unknown;
 }
 
-/** A request without an exact revision gets the state at the end of the recording. */
+/**
+ * Responds to a dashboard request from the recording. If the request specifies no exact revision, the state at the end of the recording is
+ * returned.
+ */
 export function answerFrom(replay: Replay, url: string, accept = ''): RecordedAnswer {
   const [path = '', search = ''] = url.split('?');
   try {

@@ -74,7 +74,7 @@ suite('cleaning', () => {
       assert.ok(text.includes(LEFT_OUT) && !text.includes(VALUE) && !text.includes(base64(VALUE)), text);
     });
 
-  test("REC-1 a Secret's value is removed wherever it was copied to", () => {
+  test("REC-1 every copy of a Secret's value is redacted", () => {
     const cleaner = new Cleaner([secret({ a: base64(`${VALUE}\n`) })]);
     const copies = [
       `got ${VALUE}, twice ${VALUE}`,
@@ -147,7 +147,7 @@ suite('cleaning', () => {
     ]);
   });
 
-  test('short Secret values are redacted only as whole words, and values that are also object or field names are kept', () => {
+  test('short Secret values are redacted only as whole words, and not if they match an object or field name', () => {
     const values = ['admin', 'true', 'postgres', 'bob7', 'carol', '4711', 'abc', '20201231', 'replicas'];
     const objects = [{ metadata: { name: 'cluster-admin' } }, { metadata: { name: 'postgresql-0' } }];
     const cleaner = new Cleaner(
@@ -162,7 +162,7 @@ suite('cleaning', () => {
     });
   });
 
-  test('REC-1 a log keeps its lines and times, but partial values and wrapped base64 are removed', () => {
+  test('REC-1 partial values and wrapped base64 are redacted from logs, preserving lines and timestamps', () => {
     const cleaner = knowing('first line\r\n  second line\n', 'DB_PASSWORD=inner-part\nPORT=1', VALUE);
     const wrapped = base64(`${'-'.repeat(50)}${VALUE}`).split(/(?<=^.{76})/);
     const logOf = (...lines: string[]) => lines.map((line) => `2020-01-01T00:00:00.5Z ${line}\n`).join('');
@@ -174,7 +174,7 @@ suite('cleaning', () => {
     );
   });
 
-  test('REC-1 a value with terminal sequences inside it is removed, and other colours are kept', () => {
+  test('REC-1 a value that contains ANSI escape sequences is redacted, and other colours are preserved', () => {
     const cleaner = knowing(VALUE);
     for (const code of [
       '\x1b[01;31m\x1b[K',
@@ -190,7 +190,7 @@ suite('cleaning', () => {
 
   test('REC-1 a hex dump of a value is removed with its text column, and other dumps are kept', () => {
     const dumps = [
-      // xxd, hexdump -C, hexdump and od -tx1.
+      // Sample output of `xxd`, `hexdump -C`, `hexdump` and `od -tx1`.
       [
         '00000000: 6865 7265 2069 7320 6974 3a20 706c 616e  here is it: plan',
         '00000010: 7465 642d 3437 3131                      ted-4711',

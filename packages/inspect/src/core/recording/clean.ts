@@ -32,13 +32,13 @@ export class Cleaner {
   readonly #search: Search;
   /** A field whose whole value is one of these names is never changed, so that references between objects stay intact. */
   readonly #names: Set<string>;
-  /** The versions of an object share most of their data, and the cleaned versions share it too. */
+  /** Caches cleaned values, so that data shared between versions of an object is still shared after cleaning. */
   readonly #cleaned = new WeakMap<object, unknown>();
   readonly #texts = new TextCache<string>();
 
   /**
-   * Needs every version of every object, because a Secret's value may appear in an object that is older than the Secret. Values that are
-   * part of a name or of one of the `publicWords` are not searched for, because the recording shows them anyway.
+   * `objects` must include every version of every object, because a Secret's value may appear in an object that is older than the Secret.
+   * Values that are part of a name or of one of the `publicWords` are not searched for, because the recording shows them anyway.
    */
   constructor(objects: readonly object[], publicWords: readonly string[] = []) {
     const known = knownValuesOf(objects.filter(isSecret));
@@ -65,7 +65,7 @@ export class Cleaner {
     return this.#cleaned.get(value) as T;
   }
 
-  /** For kubelab's own data, such as traces, in which keys and numbers do not come from users. */
+  /** Cleans only string values. Use it for kubelab's own data, such as traces, whose keys and numbers do not come from users. */
   cleanStrings<T>(value: T): T {
     if (typeof value === 'string') return this.#text(value, 0) as T;
     if (typeof value !== 'object' || value === null) return value;
@@ -163,7 +163,7 @@ function knownValuesOf(secrets: readonly object[]): KnownValues {
     for (const part of partsOf(bytes)) known.add(part);
     for (const certificate of certificatesIn(bytes)) certificates.add(certificate);
   }
-  // A private key contains its public key, which is also in the certificate.
+  // Do not search for values that also occur in a certificate. A private key contains its public key, which is also in the certificate.
   for (const certificate of certificates) known.forgetThoseIn(certificate);
   return known;
 }

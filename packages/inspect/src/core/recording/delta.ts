@@ -4,7 +4,7 @@ export type Delta =
   | readonly [value: unknown]
   /** The value is removed. */
   | readonly []
-  /** The differences in the fields of an object, or in the elements of a list that has kept its length. */
+  /** The changes to an object's fields, or to the elements of a list whose length is unchanged. */
   | { readonly [key: string]: Delta };
 
 export type Fields = Readonly<Record<string, unknown>>;
@@ -13,20 +13,23 @@ export function isFields(value: unknown): value is Fields {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-/** Users choose keys such as `constructor` and `__proto__`, so inherited properties must not count. */
+/**
+ * Returns the own property `key` of `value`. Inherited properties are ignored, because users can choose keys such as `constructor` and
+ * `__proto__`.
+ */
 export function fieldOf(value: unknown, key: string): unknown {
   return typeof value === 'object' && value !== null && Object.hasOwn(value, key)
     ? (value as Fields)[key]
     : undefined;
 }
 
-/** The keys of both values, if they can be compared key by key. */
+/** Returns the union of both values' keys, or undefined if the values cannot be compared key by key. */
 export function keysOfBoth(a: unknown, b: unknown): string[] | undefined {
   if (isFields(a) && isFields(b)) return [...new Set([...Object.keys(a), ...Object.keys(b)])];
   return Array.isArray(a) && Array.isArray(b) && a.length === b.length ? Object.keys(a) : undefined;
 }
 
-/** Undefined if the values are equal. */
+/** Returns the difference between two values, or undefined if they are equal. */
 export function deltaOf(before: unknown, after: unknown): Delta | undefined {
   if (before === after) return undefined;
   const keys = keysOfBoth(before, after);
@@ -38,7 +41,9 @@ export function deltaOf(before: unknown, after: unknown): Delta | undefined {
   return changed.length === 0 ? undefined : Object.fromEntries(changed);
 }
 
-/** The result shares its unchanged parts with `before`, so that many versions of an object need little memory. */
+/**
+ * Applies a delta to `before`. The result shares its unchanged parts with `before`, so that many versions of an object use little memory.
+ */
 export function withDelta(before: unknown, delta: Delta | undefined): unknown {
   if (delta === undefined) return before;
   if (Array.isArray(delta)) return delta[0];

@@ -1,4 +1,4 @@
-/** What one write has changed in an object, and who made it. */
+/** Determines which fields a write changed in an object, and which field manager made the write. */
 import type { ManagedFieldsEntry } from '@kubelab/api';
 import { fieldOf, type Fields, isFields, keysOfBoth } from './delta.ts';
 import type { RecordedObject } from './format.ts';
@@ -19,7 +19,7 @@ export function differences(before: unknown, after: unknown, path: readonly stri
   return keys.flatMap((key) => differences(fieldOf(before, key), fieldOf(after, key), [...path, key]));
 }
 
-/** Conditions, containers and endpoints can be reordered, so they are compared by name. */
+/** Keys a list's items by name, so that conditions, containers and endpoints can be compared even if they were reordered. */
 function byName(list: readonly unknown[]): Fields {
   const names = list.map(
     (item) => fieldOf(item, 'name') ?? fieldOf(item, 'type') ?? fieldOf(fieldOf(item, 'targetRef'), 'name'),
@@ -36,8 +36,8 @@ export function pathText(path: readonly string[]): string {
 const ENTRY_AGE_MS_MAX = 3000;
 
 /**
- * The field manager that made the write, according to `managedFields`. Its timestamps have a resolution of one second, so a manager that
- * writes twice in a second is identified by owning a changed field. Returns undefined for deletions, bindings and resets.
+ * Returns the field manager that made the write, according to `managedFields`. Its timestamps have a resolution of one second, so a manager
+ * that writes twice in a second is identified by its ownership of a changed field. Returns undefined for deletions, bindings and resets.
  */
 export function managerOf(
   before: RecordedObject | undefined,

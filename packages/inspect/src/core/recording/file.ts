@@ -68,7 +68,7 @@ function whatWent(whole: Recording, { history, logs }: Recording, bytesMax: numb
   ];
 }
 
-/** The JSON text in a recording's file. */
+/** Extracts and decompresses the JSON text from a recording file. */
 export function unpackedText(html: string): string {
   const start = html.lastIndexOf(DATA_START) + DATA_START.length;
   return gunzipSync(Buffer.from(html.slice(start, html.indexOf('<', start)), 'base64')).toString();

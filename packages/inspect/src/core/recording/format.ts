@@ -1,4 +1,4 @@
-/** What a recording holds, and the JSON text in which it is stored. */
+/** Defines the contents of a recording and its JSON encoding. */
 import type { Member, Operation } from '../members.ts';
 import type { Meta } from '../objects.ts';
 import type { PlacementTable } from '../placement.ts';
@@ -57,7 +57,7 @@ export interface Version {
   readonly kind: number;
   /** `namespace/name`, or `name`. */
   readonly key: string;
-  /** Without its resourceVersion, which is `revision`. Undefined if the write deleted the object. */
+  /** The object without its resourceVersion, which equals `revision`. Undefined if the write deleted the object. */
   readonly object?: RecordedObject | undefined;
   /** The object's row in the table of its kind. */
   readonly cells?: readonly Cell[] | undefined;
@@ -76,7 +76,7 @@ export interface RecordedFault {
 export interface RecordedLog {
   /** The name of a member, or `namespace/pod/container`. */
   readonly name: string;
-  /** In a container's log, each line begins with its time. */
+  /** In a container's log, each line starts with a timestamp. */
   readonly text: string;
 }
 

@@ -23,7 +23,10 @@ const KIND = {
 };
 const MAPS = '/k8s/api/v1/configmaps';
 
-/** Each write advances the revision, starting at 2, and the time by one second. A write without data is a deletion. */
+/**
+ * Builds a recording from a list of writes. Each write advances the revision, starting at 2, and the time by one second. A write without
+ * data is a deletion.
+ */
 function recordingOf(
   writes: readonly (readonly [name: string, data: unknown])[],
   rest: Partial<Recording> = {},
@@ -101,7 +104,7 @@ suite('a recording', () => {
     );
   });
 
-  test('selectors, single objects and tables are answered as by the API', () => {
+  test('a recording serves selector, single-object and table requests like the API server', () => {
     const recording = recordingOf([
       ['x', 1],
       ['y', 2],
@@ -143,7 +146,7 @@ suite('a recording', () => {
     assert.deepEqual(states, ['running false', 'running true', 'down true', 'running true']);
   });
 
-  test('a diff names list items, and the manager that owns each changed field', () => {
+  test('a diff identifies list items by key, and reports the manager of each changed field', () => {
     const managedFields = [
       {
         manager: 'kubelet',
@@ -164,7 +167,7 @@ suite('a recording', () => {
     );
   });
 
-  test('the oldest writes and log lines are dropped at the size limit, and the file records that', () => {
+  test('the oldest writes and log lines are dropped at the size limit, and the file notes the truncation', () => {
     const noise = () => randomBytes(500).toString('hex');
     const writes = Array.from({ length: 1000 }, (_, index) => [`map-${index % 10}`, noise()] as const);
     const logs = [

@@ -26,7 +26,7 @@ export function lastNodeFault({ recording, startMs }: Replay, timeMs: number): R
   );
 }
 
-/** Each state of the stopwatch after the fault, with the time at which it begins. */
+/** Computes each state of the stopwatch after the fault, with the time at which that state begins. */
 export function stopwatchAfter(replay: Replay, { atMs, operation, members: [member = ''] }: RecordedFault) {
   let state = { revision: 0, cluster: stateAt(replay, 0, member) };
   const clusterAt = (timeMs: number) => {

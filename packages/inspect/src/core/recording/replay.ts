@@ -51,7 +51,7 @@ export class Replay {
     this.endMs = Math.max(history.versions.at(-1)?.timeMs ?? madeAtMs, faults.at(-1)?.atMs ?? 0);
   }
 
-  /** The index of a kind, or -1 if it never had objects. */
+  /** Returns the index of a kind, or -1 if the recording contains no objects of that kind. */
   kindOf(group: string, resource: string): number {
     return this.history.kinds.findIndex((kind) => kind.group === group && kind.resource === resource);
   }
@@ -62,7 +62,7 @@ export class Replay {
       .filter((version): version is Present => version?.object !== undefined);
   }
 
-  /** The object as the API would return it. The result is cached, so that views can detect unchanged objects by identity. */
+  /** Returns the object as the API would return it. The result is cached, so that views can detect unchanged objects by identity. */
   objectOf(version: Present): RecordedObject {
     const { object, revision } = version;
     const whole = this.#objects.get(version) ?? {
@@ -73,12 +73,15 @@ export class Replay {
     return whole;
   }
 
-  /** The version of the same object that this one has replaced. */
+  /** Returns the previous version of the same object. */
   before(version: Version): Version | undefined {
     return lastUpTo(this.#byObject.get(idOf(version)) ?? [], 'revision', version.revision - 1);
   }
 
-  /** Most writes are only heartbeats: Lease renewals and updates of node conditions. */
+  /**
+   * Reports whether a write is only a heartbeat, that is, a Lease renewal or a periodic update of node conditions. Most writes are
+   * heartbeats.
+   */
   isHeartbeat(write: Version): boolean {
     const kind = this.history.kinds[write.kind]?.kind;
     if (kind !== 'Lease' && kind !== 'Node') return false;
@@ -104,7 +107,9 @@ export class Replay {
     return lastUpTo(this.writes, 'timeMs', timeMs)?.revision ?? this.history.first;
   }
 
-  /** The state of the members at that time, derived from the faults. Their etcd roles are only known at the end of the recording. */
+  /**
+   * Returns the members' state at `timeMs`, derived from the recorded faults. Their etcd roles are only known at the end of the recording.
+   */
   membersAt(timeMs: number): Member[] {
     return this.recording.members.map(({ name, kind, state, isCut }) => {
       const own = this.recording.faults.filter(
@@ -120,7 +125,7 @@ export class Replay {
   }
 }
 
-/** Uses a binary search, because revisions and times never decrease. */
+/** Returns the last version whose `field` is at most `most`. Binary search works because revisions and times never decrease. */
 function lastUpTo(
   versions: readonly Version[],
   field: 'revision' | 'timeMs',

@@ -26,7 +26,7 @@ export function newestLogs(logs: readonly RecordedLog[], share: number): Recorde
   return logs.map(({ name, text }) => ({ name, text: lastLines(text, lengthMax) }));
 }
 
-/** The whole lines at the end of the text that fit into this length. */
+/** Returns as many whole lines from the end of the text as fit in `lengthMax` characters. */
 export function lastLines(text: string, lengthMax: number): string {
   if (text.length <= lengthMax) return text;
   const end = text.indexOf('\n', text.length - lengthMax - 1);

@@ -26,7 +26,7 @@ export interface Span {
 export interface Trace {
   /** The revision of the traced write. */
   readonly revision: number;
-  /** False if only its revision is known. */
+  /** False if nothing is known about the traced write except its revision. */
   readonly isKnown: boolean;
   /** The write that caused the traced one. */
   readonly cause?: { readonly revision: number; readonly text: string } | undefined;
@@ -34,7 +34,7 @@ export interface Trace {
   readonly previous?: number | undefined;
   /** The first span is the root, and every other span comes after its parent. */
   readonly spans: readonly Span[];
-  /** Sentences that say what is missing. */
+  /** Notes for the user about what is missing from the trace. */
   readonly notes: readonly string[];
 }
 
@@ -45,7 +45,7 @@ export interface TraceChoice {
   readonly untilRevision?: number | undefined;
 }
 
-/** Returns undefined if no such write is known. */
+/** Builds the trace of the chosen write. Returns undefined if no such write is known. */
 export function buildTrace(
   { steps: recorded, missing, resets = [] }: TraceData,
   subject: TraceSubject,
@@ -196,7 +196,10 @@ function unknownSpan(step: Write, atMs: number, reset: Reset | undefined): Span 
   return { id: idOf(step), parent: undefined, type: 'write', ...words, startMs: atMs, endMs: atMs, step };
 }
 
-/** Clocks can differ between machines and only have millisecond resolution, so a span is never allowed to start before its parent. */
+/**
+ * Sorts spans by start time. Clocks can differ between machines and only have millisecond resolution, so each span is adjusted to start no
+ * earlier than its parent.
+ */
 function inOrderOfTime(spans: readonly Span[]): Span[] {
   const starts = new Map<string | undefined, number>();
   return spans
@@ -246,7 +249,10 @@ function notesOf(root: Write, members: readonly Write[], writes: Writes): string
   return notes;
 }
 
-/** A reset deletes objects without recording a step, so without a note the trace of an earlier write would look current. */
+/**
+ * Returns a note if a lab reset deleted the object. A reset records no steps, so without the note the trace of an earlier write would look
+ * current.
+ */
 function deletionNotes(
   root: Write,
   subject: TraceSubject,

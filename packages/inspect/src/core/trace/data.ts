@@ -13,7 +13,7 @@ export interface Step extends TraceStep {
  */
 export interface TraceData {
   readonly steps: readonly Step[];
-  /** Sentences that say which steps could not be read. */
+  /** Messages that describe which steps could not be read. */
   readonly missing: readonly string[];
   readonly cursor: string;
   readonly resets?: readonly Reset[] | undefined;
@@ -27,7 +27,7 @@ export interface Reset {
   readonly revisions: readonly [after: number, last: number];
 }
 
-/** More than the ring buffers of two API servers can hold. */
+/** The maximum number of steps to retain. It is more than the ring buffers of two API servers can hold. */
 const STEPS_MAX = 50_000;
 
 /** Merges a later response into an earlier one. */

@@ -11,7 +11,7 @@ export interface Row {
   readonly remark: string;
 }
 
-/** A rollout is a long chain of causes. Below this depth it is continued at the left margin. */
+/** The maximum indentation depth. A rollout is a long chain of causes, so deeper rows continue at the left margin. */
 const DEPTH_MAX = 10;
 const PHASES = ['admission', 'commit', 'watch'];
 const INFERENCES = {
@@ -52,7 +52,7 @@ export function rowsOf({ spans }: Trace, hasPhases: boolean): Row[] {
   return rows;
 }
 
-/** A watch event may arrive before etcd's response, but is shown after it. */
+/** Ranks admission and commit spans first. A watch event may arrive before etcd's response, but is shown after it. */
 function rankOf({ type }: Span): number {
   return type === 'admission' || type === 'commit' ? 0 : 1;
 }
@@ -74,7 +74,7 @@ export function durationWords(ms: number): string {
   return ms < 600_000 ? `${(ms / 1000).toFixed(ms < 99_995 ? 2 : 0)} s` : `${Math.round(ms / 60_000)} min`;
 }
 
-/** The time from the start of the first step to the end of the last. */
+/** Returns the trace's start time and its duration up to the end of the last step. */
 export function extentOf({ spans }: Trace): { readonly startMs: number; readonly lengthMs: number } {
   const startMs = spans[0]?.startMs ?? 0;
   return { startMs, lengthMs: spans.reduce((most, { endMs }) => Math.max(most, endMs - startMs), 0) };
@@ -102,12 +102,15 @@ export function summaryOf(trace: Trace): string {
   return `Revision ${trace.revision}${when} has caused ${effects}.`;
 }
 
-/** Names and errors are user-supplied, so they must not be able to move the terminal's cursor or start a new line. */
+/**
+ * Collapses whitespace and replaces control characters. Names and errors are user-supplied, so they must not be able to move the terminal's
+ * cursor or start a new line.
+ */
 export function oneLine(text: string): string {
   return plainText(text.replace(/\s+/g, ' '));
 }
 
-/** The tree for a terminal. `isWide` adds the phases of every write, and the files. */
+/** Formats the trace as a tree for a terminal. `isWide` adds the phases of every write and the source files. */
 export function renderTrace(trace: Trace, isWide: boolean): string {
   const { startMs } = extentOf(trace);
   const lines = rowsOf(trace, isWide).map(({ span, branches, remark }) => {

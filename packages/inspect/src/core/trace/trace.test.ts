@@ -16,7 +16,7 @@ function subjectOf(object: string) {
   return { group: '', resource: `${kind}s`, kind, namespace: 'default', name };
 }
 
-/** A write by kubectl, unless `more` says otherwise. An object's uid is its name. */
+/** Returns a write made by kubectl, unless `more` overrides that. An object's uid is its name. */
 function write(revision: number, verb: string, object: string, more: Partial<Step> = {}): Step {
   const times = { atMs: 1000 + revision * 10, admitMs: 1, storeMs: 2, raft: [revision + 5, 2] as const };
   return {
@@ -47,7 +47,7 @@ function traceOf(
   return buildTrace({ steps, missing: [], cursor: '' }, { ...subjectOf(object), metadata }, choice);
 }
 
-/** The revisions of the writes, indented by their depth. */
+/** Returns the revisions of the trace's writes, indented by their depth. */
 function shape(...words: Parameters<typeof traceOf>): string[] {
   const trace = traceOf(...words);
   return (trace === undefined ? [] : rowsOf(trace, false))
@@ -96,7 +96,7 @@ test('the rendered trace shows who did what and when, and user-provided text can
   assert.match(renderTrace(trace, true), /commits Raft index 17 .* \[packages\/etcd-lite\//);
 });
 
-test("TREE-1 concurrent changes get separate traces, and a controller's own write is a parent only as a last resort", () => {
+test("TREE-1 concurrent changes get separate traces; a controller's earlier write is a last-resort parent", () => {
   const steps = [
     write(10, 'create', 'deployment/web'),
     write(11, 'create', 'deployment/other', { atMs: 1100 }),
@@ -159,7 +159,7 @@ test('a change that is no longer in the history is reported as missing, not repl
   assert.match(known.notes.join(), /Some later writes of these objects are missing/);
 });
 
-test("the cause of an operator's write is inferred from its object, owner or watch, but that of a user's write is not", () => {
+test("causes are inferred from the object, owner or watch for an operator's writes, but not for a user's", () => {
   const operator = { user: 'system:serviceaccount:ops:sites', agent: 'manager' };
   const sent = (revision: number) =>
     write(revision, 'watch', 'site/one', {
@@ -199,7 +199,7 @@ test("the cause of an operator's write is inferred from its object, owner or wat
   );
 });
 
-test("a metadata or status update counts as an object's last change if a user made it, but not if an operator did", () => {
+test("a metadata or status update is an object's last change only if made by a user, not an operator", () => {
   const kopf = { agent: 'kopf' };
   const steps = [
     write(10, 'create', 'thing/z'),
@@ -274,7 +274,7 @@ test('every source file that a step refers to exists, and every controller is ma
   );
 });
 
-test('the two writes that delete a pod form one step, which includes the reactions to both', () => {
+test('marking a pod for deletion and deleting it form one step, with the reactions to both writes', () => {
   const steps = [
     write(10, 'update', 'pod/a', { change: 'mark', atMs: 1100 }),
     write(11, 'create', 'pod/b', by('replicaset', 10)),

@@ -11,7 +11,10 @@ export interface Words {
 const NODE_USER = 'system:node:';
 const CONTROLLER_USER = /^system:(kube-controller-manager$|serviceaccount:kube-system:)/;
 
-/** Any client can send a trace header, so a kubelab component is only named if the request was authenticated as that component. */
+/**
+ * Returns the kubelab component that made a request. Any client can send a trace header, so a component is only returned if the request was
+ * authenticated as that component.
+ */
 function componentOf({
   user,
   note,
@@ -42,7 +45,7 @@ export function actorOf(step: Step): string {
   }
 }
 
-/** `pod/web-1`, in kubectl's syntax. */
+/** Formats an object reference as kubectl does, for example `pod/web-1`. */
 export function objectWords({ kind, name }: Pick<Step, 'kind' | 'name'>): string {
   return name === '' ? `a ${kind.toLowerCase()}` : `${kind.toLowerCase()}/${name}`;
 }
@@ -70,7 +73,7 @@ function actionOf({ verb, subresource, change }: Step): string {
   return subresource === 'eviction' ? 'evicts' : 'updates';
 }
 
-/** For a third-party client, this is the API server's file that handles the request. */
+/** Returns the source file that implements a step. For a third-party client, this is the API server's file that handles the request. */
 function fileOf(step: Step): string {
   const { verb, subresource, change, note } = step;
   const component = componentOf(step);

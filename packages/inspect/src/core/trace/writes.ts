@@ -70,13 +70,13 @@ export class Writes {
     return this.#byRevision.get(revision);
   }
 
-  /** The reset that made this write, if one did. */
+  /** Returns the lab reset that made this write, if any. */
   resetOf({ verb, revision }: Write): Reset | undefined {
     if (verb !== UNKNOWN) return undefined;
     return this.#resets.findLast(({ revisions: [after, last] }) => revision > after && revision <= last);
   }
 
-  /** The revisions that caused a step, newest first. A controller is also triggered by its own writes, which are listed last. */
+  /** Returns the revisions that caused a step, newest first. A controller is also triggered by its own writes, which are listed last. */
   causesOf(step: Step): number[] {
     const inferred = this.#inferred.get(step);
     if (inferred !== undefined) return [inferred.revision];
@@ -89,7 +89,10 @@ export class Writes {
     return older.toSorted((a, b) => isOwn(a) - isOwn(b) || b - a);
   }
 
-  /** When the step's component received a revision. For clients that do not report this, the time at which the server sent it is used. */
+  /**
+   * Returns the time at which the step's component received a revision. For clients that do not report this, returns the time at which the
+   * server sent the revision.
+   */
   seenMs(step: Step, revision: number): number | undefined {
     if (step.note !== undefined) return step.note.causes.find((cause) => cause.revision === revision)?.seenMs;
     return this.#sent.get(step.user)?.find(({ sent }) => sent === revision)?.atMs;
@@ -99,7 +102,9 @@ export class Writes {
     return this.#inferred.get(step)?.by;
   }
 
-  /** The object's latest write up to a revision that is neither a status update nor a consequence of an earlier write to the object. */
+  /**
+   * Returns the object's latest write up to `untilRevision`, ignoring status updates and consequences of an earlier write to the object.
+   */
   lastChange({ group, resource, namespace, name }: TraceSubject, untilRevision: number): Write | undefined {
     return this.all.findLast(
       (write) =>
@@ -214,7 +219,10 @@ function isEnd({ verb, change }: Step): boolean {
   return verb === 'delete' || change === 'mark';
 }
 
-/** An unknown write that did not change the generation is assumed to be a status update. */
+/**
+ * Reports whether an unknown write may be more than a status update. If the write did not change the generation, it is assumed to be a
+ * status update.
+ */
 function mayBeChange({ generation }: Write, known: Write | undefined): boolean {
   if (known === undefined) return true;
   return generation === undefined ? known.generation === undefined : generation !== known.generation;

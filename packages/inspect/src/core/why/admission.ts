@@ -5,7 +5,7 @@ import { WEBHOOK_CONFIGURATIONS } from './kinds.ts';
 import type { Lookup } from './rules.ts';
 
 export interface Rejected {
-  /** The configuration of the webhook that the message names, as `resource/name`. */
+  /** The configuration of the webhook mentioned in the error message, as `resource/name`. */
   webhookConfiguration: string | undefined;
 }
 
@@ -21,7 +21,7 @@ export async function gatherRejected(message: string | undefined, look: Lookup):
   return { webhookConfiguration: undefined };
 }
 
-/** The advice for a webhook or policy, if the message names one. */
+/** Returns advice about the webhook or policy that the error message mentions, if any. */
 export function admissionStep(
   { webhookConfiguration }: Partial<Rejected>,
   message: string,

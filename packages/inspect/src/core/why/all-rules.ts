@@ -14,7 +14,7 @@ import type { Rules } from './rules.ts';
 import { serviceRules } from './service.ts';
 import { claimRules, volumeRules } from './storage.ts';
 
-/** By `group/kind`, so that a custom resource with the name of a built-in kind does not get its rules. */
+/** Keyed by `group/kind`, so that the rules for a built-in kind are not applied to a custom resource of the same name. */
 const RULES = new Map<string, Rules>([
   ['/Namespace', namespaceRules],
   ['/Node', nodeRules],

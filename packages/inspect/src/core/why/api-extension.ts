@@ -1,4 +1,4 @@
-/** Why an APIService, a CustomResourceDefinition or an admission webhook does not work. */
+/** Explains why an APIService, a CustomResourceDefinition or an admission webhook does not work. */
 import type { APIService, CustomResourceDefinition, ValidatingWebhookConfiguration } from '@kubelab/api';
 import { getCondition, isConditionTrue } from '@kubelab/api/conditions';
 import { isTerminating } from '@kubelab/api/pods';

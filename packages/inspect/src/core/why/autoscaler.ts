@@ -1,4 +1,4 @@
-/** Why a HorizontalPodAutoscaler does not scale. */
+/** Explains why a HorizontalPodAutoscaler does not scale. */
 import type { HorizontalPodAutoscaler } from '@kubelab/api';
 import { getCondition } from '@kubelab/api/conditions';
 import {

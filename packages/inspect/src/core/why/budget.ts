@@ -1,4 +1,4 @@
-/** Why a PodDisruptionBudget blocks evictions, or protects nothing. */
+/** Explains why a PodDisruptionBudget blocks evictions or protects no pods. */
 import type { Pod, PodDisruptionBudget } from '@kubelab/api';
 import { getCondition } from '@kubelab/api/conditions';
 import { labelSelectorMatcher } from '@kubelab/api/labels';

@@ -1,4 +1,4 @@
-/** Why one container of a pod is not ready. */
+/** Explains why a container in a pod is not ready. */
 import type { ContainerStateTerminated, ContainerStatus, Pod } from '@kubelab/api';
 import { humanDuration } from '@kubelab/api/age';
 import { PATIENCE_MS } from './elapsed.ts';

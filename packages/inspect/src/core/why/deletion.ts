@@ -1,4 +1,4 @@
-/** Why an object that was deleted still exists. */
+/** Explains why a deleted object still exists. */
 import type { PersistentVolume, PersistentVolumeClaim, Pod } from '@kubelab/api';
 import { isPodTerminal, isTerminating } from '@kubelab/api/pods';
 import { dependentsOf } from './dependents.ts';
@@ -72,7 +72,7 @@ export const deletionRules: Rules<AnyObject, Related> = {
   },
 };
 
-/** WHY-2: says what happens to a volume's data when its claim is deleted. Assumes data loss if the volume could not be read. */
+/** WHY-2: describes what happens to a volume's data when its claim is deleted. Assumes data loss if the volume could not be read. */
 function dataWarning(name: string | undefined, volume: PersistentVolume | undefined): string {
   const policy = volume?.spec?.persistentVolumeReclaimPolicy;
   if (policy === 'Retain') return `The data of volume ${name} is kept, because its reclaim policy is Retain.`;
@@ -125,7 +125,7 @@ function whyHeld(facts: Known<AnyObject, Related>, awaited?: Explanation): Expla
     const next = `Keep the claim while you need the volume. ${warning} The deletion cannot be canceled. To complete it, run ${remove}.`;
     return because('finalizer', answer, held, next);
   }
-  // A finalizer that no built-in controller removes is more likely to be blocking the deletion.
+  // Prefer a finalizer that no built-in controller removes, because it is more likely to be blocking the deletion.
   const finalizer = finalizers.find((name) => !FINALIZERS.has(name)) ?? finalizers[0];
   if (finalizer === undefined)
     return because('ending', `${title(facts)} is being deleted.`, [since], CHECK_CONTROLLER);

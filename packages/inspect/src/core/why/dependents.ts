@@ -1,4 +1,4 @@
-/** Finds the objects that name another one as their owner. */
+/** Finds the objects whose ownerReferences point to a given object. */
 import type { AnyObject, Subject } from './facts.ts';
 import { CLAIMS, INGRESSES, type Kind, PODS, SERVICES, WORKLOADS } from './kinds.ts';
 import { type Lookup, subjectOf } from './rules.ts';

@@ -1,4 +1,4 @@
-/** How long an object has been in its state, and whether it is still reasonable to wait. */
+/** Determines how long an object has been in its current state, and whether it is still reasonable to wait. */
 import { humanDuration } from '@kubelab/api/age';
 import { address, type Explanation, type Facts, kubectl, title } from './facts.ts';
 import { conditionsIn } from './other.ts';

@@ -1,9 +1,11 @@
-/** What evicted or terminated a pod, and why. */
+/** Explains what evicted or terminated a pod, and why. */
 import type { Pod } from '@kubelab/api';
 import { getCondition } from '@kubelab/api/conditions';
 import { because, eventText, type Explanation, type Facts, findEvent, said } from './facts.ts';
 
-/** Tried in order on `reason: message` of the pod's status, of its condition DisruptionTarget, and of its events. */
+/**
+ * These patterns are tried in order against the `reason: message` text of the pod's status, its DisruptionTarget condition, and its events.
+ */
 const ENDINGS: readonly (readonly [sign: RegExp, cause: string, what: string, next: string])[] = [
   [
     /^Evicted: .*The node had condition/,
@@ -97,11 +99,11 @@ const ENDINGS: readonly (readonly [sign: RegExp, cause: string, what: string, ne
   ],
 ];
 
-/** Undefined for a pod that nothing has evicted. */
+/** Explains why a pod was evicted. Returns undefined if the pod was not evicted. */
 export function whyEvicted(facts: Facts<Pod>): Explanation | undefined {
   const { status, metadata } = facts.object ?? {};
   const disruption = getCondition(status?.conditions, 'DisruptionTarget');
-  // A cancelled eviction leaves its event behind, so events only count for a pod that is being deleted.
+  // A cancelled eviction leaves its event behind, so events are only considered if the pod is being deleted.
   const isGoing = facts.isGone || metadata?.deletionTimestamp !== undefined;
   const reasons = [
     'Evicted',

@@ -110,7 +110,7 @@ suite('why a pod does not run', () => {
     for (const name of ['key', 'mount', 'class', 'gate']) await answers(name, /^$/);
   });
 
-  test('an init container that fails is blamed, and not the containers that wait for it', async () => {
+  test('a failing init container is reported as the cause, not the containers that wait for it', async () => {
     const pod = testPod('init', { initContainers: [{ name: 'setup', image: 'busybox:test' }] });
     const annotations = { 'hollow.kubelab.dev/exit-code': '7' };
     await node.client.create(Pod, { ...pod, metadata: { ...pod.metadata, annotations } });
@@ -162,13 +162,13 @@ suite('why a pod does not run', () => {
         })[0] === small;
       assert.deepEqual([isSpared(testPod('big')), isSpared(fixed)], [false, true], signal);
     }
-    // The pressure ends, and the limit is raised.
+    // Simulate the end of the node pressure, and raise the pod's ephemeral storage limit.
     assert.equal(pressureRefusal(model, new Set(), true), undefined);
     const raised = await recreate('model', {}, { resources: { limits: { 'ephemeral-storage': '4Ki' } } });
     assert.equal(storageProblem(raised, written), undefined);
   });
 
-  test('a resize that the runtime rejects is a problem until the pod is resized again', async (t) => {
+  test('a resize that the runtime rejects is reported as a problem until the pod is resized again', async (t) => {
     const limited = (memory: string) => ({ resources: { requests: { memory }, limits: { memory } } });
     const resize = (memory: string) =>
       node.client.mutate(Pod, 'default/shrunk', ({ spec }) => {
@@ -207,7 +207,7 @@ suite('why a pod does not run', () => {
     assert.equal(at('02:30:00', {}), '');
   });
 
-  test('a pod that has preempted others is reported as waiting for them, without advice to change it', async () => {
+  test('a preempting pod is reported as waiting for its victims, and the advice is to wait', async () => {
     const pod = await run('urgent');
     const status = { nominatedNodeName: 'node-1', conditions: [{ type: 'PodScheduled', status: 'False' }] };
     const object = { ...pod, spec: { containers: pod.spec.containers }, status };
@@ -233,7 +233,7 @@ suite('why a pod does not run', () => {
     assert.equal(diagnose({ ...facts, object: healthy }).outcome, 'healthy');
   });
 
-  test('an answer has at most two sentences, however long the chain of objects is', () => {
+  test('an explanation has at most two sentences, regardless of the length of the dependency chain', () => {
     const about = (kind: string, group: string, object: object | undefined, awaited?: Facts): Facts => ({
       ...factsOf('none'),
       subject: { ...PODS, group, kind, namespace: 'default', name: 'x' },
@@ -277,7 +277,7 @@ suite('why a pod does not run', () => {
     await recreate('leaving');
   });
 
-  test('a pod evicted by a device taint gets the advice to add a toleration or remove the taint', async (t) => {
+  test('suggests adding a toleration or removing the taint for a pod evicted by a device taint', async (t) => {
     const causeOfEviction = async (taints: DeviceTaint[], tolerations: DeviceToleration[]) => {
       const { client, events, quiet, stop } = await startHarness((deps) => [
         deviceTaintEvictionController(deps, { withRules: false }),
@@ -318,7 +318,7 @@ suite('why a pod does not run', () => {
   });
 
   // This test runs last, because it replaces the kubelet.
-  test('for a pod that was terminated by a node shutdown, the advice is to start the node and recreate the pod', async () => {
+  test('suggests starting the node and recreating the pod after a node shutdown terminates the pod', async () => {
     await node.stop();
     node = await startTestKubelet();
     await run('victim');

@@ -65,7 +65,10 @@ export function diagnose(facts: Facts): Diagnosis {
   return { outcome: found.outcome, summary: safe(found.summary), details, unread, explanation: undefined };
 }
 
-/** Undefined both for a healthy object and for one that was not examined. `diagnose` tells them apart. */
+/**
+ * Returns the object's explanation, or undefined if the object is healthy or was not examined. Use `diagnose` to distinguish these two
+ * cases.
+ */
 export function explain(facts: Facts): Explanation | undefined {
   return diagnose(facts).explanation;
 }
@@ -85,12 +88,12 @@ export function find(facts: Facts): Finding {
   return isProblem(found) ? withElapsedTime(facts, found) : found;
 }
 
-/** Messages may contain what a container has printed. */
+/** Sanitizes a message for display, because it may contain a container's output. */
 function safe(text: string): string {
   return plainText(text.replace(/\s+/g, ' '), CHARACTERS_MAX);
 }
 
-/** The explanation as text, for a terminal. */
+/** Formats the explanation as text for a terminal. */
 export function renderExplanation({ answer, evidence, next }: Explanation): string {
   return [answer, ...evidence.map((line) => `  ${line}`), `Next: ${next}`, ''].join('\n');
 }

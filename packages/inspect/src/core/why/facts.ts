@@ -21,7 +21,7 @@ export interface AnyObject {
 export interface Facts<T = AnyObject> {
   readonly subject: Subject;
   readonly nowMs: number;
-  /** For a pod that is gone, the last state that the API still has, if any. */
+  /** For a deleted pod, this is the last state that the API can still return, if any. */
   readonly object: T | undefined;
   readonly isGone: boolean;
   /** The newest first. */
@@ -44,7 +44,7 @@ export interface Facts<T = AnyObject> {
 }
 
 export interface Explanation {
-  /** A word for scripts, such as `image` or `finalizer`. */
+  /** A machine-readable cause, such as `image` or `finalizer`. */
   readonly cause: string;
   /** One or two sentences. */
   readonly answer: string;
@@ -60,7 +60,7 @@ export interface Explanation {
 /** The next step. Advice to wait comes from `wait`, `waitOr` or `waitThen`. */
 export type Advice = string | Pick<Explanation, 'next' | 'whenOverdue'>;
 
-/** The rules found no problem. */
+/** The result when the rules find no problem. */
 export interface Clear {
   /** `unknown` if the rules cannot tell whether the object works. */
   readonly outcome: 'healthy' | 'unknown';
@@ -97,7 +97,7 @@ export function waitThen(step: string, condition = 'nothing changes'): Advice {
 
 export const CHECK_CONTROLLER = waitThen('check with `kubelab status` that a controller manager is running.');
 
-/** Leaves out the pieces of evidence that are missing. */
+/** Builds an explanation, omitting evidence that is undefined. */
 export function because(
   cause: string,
   answer: string,
@@ -119,7 +119,7 @@ export function through(
   return { ...because(inner.cause, `${sentence} ${cause}`, all, inner.next), sentences: [sentence, cause] };
 }
 
-/** The newest event that has one of these reasons and a matching message. */
+/** Returns the newest event that has one of these reasons and a matching message. */
 export function findEvent({ events }: Facts, reasons: readonly string[], message = /^/): Event | undefined {
   return events.find((event) => reasons.includes(event.reason ?? '') && message.test(event.message ?? ''));
 }
@@ -128,7 +128,7 @@ export function eventText(event: Event | undefined): string | undefined {
   return event && said(`event ${event.reason}`, event.message);
 }
 
-/** The Warning events since the object was last edited. Earlier ones may be about a mistake that has been fixed. */
+/** Returns the Warning events since the object was last edited. Earlier events may be about a mistake that has been fixed. */
 export function currentWarnings({ events, object }: Facts): Event[] {
   const { generation, resourceVersion } = object?.metadata ?? {};
   const editedMs = lastEditMs(object);
@@ -151,7 +151,7 @@ export function conditionText(condition: Condition | undefined): string | undefi
   return said(`condition ${type}=${status}${reason ? ` (${reason})` : ''}`, message);
 }
 
-/** `a, b, c, d, e and 3 more` */
+/** Joins up to five names, as in `a, b, c, d, e and 3 more`. */
 export function some(names: readonly string[]): string {
   return someOf(names, 5);
 }
@@ -173,12 +173,12 @@ export function title({ subject }: Facts): string {
   return `${subject.kind} ${subject.name}`;
 }
 
-/** A shell-quoted kubectl command for the subject's namespace, in backticks. */
+/** Returns a shell-quoted kubectl command for the subject's namespace, in backticks. */
 export function kubectl({ subject }: Facts, ...words: string[]): string {
   return kubectlIn(subject.namespace, ...words);
 }
 
-/** Without a namespace, the command is for a cluster-scoped object. */
+/** Returns a shell-quoted kubectl command, in backticks. Pass no namespace for a cluster-scoped object. */
 export function kubectlIn(namespace: string | undefined, ...words: string[]): string {
   return `\`${shellWords('kubectl', ...(namespace === undefined ? [] : ['-n', namespace]), ...words)}\``;
 }
@@ -190,7 +190,7 @@ export function shellWords(...all: string[]): string {
   return quoted.join(' ');
 }
 
-/** `deployments.apps/web`, in kubectl's syntax. */
+/** Returns the subject's name in kubectl's syntax, such as `deployments.apps/web`. */
 export function address({ subject: { resource, group, name } }: Facts): string {
   return `${resource}${group === '' ? '' : `.${group}`}/${name}`;
 }
@@ -204,7 +204,7 @@ export function patchIn(namespace: string | undefined, target: string, change: o
   return kubectlIn(namespace, 'patch', target, '--type=merge', '-p', JSON.stringify(change));
 }
 
-/** When any field other than the status was last written, or 0 if that is unknown. */
+/** Returns the time of the last write to any field other than the status, or 0 if that is unknown. */
 export function lastEditMs(object: Facts['object']): number {
   const edits = (object?.metadata.managedFields ?? []).filter(({ subresource }) => subresource !== 'status');
   return Math.max(0, ...edits.map(({ time }) => Date.parse(time ?? '') || 0));

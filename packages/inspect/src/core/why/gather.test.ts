@@ -34,7 +34,7 @@ function make(kind: Kind, name: string, fields: object = {}, metadata: object = 
 }
 type Stored = ReturnType<typeof make>;
 
-/** Asks about the first of these objects, in a cluster that has nothing else. The answer begins with its outcome and cause. */
+/** Runs `why` on the first object, in a cluster that contains only these objects. The result starts with the outcome and cause. */
 async function ask(objects: readonly [Stored, ...Stored[]], forbidden?: Kind): Promise<string> {
   const read: Read = async <T>(path: string) => {
     const { pathname, searchParams } = new URL(path, 'https://api');
@@ -107,7 +107,7 @@ suite('WHY-2 advice that can destroy data', () => {
       );
   });
 
-  test('the advice to recreate a pod names the volumes that are deleted with it', async () => {
+  test('the advice to recreate a pod lists the volumes whose data would be lost', async () => {
     const spec = { nodeName: 'node-1', containers: [], volumes: [{ name: 'cache', emptyDir: {} }] };
     assert.match(
       await ask([make(PODS, 'p', { spec, status: { phase: 'Failed' } })]),
@@ -182,7 +182,7 @@ suite('NetworkPolicies', () => {
     assert.equal(await outcomeOf(objects, NETWORK_POLICIES), 'unknown');
   });
 
-  test('the answer about a pod names the policies that restrict it', async () => {
+  test('kubelab why lists the NetworkPolicies that restrict a pod', async () => {
     const egress = policy({ policyTypes: ['Egress'] });
     assert.match(
       await ask([pod, node, egress]),
@@ -208,7 +208,7 @@ suite('elapsed time', () => {
     assert.doesNotMatch(await initializing(420, { restartPolicy: 'Always' }), /must exit/);
   });
 
-  test('the answer no longer suggests waiting when nothing has changed for minutes', async () => {
+  test('kubelab why stops suggesting to wait once an object has not changed for minutes', async () => {
     const waiting = (metadata: object) => ask([make(PODS, 'p', { spec: podSpec }, metadata), node]);
     assert.match(await waiting({}), /Next: Wait\./);
     assert.match(
@@ -241,7 +241,7 @@ suite('elapsed time', () => {
   });
 });
 
-test('for a Service, PDB or claim without pods, the answer explains why the workload has not created them', async () => {
+test('kubelab why explains why a workload has created no pods for a Service, PDB or claim', async () => {
   const selector = { matchLabels: labels };
   const template = {
     metadata: { labels },

@@ -18,10 +18,10 @@ import { EVENTS, isKind, type Kind, LEASES, PODS, pathOf, type Read } from './ki
 import { hasExpired, memberOf } from './node.ts';
 import type { Lookup } from './rules.ts';
 
-/** The maximum number of objects that one question examines. */
+/** The maximum number of objects that one `why` query examines. */
 const OBJECTS_MAX = 200;
 
-/** Rejects only if the object itself cannot be read. Other failures are listed in `unread`. */
+/** Gathers the facts about `subject`. Rejects only if the object itself cannot be read. Other failures are listed in `unread`. */
 export async function gather(read: Read, subject: Subject, nowMs: number): Promise<Facts> {
   const question = new Question(read, nowMs);
   return {
@@ -31,7 +31,7 @@ export async function gather(read: Read, subject: Subject, nowMs: number): Promi
   };
 }
 
-/** The reads for one question. Each path is read once, however many objects need it. */
+/** Performs the API reads for one `why` query. Each path is read only once, even if several objects need it. */
 class Question {
   readonly unread = new Set<string>();
   readonly doubts = new Set<string>();
@@ -70,7 +70,10 @@ class Question {
     return { ...facts, ...related, isIncomplete: related === undefined, noController };
   }
 
-  /** An event records the resourceVersion of its pod, and the API can list that version until etcd is compacted. */
+  /**
+   * Reads the last state of a deleted pod. Events record the pod's resourceVersion, and the API can list that version until etcd is
+   * compacted.
+   */
   async #lastState({ subject, events }: Facts): Promise<Pod | undefined> {
     const version = Math.max(
       0,
@@ -145,7 +148,7 @@ function listPath(kind: Kind, namespace: string | undefined, query: Record<strin
   return `${pathOf(kind, namespace)}?${new URLSearchParams(query).toString()}`;
 }
 
-/** Newest first. If several objects have had this name, only the events of the latest are returned. */
+/** Returns the object's events, newest first. If several objects have had this name, only the latest object's events are returned. */
 async function eventsOf(look: Lookup, object: AnyObject | undefined): Promise<Event[]> {
   const { kind, name } = look.subject;
   const fieldSelector = `involvedObject.kind=${kind},involvedObject.name=${name.replace(/[\\,=]/g, '\\$&')}`;
@@ -159,7 +162,10 @@ async function eventsOf(look: Lookup, object: AnyObject | undefined): Promise<Ev
   return found.filter(({ involvedObject }) => [undefined, uid, name].includes(involvedObject.uid));
 }
 
-/** A lab shows its own controller managers as pods. An upstream controller manager is only visible through its Lease. */
+/**
+ * Returns an explanation if no controller manager is running. kubelab's controller managers appear as pods, but an upstream controller
+ * manager is only visible through its Lease.
+ */
 async function whyNoController(look: Lookup, nowMs: number): Promise<Explanation | undefined> {
   const system = look.in('kube-system');
   const pods = (await system.list<Pod>(PODS, { labelSelector: 'component=kube-controller-manager' })).filter(

@@ -1,4 +1,4 @@
-/** Why an Ingress does not route requests. */
+/** Explains why an Ingress does not route requests. */
 import type { Ingress, IngressClass, Service } from '@kubelab/api';
 import {
   type AnyObject,
@@ -164,7 +164,7 @@ function whyNoClass(facts: Known<Ingress, Related>, hasAddress: boolean): Explan
     classes,
   } = facts;
   const name = spec.ingressClassName ?? metadata.annotations?.['kubernetes.io/ingress.class'];
-  // Some controllers serve Ingresses that name no IngressClass.
+  // Some controllers serve Ingresses that specify no IngressClass.
   if (
     classes === undefined ||
     classes.some((one) => isClassOf(facts.object, one)) ||

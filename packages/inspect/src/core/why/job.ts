@@ -1,4 +1,4 @@
-/** Why a Job does not complete, and why a CronJob does not run. */
+/** Explains why a Job does not complete, or why a CronJob does not run. */
 import type { CronJob, Job, Pod } from '@kubelab/api';
 import { humanDuration } from '@kubelab/api/age';
 import { getCondition } from '@kubelab/api/conditions';
@@ -140,7 +140,7 @@ export const cronJobRules: Rules<CronJob, Rejected & { jobs: readonly Job[] }> =
   needsController: true,
   async gather(cronJob, look) {
     const jobs = (await look.list<Job>(JOBS)).filter(ownedBy(cronJob)).toSorted(newestFirst);
-    // Of the Jobs that have finished, only the last one says whether the CronJob works now.
+    // Ignore all finished Jobs except the latest, because only that Job shows whether the CronJob works now.
     const finished = jobs.filter((job) => trueCondition(job, 'Complete', 'Failed') !== undefined);
     const current = jobs.filter((job) => !finished.includes(job) || job === finished[0]);
     return {
@@ -205,7 +205,10 @@ export const cronJobRules: Rules<CronJob, Rejected & { jobs: readonly Job[] }> =
 /** A tolerance for the delay of the controller's status update, and for a browser's clock skew. */
 const START_SLACK_MS = 5000;
 
-/** The controller skips a scheduled time whose deadline has passed, usually without an event, so the schedule is checked here. */
+/**
+ * Explains a run that missed `startingDeadlineSeconds`. The controller usually skips such a run without an event, so this function checks
+ * the schedule itself.
+ */
 function whyMissed(facts: Known<CronJob>, schedule: string): Explanation | undefined {
   const { object, nowMs } = facts;
   const seconds = object.spec.startingDeadlineSeconds;
@@ -221,13 +224,13 @@ function whyMissed(facts: Known<CronJob>, schedule: string): Explanation | undef
   );
 }
 
-/** The first scheduled time after the last run and the last edit. */
+/** Returns the first scheduled time after the last run and the last edit. */
 function dueTime(cronJob: CronJob): number | undefined {
   const { metadata, spec, status } = cronJob;
   const afterMs = Math.max(
     Date.parse(status?.lastScheduleTime ?? metadata.creationTimestamp),
     lastEditMs(cronJob),
   );
-  // The controller's events report an invalid schedule.
+  // Ignore an invalid schedule, because the controller already reports it in an event.
   return attempt(() => parseCron(spec.schedule, spec.timeZone).next(afterMs));
 }

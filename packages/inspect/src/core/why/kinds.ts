@@ -2,7 +2,7 @@
 import { type DiscoveredResource, discoverResources } from '@kubelab/api/discovery';
 import type { Subject } from './facts.ts';
 
-/** Gets a path of the API. Resolves with undefined for something that does not exist. */
+/** Sends a GET request for an API path. Resolves to undefined if the resource does not exist. */
 export type Read = <T>(path: string) => Promise<T | undefined>;
 
 export type Kind = Omit<Subject, 'namespace' | 'name'>;
@@ -72,7 +72,10 @@ export async function findKind(read: Read, word: string): Promise<FoundKind | un
   return kindNamed((await discoverResources(read)).allVersions, word);
 }
 
-/** The result has the kind's preferred version even if another is named, because all versions show the same objects. */
+/**
+ * Finds a kind by name. Returns the kind's preferred version even if `word` specifies another version, because all versions serve the same
+ * objects.
+ */
 export function kindNamed(allVersions: readonly DiscoveredResource[], word: string): FoundKind | undefined {
   const [wanted = '', ...rest] = word.toLowerCase().split('.');
   const suffix = rest.join('.');
@@ -86,7 +89,7 @@ export function kindNamed(allVersions: readonly DiscoveredResource[], word: stri
     named.find(
       ({ group, version }) => rest.length === 0 || [group, `${version}.${group}`].includes(suffix),
     ) ??
-    // kubectl also accepts the beginning of a group, as in `storageclass.storage`.
+    // kubectl also accepts a prefix of the group name, as in `storageclass.storage`.
     named.find(({ group }) => group.startsWith(suffix));
   const best = allVersions.find(
     ({ group, resource }) => group === found?.group && resource === found.resource,

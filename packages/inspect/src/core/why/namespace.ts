@@ -1,4 +1,4 @@
-/** Why a namespace is stuck in Terminating. */
+/** Explains why a namespace is stuck in Terminating. */
 import type { APIService, CustomResourceDefinition, Namespace } from '@kubelab/api';
 import { getCondition, isConditionTrue } from '@kubelab/api/conditions';
 import { isTerminating } from '@kubelab/api/pods';
@@ -89,7 +89,7 @@ export const namespaceRules: Rules<Namespace, Rejected & { definition: string | 
   },
 };
 
-/** The name of the CRD whose conversion webhook the message names. */
+/** Returns the name of the CRD whose conversion webhook is mentioned in the message. */
 async function unconvertible(message: string, look: Lookup): Promise<string | undefined> {
   const [, group, kind] = /conversion webhook for ([^/\s]+)\/\S+, Kind=(\w+)/.exec(message) ?? [];
   if (kind === undefined) return undefined;
@@ -99,7 +99,10 @@ async function unconvertible(message: string, look: Lookup): Promise<string | un
   return found && nameOf(found);
 }
 
-/** One of the objects that the namespace controller still waits for. A pod comes first, because claims and owners wait for pods. */
+/**
+ * Returns the facts about one object that the namespace controller is still waiting for. Pods are preferred, because claims and owners wait
+ * for pods.
+ */
 async function leftIn(namespace: Namespace, look: Lookup): Promise<Facts | undefined> {
   const message = troubleOf(namespace, 'NamespaceContentRemaining') ?? '';
   const words = [...message.matchAll(/(\S+) has \d+ resource instances/g)].map(([, word]) => word);
@@ -115,7 +118,7 @@ async function leftIn(namespace: Namespace, look: Lookup): Promise<Facts | undef
   return undefined;
 }
 
-/** `spec.finalizers` can only be changed through the `finalize` subresource. */
+/** Explains a deletion that is blocked by `spec.finalizers`, which can only be changed through the `finalize` subresource. */
 function whySpecFinalizer(facts: Known<Namespace>): Explanation | undefined {
   const { metadata, spec } = facts.object;
   const all = spec?.finalizers ?? [];

@@ -19,7 +19,7 @@ export interface Client {
   readonly labels: Labels;
 }
 
-/** The policies that isolate a pod in one direction. Policies do not apply to `hostNetwork` pods. */
+/** Returns the policies that isolate a pod in one direction. Policies do not apply to `hostNetwork` pods. */
 function isolating(
   policies: readonly NetworkPolicy[],
   pod: Pod,
@@ -32,7 +32,7 @@ function isolating(
   );
 }
 
-/** A sentence that names the policies that restrict a pod in one direction, if there are any. */
+/** Returns a sentence listing the policies that restrict a pod in one direction, or undefined if there are none. */
 export function restrictionOf(policies: readonly NetworkPolicy[], pod: Pod, type: 'Ingress' | 'Egress') {
   const found = isolating(policies, pod, type);
   const isOpen = found
@@ -42,7 +42,7 @@ export function restrictionOf(policies: readonly NetworkPolicy[], pod: Pod, type
   return `Its ${type.toLowerCase()} is restricted by NetworkPolicy ${some(found.map(nameOf))}.`;
 }
 
-/** A policy applies to the pod's port, not to the Service's. */
+/** Reports whether a rule covers a Service port. Policies apply to the pod's `targetPort`, not to the Service's `port`. */
 function coversPort(
   { ports = [] }: Rule,
   pod: Pod,
@@ -75,7 +75,10 @@ function admits({ from = [] }: Rule, pod: Pod, client: Client | undefined): bool
   return isSelected || (from.some(({ ipBlock }) => ipBlock !== undefined) ? undefined : false);
 }
 
-/** A problem if policies block one of these ports, `unknown` if they admit only some clients, and undefined if the ports are open. */
+/**
+ * Returns a problem if NetworkPolicies block one of these ports, `unknown` if they allow only some clients, and undefined if the ports are
+ * open.
+ */
 export async function checkPolicies(
   { metadata, spec }: Service,
   ports: readonly ServicePort[],

@@ -1,4 +1,4 @@
-/** Why a node does not run pods. */
+/** Explains why a node does not run pods. */
 import type { Lease, Node, Pod } from '@kubelab/api';
 import { getCondition, lacksCniPlugin } from '@kubelab/api/conditions';
 import {

@@ -4,7 +4,7 @@ import { diagnose } from './explain.ts';
 import { gather } from './gather.ts';
 import type { Read } from './kinds.ts';
 
-/** Asks about a custom resource that is named like a built-in kind, in an otherwise empty cluster. */
+/** Diagnoses a custom resource that has the same kind name as a built-in kind, in an otherwise empty cluster. */
 async function ask(status: unknown, events: readonly object[] = []) {
   const subject = { group: 'a.io', version: 'v1', resource: 'pods', kind: 'Pod', namespace: 'n', name: 'x' };
   const object = { metadata: { name: 'x', namespace: 'n', uid: 'u', generation: 2 }, status };
@@ -16,7 +16,7 @@ async function ask(status: unknown, events: readonly object[] = []) {
   return explanation?.cause ?? outcome;
 }
 
-test('a condition such as Ready is a problem when False, and one such as Degraded when True', async () => {
+test('conditions such as Ready=False and Degraded=True are reported as problems', async () => {
   const having = (type: string, status: string) => ({ conditions: [{ type, status }] });
   for (const type of ['Ready', 'Synced', 'Running', 'NoErrors', 'ResolvedRefs']) {
     assert.equal(await ask(having(type, 'False')), 'condition', type);

@@ -1,4 +1,4 @@
-/** Generic rules for kinds without their own, such as custom resources. They never report an object as healthy. */
+/** Generic rules for kinds that have no specific rules, such as custom resources. They never report an object as healthy. */
 import type { Condition } from '../objects.ts';
 import { dependentsOf } from './dependents.ts';
 import {
@@ -33,7 +33,7 @@ const FAILURE = /Fail|Error|Exceeded|Timeout|Invalid|Degraded|Crash|Unhealthy/i;
 const EVIDENCE_MAX = 5;
 
 export function isBad({ type, status, reason = '' }: Condition): boolean {
-  // A prefix as in `NoErrors` inverts the meaning.
+  // A `No` prefix, as in `NoErrors`, inverts the condition's meaning.
   if (NEGATIVE.some((words) => words.test(type)))
     return status === (/^No[A-Z]/.test(type) ? 'False' : 'True');
   if (NEUTRAL.test(type) && type !== 'Running')
@@ -41,7 +41,7 @@ export function isBad({ type, status, reason = '' }: Condition): boolean {
   return status !== 'True';
 }
 
-/** Also finds nested conditions, such as those of a Gateway's listeners or a route's parents. */
+/** Returns the conditions in `value`, including nested ones such as those of a Gateway's listeners or a route's parents. */
 export function conditionsIn(value: unknown, depth = 0): Condition[] {
   if (typeof value !== 'object' || value === null || depth > 4) return [];
   return Object.entries(value).flatMap(([key, inner]: [string, unknown]) => {
@@ -77,7 +77,7 @@ export const otherRules: Rules<Other, { dependentCount: number }> = {
     const ready = conditions.find(
       ({ type, status: value }) => /^(Ready|Available)$/.test(type) && value === 'True',
     );
-    // A Warning from before the object became ready is about a problem that is over.
+    // Ignore Warning events from before the object became ready, because those problems have been resolved.
     const warnings = currentWarnings(facts).filter(
       (event) => !(timeOf(event) <= Date.parse(ready?.lastTransitionTime ?? '')),
     );

@@ -1,4 +1,4 @@
-/** Why a pod does not run, is stuck in Terminating, or is gone. */
+/** Explains why a pod is not running, is stuck in Terminating, or no longer exists. */
 import type { NetworkPolicy, Node, Pod, PodTemplateSpec } from '@kubelab/api';
 import { getCondition } from '@kubelab/api/conditions';
 import { controllerOf } from '@kubelab/api/owners';
@@ -51,7 +51,7 @@ interface Owner extends AnyObject {
 interface Related extends Unscheduled {
   /** The pod's owner. It is only fetched if the pod is not ready. */
   owner: Owner | undefined;
-  /** Reading the node failed, so it may still exist. */
+  /** True if the node could not be read, in which case it may still exist. */
   isNodeUnread: boolean;
   policies: readonly NetworkPolicy[] | undefined;
 }
@@ -102,14 +102,14 @@ async function ownerOf(pod: Pod, look: Lookup): Promise<Owner | undefined> {
   return kind && owner && look.get<Owner>(kind, owner.name);
 }
 
-/** Whether the owner would create a different pod now. */
+/** Reports whether the pod is outdated, meaning that its owner would now create a different pod. */
 function isOutdated({ object: pod, owner }: Known<Pod, Related>): boolean {
   const { name, labels = {} } = pod.metadata;
   const template = owner?.spec?.template?.spec;
   if (owner === undefined || template === undefined || isPodTerminal(pod)) return false;
   const revision = owner.status?.updateRevision;
   if (revision !== undefined) {
-    // A pod below the partition is recreated from the old template.
+    // A pod with an ordinal below the partition is not outdated, because it would be recreated from the old template.
     const index = Number(name.slice(name.lastIndexOf('-') + 1)) - (owner.spec?.ordinals?.start ?? 0);
     return (
       labels['controller-revision-hash'] !== revision &&

@@ -1,17 +1,17 @@
-/** Finds the pods of an object, and among them the one to explain. */
+/** Finds an object's pods, and picks the pod to explain. */
 import type { Pod } from '@kubelab/api';
 import { formatLabelSelector } from '@kubelab/api/labels';
 import { controllerOf } from '@kubelab/api/owners';
 import { isPodActive, isPodReady, isTerminating } from '@kubelab/api/pods';
 import { type AnyObject, type Facts, kubectl, newestFirst, some } from './facts.ts';
 
-/** The query for a list. A missing or empty selector lists everything. */
+/** Converts a selector to the query parameters of a list request. A missing or empty selector lists everything. */
 export function selecting(selector: Parameters<typeof formatLabelSelector>[0]): Record<string, string> {
   const text = formatLabelSelector(selector);
   return text.startsWith('<') ? {} : { labelSelector: text };
 }
 
-/** The suggested next step for a selector that matches no pods. */
+/** Returns the suggested next step for a selector that matches no pods. */
 export function noPodsStep(facts: Facts): string {
   return `Correct the selector, or create the pods. ${kubectl(facts, 'get', 'pods', '--show-labels')} shows their labels.`;
 }
@@ -43,7 +43,10 @@ export function mostRestarted(pods: readonly Pod[]): string | undefined {
     .name;
 }
 
-/** A sentence to append to the advice to delete this pod. Empty if the pod has no volume that is deleted with it. */
+/**
+ * Returns a data loss warning to append when advising the user to delete this pod. Returns an empty string if the pod has no emptyDir or
+ * ephemeral volumes.
+ */
 export function lossWarning(pod: Pod | undefined): string {
   const lost = (pod?.spec.volumes ?? []).filter(({ emptyDir, ephemeral }) => emptyDir ?? ephemeral);
   if (lost.length === 0) return '';

@@ -1,4 +1,6 @@
-/** Why a Deployment, ReplicaSet, ReplicationController, StatefulSet or DaemonSet does not have all its pods up to date and available. */
+/**
+ * Explains why the pods of a Deployment, ReplicaSet, ReplicationController, StatefulSet or DaemonSet are not all up to date and available.
+ */
 import type { DaemonSet, Deployment, Node, Pod, ReplicaSet, StatefulSet } from '@kubelab/api';
 import { getCondition } from '@kubelab/api/conditions';
 import { nodeAffinityMatches } from '@kubelab/api/node-affinity';
@@ -26,7 +28,7 @@ import { inTrouble, lossWarning, mostRestarted, ownedBy, selecting } from './pod
 import type { Known, Lookup, Rules } from './rules.ts';
 import { selectorStep } from './scheduling.ts';
 
-/** The fields of all five kinds. */
+/** The combined fields of all five workload kinds. */
 interface Workload extends AnyObject {
   readonly spec: Partial<Deployment['spec'] & StatefulSet['spec']>;
   readonly status?: Partial<
@@ -136,7 +138,7 @@ export const rolloutRules: Rules<Workload, Related> = {
   },
 };
 
-/** A workload's pod counts, and whether they match the desired state. */
+/** Returns a workload's pod counts, and whether they match the desired state. */
 function progressOf(kind: string, { metadata, spec, status = {} }: Workload) {
   const wanted = status.desiredNumberScheduled ?? spec.replicas ?? 0;
   const present = status.currentNumberScheduled ?? status.replicas ?? 0;
@@ -149,7 +151,10 @@ function progressOf(kind: string, { metadata, spec, status = {} }: Workload) {
   return { wanted, present, updated, available, isSeen, isComplete };
 }
 
-/** A Deployment copies the condition from its ReplicaSet. StatefulSets and DaemonSets only have an event. */
+/**
+ * Returns the error that prevents the workload from creating pods, if any. A Deployment copies the ReplicaFailure condition from its
+ * ReplicaSet, but StatefulSets and DaemonSets only report an event.
+ */
 function rejectionOf(workload: Workload, events: Lookup['events']) {
   const failure = getCondition(workload.status?.conditions, 'ReplicaFailure');
   if (failure?.status === 'True') return { message: failure.message ?? '', text: conditionText(failure) };

@@ -18,9 +18,12 @@ export interface Lookup {
   optional<T>(reading: Promise<T>): Promise<T | undefined>;
   /** Rejects if the resources of the `required` API group cannot be discovered. */
   resources(required?: string): Promise<readonly DiscoveredResource[]>;
-  /** The facts about another object. Undefined if no name is given, or if that object is already in the chain that led to this one. */
+  /**
+   * Gathers the facts about another object. Returns undefined if no name is given, or if that object is already in the current dependency
+   * chain.
+   */
   about(kind: Kind, name: string | undefined): Promise<Facts | undefined>;
-  /** The facts about the first of these objects that has a problem. */
+  /** Returns the facts about the first object in `objects` that has a problem. */
   firstProblem(objects: readonly Subject[]): Promise<Facts | undefined>;
 }
 
@@ -28,10 +31,10 @@ export interface Lookup {
 export type Known<T, R = unknown> = Facts<T> & { readonly object: T } & Partial<R>;
 
 export interface Rules<T = AnyObject, R = unknown> {
-  /** Without a controller manager, the status of such an object is out of date. */
+  /** True if the status of this kind becomes stale when no controller manager is running. */
   readonly needsController?: boolean;
   gather?(object: T, look: Lookup): Promise<Partial<R> & Pick<Facts, 'awaited' | 'node'>>;
-  /** Pure. `awaited` is the problem of `facts.awaited`, if it has one. */
+  /** Explains the object's state, without side effects. `awaited` describes the problem with `facts.awaited`, if there is one. */
   explain(facts: Known<T, R>, awaited?: Explanation): Finding;
 }
 

@@ -1,4 +1,4 @@
-/** Why a pod has no node. */
+/** Explains why a pod has not been scheduled. */
 import type { Deployment, Node, Pod } from '@kubelab/api';
 import { getCondition, isNodeReady, lacksCniPlugin } from '@kubelab/api/conditions';
 import { labelSelectorMatcher } from '@kubelab/api/labels';
@@ -93,7 +93,7 @@ export function whyUnscheduled(facts: Known<Pod, Unscheduled>, claim?: Explanati
     const answer = `${title(facts)} is waiting for the pods that it preempted on node ${nominated} to terminate.`;
     return because('starting', answer, [verdict], wait());
   }
-  // What follows `preemption:` is about evicting other pods.
+  // Ignore the text after `preemption:`, which is about evicting other pods.
   const [reasons = ''] = (scheduled.message ?? '').split('preemption:');
   return (
     whyOldPodsBlock(facts, reasons, verdict) ??
@@ -101,7 +101,10 @@ export function whyUnscheduled(facts: Known<Pod, Unscheduled>, claim?: Explanati
   );
 }
 
-/** A rolling update deadlocks if the new pod needs an old pod's place, and no old pod may be removed first. */
+/**
+ * Explains a deadlocked rolling update, in which the new pod cannot be scheduled until an old pod is removed, but no old pod may be removed
+ * first.
+ */
 function whyOldPodsBlock(
   facts: Known<Pod, Unscheduled>,
   reasons: string,
@@ -138,7 +141,7 @@ function whyOldPodsBlock(
   );
 }
 
-/** The nodes that the pod's selector and affinity allow. */
+/** Returns the nodes that match the pod's node selector and node affinity. */
 function candidates({ nodes = [], object }: Known<Pod, Unscheduled>): Node[] {
   return nodes.filter((node) => nodeAffinityMatches(object, node));
 }
@@ -166,7 +169,10 @@ const STEPS: readonly (readonly [reason: RegExp, step: string])[] = [
 ];
 const STEPS_MAX = 3;
 
-/** One step for each reason that the scheduler gives. Steps that restore a node come first, because they need no new pod. */
+/**
+ * Suggests one step for each reason that the scheduler reports. Steps that restore a node come first, because they do not require a new
+ * pod.
+ */
 function stepsFor(facts: Known<Pod, Unscheduled>, reasons: string): string {
   const { spec } = facts.object;
   const allowed = candidates(facts);
@@ -198,10 +204,10 @@ function stepsFor(facts: Known<Pod, Unscheduled>, reasons: string): string {
   );
 }
 
-/** The step for a pod or template whose selector and affinity match no node. */
+/** Returns the suggested step for a pod or template whose node selector and affinity do not match any node. */
 export function selectorStep({ nodeSelector = {}, affinity }: Pod['spec'], node = 'NODE'): string {
   const labels = Object.entries(nodeSelector).map(([key, value]) => `${key}=${value}`);
-  // Well-known labels describe facts about a node, so changing them would only hide the mistake.
+  // Do not suggest changing a node's well-known labels. They describe facts about the node, so changing them would only hide the mistake.
   if (
     labels.length === 0 ||
     affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution ||

@@ -1,4 +1,4 @@
-/** Why a Service has no endpoints or no external address, and why an object that refers to a Service cannot reach it. */
+/** Explains why a Service has no endpoints or no external address, and why an object that refers to a Service cannot reach it. */
 import type { EndpointSlice, Pod, Service } from '@kubelab/api';
 import { isEndpointReady, SERVICE_NAME_LABEL } from '@kubelab/api/endpoints';
 import { labelSetMatcher } from '@kubelab/api/labels';
@@ -29,7 +29,7 @@ import { whyWorkloadLacksPods, workloadWith } from './workloads.ts';
 interface Related {
   slices: readonly EndpointSlice[];
   pods: readonly Pod[];
-  /** The Service is examined as another object's backend, which does not need an external address. */
+  /** True if the Service is being examined as another object's backend, in which case it does not need an external address. */
   isBackend: boolean;
   /** The effect of NetworkPolicies. It is not computed if the Service is a backend, because then only one port and one client matter. */
   policy: Finding | undefined;
@@ -83,7 +83,7 @@ export const serviceRules: Rules<Service, Related> = {
   },
 };
 
-/** Whether each port of the Service has a ready endpoint. */
+/** Reports whether every port of the Service has a ready endpoint. */
 function isServed({ spec }: Service, slices: readonly EndpointSlice[], pods: readonly Pod[] = []): boolean {
   // With this setting, an endpoint is marked ready regardless of its pod's state.
   if (spec?.publishNotReadyAddresses === true && pods.length > 0 && !pods.some(isPodReady)) return false;
@@ -121,7 +121,10 @@ function whyNoAddress(facts: Known<Service>): Explanation | undefined {
   return because('load-balancer', `${without}.`, [eventText(warning)], next);
 }
 
-/** Declaring a port is optional, so this only applies if the pods declare ports and the Service targets none of them. */
+/**
+ * Explains a `targetPort` that the pods do not declare. Declaring ports is optional, so this only applies if the pods declare ports and the
+ * Service targets none of them.
+ */
 function whyWrongPort(facts: Known<Service, Related>): Explanation | undefined {
   const declared = [...new Set(containerPorts(facts.pods).map(({ containerPort }) => containerPort))];
   const targets = (facts.object.spec?.ports ?? []).map(({ targetPort, port }) => targetPort ?? port);

@@ -1,4 +1,4 @@
-/** Why a PersistentVolumeClaim has no volume, and why a PersistentVolume cannot be used. */
+/** Explains why a PersistentVolumeClaim is not bound, and why a PersistentVolume cannot be used. */
 import type {
   Node,
   PersistentVolume,
@@ -101,7 +101,7 @@ export const claimRules: Rules<PersistentVolumeClaim, Related> = {
   },
 };
 
-/** Whether a pod that uses this claim cannot be scheduled. */
+/** Reports whether this claim prevents the pods that use it from being scheduled. */
 export function blocksScheduling(facts: Facts): boolean {
   const claim = facts as Claim;
   return (

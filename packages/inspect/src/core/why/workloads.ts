@@ -43,8 +43,8 @@ export async function workloadWith(
 }
 
 /**
- * Explains missing pods by their workload. `lack` is the start of the answer, and `problem` is the workload's problem. Returns undefined
- * unless `facts.awaited` came from `workloadWith`.
+ * Explains missing pods in terms of the workload that should create them. `lack` is the start of the answer, and `problem` is the
+ * workload's problem. Returns undefined unless `facts.awaited` came from `workloadWith`.
  */
 export function whyWorkloadLacksPods(
   { awaited }: Facts,

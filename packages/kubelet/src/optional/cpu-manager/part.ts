@@ -48,14 +48,14 @@ export async function createPart(deps: CpuManagerDeps): Promise<OptionalPart> {
   return cpuManager(deps, topology, assignments, file);
 }
 
-/** The part for the policy `static`. It registers with the topology manager, which asks it for hints and assignments. */
+/** Creates the CPU manager for the `static` policy. It registers with the topology manager, which calls it for hints and assignments. */
 function cpuManager(
   { clock, flags, log, runtime, workers }: CpuManagerDeps,
   topology: TopologyManager,
   assignments: CpuAssignments,
   file: StateFile<CpuManagerState>,
 ): OptionalPart {
-  /** The CPUs that running containers were last given, by their ids. */
+  /** The cpuset last applied to each running container, keyed by container ID. */
   const applied = new Map<string, string>();
   const cpusetOf = (podUid: string, container: string) =>
     topology.cpus.toMachine(assignments.cpusOf(podUid, container) ?? assignments.shared);
@@ -126,14 +126,16 @@ function cpuRequest(pod: PodObject, { spec }: PodContainer): CpuRequest {
   return { podUid: pod.metadata.uid, container: spec.name, count, runsOnce: runsOnce(pod) };
 }
 
-/** The number of exclusive CPUs for a container: its request if the pod is Guaranteed and the request is an integer, otherwise 0. */
+/**
+ * Returns the number of exclusive CPUs for a container: its request if the pod is Guaranteed and the request is an integer, otherwise 0.
+ */
 function exclusiveCpus(pod: PodObject, { resources }: ContainerSpec): number {
   if (podQosClass(pod) !== 'Guaranteed') return 0;
   const millis = cpuMillis(resources?.requests?.['cpu'] ?? resources?.limits?.['cpu'] ?? 0);
   return millis % 1000 === 0 ? millis / 1000 : 0;
 }
 
-/** The maximum number of exclusive CPUs that the pod uses at any time. */
+/** Returns the maximum number of exclusive CPUs that the pod uses at any time. */
 function exclusivePodCpus(pod: PodObject): number {
   let [sidecars, most] = [0, 0];
   for (const { spec, kind } of podContainers(pod)) {
@@ -145,7 +147,7 @@ function exclusivePodCpus(pod: PodObject): number {
   return most;
 }
 
-/** Init containers exit before the others start, so their CPUs and memory can be reused. */
+/** Returns the names of the pod's init containers. They exit before the other containers start, so their CPUs and memory can be reused. */
 function runsOnce(pod: PodObject): ReadonlySet<string> {
   return new Set(podContainers(pod).flatMap(({ spec, kind }) => (kind === 'init' ? [spec.name] : [])));
 }

@@ -17,7 +17,10 @@ const OPTIONS = {
 const ALPHA_OPTIONS: ReadonlySet<string> = new Set(['distribute-cpus-across-cores']);
 const MISSING_OPTIONS: ReadonlySet<string> = new Set(['align-by-socket', 'prefer-align-cpus-by-uncorecache']);
 
-/** Undefined for the policy `none`, with which all containers share all CPUs. Throws if a value is not known. */
+/**
+ * Returns the options of the `static` policy, or undefined for the `none` policy, under which all containers share all CPUs. Throws if a
+ * flag value is unknown.
+ */
 export function staticPolicyOptions(flags: KubeletFlags): CpuPolicyOptions | undefined {
   const policy = choiceOf(flags, 'cpu-manager-policy', ['none', 'static']);
   const options = cpuPolicyOptions(
@@ -55,7 +58,10 @@ function cpuPolicyOptions(pairs: readonly string[], features: FeatureGates): Cpu
   return options;
 }
 
-/** The CPUs that are never assigned exclusively: those in `--reserved-cpus`, or else as many as the node reserves. */
+/**
+ * Returns the CPUs that are never assigned exclusively: those in `--reserved-cpus`, or else enough CPUs to cover the node's CPU
+ * reservation.
+ */
 export function reservedCpus(
   facts: Pick<NodeFacts, 'size' | 'allocatable' | 'reservedCpus'>,
   topology: CpuTopology,

@@ -31,7 +31,7 @@ export interface SecretRef {
   readonly name: string;
 }
 
-/** The request for a PersistentVolume. */
+/** Builds the request for a PersistentVolume. Returns undefined if it is not a CSI volume. */
 export function requestOf({ metadata, spec }: PersistentVolume, isReadOnly: boolean): CsiRequest | undefined {
   const { csi, mountOptions, accessModes } = spec;
   if (csi === undefined) return undefined;
@@ -54,7 +54,7 @@ export function requestOf({ metadata, spec }: PersistentVolume, isReadOnly: bool
   };
 }
 
-/** The request for a volume that a pod defines itself: it is created and deleted with the pod. */
+/** Builds the request for an inline ephemeral volume, which is created and deleted with the pod. */
 export function ephemeralRequest(pod: PodObject, { name, csi }: VolumeSpec): CsiRequest | undefined {
   if (csi === undefined) return undefined;
   const secret = csi.nodePublishSecretRef?.name;
@@ -85,12 +85,12 @@ export function checkLifecycleMode(
   throw new VolumeError(`volume mode "${mode}" not supported by driver ${driver} (${why})`);
 }
 
-/** CSI's numbers for access modes. */
+/** The CSI enum value for each access mode. */
 const ACCESS: Readonly<Record<string, number>> = { ReadWriteMany: 5, ReadOnlyMany: 3, ReadWriteOnce: 1 };
 const SINGLE_WRITER = 6;
 const SEVERAL_WRITERS_OF_ONE_NODE = 7;
 
-/** How the volume is used, in CSI's form. */
+/** Builds the CSI `VolumeCapability` for a request: its access type and access mode. */
 export function capabilityOf(request: CsiRequest, { knowsSingleWriter }: CsiDriver): object {
   const { accessModes, fsType, mountFlags } = request;
   const [widest = 'ReadWriteOnce'] = Object.keys(ACCESS).filter((mode) => accessModes.includes(mode));
@@ -102,7 +102,7 @@ export function capabilityOf(request: CsiRequest, { knowsSingleWriter }: CsiDriv
     : { mount: { fsType, mountFlags }, accessMode: { mode } };
 }
 
-/** The attributes that tell a driver which pod the volume is for. */
+/** Returns the volume attributes that identify the pod to the driver. */
 export function podInfo(pod: PodObject, { isEphemeral }: CsiRequest): Record<string, string> {
   const { name, namespace = '', uid } = pod.metadata;
   return {
@@ -114,7 +114,7 @@ export function podInfo(pod: PodObject, { isEphemeral }: CsiRequest): Record<str
   };
 }
 
-/** Whether the kubelet changes the group of the volume's files to the pod's `fsGroup`. */
+/** Reports whether the kubelet should change the group of the volume's files to the pod's `fsGroup`. */
 export function takesGroup(
   policy: string | undefined,
   { isReadOnly, fsType, accessModes }: CsiRequest,

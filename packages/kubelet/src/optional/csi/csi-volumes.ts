@@ -82,14 +82,14 @@ export class CsiVolumes {
   readonly #options: CsiVolumesOptions;
   /** The mount points that this process has published. If the driver requires republishing, the value is the function that does it. */
   readonly #published = new Map<string, (() => Promise<void>) | undefined>();
-  /** Driver and handle → the operation in progress, because staging and unstaging must not overlap. */
+  /** The operation in progress for each driver and volume handle, so that staging and unstaging never overlap. */
   readonly #busy = new Map<string, Promise<unknown>>();
 
   constructor(options: CsiVolumesOptions) {
     this.#options = options;
   }
 
-  /** The path of the mounted volume: a folder, or a device. It is called again every minute while the pod runs. */
+  /** Mounts the volume and returns its path, which is a folder or a device. Called again every minute while the pod runs. */
   async setUp(pod: PodObject, request: CsiRequest): Promise<string> {
     const driver = this.#driver(request.driver);
     const folder = join(this.#podFolder(pod.metadata.uid), request.name);
@@ -160,7 +160,7 @@ export class CsiVolumes {
       await takeOwnership(place.targetPath, fsGroup, fsGroupChangePolicy);
   }
 
-  /** The service account tokens with which a driver authenticates as the pod, as JSON keyed by audience. */
+  /** Returns the service account tokens that a driver uses to authenticate as the pod, as JSON keyed by audience. */
   async #tokens(pod: PodObject, { tokenRequests = [] }: CSIDriver['spec']): Promise<Record<string, string>> {
     const entries = await Promise.all(
       tokenRequests.map(async ({ audience, expirationSeconds = TOKEN_SECONDS }) => {
@@ -194,7 +194,7 @@ export class CsiVolumes {
     });
   }
 
-  /** The usage of a pod's volume. Undefined if its driver does not report it. */
+  /** Returns the usage of a pod's volume, or undefined if the driver does not report usage. */
   async stats(uid: string, podVolume: string): Promise<DriverStats | undefined> {
     for (const [place, record] of await this.#records(uid)) {
       if (record.podVolume !== podVolume) continue;
@@ -209,7 +209,7 @@ export class CsiVolumes {
     return undefined;
   }
 
-  /** The attached volumes that this node's pods use, named as in the Node's status. */
+  /** Returns the attached volumes that this node's pods use, named as in the Node's status. */
   async inUse(): Promise<string[]> {
     const records = await Promise.all((await this.podUids()).map((uid) => this.#records(uid)));
     const names = records
@@ -233,7 +233,7 @@ export class CsiVolumes {
       await rmdir(path).catch(() => undefined);
   }
 
-  /** Uids of pods that use volumes of drivers. */
+  /** Returns the UIDs of the pods that use CSI volumes. */
   async podUids(): Promise<string[]> {
     return readdir(join(this.#options.rootDir, 'pods')).catch(() => []);
   }
@@ -257,7 +257,7 @@ export class CsiVolumes {
     return false;
   }
 
-  /** The volumes of a pod, each with its folder. */
+  /** Reads the mount records of a pod's volumes, and returns each with its folder. */
   async #records(uid: string): Promise<(readonly [string, MountRecord])[]> {
     const folder = this.#podFolder(uid);
     const found: (readonly [string, MountRecord])[] = [];

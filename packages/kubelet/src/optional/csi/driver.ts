@@ -45,7 +45,7 @@ interface Capabilities {
   readonly capabilities: readonly { readonly rpc: { readonly type: number } | null }[];
 }
 
-/** Asks the driver for its id of this node and its capabilities. */
+/** Connects to a driver, and calls `NodeGetInfo` and `NodeGetCapabilities`. */
 export async function connectDriver(name: string, socket: string): Promise<CsiDriver> {
   const node = loadProto('csi').service('csi.v1.Node');
   const channel = new Channel(`unix://${socket}`, { keepaliveTimeMs: 0 });

@@ -18,7 +18,7 @@ interface CheckpointFile {
           readonly PodUID: string;
           readonly ContainerName: string;
           readonly ResourceName: string;
-          /** By NUMA node. */
+          /** Device IDs, keyed by NUMA node. */
           readonly DeviceIDs: Readonly<Record<string, readonly string[]>>;
           readonly AllocResp: string;
         }[]

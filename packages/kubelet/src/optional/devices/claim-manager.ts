@@ -35,7 +35,7 @@ export class ClaimManager {
     this.#options = options;
   }
 
-  /** Throws if a driver is missing or returns an error. */
+  /** Prepares the devices of the pod's claims. Throws if a driver is missing or returns an error. */
   async prepare(pod: PodObject): Promise<void> {
     const names = claimsOf(pod);
     if (names.size === 0) return;
@@ -50,7 +50,7 @@ export class ClaimManager {
     });
   }
 
-  /** The devices that the container gets for the claims that it names. */
+  /** Returns the CDI devices for the claims that the container references. */
   async grants(pod: PodObject, container: ContainerSpec): Promise<readonly DeviceGrant[]> {
     const wanted = [...claimUsesOf(pod, container), ...extendedClaimUses(pod, container)];
     if (wanted.length === 0) return [];
@@ -61,7 +61,7 @@ export class ClaimManager {
     return ids.length === 0 ? [] : [cdiGrant([...new Set(ids)])];
   }
 
-  /** The claims of a container and their devices, as the pod resources API shows them. */
+  /** Returns a container's claims and their devices, in the format of the pod resources API. */
   async resourcesOf(pod: PodObject, container: ContainerSpec): Promise<readonly object[]> {
     await this.#load();
     return [...claimUsesOf(pod, container), ...extendedClaimUses(pod, container)].map((use) => ({
@@ -172,7 +172,7 @@ export class ClaimManager {
   }
 }
 
-/** The fields of a driver's answer that the state file keeps. */
+/** Returns the fields of a driver's response that are stored in the state file. */
 function recordedPart({ requestNames, cdiDeviceIds, poolName, deviceName }: PreparedDevice): PreparedDevice {
   return { requestNames, cdiDeviceIds, poolName, deviceName };
 }
@@ -185,7 +185,7 @@ function isReady({ drivers }: PreparedClaim): boolean {
   return Object.values(drivers).every((devices) => devices !== null);
 }
 
-/** A request named `gpu` also matches its subrequests, such as `gpu/big`. */
+/** Reports whether a device was allocated for `request`. A request named `gpu` also matches its subrequests, such as `gpu/big`. */
 function isFor(requestNames: readonly string[], request: string): boolean {
   return requestNames.length === 0 || requestNames.some((name) => name.split('/')[0] === request);
 }
@@ -194,7 +194,7 @@ function isFor(requestNames: readonly string[], request: string): boolean {
 interface ClaimUse {
   readonly label: string;
   readonly claim: string;
-  /** Empty for all requests. */
+  /** The name of a request in the claim. Empty means all requests. */
   readonly request: string;
 }
 
@@ -219,7 +219,7 @@ function extendedClaimUses({ status }: PodObject, { name }: ContainerSpec): read
     }));
 }
 
-/** The names of all claim objects of the pod. */
+/** Returns the names of all the pod's ResourceClaims. */
 function claimsOf(pod: PodObject): ReadonlySet<string> {
   const extended = pod.status?.extendedResourceClaimStatus?.resourceClaimName;
   return new Set([...claimNames(pod).values(), ...(extended === undefined ? [] : [extended])]);

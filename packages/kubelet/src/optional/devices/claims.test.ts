@@ -110,7 +110,7 @@ suite('claims for devices', () => {
     await rm(folder, { recursive: true, force: true });
   });
 
-  test('a container gets the devices of the requests that it names', async () => {
+  test('a container gets only the devices of the claim requests that it references', async () => {
     const manager = newManager();
     await manager.prepare(podOf('a'));
     await manager.prepare(podOf('a'));

@@ -49,7 +49,7 @@ export interface DeviceCount {
 export class DeviceManager {
   readonly #options: DeviceManagerOptions;
   readonly #checkpoint: string;
-  /** By resource. Undefined after a kubelet restart, until the plugin registers again. */
+  /** The plugin for each resource. The value is undefined after a kubelet restart, until the plugin registers again. */
   readonly #plugins = new Map<string, DevicePlugin | undefined>();
   readonly #absences = new Map<string, Timer>();
   /** Free devices are assigned to one pod at a time. */
@@ -90,7 +90,7 @@ export class DeviceManager {
     void server.stop(0);
   }
 
-  /** The device counts for each resource that a plugin serves or has served. */
+  /** Returns the device counts for each resource that a plugin serves or has served. */
   counts(): ReadonlyMap<string, DeviceCount> {
     return new Map(
       [...this.#plugins].map(([resource, plugin]) => [
@@ -100,7 +100,7 @@ export class DeviceManager {
     );
   }
 
-  /** The devices that a container has. */
+  /** Returns the devices that are assigned to a container. */
   devicesOf(podUid: string, container: string): readonly ShownDevice[] {
     return this.#allocationsOf(podUid, container).flatMap(({ resource, deviceIds }) =>
       deviceIds.flatMap(
@@ -119,7 +119,7 @@ export class DeviceManager {
     }));
   }
 
-  /** All healthy devices, whether they are assigned or not. */
+  /** Returns all healthy devices, whether they are assigned or not. */
   healthyDevices(): readonly ShownDevice[] {
     const plugins = [...this.#plugins.values()].filter((plugin) => plugin !== undefined);
     return plugins.flatMap((plugin) => [...plugin.healthy].flatMap((id) => plugin.show(id)));
@@ -184,7 +184,7 @@ export class DeviceManager {
     this.#allocations = [...this.#allocations, { podUid, container, resource, deviceIds, grant }];
   }
 
-  /** The plugin's preferred devices, if it has a preference that can be satisfied. */
+  /** Returns the plugin's preferred devices, or undefined if it has no preference that can be satisfied. */
   async #preferred(
     plugin: DevicePlugin,
     free: readonly string[],

@@ -11,7 +11,7 @@ export interface DevicePluginOptions {
   readonly resource: string;
   readonly socket: string;
   readonly options: PluginOptions;
-  /** The plugin has sent its list of devices. */
+  /** Called when the plugin sends its list of devices. */
   onDevices(): void;
   /** Called when the plugin disconnects or ends its device stream. */
   onEnd(): void;
@@ -22,7 +22,7 @@ const HEALTHY = 'Healthy';
 const ANSWER_MS = 60_000;
 const PRE_START_MS = 30_000;
 
-/** A registered plugin: its devices, and calls to it. */
+/** A client for a registered device plugin, which also tracks the plugin's devices. */
 export class DevicePlugin {
   readonly #options: DevicePluginOptions;
   readonly #channel: Channel;
@@ -54,7 +54,7 @@ export class DevicePlugin {
     return new Set(this.#devices.filter(({ health }) => health === HEALTHY).map(({ ID }) => ID));
   }
 
-  /** The health that the plugin last reported. */
+  /** Returns the device's health as last reported by the plugin. */
   healthOf(deviceId: string): string | undefined {
     return this.#devices.find(({ ID }) => ID === deviceId)?.health;
   }
@@ -66,7 +66,7 @@ export class DevicePlugin {
     return nodes.length === 0 ? [shown] : nodes.map((node) => ({ ...shown, topology: { nodes: [node] } }));
   }
 
-  /** The plugin's preferred devices among the free ones, or undefined if it has no preference. */
+  /** Returns the free devices that the plugin prefers, or undefined if it has no preference. */
   async preferred(
     free: readonly string[],
     included: readonly string[],

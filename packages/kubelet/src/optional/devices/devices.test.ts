@@ -71,7 +71,7 @@ suite('device manager', () => {
     assert.deepEqual(await donglesOf(two, 'c'), [['DONGLES', 'a,b']]);
   });
 
-  test('DEV-1 a restarted kubelet remembers its allocations, and counts no devices until the plugin is back', async () => {
+  test('DEV-1 a restarted kubelet keeps its allocations, and reports zero capacity until the plugin is back', async () => {
     await startPlugin(['a', 'b']);
     const [one, two] = [podOf('one', [container('c', 1)]), podOf('two', [container('c', 1)])];
     await manager.allocate(one);
@@ -197,7 +197,7 @@ suite('devices of a node', () => {
     }
   });
 
-  test('a pod that asks for more than is free is rejected', async () => {
+  test('a pod that requests more devices than are available is rejected', async () => {
     const phaseOf = (name: string) => client.find(Pod, `default/${name}`)?.status?.phase;
     await client.create(Pod, testPod('first', {}, asks(1)));
     await eventually('the first runs', () => phaseOf('first') === 'Running');

@@ -24,7 +24,7 @@ export interface DraDriver {
   readonly name: string;
   prepare(claim: ClaimName): Promise<readonly PreparedDevice[]>;
   unprepare(claim: ClaimName): Promise<void>;
-  /** Undefined if the driver has not reported on the device recently. */
+  /** Returns the device's health, or undefined if the driver has not reported it recently. */
   health(pool: string, device: string): DeviceHealth | undefined;
   /** Checks whether the driver accepts connections. A driver that was killed leaves its sockets behind, so it still looks registered. */
   isReachable(): Promise<boolean>;
@@ -35,7 +35,7 @@ interface Answer {
   readonly claims: Readonly<Record<string, { readonly error: string; readonly devices?: PreparedDevice[] }>>;
 }
 
-/** The newest first. */
+/** The supported versions of the DRA plugin service, newest first. */
 const SERVICES = [
   { version: 'v1.DRAPlugin', proto: 'dra', name: 'k8s.io.kubelet.pkg.apis.dra.v1.DRAPlugin' },
   {

@@ -34,10 +34,10 @@ interface Report {
   readonly untilMs: number;
 }
 
-/** The device health that a driver reports. */
+/** Tracks the device health that a driver reports. */
 export class DraHealth {
   readonly #options: { readonly channel: Channel; readonly clock: Clock; readonly onChange: () => void };
-  /** By pool and device. */
+  /** The latest reports, keyed by pool and device. */
   #known: ReadonlyMap<string, Report> = new Map();
   #timer: Timer | undefined;
   #isClosed = false;
@@ -108,7 +108,7 @@ export class DraHealth {
   }
 }
 
-/** The API server rejects a pod status with a longer message. */
+/** Truncates a message to `MESSAGE_BYTES_MAX`, because the API server rejects a pod status with a longer message. */
 function truncate(message: string): string {
   if (Buffer.byteLength(message) <= MESSAGE_BYTES_MAX) return message;
   const { read } = new TextEncoder().encodeInto(message, new Uint8Array(MESSAGE_BYTES_MAX - '...'.length));

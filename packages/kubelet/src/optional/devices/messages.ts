@@ -7,7 +7,7 @@ export const API_VERSION = 'v1beta1';
 const proto = () => loadProto('device-plugin');
 export const registrationService = () => proto().service('v1beta1.Registration');
 export const pluginService = () => proto().service('v1beta1.DevicePlugin');
-/** The options that a plugin grants a container, encoded as in the checkpoint. */
+/** Returns the codec for the container options from a device plugin, which the checkpoint stores in encoded form. */
 export const grantCodec = () => proto().message<DeviceGrant>('v1beta1.ContainerAllocateResponse');
 
 export interface PluginOptions {
@@ -48,7 +48,7 @@ export interface DeviceGrant {
   readonly cdiDevices: readonly { readonly name: string }[];
 }
 
-/** Devices that are described by files of the Container Device Interface. */
+/** Builds a grant that contains only the named Container Device Interface (CDI) devices. */
 export function cdiGrant(names: readonly string[]): DeviceGrant {
   return { envs: {}, mounts: [], devices: [], annotations: {}, cdiDevices: names.map((name) => ({ name })) };
 }

@@ -18,7 +18,7 @@ import { deleteStaleSlices } from './stale-slices.ts';
 
 export function createPart(context: PartContext): OptionalPart {
   const { client, clock, folder, log, parts, reporter, workers } = context;
-  // The statuses of pods show the health of their devices.
+  // Resync all pods, because their statuses include the health of their devices.
   const onHealth = () => workers.kickAll();
   const devices = new DeviceManager({
     folder: join(folder, 'device-plugins'),
@@ -74,7 +74,7 @@ export function createPart(context: PartContext): OptionalPart {
   };
 }
 
-/** Where the devices of containers come from: device plugins, or drivers of dynamic resources. */
+/** A source of devices for containers: device plugins or DRA drivers. */
 interface DeviceSource {
   healthOf(pod: PodObject, container: ContainerSpec): readonly ResourceStatus[];
 }

@@ -21,7 +21,9 @@ export interface PodResourcesOptions {
 export const podResourcesService = () => loadProto('pod-resources').service('v1.PodResourcesLister');
 const SOCKET = 'kubelet.sock';
 
-/** Serves the pod resources API: which devices the containers of this node have. It is open to everybody who can mount the folder. */
+/**
+ * Serves the pod resources API, which lists the devices assigned to this node's containers. Anyone who can mount the folder can call it.
+ */
 export async function servePodResources(options: PodResourcesOptions, signal: AbortSignal): Promise<void> {
   const { folder, devices, claims, cpus } = options;
   const containerOf = async (pod: PodObject, spec: ContainerSpec) => ({

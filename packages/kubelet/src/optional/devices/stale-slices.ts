@@ -25,7 +25,7 @@ export function deleteStaleSlices(
     for (const driver of drivers())
       if (await driver.isReachable()) lastSeenMs.set(driver.name, clock.monotonic());
     if (!hasListed) {
-      // A driver may have been removed while the kubelet was down.
+      // List the existing slices, because a driver may have been removed while the kubelet was down.
       const { items } = await client.list(ResourceSlice, { fieldSelector: onThisNode });
       for (const { spec } of items) lastSeenMs.set(spec.driver, clock.monotonic());
       hasListed = true;

@@ -1,4 +1,4 @@
-/** Files of containers, for `docker cp` and `docker export`. */
+/** Routes that transfer container files, for `docker cp` and `docker export`. */
 import { execFile, spawn } from 'node:child_process';
 import { lstat, mkdtemp, readlink, rmdir } from 'node:fs/promises';
 import { basename, dirname, join, posix } from 'node:path';
@@ -47,7 +47,7 @@ export const archiveRoutes: readonly Route[] = [
       let problem = '';
       tar.stderr.on('data', (chunk: Buffer) => (problem += chunk.toString('utf8')));
       const ended = new Promise<number | null>((resolve) => tar.once('close', resolve));
-      // If tar exits early, its own message explains why.
+      // Ignore pipe errors: if tar exits early, its error message is reported instead.
       await pipeline(exchange.request, tar.stdin).catch(() => undefined);
       if ((await ended) !== 0) throw new HttpError(500, problem.trim() || 'failed to extract the archive');
       exchange.reply(200);

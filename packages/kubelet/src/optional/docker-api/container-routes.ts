@@ -132,12 +132,15 @@ async function restart({ engine, parts, query, signal, reply }: Exchange): Promi
   );
 }
 
-/** Identifies a container across its restarts. Its name, such as `k8s_web_web-0_default_<uid>_0`, ends with the attempt number. */
+/**
+ * Returns a key that identifies a container across restarts: its name, such as `k8s_web_web-0_default_<uid>_0`, without the trailing
+ * attempt number.
+ */
 function placeOf({ name }: Container): string {
   return name.replace(/_\d+$/, '');
 }
 
-/** The number of a signal that is given as `HUP`, `SIGHUP` or `1`. */
+/** Parses a signal such as `HUP`, `SIGHUP` or `1`, and returns its number. */
 export function signalNumber(text: string): number {
   const name = `SIG${text.toUpperCase().replace(/^SIG/, '')}`;
   const number = /^\d+$/.test(text) ? Number(text) : constants.signals[name as NodeJS.Signals];

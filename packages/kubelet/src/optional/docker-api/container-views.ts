@@ -1,4 +1,4 @@
-/** Shows containers in the forms of the Docker Engine API: a line of `docker ps`, and `docker inspect`. */
+/** Converts containers to the Docker Engine API formats for `docker ps` and `docker inspect`. */
 import type { Container } from './container.ts';
 import { anyOf, type Filters, hasLabels } from './filters.ts';
 
@@ -25,7 +25,7 @@ export const CONTAINER_FILTERS = [
   'is-task',
 ];
 
-/** `About an hour`, as `docker ps` writes it. */
+/** Formats a duration as `docker ps` does, for example `About an hour`. */
 export function durationWords(ms: number): string {
   const units: readonly (readonly [number, number, string])[] = [
     [2 * 365 * DAY, 365 * DAY, 'years'],
@@ -77,7 +77,7 @@ export function isWanted(container: Container, filters: Filters, all: readonly C
   );
 }
 
-/** One entry of `docker ps`. */
+/** Converts a container to an entry of `docker ps`. */
 export function listedContainer(container: Container, nowMs: number): object {
   return {
     Id: container.id,
@@ -113,7 +113,7 @@ function mountsOf({ spec }: Container) {
   }));
 }
 
-/** The answer to `docker inspect`. */
+/** Builds the response to `docker inspect` for a container. */
 export function inspectedContainer(container: Container): object {
   const { spec, config, state, labels } = container;
   const words = spec.process?.args ?? [];

@@ -1,4 +1,4 @@
-/** Reads a container, or a pod's sandbox, from CRI's answers. */
+/** Builds a container or pod sandbox from CRI responses. */
 import { containerName, LABEL, podOf, SANDBOX_CONTAINER } from '../../core/names.ts';
 import {
   CONTAINER_STATE,
@@ -130,7 +130,7 @@ export function sandboxOf(status: PodSandboxStatus, info: SandboxInfo, imageId: 
     state: isReady ? 'running' : 'exited',
     createdAtMs,
     startedAtMs: createdAtMs,
-    // CRI does not report when a sandbox stopped.
+    // CRI does not report when a sandbox stopped, so use its creation time.
     finishedAtMs: isReady ? undefined : createdAtMs,
     exitCode: 0,
     isOutOfMemory: false,

@@ -65,7 +65,7 @@ const containerWith = (change: object = {}, info: object = {}) =>
   );
 
 suite('the Docker API for containerd', () => {
-  test('a container has the name that it has on a Docker node', () => {
+  test('containers are named k8s_<container>_<pod>_..., as on a Docker node', () => {
     const shown = listedContainer(containerWith(), 161_000) as Record<string, unknown>;
     assert.deepEqual(shown['Names'], ['/k8s_web_web-0_shop_u1_2']);
     assert.deepEqual(

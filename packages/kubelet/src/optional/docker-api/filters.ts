@@ -16,12 +16,12 @@ export function parseFilters(text: string | null, known: readonly string[]): Fil
   return Object.fromEntries(filters);
 }
 
-/** True if the filter has no values, or one of them matches. */
+/** Reports whether any of the filter's values matches. A filter without values matches everything. */
 export function anyOf(values: readonly string[] | undefined, fits: (value: string) => boolean): boolean {
   return values === undefined || values.length === 0 || values.some(fits);
 }
 
-/** Whether `labels` matches every filter in `wanted`. A filter is either `name` or `name=value`. */
+/** Reports whether `labels` matches every filter in `wanted`. A filter is either `name` or `name=value`. */
 export function hasLabels(
   labels: Readonly<Record<string, string>>,
   wanted: readonly string[] | undefined = [],

@@ -1,4 +1,4 @@
-/** Images: listing, tagging, removing, archives and registries. */
+/** Routes for listing, tagging and removing images, and for transferring them to and from archives and registries. */
 import type { ServerResponse } from 'node:http';
 import { errorMessage } from '@kubelab/component-base';
 import type { RegistryCredentials } from '../../runtime/types.ts';
@@ -122,7 +122,7 @@ async function pull({ engine, query, request, stream }: Exchange): Promise<void>
   });
 }
 
-/** Decodes the client's login: JSON in base64. */
+/** Decodes the client's registry credentials from a header that contains base64-encoded JSON. */
 function credentialsOf(header: string | string[] | undefined): RegistryCredentials | undefined {
   if (typeof header !== 'string' || header === '') return undefined;
   const login = JSON.parse(Buffer.from(header, 'base64url').toString('utf8')) as Record<string, string>;

@@ -1,4 +1,4 @@
-/** Shows containerd's images as the Docker Engine API does. */
+/** Converts containerd's images to the Docker Engine API format. */
 import type { Image } from '../../runtime/cri/messages.ts';
 import { anyOf, type Filters, hasLabels } from './filters.ts';
 import { shortName } from './names.ts';
@@ -61,7 +61,7 @@ export function isWantedImage(image: NodeImage, filters: Filters, all: readonly 
   );
 }
 
-/** Whether a name, with or without its tag, matches a pattern with `*` wildcards. */
+/** Reports whether a name, with or without its tag, matches a pattern with `*` wildcards. */
 function fits(name: string, pattern: string): boolean {
   const text = pattern
     .replaceAll(/[.+^${}()|[\]\\]/g, '\\$&')
@@ -106,7 +106,7 @@ export function inspectedImage(image: NodeImage): object {
   };
 }
 
-/** The image's build steps, newest first. containerd does not report their sizes. */
+/** Returns the image's build steps, newest first. containerd does not report their sizes. */
 export function historyOf(image: NodeImage): object[] {
   const steps = image.config.history ?? [{}];
   return steps.toReversed().map((step, i) => ({

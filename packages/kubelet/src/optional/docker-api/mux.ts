@@ -13,7 +13,7 @@ export function muxed(target: Writable, stream: 1 | 2): Writable {
   });
 }
 
-/** Passes output on without a header, as for a terminal, and leaves the target open. */
+/** Forwards output without a stream header, as Docker does for a terminal. Does not close the target. */
 export function plain(target: Writable): Writable {
   return new Writable({ write: (chunk: Buffer, _encoding, done) => void target.write(chunk, () => done()) });
 }

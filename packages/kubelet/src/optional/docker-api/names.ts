@@ -1,7 +1,7 @@
 /** Converts between containerd's full image names and Docker's short ones. */
 import { registryOf, withTag } from '../../core/image-names.ts';
 
-/** `busybox` → `docker.io/library/busybox:latest`. Ids stay as they are. */
+/** Expands a short name such as `busybox` to `docker.io/library/busybox:latest`. Image IDs are returned unchanged. */
 export function fullName(name: string): string {
   if (/^sha256:[0-9a-f]{64}$/.test(name)) return name;
   const registry = registryOf(name);
@@ -10,7 +10,7 @@ export function fullName(name: string): string {
   return withTag(`${registry}/${isOfficial ? 'library/' : ''}${path}`);
 }
 
-/** `docker.io/library/busybox:latest` → `busybox:latest`. */
+/** Shortens a full name such as `docker.io/library/busybox:latest` to `busybox:latest`. */
 export function shortName(name: string): string {
   return name.replace(/^docker\.io\/(?:library\/)?/, '');
 }

@@ -29,12 +29,12 @@ interface Created {
   readonly id: string;
 }
 
-/** Ties are broken by id, so that the order is stable. */
+/** Orders by creation time, newest first. Ties are broken by ID, so that the order is stable. */
 function newestFirst(a: Created, b: Created): number {
   return b.createdAtMs - a.createdAtMs || (a.id < b.id ? -1 : 1);
 }
 
-/** The node's containerd as the routes of the Docker Engine API see it. */
+/** Gives the Docker Engine API routes access to the node's containerd. */
 export class NodeEngine {
   readonly cri: CriClient;
   readonly tasks: Tasks;
@@ -64,7 +64,7 @@ export class NodeEngine {
     this.cri.close();
   }
 
-  /** All containers, including each pod's sandbox, newest first. */
+  /** Lists all containers, including each pod's sandbox, newest first. */
   async containers(): Promise<Container[]> {
     const [{ containers }, { items }] = await Promise.all([
       this.cri.call<{ containers: ListedContainer[] }>('ListContainers', {}),
@@ -77,7 +77,7 @@ export class NodeEngine {
     return found.flatMap((one) => one ?? []).toSorted(newestFirst);
   }
 
-  /** Finds a container by its name, its id or the beginning of its id. */
+  /** Finds a container by name, ID or ID prefix. */
   async find(wanted: string): Promise<Container> {
     const all = await this.containers();
     const name = wanted.replace(/^\//, '');
@@ -112,7 +112,7 @@ export class NodeEngine {
     return found.flatMap((one) => one ?? []).toSorted(newestFirst);
   }
 
-  /** Finds an image by a name, or by its id or the beginning of it. */
+  /** Finds an image by name, ID or ID prefix. */
   async findImage(wanted: string): Promise<NodeImage> {
     const byName = await this.#image(fullName(wanted));
     if (byName !== undefined) return byName;

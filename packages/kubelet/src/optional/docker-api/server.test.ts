@@ -52,7 +52,7 @@ suite('the Docker API server', () => {
 
   test('a long upload does not time out', () => assert.equal(server.requestTimeout, 0));
 
-  test('an unknown path is reported in the error', async () => {
+  test('an unknown path returns 404 with the path in the message', async () => {
     const response = await fetch(`http://127.0.0.1:${port()}/v1.44/none`);
     assert.deepEqual(
       [response.status, await response.json()],
@@ -66,7 +66,7 @@ suite('the Docker API server', () => {
     assert.match(answer, /\r\n\r\nhello input$/);
   });
 
-  test('a rejected stream is closed with the reason', async () => {
+  test('a rejected upgrade request gets an HTTP error with the reason', async () => {
     const answer = await upgrade('/v1.44/exec/1/refused', '{}', '');
     assert.match(answer, /^HTTP\/1\.1 409 [\s\S]*it has ended/);
   });

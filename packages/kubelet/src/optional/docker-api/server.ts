@@ -14,9 +14,9 @@ export interface Exchange {
   readonly query: URLSearchParams;
   /** The route's path parameters, such as `id`. */
   readonly parts: Readonly<Record<string, string>>;
-  /** Aborted when the client goes away. */
+  /** Aborted when the client disconnects. */
   readonly signal: AbortSignal;
-  /** The request's body as JSON; an empty object if there is none. */
+  /** Parses the request body as JSON. Returns an empty object if there is no body. */
   readonly json: <T>() => Promise<Partial<T>>;
   /** Responds with JSON, or with no content. */
   readonly reply: (status: number, value?: unknown) => void;
@@ -37,7 +37,7 @@ const BODY_BYTES_MAX = 4 * 1024 * 1024;
 /** Serves the routes to `docker` clients. The first matching route handles a request. */
 export function dockerServer(engine: NodeEngine, routes: readonly Route[]): Server {
   const table = routes.map(({ on, handle }) => ({ expression: expressionOf(on), handle }));
-  // Transferring an archive for "docker load" or "docker cp" may take arbitrarily long.
+  // Disable the request timeout, because transferring an archive for "docker load" or "docker cp" may take arbitrarily long.
   const server = http.createServer(
     { requestTimeout: 0 },
     (request, response) => void answer(request, response),

@@ -34,7 +34,7 @@ interface Session {
   onResize: ((size: TerminalSize) => void) | undefined;
 }
 
-/** The sessions of one server, by their ids. */
+/** Creates the session routes for one server. They share a map of exec sessions, keyed by ID. */
 export function sessionRoutes(): readonly Route[] {
   const sessions = new Map<string, Session>();
   const find = ({ parts }: Exchange) => {
@@ -147,7 +147,7 @@ async function start(exchange: Exchange, session: Session): Promise<void> {
   socket.end();
 }
 
-/** The container's process spec, with the request's command, user, working directory and environment. */
+/** Returns the container's process spec, overridden with the request's command, user, working directory and environment. */
 async function processOf(container: Container, request: Partial<ExecRequest>): Promise<ProcessSpec> {
   const own = container.spec.process;
   if (own === undefined)

@@ -1,4 +1,4 @@
-/** The engine itself: `docker version`, `info` and `system df`. */
+/** Routes for `docker version`, `info` and `system df`. */
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { arch, cpus, hostname, release, totalmem } from 'node:os';

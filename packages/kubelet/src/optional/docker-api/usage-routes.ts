@@ -33,7 +33,7 @@ export const usageRoutes: readonly Route[] = [
   { on: 'GET /events', handle: events },
 ];
 
-/** Keeps the lines of `ps` that belong to the container. */
+/** Parses the output of `ps`, and returns the rows that belong to the container. */
 export function processTable(
   output: string,
   pids: ReadonlySet<string>,
@@ -74,7 +74,7 @@ async function stats({ engine, parts, query, signal, stream }: Exchange): Promis
   response.end();
 }
 
-/** The total busy and idle time of all CPUs, from the first line of /proc/stat, excluding guest time. */
+/** Returns the total busy and idle time of all CPUs, from the first line of /proc/stat, excluding guest time. */
 function machineTime(text: string): number {
   const [first = ''] = text.split('\n');
   const ticks = first.trim().split(/\s+/).slice(1, 9).map(Number);

@@ -48,7 +48,7 @@ test('reserved memory is specified per NUMA node', () => {
   assert.deepEqual(reserved.get(1), { memory: 2 ** 29 });
 });
 
-test("the Static policy records a Guaranteed pod's memory, and a kubelet with another policy rejects that state", async (t) => {
+test("the Static policy saves a Guaranteed pod's memory assignment, and other policies reject that state", async (t) => {
   const rootDir = await mkdtemp(join(tmpdir(), 'kubelet-memory-'));
   t.after(() => rm(rootDir, { recursive: true }));
   const { client, stop } = await startTestKubelet({ rootDir, flags: { 'memory-manager-policy': 'Static' } });

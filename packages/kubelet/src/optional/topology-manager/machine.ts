@@ -22,14 +22,14 @@ export function nodeCpus(machine: CpuTopology, count: number, nodeName: string):
       toMachine: (cpus) => formatCpuSet(new Set([...cpus].flatMap((cpu) => ids[cpu % ids.length] ?? []))),
     };
   }
-  // For example, `node-2` is the second node.
+  // Derive the node's index from its name. For example, `node-2` is the second node.
   const index = Math.max(0, Number(/(\d{1,4})$/.exec(nodeName)?.[1] ?? 1) - 1);
   const first = (index * count) % machine.length;
   const topology = [...machine, ...machine].slice(first, first + count);
   return { topology, toMachine: formatCpuSet };
 }
 
-/** The CPUs that this process may use. */
+/** Reads the topology of the CPUs that this process may use. */
 export async function machineTopology(sys = '/sys/devices/system'): Promise<CpuTopology> {
   const status = await readFile('/proc/self/status', 'utf8');
   const allowed = parseCpuSet(/^Cpus_allowed_list:\s*(\S+)/m.exec(status)?.[1] ?? '0');

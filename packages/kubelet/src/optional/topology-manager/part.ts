@@ -15,15 +15,16 @@ type Hints = readonly (readonly TopologyHint[])[];
 /** A manager of a resource with NUMA affinity. */
 interface HintProvider {
   hints(pod: PodObject, container: PodContainer): Hints;
-  /** The hints for all of these containers together. */
+  /** Returns the hints for all of `containers` combined. */
   podHints(pod: PodObject, containers: readonly PodContainer[]): Hints;
   /**
-   * Prefers the NUMA nodes in `nodes`. Throws if there is not enough of the resource. May also return a rejection with a specific reason.
+   * Assigns the resource to a container, preferring the NUMA nodes in `nodes`. Throws if there is not enough of it. May also return a
+   * rejection with a specific reason.
    */
   assign(pod: PodObject, container: PodContainer, nodes: NodeMask | undefined): Refusal | undefined;
   readonly assignments: {
     podUids(): readonly string[];
-    /** Returns whether the pod had any resources assigned. */
+    /** Releases the pod's resources. Returns true if it had any. */
     release(podUid: string): boolean;
   };
   /** Records the assignments, and applies them to running containers. */
@@ -72,7 +73,7 @@ export class TopologyManager implements OptionalPart {
     if (this.#forget(podUid)) await this.#commit();
   }
 
-  /** Terminated pods that still hold CPUs or memory. */
+  /** Returns the UIDs of terminated pods that still hold CPUs or memory. */
   endedPods(): readonly string[] {
     const podUids = this.providers.flatMap(({ assignments }) => assignments.podUids());
     return podUids.filter((podUid) => !this.#workers.isActive(podUid));
@@ -96,7 +97,7 @@ export class TopologyManager implements OptionalPart {
     }
   }
 
-  /** Undefined if the policy accepts none of the hints. */
+  /** Merges the hints of all providers. Returns undefined if the policy accepts none of them. */
   #affinity(hintsOf: (provider: HintProvider) => Hints): TopologyHint | undefined {
     const allNodes = maskOf(this.cpus.topology.map(({ numaNode }) => numaNode));
     return mergeHints(this.#policy, allNodes, this.providers.flatMap(hintsOf));

@@ -127,7 +127,10 @@ async function unpack(tar: Readable, folder: string) {
   return { blobs: [...files.values()], blobAt };
 }
 
-/** The port also acts as a lock: other loads, in this process or another, wait for it. */
+/**
+ * Listens on the address, and retries while it is in use. The port acts as a lock, so image loads in this or another process wait for each
+ * other.
+ */
 async function listenWhenFree(server: Server, address: object, clock: ServeOptions['clock']): Promise<void> {
   const untilMs = clock.monotonic() + PORT_WAIT_MS_MAX;
   for (;;) {

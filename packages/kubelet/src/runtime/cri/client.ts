@@ -7,14 +7,14 @@ import type { ContainerStatus, PodSandboxStatus } from './messages.ts';
 /** Calls the two services of a CRI runtime. Errors are `RuntimeError`s. */
 export class CriClient {
   readonly channel: Channel;
-  /** `containerd` or `cri-o`; undefined until the runtime has answered `version`. */
+  /** `containerd` or `cri-o`; undefined until the runtime has responded to `version`. */
   runtimeName: string | undefined;
   readonly #runtime = loadProto('cri').service('runtime.v1.RuntimeService');
   readonly #images = loadProto('cri').service('runtime.v1.ImageService');
 
-  /** `endpoint` is `unix:///run/containerd/containerd.sock`. */
+  /** `endpoint` is a URL such as `unix:///run/containerd/containerd.sock`. */
   constructor(endpoint: string) {
-    // containerd disconnects clients that ping it often.
+    // Disable keepalive pings, because containerd disconnects clients that ping often.
     this.channel = new Channel(endpoint, { keepaliveTimeMs: 0 });
   }
 
@@ -37,7 +37,7 @@ export class CriClient {
     return must(this.runtimeName);
   }
 
-  /** Does nothing if the sandbox or container does not exist. */
+  /** Calls an RPC, and ignores the error if the sandbox or container does not exist. */
   async callIfExists(rpc: string, request: object): Promise<void> {
     await this.call(rpc, request).catch(ignoreNotFound);
   }
@@ -54,7 +54,7 @@ export class CriClient {
     return (await this.call<{ status: ContainerStatus }>('ContainerStatus', { containerId })).status;
   }
 
-  /** The status of a sandbox or container, with the JSON that the runtime adds to a verbose answer. */
+  /** Returns the status of a sandbox or container, and the extra JSON from the runtime's verbose response. */
   async inspect<Status, Info>(what: 'sandbox' | 'container', id: string): Promise<Inspected<Status, Info>> {
     const [rpc, key] =
       what === 'sandbox' ? ['PodSandboxStatus', 'podSandboxId'] : ['ContainerStatus', 'containerId'];

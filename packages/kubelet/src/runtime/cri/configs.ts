@@ -68,7 +68,7 @@ function namespaceMessage(namespaces: NamespaceOptions, targetId: string | undef
   };
 }
 
-/** CRI-O requires `userSpecifiedImage`, because it checks that name against its signature policy. */
+/** Builds a CRI `ImageSpec`. CRI-O requires `userSpecifiedImage`, because it checks that name against its signature policy. */
 function imageSpec(name: string) {
   return { image: name, userSpecifiedImage: name };
 }
@@ -148,7 +148,7 @@ export function resourcesMessage({ cpuShares, cpuQuotaUs, memoryBytes }: Applied
     cpuPeriod: CPU_PERIOD_US,
     cpuQuota: cpuQuotaUs === 0 ? -1 : cpuQuotaUs,
     cpuShares,
-    // Equal values mean that no swap is allowed in addition to memory.
+    // Setting the memory-plus-swap limit equal to the memory limit disables swap.
     ...(memoryBytes === 0 ? {} : { memoryLimitInBytes: memoryBytes, memorySwapLimitInBytes: memoryBytes }),
   };
 }

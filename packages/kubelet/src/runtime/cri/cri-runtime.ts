@@ -54,7 +54,7 @@ export function criRuntime(options: CriRuntimeOptions): Runtime {
   const dialect = async () => ((await client.name()) === CONTAINERD ? extended : plain);
 
   return {
-    // The kubelet asks for the version before it handles any pod, so the name is known by then.
+    // The kubelet calls `version` before it handles any pod, so the runtime's name is known by the time this is read.
     get scheme() {
       return client.runtimeName ?? CONTAINERD;
     },
@@ -138,7 +138,7 @@ function containerCalls({ options, client, inventory }: Context) {
         propagation: 'private',
       } as const;
       const mounts = takesHosts ? [...config.mounts, hosts] : config.mounts;
-      // containerd creates the folder of the log file, but CRI does not require it.
+      // Create the log file's folder. containerd would create it, but CRI does not require runtimes to.
       mkdirSync(dirname(containerLogPath(options.logRoot, config)), { recursive: true, mode: 0o755 });
       const { containerId: id } = await client.call<{ containerId: string }>('CreateContainer', {
         podSandboxId: sandboxId,
@@ -229,7 +229,7 @@ function statsCalls({ options: { clock }, client, inventory }: Context) {
     },
     nodeStats: () => cgroupStats(process.pid, clock.now()),
     async containerDiskBytes(id) {
-      // The call fails if the container has just exited.
+      // Ignore errors, because the call fails if the container has just exited.
       const answer = await client
         .call<{ stats: StatsMessage | null }>('ContainerStats', { containerId: id })
         .catch(() => undefined);

@@ -62,7 +62,7 @@ test("userSpecifiedImage is set for a container's image and for image volumes, b
   assert.equal(message.mounts[0]?.imageSubPath, 'etc');
 });
 
-test("a container's CRI config has a separate user and group, and variables split at the first equals sign", () => {
+test('the CRI config sets user and group separately, and splits env variables at the first "="', () => {
   const message = containerMessage(config, 'node-1');
   const { securityContext, resources } = message.linux;
   assert.equal(securityContext.runAsUsername, 'app');
@@ -127,7 +127,7 @@ test('a container that could not start is reported as exited, with the runtimeâ€
   assert.deepEqual([record.state, record.exitCode, record.error], ['exited', 128, 'no such program']);
 });
 
-test('the podâ€™s hosts file has its own name and its aliases', () => {
+test("the pod's hosts file contains its hostname and hostAliases", () => {
   const hostAliases = [{ ip: '1.2.3.4', hostnames: ['a', 'b'] }];
   const text = hostsFile({ ips: ['10.0.0.2'], hostname: 'db-0', domainname: 'db.shop.svc', hostAliases });
   assert.match(text, /^10\.0\.0\.2\tdb-0\.db\.shop\.svc\tdb-0$/m);

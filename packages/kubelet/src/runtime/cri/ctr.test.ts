@@ -11,7 +11,7 @@ import type { CriClient } from './client.ts';
 import { Ctr } from './ctr.ts';
 import { criImages } from './images.ts';
 
-/** A client whose program is this shell script. */
+/** Returns a `Ctr` client that runs this shell script in place of `ctr`. */
 async function scripted(t: TestContext, script: string): Promise<Ctr> {
   const folder = await mkdtemp(join(tmpdir(), 'kubelet-ctr-'));
   const path = process.env['PATH'];
@@ -48,7 +48,7 @@ for (const [version, script] of Object.entries(VERSIONS))
     assert.equal(await text(archive), 'archive');
   });
 
-test('a pull passes credentials without a server address, however the secret names the registry', async () => {
+test('a pull passes credentials without a server address, for any form of registry key in the secret', async () => {
   const sent: object[] = [];
   const client = { callImages: async (_rpc: string, request: object) => void sent.push(request) };
   const images = criImages(client as unknown as CriClient, new Ctr('/none'), realClock);

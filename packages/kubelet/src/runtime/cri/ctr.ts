@@ -21,14 +21,14 @@ export class Ctr {
   }
 
   #spawn(args: readonly string[]): ChildProcessWithoutNullStreams {
-    // Deprecation warnings would be mixed into error messages.
+    // Suppress deprecation warnings, which would be mixed into error messages.
     const env = { ...process.env, CONTAINERD_SUPPRESS_DEPRECATION_WARNINGS: 'true' };
     return spawn('ctr', ['--address', this.#socket, '--namespace', NAMESPACE, ...args], { env });
   }
 
   /**
-   * The leading arguments of an image command. Since 2.0, ctr delegates the work to containerd and prints a progress display unless it gets
-   * `--local`, which 1.6 does not support.
+   * Returns the leading arguments of a `ctr images` command. Since 2.0, ctr delegates the work to containerd and prints progress unless it
+   * is passed `--local`, which 1.6 does not support.
    */
   async #images(verb: 'import' | 'export' | 'tag' | 'push'): Promise<string[]> {
     const flags =
@@ -38,7 +38,7 @@ export class Ctr {
     return ['images', verb, ...flags];
   }
 
-  /** Returns the output, or throws with the end of the error output. */
+  /** Runs `ctr` and returns its stdout. On failure, throws an error that contains the end of its stderr. */
   async #run(args: readonly string[], input?: Readable): Promise<string> {
     const child = this.#spawn(args);
     let output = '';
@@ -57,9 +57,9 @@ export class Ctr {
     return output;
   }
 
-  /** Returns the names of the images in the archive. */
+  /** Imports an archive, and returns the names of its images. */
   async import(tar: Readable): Promise<string[]> {
-    // The archive stream may fail while ctr's flags are being detected. The pipeline reports that afterwards.
+    // Ignore errors from the archive stream while ctr's flags are being detected. The pipeline reports them later.
     tar.on('error', () => undefined);
     const output = await this.#run([...(await this.#images('import')), '-'], tar);
     return [...output.matchAll(/^unpacking (\S+)/gm)].map(([, name = '']) => name);
@@ -100,7 +100,7 @@ export class Ctr {
     else target.destroy();
   }
 
-  /** The command that mounts the files of a container that has exited. */
+  /** Returns the command that mounts the files of an exited container. */
   async mountCommand(snapshot: string, folder: string): Promise<string[]> {
     return (await this.#run(['snapshots', 'mounts', folder, snapshot])).trim().split(/\s+/);
   }

@@ -31,7 +31,10 @@ export interface EventSource {
   readonly listStates: () => Promise<readonly StateEntry[]>;
 }
 
-/** Follows containerd's events. If it has no event service, the states are compared every second. Resolves when the connection ends. */
+/**
+ * Watches containerd's events. If the runtime has no event service, polls the container states every second instead. Resolves when the
+ * connection ends.
+ */
 export async function watchEvents(
   source: EventSource,
   onEvent: (event: RuntimeEvent) => void,
@@ -100,7 +103,7 @@ async function recorded({ clock, isRunning }: EventSource, id: string): Promise<
   }
 }
 
-/** Rejects if the runtime does not answer. */
+/** Polls the container states and emits an event for each change. Rejects if the runtime does not respond. */
 export async function compareStates(
   { clock, listStates }: Pick<EventSource, 'clock' | 'listStates'>,
   onEvent: (event: RuntimeEvent) => void,

@@ -13,11 +13,11 @@ export function aliasOf(image: string): string {
   const registry = registryOf(name);
   const path = name.startsWith(`${registry}/`) ? name.slice(registry.length + 1) : name;
   const library = registry === 'docker.io' && !path.includes('/') ? 'library/' : '';
-  // A path cannot contain the colon of a port.
+  // Replace the colon before the registry's port, which is not allowed in an image path.
   return `${ALIAS_PREFIX}${registry.toLowerCase().replace(':', '__')}/${library}${path}`;
 }
 
-/** Names that are not aliases are returned unchanged. */
+/** Converts an alias back to the original image name. Other names are returned unchanged. */
 export function withoutAlias(name: string): string {
   return name.startsWith(ALIAS_PREFIX) ? name.slice(ALIAS_PREFIX.length).replace(/^([^/]+)__/, '$1:') : name;
 }

@@ -76,7 +76,7 @@ export function pulledImages(client: CriClient, scratch: string, clock: Clock): 
         await common.removeImage(aliasOf(name)).catch(() => undefined);
     },
     async loadImage(tar, name) {
-      // The stream may fail before it is read. The pipeline reports that afterwards.
+      // Ignore errors from the stream until it is read. The pipeline reports them later.
       tar.on('error', () => undefined);
       const { serveArchive } = await import('./archive-registry.ts');
       await serveArchive(tar, { name, scratch, clock }, (alias) => common.pullImage(alias, undefined));
@@ -89,7 +89,7 @@ export function pulledImages(client: CriClient, scratch: string, clock: Clock): 
   return images;
 }
 
-/** The images of containerd. CRI can only pull them; `ctr` reads and writes archives. */
+/** Creates the image operations for containerd. CRI can only pull images, so archives are read and written with `ctr`. */
 export function criImages(client: CriClient, ctr: Ctr, clock: Clock): CriImages {
   const find = (name: string) => findImage(client, name);
   const images: CriImages = {

@@ -83,7 +83,7 @@ export class Inventory {
     return (await this.listStates()).find((entry) => entry.id === id)?.podUid;
   }
 
-  /** Takes the id of a container or a sandbox. */
+  /** Reports whether the container or sandbox with this ID is running. */
   async isRunning(id: string): Promise<boolean> {
     const status = await this.#client.containerStatus(id).catch(() => undefined);
     if (status !== undefined) return status.state === CONTAINER_STATE.running;
@@ -93,7 +93,7 @@ export class Inventory {
   async hostnameOf(sandboxId: string): Promise<string> {
     const known = this.hostnames.get(sandboxId);
     if (known !== undefined) return known;
-    // The sandbox was created before the kubelet restarted.
+    // The sandbox was created before the kubelet restarted, so read its host name from the runtime.
     const { info } = await this.#client.inspect<unknown, { config?: { hostname?: string } }>(
       'sandbox',
       sandboxId,
@@ -108,7 +108,7 @@ export class Inventory {
     return containerLogPath(this.#logRoot, { pod: podOf(status.labels), name, attempt });
   }
 
-  /** Returns 0 if the container or sandbox is not running. */
+  /** Returns the PID of a container or sandbox, or 0 if it is not running. */
   async pidOf(id: string): Promise<number> {
     const what = this.#sandboxIds.has(id) ? 'sandbox' : 'container';
     const { status, info } = await this.#client.inspect<{ state: number }, { pid?: number }>(what, id);

@@ -127,7 +127,7 @@ function isWithin(time: number, { sinceMs = -Infinity, untilMs = Infinity }: Log
   return time >= sinceMs && time <= untilMs;
 }
 
-/** The log's files, oldest first: rotated ones such as `0.log.20260101-120000`, without compressed ones, and the current one. */
+/** Lists the log's files, oldest first: uncompressed rotated files such as `0.log.20260101-120000`, and then the current file. */
 async function logFiles(path: string, { isOldestFirst }: LogFormat): Promise<string[]> {
   const names = await readdir(dirname(path)).catch((): string[] => []);
   const own = `${basename(path)}.`;
@@ -158,7 +158,7 @@ async function inodeOf(path: string): Promise<number | undefined> {
   return (await stat(path).catch(() => undefined))?.ino;
 }
 
-/** The files that are newer than `last`. If `last` was deleted, all remaining files are newer. */
+/** Opens the log files that are newer than `last`. If `last` was deleted, all remaining files are newer. */
 async function newerParts(path: string, last: LogPart | undefined, format: LogFormat): Promise<LogPart[]> {
   const present = await inodeOf(path);
   // During a rotation, the runtime keeps writing to the old file.
@@ -222,7 +222,7 @@ async function skipToTail(parts: readonly LogPart[], count: number, format: LogF
   return ends;
 }
 
-/** The complete lines of a file, the last one first. */
+/** Yields the complete lines of a file in reverse order. */
 async function* linesFromEnd(
   file: FileHandle,
 ): AsyncGenerator<{ readonly line: Buffer; readonly offset: number }> {

@@ -14,7 +14,7 @@ export interface PodSandboxMetadata {
 export interface PodSandboxStatus {
   readonly id: string;
   readonly metadata: PodSandboxMetadata | null;
-  /** 0 is ready. */
+  /** The sandbox state, where 0 is `SANDBOX_READY`. */
   readonly state: number;
   readonly createdAt: Int64;
   readonly network: {

@@ -100,7 +100,7 @@ test('a loaded image takes precedence over a pulled one until the next pull, and
   await assert.rejects(images.pullImage(aliasOf('web:1'), undefined), /reserved for loaded images/);
 });
 
-/** The URL of a server that forwards ports as a kubelet or a runtime does. */
+/** Starts a server that forwards ports as a kubelet or a runtime does, and returns its URL. */
 async function streamingServer(t: TestContext, dial: DialPort): Promise<string> {
   const server = createServer().on('upgrade', (request, socket: Socket, head) => {
     t.after(() => socket.destroy());

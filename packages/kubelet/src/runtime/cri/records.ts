@@ -65,7 +65,7 @@ export function containerRecord(status: ContainerStatus, sandboxId: string, sche
   };
 }
 
-/** Whether the container was created with a terminal, which CRI does not report. */
+/** Reports whether the container was created with a terminal. CRI does not report this, so it is read from an annotation. */
 export function hasTerminal({ annotations }: ContainerStatus): boolean {
   return annotations[TERMINAL_ANNOTATION] === 'true';
 }

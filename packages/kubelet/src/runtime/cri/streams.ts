@@ -11,7 +11,7 @@ import {
 } from '@kubelab/streams';
 import { RuntimeError, type StreamIo } from '../types.ts';
 
-/** The fields of an Exec or Attach request. The runtime waits until `pipeSession` has opened exactly these streams. */
+/** Returns the stream fields of an Exec or Attach request. The runtime waits until `pipeSession` has opened exactly these streams. */
 export function streamsOf({ stdin, stdout, stderr }: StreamIo, tty: boolean) {
   return {
     tty,
@@ -64,7 +64,7 @@ export async function forwardPort(url: string, port: number): Promise<Duplex> {
   const data = open('data');
   const forwarded = new Duplex({
     read: () => void data.resume(),
-    // A write fails if the runtime has closed the stream, and the reason for that arrives below.
+    // Ignore write errors. They occur if the runtime has closed the stream, and the cause is reported below.
     write: (chunk: Buffer, _encoding, done) => void data.write(chunk, () => done()),
     final: (done) => void data.end(() => done()),
   });
@@ -77,7 +77,9 @@ export async function forwardPort(url: string, port: number): Promise<Duplex> {
   return forwarded.once('close', () => void connection.close());
 }
 
-/** The text on an error stream. Go's servers may reset the stream instead of ending it, which must not discard that text. */
+/**
+ * Reads the text from an error stream. Go servers may reset the stream instead of ending it, so the text is also returned after a reset.
+ */
 function messageOf(stream: Duplex): Promise<string> {
   let text = '';
   stream
@@ -87,7 +89,7 @@ function messageOf(stream: Duplex): Promise<string> {
   return new Promise((resolve) => stream.once('close', () => resolve(text)));
 }
 
-/** Resolves when everything has been read. A slow reader slows the container down. */
+/** Pipes `source` to `sink`, and resolves when everything has been read. A slow reader applies backpressure to the container. */
 function forward(source: Readable, sink: Writable): Promise<void> {
   source.pipe(sink, { end: false });
   return new Promise((resolve) => source.once('close', resolve));

@@ -45,7 +45,7 @@ export class Tasks {
     await this.#call('Kill', { containerId, signal });
   }
 
-  /** The container's processes, by their pids in containerd's namespace. */
+  /** Lists the PIDs of the container's processes, in containerd's PID namespace. */
   async pids(containerId: string): Promise<number[]> {
     const { processes } = await this.#call<{ processes: { pid: number }[] }>('ListPids', { containerId });
     return processes.map(({ pid }) => pid);
@@ -84,7 +84,7 @@ export class Tasks {
         io.signal.addEventListener('abort', stop, { once: true });
         if (input !== undefined && io.stdin !== undefined) {
           io.stdin.once('close', () => input.end()).pipe(input);
-          // Closing the pipe here is not enough, because containerd also holds it open.
+          // Call `CloseIO`, because containerd also holds the pipe open, so closing this end is not enough.
           input.once('finish', () => {
             this.#call('CloseIO', { ...place, stdin: true }).catch(() => undefined); // the command has just exited
           });
@@ -121,7 +121,7 @@ interface Output {
   readonly closeWriter: () => void;
 }
 
-/** Opens a named pipe for reading. It would reach EOF immediately if no process had it open for writing. */
+/** Opens a named pipe for reading. Also holds a write end open, because the pipe would reach EOF immediately without a writer. */
 function outputOf(path: string): Output {
   const reader = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
   let writer: number | undefined = openSync(path, constants.O_WRONLY | constants.O_NONBLOCK);

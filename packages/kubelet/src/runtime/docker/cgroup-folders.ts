@@ -15,8 +15,8 @@ interface Mount {
 const mountsByRoot = new Map<string, readonly Mount[]>();
 
 /**
- * The folders with the files of a process's cgroups, by controller. `membership` has lines such as `4:memory:/docker/abc`. Hierarchies in
- * which the cgroup cannot be seen from here are left out.
+ * Returns the folders of a process's cgroups, keyed by controller. `membership` contains lines such as `4:memory:/docker/abc`. Hierarchies
+ * in which the cgroup is not visible to this process are omitted.
  */
 export async function cgroupFolders(membership: string, root: string): Promise<Map<string, string>> {
   const mounts = mountsByRoot.get(root) ?? cgroupMounts(await readFile(join(root, MOUNT_TABLE), 'utf8'));

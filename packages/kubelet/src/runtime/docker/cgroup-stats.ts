@@ -11,8 +11,8 @@ type Counted = Omit<ContainerStats, 'network'>;
 const NANOSECONDS_A_TICK = 10_000_000;
 
 /**
- * Reads the kernel's counters for a process's cgroup and everything below it, because the engine would take a second for each container.
- * Undefined if the process has exited, or does not belong to the container any more. `root` is the folder that has `proc` and `sys`.
+ * Reads the kernel's counters for a process's cgroup and its descendants, because the engine would take a second per container. Returns
+ * undefined if the process has exited or no longer belongs to the container. `root` is the folder that contains `proc` and `sys`.
  */
 export async function cgroupStats(
   pid: number,
@@ -86,7 +86,7 @@ export function statsV2(folder: string, nowMs: number): Counted | undefined {
   };
 }
 
-/** Memory that can be freed immediately does not belong to the working set. */
+/** Computes the working set: the memory usage minus the inactive cache, which can be freed immediately. */
 function memoryFigures(memoryBytes: number, inactiveBytes: number) {
   return { memoryBytes, workingSetBytes: Math.max(0, memoryBytes - inactiveBytes) };
 }
@@ -117,6 +117,6 @@ function readIn(folder: string | undefined, file: string): string | undefined {
 }
 
 function read(path: string): string | undefined {
-  // The process may have ended, or this hierarchy is not mounted here.
+  // Ignore errors: the process may have exited, or this hierarchy may not be mounted.
   return attempt(() => readFileSync(path, 'utf8').trim());
 }

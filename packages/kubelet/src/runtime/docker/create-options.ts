@@ -112,7 +112,7 @@ function hostConfig(
     ...(resources.cpuQuotaUs === undefined
       ? {}
       : { CpuPeriod: CPU_PERIOD_US, CpuQuota: resources.cpuQuotaUs }),
-    // Equal values mean that no swap is allowed in addition to memory.
+    // Setting `MemorySwap` equal to `Memory` disables swap.
     ...(resources.memoryBytes === undefined
       ? {}
       : { Memory: resources.memoryBytes, MemorySwap: resources.memoryBytes }),
@@ -129,7 +129,7 @@ function hostConfig(
     SecurityOpt: [
       ...(security.noNewPrivileges ? ['no-new-privileges'] : []),
       ...seccompOption(security.seccomp, profile),
-      // Volume files lack the SELinux labels that a confined container would need in order to read them.
+      // Disable SELinux labeling, because volume files lack the labels that a confined container would need to read them.
       ...(hasSelinux === true && !securityModules.some((option) => option.startsWith('label='))
         ? ['label=disable']
         : []),
@@ -155,7 +155,10 @@ function mountOption(mount: Mount) {
   };
 }
 
-/** Docker 25 and later make read-only mounts recursive by default. Earlier versions ignore these fields. */
+/**
+ * Returns the options that control whether a read-only mount is recursive. Docker 25 and later make it recursive by default, and earlier
+ * versions ignore these fields.
+ */
 function recursionOption({ recursiveReadOnly }: Mount): object {
   if (recursiveReadOnly === undefined) return { ReadOnlyNonRecursive: true };
   return recursiveReadOnly === 'Enabled' ? { ReadOnlyForceRecursive: true } : {};

@@ -46,7 +46,7 @@ import { attach, exec, logs } from './streams.ts';
 export interface DockerRuntimeOptions {
   /** `unix:///run/docker.sock`. */
   readonly endpoint: string;
-  /** Marks this node's containers on an engine that others may use too. */
+  /** Identifies this node's containers, because the engine may be shared. */
   readonly nodeName: string;
   readonly clock: Clock;
   /** The IP families of the cluster's pod network, with the primary family first. */
@@ -174,8 +174,8 @@ export async function dockerRuntime(options: DockerRuntimeOptions): Promise<Runt
 }
 
 /**
- * Docker uses user namespaces either for all containers or for none. SELinux support follows Docker's documentation, and has not been
- * tested on a machine with SELinux.
+ * Detects the engine's security features. Docker uses user namespaces either for all containers or for none. SELinux support follows
+ * Docker's documentation, and has not been tested on a machine with SELinux.
  */
 async function featuresOf(engine: Engine): Promise<EngineFeatures> {
   const info = (await call(engine.info())) as { SecurityOptions?: string[]; ServerVersion?: string };
@@ -189,7 +189,7 @@ async function featuresOf(engine: Engine): Promise<EngineFeatures> {
   };
 }
 
-/** The engine needs the text of a seccomp profile instead of its path. */
+/** Reads a seccomp profile, because the engine needs its content instead of its path. */
 async function readProfile(path: string): Promise<string> {
   try {
     return JSON.stringify(JSON.parse((await readFile(path, 'utf8')).replace(/^\uFEFF/, '')));

@@ -4,7 +4,7 @@ import { RuntimeError } from '../types.ts';
 
 export type Engine = Dockerode;
 
-/** dockerode is only loaded if a Docker engine is used, because it takes time and memory. */
+/** Creates a Docker client. dockerode is imported lazily, because loading it takes time and memory. */
 export async function connectEngine(endpoint: string): Promise<Engine> {
   const { default: Docker } = await import('dockerode');
   return new Docker({ socketPath: endpoint.replace(/^unix:\/\//, '') });
@@ -46,7 +46,7 @@ export function runtimeError(error: unknown): RuntimeError {
   return new RuntimeError(reason, engineMessage(error), { cause: error });
 }
 
-/** The engine's message without dockerode's prefix `(HTTP code 409) conflict - `. */
+/** Returns the engine's error message without dockerode's prefix, such as `(HTTP code 409) conflict - `. */
 function engineMessage(error: unknown): string {
   return errorMessage(error)
     .replace(/^\(HTTP code \d+\) [^-]*- /, '')

@@ -35,7 +35,7 @@ export async function execSync(
     timeout.removeEventListener('abort', stop);
   }
   if (timeout.aborted) {
-    // Docker has no API to kill an exec process, and closing the connection leaves it running in the container.
+    // Kill the process by its PID, because Docker has no API to kill an exec process, and closing the connection leaves it running.
     const { Pid, Running } = (await call(exec.inspect())) as { Pid?: number; Running: boolean };
     if (Running && Pid !== undefined && Pid > 0) await killProcessTree(id, Pid);
     return { exitCode: -1, output, timedOut: true };

@@ -18,7 +18,7 @@ function parseJsonLine(line: Buffer): LogEntry | undefined {
   }
 }
 
-/** Docker's log files omit trailing zeros, but its API includes them. */
+/** Pads a timestamp's fraction to nine digits. Docker's log files omit trailing zeros, but its API includes them. */
 function withNanoseconds(time: string): string {
   const [, seconds = '', fraction = ''] = /^([^.Z]+)(?:\.(\d+))?Z$/.exec(time) ?? [];
   return seconds === '' ? time : `${seconds}.${fraction.padEnd(9, '0')}Z`;

@@ -33,7 +33,7 @@ const PT_GNU_STACK = 0x6474e551;
 const READ_EXECUTE = 5;
 const READ_WRITE = 6;
 
-/** The program for an architecture, given by its Go name; undefined if the architecture is not supported. */
+/** Builds the pause executable for `arch`, a Go architecture name. Returns undefined if the architecture is not supported. */
 export function pauseElf(arch: string): Buffer | undefined {
   const machine = MACHINES[arch];
   if (machine === undefined) return undefined;

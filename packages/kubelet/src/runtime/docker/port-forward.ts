@@ -32,7 +32,7 @@ export class PodPorts {
     this.#clock = clock;
   }
 
-  /** Throws a RuntimeError with the text that kubectl shows. */
+  /** Connects to a port of the pod. On failure, throws a RuntimeError with the message that kubectl shows. */
   async connect(sandboxId: string, port: number): Promise<Socket> {
     const { pid, isOnHost, ip } = await this.#place(sandboxId);
     if (pid === 0) throw new RuntimeError('refused', 'the pod is not running');

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { limitedCapabilities, withPrivileges } from './privileged.ts';
 
-test('a node without all capabilities gives privileged containers the ones that it has', () => {
+test('if the node lacks some capabilities, privileged containers get all the available ones', () => {
   const status = (mask: string) => `Name:\tkubelet\nCapBnd:\t${mask}\n`;
   assert.equal(limitedCapabilities(status('000001ffffffffff'), 40), undefined);
   const own = limitedCapabilities(status('000001fffeffffff'), 40);

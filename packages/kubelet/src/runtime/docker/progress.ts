@@ -11,8 +11,8 @@ interface ProgressLine {
 const LINE_CHARS_MAX = 1024 * 1024;
 
 /**
- * Reads the engine's progress report for a pull, load or import to its end and returns its lines. The engine answers 200 before the work
- * begins, so errors are only reported here.
+ * Reads the engine's entire progress stream for a pull, load or import, and returns its lines. The engine responds with 200 before the work
+ * begins, so errors only appear in this stream.
  */
 export async function readProgress(progress: AsyncIterable<unknown>): Promise<string[]> {
   const said: string[] = [];
@@ -26,7 +26,7 @@ export async function readProgress(progress: AsyncIterable<unknown>): Promise<st
   return said;
 }
 
-/** The non-empty lines of a stream from the engine. */
+/** Yields the non-empty lines of a stream from the engine. */
 export async function* linesOf(stream: AsyncIterable<unknown>): AsyncGenerator<string> {
   let rest = '';
   for await (const chunk of stream) {
@@ -45,7 +45,7 @@ function parse(line: string): ProgressLine {
   }
 }
 
-/** The images that were loaded: their names, or ids for images without one. */
+/** Returns the names of the loaded images from the engine's output, or the IDs of unnamed images. */
 export function loadedImages(said: readonly string[]): string[] {
   return said.flatMap((line) => /^Loaded image(?: ID)?: (\S+)/.exec(line)?.[1] ?? []);
 }

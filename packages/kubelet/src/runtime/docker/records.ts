@@ -19,7 +19,7 @@ export function isSandbox(labels: Labels): boolean {
   return labels[LABEL.type] === 'podsandbox';
 }
 
-/** The sandbox's addresses for the cluster's IP families, in the same order. */
+/** Returns the sandbox's address for each of `families`, in the same order. */
 export function addressesOf(
   { NetworkSettings }: Pick<ContainerInspectInfo, 'NetworkSettings'>,
   families: readonly IpFamily[],
@@ -92,7 +92,7 @@ function appliedResources(host: ContainerInspectInfo['HostConfig']): AppliedReso
   };
 }
 
-/** For times that have not occurred, the engine returns the year 1. */
+/** Parses a timestamp. Returns undefined for the year 1, which the engine reports for events that have not occurred. */
 function time(text: string): number | undefined {
   const ms = Date.parse(text);
   return Number.isNaN(ms) || ms <= 0 ? undefined : ms;

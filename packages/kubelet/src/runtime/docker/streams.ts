@@ -26,7 +26,7 @@ export async function exec(
     }),
   );
   const connection = await call(process.start({ hijack: true, stdin: io.stdin !== undefined, Tty: tty }));
-  // A resize fails if the process has no terminal yet. The next one will succeed.
+  // Ignore errors: a resize fails if the process has no terminal yet, and the next resize will succeed.
   io.onResize(({ width, height }) => void process.resize({ w: width, h: height }).catch(() => undefined));
   await pipeSession(connection, tty, io);
   const { ExitCode } = await call(process.inspect());
@@ -75,18 +75,21 @@ async function copy(source: Readable, sink: Writable, signal: AbortSignal): Prom
   }
 }
 
-/** With a terminal there is only one stream, without headers. */
+/** Forwards output to stdout unchanged. With a terminal, the engine sends a single stream without headers. */
 function passThrough(stdout: Writable | undefined): Writable {
   return sinkOf((chunk) => stdout && write(stdout, chunk));
 }
 
-/** If a process ends before it has read all of stdin, the connection is reset. */
+/** Reports whether an error only means that the connection has closed. It is reset if a process exits before it has read all of stdin. */
 function isConnectionEnd(error: unknown): boolean {
   const code = error instanceof Error && 'code' in error ? error.code : undefined;
   return code === 'ECONNRESET' || code === 'EPIPE' || code === 'ERR_STREAM_PREMATURE_CLOSE';
 }
 
-/** Sends a container's log, from the engine's files if they are accessible here: engines repeat or lose lines when a log is rotated. */
+/**
+ * Sends a container's log. Reads the engine's log files directly if they are accessible, because engines repeat or lose lines when a log is
+ * rotated.
+ */
 export async function logs(
   engine: Engine,
   id: string,

@@ -1,4 +1,4 @@
-/** How long a simulated container runs. */
+/** Determines how long a simulated container runs. */
 import type { ContainerConfig } from '../types.ts';
 
 export interface HollowRun {
@@ -6,13 +6,13 @@ export interface HollowRun {
   readonly exitCode: number;
 }
 
-/** An annotation of pods. With `.<container>` appended it only applies to one container. */
+/** A pod annotation that sets how long containers run. With the suffix `.<container>`, it applies only to that container. */
 export const RUN_SECONDS = 'hollow.kubelab.dev/run-seconds';
 export const EXIT_CODE = 'hollow.kubelab.dev/exit-code';
 
 /**
- * Containers that are expected to exit, such as init containers and those of Jobs, exit immediately unless an annotation sets a duration.
- * All others run until they are stopped.
+ * Plans the exit of a simulated container. Containers that are expected to exit, such as init containers and Job containers, exit
+ * immediately unless an annotation sets a duration. All others run until they are stopped.
  */
 export function hollowRun({
   name: container,

@@ -51,7 +51,7 @@ export class HollowRuntime implements Runtime {
     return 'hollow://1';
   }
 
-  /** There are no processes, so every security restriction is trivially met. */
+  /** Reports every security feature as supported, because there are no processes to restrict. */
   async features() {
     return { appArmor: true, seLinux: true, userNamespaces: true };
   }
@@ -213,7 +213,7 @@ export class HollowRuntime implements Runtime {
     this.#images.add(image);
   }
   async loadImage(): Promise<void> {
-    // Every image counts as present.
+    // Every image is treated as present.
   }
   async exportImage(): Promise<Readable> {
     const { pack } = await import('tar-stream');

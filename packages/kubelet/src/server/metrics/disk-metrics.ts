@@ -9,7 +9,7 @@ const FRESH_MS = 60_000;
 
 type DiskDeps = Pick<KubeletContext, 'runtime' | 'clock'> & { readonly rootDir: string };
 
-/** `container_fs_…`: the size of each container's own files without volumes, and of the disk. */
+/** Provides the `container_fs_…` metrics: the size of each container's files (excluding volumes), and the size of the disk. */
 export class DiskMetrics {
   readonly #deps: DiskDeps;
   #bytes: ReadonlyMap<string, number> = new Map();
@@ -19,7 +19,7 @@ export class DiskMetrics {
     this.#deps = deps;
   }
 
-  /** The size of each container's own files, by its id. */
+  /** Returns each container's disk usage in bytes, excluding volumes, keyed by container ID. */
   async usage(pods: readonly PodFigures[]): Promise<ReadonlyMap<string, number>> {
     const { clock, runtime } = this.#deps;
     const ids = pods.flatMap(({ containers }) => containers.map(({ id }) => id));

@@ -55,7 +55,7 @@ export class MetricsEndpoints {
     return statsSummary({ ...figures, fileBytes, nowMs: this.#deps.clock.now() }, pods, volumes);
   }
 
-  /** The metrics for the path below `/metrics/`, or undefined if the path is unknown. */
+  /** Returns the metrics for a path below `/metrics/`, or undefined if the path is unknown. */
   async families(page: string | undefined): Promise<MetricFamily[] | undefined> {
     const { machine, probes } = this.#deps;
     switch (page) {

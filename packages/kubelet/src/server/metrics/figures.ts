@@ -17,7 +17,7 @@ export interface PodFigures {
   readonly containers: readonly ContainerFigures[];
 }
 
-/** The ids of all containers that are running according to the pods' statuses. */
+/** Returns the IDs of all containers that the pod statuses report as running. */
 export function runningIds(pods: readonly PodObject[]): string[] {
   return pods
     .flatMap(({ status }) => status?.containerStatuses ?? [])
@@ -31,7 +31,7 @@ function runtimeId(containerId: string): string {
   return containerId.replace(/^[^:]*:\/\//, '');
 }
 
-/** The measurements of each pod's running containers. Without a sampler, their requests are used instead. */
+/** Returns resource usage samples for each pod's running containers. Without a sampler, usage is simulated from their resource requests. */
 export function podFigures(
   pods: readonly PodObject[],
   sampler: StatsSampler | undefined,

@@ -25,7 +25,7 @@ const pod = {
   },
 } as unknown as PodObject;
 
-/** A runtime with one container that has used this many seconds of CPU. */
+/** Returns a runtime with one container, whose CPU time is given by `cpuSeconds`. */
 function runtime(clock: FakeClock, cpuSeconds: () => number): Runtime {
   const stats = (): ContainerStats => {
     const sample = declaredSample({ name: 'app' }, 0, 0);

@@ -7,12 +7,12 @@ import type { Sample } from './sampler.ts';
 type Pick<T> = (sample: Sample) => T;
 const seconds = (nanoseconds: number) => nanoseconds / 1e9;
 
-/** By Prometheus convention, a name ends with `_total` if and only if the metric is a counter. */
+/** Builds a metric family. Following the Prometheus convention, it is a counter if its name ends in `_total`, and a gauge otherwise. */
 export function family(name: string, help: string, samples: readonly MetricSample[]): MetricFamily {
   return { name, help, type: name.endsWith('_total') ? 'counter' : 'gauge', samples };
 }
 
-/** `/metrics/resource`, which the metrics server reads. */
+/** Builds the metrics for `/metrics/resource`, which metrics-server scrapes. */
 export function resourceMetrics(node: Sample | undefined, pods: readonly PodFigures[]): MetricFamily[] {
   const cpu: Pick<number> = (sample) => seconds(sample.cpuNanoseconds);
   const memory: Pick<number> = (sample) => sample.workingSetBytes;
@@ -158,7 +158,10 @@ const INTERFACE = [
   ],
 ] as const;
 
-/** `/metrics/cadvisor`: container series have the container's name, pod series have an empty `container`, and the node is `/`. */
+/**
+ * Builds the metrics for `/metrics/cadvisor`. Container series have the container's name, pod series have an empty `container` label, and
+ * the node is `/`.
+ */
 export function cadvisorMetrics(
   node: Sample | undefined,
   pods: readonly PodFigures[],

@@ -43,7 +43,7 @@ export class StatsSampler {
     await repeat({ clock, intervalMs: PERIOD_MS, signal }, () => this.#sample(), note);
   }
 
-  /** Measures again, unless there is a recent measurement that includes all of these containers. */
+  /** Takes a new sample, unless a recent one covers all containers in `ids`. */
   async refresh(ids: readonly string[]): Promise<void> {
     const isFresh = this.#deps.clock.monotonic() - this.#sampledAt <= FRESH_MS;
     if (!isFresh || ids.some((id) => !this.#series.has(id))) await this.#sample();

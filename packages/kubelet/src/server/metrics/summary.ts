@@ -12,12 +12,12 @@ export interface NodeFigures {
   readonly memoryBytes: number;
   /** A folder on the disk that pods use. */
   readonly rootDir: string;
-  /** The size of containers' own files, by their ids. */
+  /** Each container's disk usage in bytes, excluding volumes, keyed by container ID. */
   readonly fileBytes: ReadonlyMap<string, number>;
   readonly nowMs: number;
 }
 
-/** `/stats/summary` in upstream's format (`k8s.io/kubelet/pkg/apis/stats/v1alpha1`). */
+/** Builds the `/stats/summary` response in upstream's format (`k8s.io/kubelet/pkg/apis/stats/v1alpha1`). */
 export async function statsSummary(
   node: NodeFigures,
   pods: readonly PodFigures[],
@@ -48,7 +48,7 @@ export async function statsSummary(
           rootfs: filesOf(node.fileBytes.get(one.id)),
         })),
         ...usage(sum),
-        // A pod with the node's network has no network counters of its own.
+        // A hostNetwork pod has no network counters of its own.
         ...(pod.spec.hostNetwork === true ? {} : network(sum)),
         ...volumeStats(pod, volumes.get(uid)),
         'ephemeral-storage': filesOf(
@@ -99,7 +99,7 @@ function network(sample: Sample | undefined) {
   return { network: { time: rfc3339(sample.atMs), ...first, interfaces } };
 }
 
-/** The size of the pod's ephemeral volumes. */
+/** Returns the bytes used by the pod's disk-backed emptyDir volumes. */
 function localBytes({ spec }: PodFigures['pod'], found: VolumesOfPod): number {
   const isLocal = (name: string) =>
     spec.volumes?.some(

@@ -2,7 +2,7 @@ import type { Clock, MetricFamily, MetricSample } from '@kubelab/component-base'
 import type { PodObject } from '../../core/types.ts';
 import type { UsageFigures, VolumeUsage } from '../../volumes/volume-usage.ts';
 
-/** The minimum interval between calls to a driver, as in upstream. */
+/** The minimum interval between calls to a CSI driver, as in upstream. */
 const FRESH_MS = 60_000;
 
 export interface VolumeFiguresDeps {
@@ -16,7 +16,7 @@ interface Measured {
   readonly volumes: Promise<readonly VolumeUsage[]>;
 }
 
-/** The usage of pods' volumes, for `/stats/summary` and `kubelet_volume_stats_…`. */
+/** Collects volume usage for `/stats/summary` and the `kubelet_volume_stats_…` metrics. */
 export class VolumeFigures {
   readonly #deps: VolumeFiguresDeps;
   #measured: ReadonlyMap<string, Measured> = new Map();
@@ -50,7 +50,7 @@ export class VolumeFigures {
 
   async families(pods: readonly PodObject[]): Promise<MetricFamily[]> {
     const found = await this.of(pods);
-    // Pods that share a claim report the same volume.
+    // Deduplicate by claim, because pods that share a claim report the same volume.
     const claims = new Map<
       string,
       { readonly labels: Record<string, string>; readonly volume: VolumeUsage }

@@ -6,7 +6,7 @@ import { test, type TestContext } from 'node:test';
 import { onlyPrograms } from '../../testing/programs.ts';
 import { POD_CAPABILITIES, runNode } from './capabilities.ts';
 
-/** The capabilities of a node on a fake engine that prints `error` if it is asked for the capability `lacking`. */
+/** Returns the capabilities that a node gets from a fake engine, which fails with `error` if the capability `lacking` is requested. */
 async function granted(t: TestContext, lacking: string, error: string): Promise<string[]> {
   await using folder = await mkdtempDisposable(join(tmpdir(), 'kubelab-capabilities-'));
   const file = join(folder.path, 'words');
@@ -24,7 +24,7 @@ test('a node gets the capabilities that pods often add, and none that changes th
   for (const name of ['ALL', 'SYS_TIME', 'SYS_MODULE', 'SYS_BOOT']) assert.ok(!all.includes(name), name);
 });
 
-test('a node starts without a capability that the engine rejects by name', async (t) => {
+test('if the engine rejects a specific capability, the node starts without that capability', async (t) => {
   const error = 'invalid CapAdd: capability not supported by your kernel: "CAP_SYS_RESOURCE"';
   const newer = ['PERFMON', 'BPF', 'CHECKPOINT_RESTORE'];
   assert.deepEqual(await granted(t, 'SYS_RESOURCE', error), [...POD_CAPABILITIES, ...newer]);
@@ -38,6 +38,6 @@ test('if the engine rejects even a common capability, a node starts without extr
   assert.deepEqual(await granted(t, 'IPC_LOCK', NO_NAME), []);
 });
 
-test("other errors of a node's container are thrown", async (t) => {
+test('other errors from starting a node container are rethrown', async (t) => {
   await assert.rejects(granted(t, 'BPF', 'invalid CapAdd: unknown capability: "CAP_SYS_ADMIN"'), /SYS_ADMIN/);
 });

@@ -31,7 +31,7 @@ export async function runNode(
   } catch (error) {
     const fewer = error instanceof EngineError ? withoutRejected(wanted, error.message) : wanted;
     if (fewer.length === wanted.length) throw error;
-    // If runc failed, the container already exists.
+    // Remove the container before retrying, because it already exists if the failure came from runc.
     await tryDocker('rm', '--force', name);
     await runNode(name, words, run, fewer);
   }
@@ -40,7 +40,7 @@ export async function runNode(
 function withoutRejected(wanted: readonly string[], message: string): readonly string[] {
   const named = /invalid CapAdd.*"CAP_(\w+)"/.exec(message)?.[1];
   if (named !== undefined) return wanted.filter((each) => each !== named);
-  // Before version 23, Docker leaves the check to runc, which does not name the capability.
+  // Before version 23, Docker leaves the check to runc, whose error does not say which capability is missing.
   if (!message.includes('apply caps')) return wanted;
   const common = wanted.filter((each) => POD_CAPABILITIES.includes(each));
   return common.length < wanted.length ? common : [];

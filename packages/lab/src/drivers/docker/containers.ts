@@ -37,7 +37,7 @@ const SYSTEMD_ENTRY = ['bash', '/kubelab/packages/node/src/systemd/boot.sh', 'sh
  */
 const SYSTEMD_OPTIONS = ['--cgroupns', 'private', '--stop-signal', 'SIGRTMIN+3'];
 
-/** The properties of the machine and the lab that containers need beyond the plan. */
+/** The information about the machine and the lab that containers need in addition to the plan. */
 export interface ContainerContext {
   readonly image: string;
   readonly labels: readonly string[];
@@ -55,7 +55,7 @@ export interface ContainerContext {
   readonly isRootless?: boolean;
 }
 
-/** The network that all clusters of kind share, and to which scripts connect their registries and other containers. */
+/** The Docker network that all kind clusters share. Scripts connect their registries and other containers to it. */
 export const KIND_NETWORK = 'kind';
 
 export function joinsKindNetwork({ isOnKindNetwork }: LabPlan, { kind }: MemberPlan): boolean {
@@ -63,15 +63,15 @@ export function joinsKindNetwork({ isOnKindNetwork }: LabPlan, { kind }: MemberP
 }
 
 /**
- * Whether the member needs the lab's subnet to distinguish it from its other networks. For example, sshd must not listen on another network
- * that the user connects the node to.
+ * Reports whether the member needs the lab's subnet to tell the lab's network apart from its other networks. For example, sshd must not
+ * listen on another network that the user connects the node to.
  */
 export function needsSubnet(plan: LabPlan, member: MemberPlan): boolean {
   return joinsKindNetwork(plan, member) || (member.kind === 'node' && describeLab(plan).hasSystemd);
 }
 
 export function containerName(plan: LabPlan, member: MemberPlan): string {
-  // Scripts pass the output of `kind get nodes` to `docker exec`.
+  // Name the container after the node, because scripts pass the output of `kind get nodes` to `docker exec`.
   if (joinsKindNetwork(plan, member) && member.node?.name !== undefined) return member.name;
   const name = member.process ?? member.name;
   return plan.compose?.containers[name] ?? `${plan.compose?.project ?? machineName(plan)}-${name}`;
@@ -89,7 +89,10 @@ export function networkName(plan: LabPlan): string {
   return plan.compose?.network ?? `kubelab-${machineName(plan)}`;
 }
 
-/** The privileges that a node's nested engine needs. They do not allow setting the clock. `capabilities.ts` has those for pods. */
+/**
+ * The privileges that a node's nested engine needs. They do not allow setting the clock. See `capabilities.ts` for the capabilities that
+ * pods need.
+ */
 export const NODE_PRIVILEGES = {
   // runc needs SYS_PTRACE to enter the namespaces of a container that does not run as root.
   capabilities: ['SYS_ADMIN', 'NET_ADMIN', 'SYS_PTRACE'],
@@ -98,7 +101,8 @@ export const NODE_PRIVILEGES = {
 } as const;
 
 function deviceWords({ isPodman = false, isRootless = false }: ContainerContext): string[] {
-  // podman's Docker API ignores device rules, without which no pod starts, and limits a container to 2,048 processes.
+  // Use `--privileged` and lift the PID limit with podman. Its Docker API ignores the device rules that pods need to start, and limits a
+  // container to 2,048 processes.
   if (isPodman) return ['--privileged', '--pids-limit=-1'];
   // In a user namespace, privileged pods cannot remount a read-only /sys, so the node needs `--privileged`. With a rootless engine, that
   // flag grants no more than the user's own permissions.
@@ -111,9 +115,7 @@ function deviceWords({ isPodman = false, isRootless = false }: ContainerContext)
  */
 export const WITHOUT_SELINUX_LABEL = 'label=disable';
 
-/**
- * The arguments of `docker run --detach` for a container, and a hash of them that shows whether an existing container is outdated. Pure.
- */
+/** Returns a container's `docker run --detach` arguments and their hash, which is used to detect an outdated container. Pure. */
 export function containerSpec(
   plan: LabPlan,
   member: MemberPlan,
@@ -177,13 +179,13 @@ function containerWords(plan: LabPlan, member: MemberPlan, context: ContainerCon
   }
 }
 
-/** A member's folders inside the container that it runs in. */
+/** Returns a member's config and data folders inside its container. */
 export function containerPaths({ name, host, process }: MemberPlan): MemberPaths {
   if (host !== undefined) return { config: HOSTED_PATHS.config(name), data: HOSTED_PATHS.data };
   return process === undefined ? CONTAINER_PATHS : { ...CONTAINER_PATHS, config: HOSTED_PATHS.config(name) };
 }
 
-/** The `docker run` arguments for a container that several members share. Of these members, only etcd needs a data volume. */
+/** Returns the `docker run` arguments for a container that several members share. Of these members, only etcd needs a data volume. */
 function sharedWords(plan: LabPlan, members: readonly MemberPlan[], context: ContainerContext): string[] {
   const volumes = members.flatMap((each) => (each.kind === 'etcd' ? dataVolume(plan, each, context) : []));
   const commands = members.map(
@@ -192,7 +194,7 @@ function sharedWords(plan: LabPlan, members: readonly MemberPlan[], context: Con
   return [...volumes, context.image, ...sharedCommand(Object.fromEntries(commands))];
 }
 
-/** Publishes the API on an address that other machines reach. If this is all addresses, loopback is already included. */
+/** Returns the flags that publish the API on the addresses that other machines use. `publishedPorts` covers loopback. */
 function apiPublish({ listen }: LabPlan, { kind, published, ports }: MemberPlan): string[] {
   if (kind !== 'lb' || listen === undefined || listen.address === '127.0.0.1') return [];
   return listen.names.flatMap((name) => ['--publish', `${name}:${published.rest}:${ports.rest}`]);
@@ -206,8 +208,8 @@ function publishedPorts({ published, ports }: MemberPlan): string[] {
 }
 
 /**
- * The `docker run` arguments for a node that runs static pods. Network aliases make these members reachable by name, as if they had their
- * own containers.
+ * Returns the `docker run` arguments for a node that runs static pods. Network aliases make the hosted members reachable by name, as if
+ * they had their own containers.
  */
 function hostedWords(plan: LabPlan, node: MemberPlan, context: ContainerContext): string[] {
   const members = hostedBy(plan, node.name);
@@ -227,14 +229,14 @@ function hostedWords(plan: LabPlan, node: MemberPlan, context: ContainerContext)
 }
 
 /**
- * The arguments that mount a member's data volume. A node's engine needs a volume, because overlayfs cannot be stacked on the container's
- * own overlay. Without overlayfs, the engine would copy every image layer.
+ * Returns the arguments that mount a member's data volume. A node's engine needs a volume, because overlayfs cannot be stacked on the
+ * container's own overlay. Without overlayfs, the engine would copy every image layer.
  */
 function dataVolume(plan: LabPlan, member: MemberPlan, context: ContainerContext): string[] {
   return volumeMount(dataVolumeName(plan, member), CONTAINER_PATHS.data, context.labels);
 }
 
-/** The arguments that mount a volume. A missing volume is created with these labels. */
+/** Returns the arguments that mount a volume. If the volume does not exist, the engine creates it with `labels`. */
 export function volumeMount(source: string, target: string, labels: readonly string[]): string[] {
   const options = ['type=volume', `source=${source}`, `target=${target}`];
   return ['--mount', [...options, ...labels.map((label) => `volume-label=${label}`)].join(',')];
@@ -249,14 +251,14 @@ export function nodeLimits(plan: LabPlan, member?: MemberPlan) {
   };
 }
 
-/** The folder beside a member's data that all nodes of a lab share. */
+/** The folder that all nodes of a lab share. It is next to the member's data folder. */
 export const SHARED_VOLUMES = '/var/lib/shared-volumes';
 
 export function sharedVolumeName(plan: LabPlan): string {
   return `kubelab-${machineName(plan)}-shared`;
 }
 
-/** The arguments for the extra host mounts and published ports in the node's configuration. */
+/** Returns the arguments for the extra host mounts and published ports in the node's configuration. */
 function extras({ node }: MemberPlan, context: ContainerContext): string[] {
   // The node mounts one of its data folders over /var/log, so mounts below /var/log are placed in that folder.
   const placed = (node?.mounts ?? []).map((mount) => ({

@@ -83,7 +83,7 @@ suite('containers of a lab', () => {
     }
   });
 
-  test('only nodes are privileged on podman and rootless engines, and have no device rules there', () => {
+  test('on podman and rootless engines, only node containers are privileged, and they have no device rules', () => {
     for (const engine of [{ isRootless: true }, { isPodman: true }]) {
       const { words } = spec('node-1', engine);
       assert.ok(words.includes('--privileged') && !words.includes('--device-cgroup-rule'));

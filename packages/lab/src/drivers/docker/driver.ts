@@ -69,7 +69,7 @@ interface Container extends MemberStatus {
   readonly spec: string;
 }
 
-/** Runs every member as a container of the host's engine. Nodes have an engine of their own inside. */
+/** Runs every member as a container on the host's engine. Each node runs a nested engine. */
 export class DockerDriver implements Driver {
   async prepare(lab: DriverLab, tell: (line: string) => void): Promise<void> {
     await refuseOtherLabs(lab);
@@ -323,12 +323,15 @@ export class DockerDriver implements Driver {
   }
 }
 
-/** A TTY merges stdout and stderr and converts line endings to CRLF, so it is only allocated if no stream is redirected. */
+/**
+ * Returns `-it` or `-i`. A TTY merges stdout and stderr and converts line endings to CRLF, so one is allocated only if no stream is
+ * redirected.
+ */
 function streamsFlag({ isHere = false }: TerminalOptions): string {
   return isHere && [0, 1, 2].every((stream) => isatty(stream)) ? '-it' : '-i';
 }
 
-/** Members log to stderr. It is redirected to stdout here, so that the log can be piped. */
+/** Returns the command that prints a member's log. Members log to stderr, so it is redirected to stdout, which allows piping the log. */
 function containerLog(plan: LabPlan, member: MemberPlan, options: readonly string[]): string[] {
   const words = ['docker', 'logs', ...options, containerName(plan, member)];
   if (member.process === undefined) return ['sh', '-c', 'exec "$@" 2>&1', 'sh', ...words];
@@ -339,7 +342,7 @@ function isHosted({ host }: MemberPlan): boolean {
   return host !== undefined;
 }
 
-/** The container that the member runs in. For a static pod it is its node's. */
+/** Returns the name of the container that the member runs in. For a static pod, this is the node's container. */
 function containerOf(plan: LabPlan, member: MemberPlan): string {
   return isHosted(member) ? `${machineName(plan)}-${member.host}` : containerName(plan, member);
 }
@@ -358,7 +361,7 @@ async function operateMember(
   else if (operation === 'pause' || operation === 'resume') throw new Error(`${name} is not running`);
 }
 
-/** Starts the existing container or a new one. A member's data is in its volume. */
+/** Starts the member's existing container, or creates a new one. The member's data persists in its volume. */
 async function startMember(
   { plan, folder }: DriverLab,
   member: MemberPlan,
@@ -378,14 +381,14 @@ async function startMember(
       await setEtcdFoldersAside(container.id, aside);
     await docker('rm', '--force', '--volumes', container.id);
   }
-  // The image is built locally. An image of the same name in a registry cannot be trusted.
+  // Never pull: the image is built locally, and an image of the same name in a registry cannot be trusted.
   const all = ['--pull=never', ...words];
   const name = containerName(plan, member);
   const [joinsKind, hasEtcdFolders] = [joinsKindNetwork(plan, member), existsSync(aside)];
   const launch = async (args: readonly string[]) => {
     if (!joinsKind && !hasEtcdFolders) return docker('run', '--detach', ...args);
     await docker('create', ...args);
-    // `docker run` only takes a second network since Docker 25.
+    // Connect the second network separately, because `docker run` accepts only one before Docker 25.
     if (joinsKind) await docker('network', 'connect', KIND_NETWORK, name);
     if (hasEtcdFolders) await putEtcdFoldersBack(name, aside);
     return docker('start', name);

@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { onlyPrograms } from '../../testing/programs.ts';
 import { inspectInEngine } from './engine-api.ts';
 
-test('images are looked up in the engine that DOCKER_HOST names', async (t) => {
+test('images are looked up in the engine that DOCKER_HOST points to', async (t) => {
   const socket = join(onlyPrograms(t, {}), 'docker.sock');
   const engine = createServer((request, response) => {
     response.statusCode = request.url === '/images/web%3A1/json' ? 200 : 404;

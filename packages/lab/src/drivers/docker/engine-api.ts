@@ -8,7 +8,10 @@ const INSPECT_TIMEOUT_MS = 5_000;
 /** The timeout is long, because an engine with a graph driver writes the whole image to disk before it sends the first byte. */
 const SAVE_TIMEOUT_MS = 15 * 60_000;
 
-/** Reads images from the host's engine. Every function returns undefined when there is no engine or it does not have the image. */
+/**
+ * Looks up an image's ID in the host's engine. Like the other functions in this file, it returns undefined if there is no engine or the
+ * image is missing.
+ */
 export async function inspectInEngine(name: string): Promise<{ readonly id: string } | undefined> {
   const body = await askEngine<{ Id?: string; RepoTags?: string[] | null }>(
     `/images/${encodeURIComponent(name)}/json`,
@@ -21,7 +24,7 @@ export async function askEngine<T>(path: string): Promise<T | undefined> {
   return response === undefined ? undefined : ((await json(response)) as T);
 }
 
-/** The image as a `docker save` archive. */
+/** Streams the image from the engine as a `docker save` archive. */
 export function saveFromEngine(name: string): Promise<IncomingMessage | undefined> {
   return get(`/images/${encodeURIComponent(name)}/get`, SAVE_TIMEOUT_MS);
 }

@@ -13,14 +13,14 @@ for (const words of [
   'Error: No such object: ID',
   'Error: no such container "ID"',
 ]) {
-  test(`containers that were removed after they were listed are left out: ${words}`, async (t) => {
+  test(`inspectContainers omits containers that were removed after being listed: ${words}`, async (t) => {
     onlyPrograms(t, { docker: engine(words) });
     assert.deepEqual(await inspectContainers(['a1', '01', 'b2', '02'], ''), ['line of a1', 'line of b2']);
     assert.deepEqual(await inspectContainers(['01'], ''), []);
   });
 }
 
-test('throws any other error of the engine', async (t) => {
+test('other engine errors are rethrown', async (t) => {
   onlyPrograms(t, { docker: engine('the layer of ID is damaged') });
   await assert.rejects(inspectContainers(['a1', '01'], ''), /the layer of 01 is damaged/);
 });

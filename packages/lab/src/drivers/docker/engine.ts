@@ -3,9 +3,9 @@ import { CommandError, run } from '../../run.ts';
 /** An engine that does not respond within this time is considered hung. */
 const ANSWER_MS = 60_000;
 
-/** An error of the engine, in one sentence with a hint. */
+/** An engine error, with a one-sentence message and a hint. */
 export class EngineError extends Error {
-  /** The engine did not answer at all, so a retry is useless. */
+  /** True if the engine did not respond at all, in which case retrying is pointless. */
   readonly hasNoAnswer: boolean;
   constructor(message: string, hasNoAnswer: boolean, cause: unknown) {
     super(message, { cause });
@@ -14,7 +14,7 @@ export class EngineError extends Error {
   }
 }
 
-/** Runs the engine's command line and returns its stdout as text. Throws `EngineError`. */
+/** Runs the `docker` CLI and returns its stdout as text. Throws `EngineError` on failure. */
 export async function docker(...words: readonly string[]): Promise<string> {
   try {
     return await run(['docker', ...words], undefined, ANSWER_MS);
@@ -53,7 +53,7 @@ export async function inspectContainers(ids: readonly string[], format: string):
 
 const AGAIN = 'then run the command again';
 
-/** Common errors of the engine, each with a message that says what to do. */
+/** Common engine errors, each with a message that tells the user what to do. */
 const KNOWN: readonly (readonly [pattern: RegExp, sentence: string, hasNoAnswer?: boolean])[] = [
   [
     /permission denied.*(docker\.sock|daemon socket|docker API)/s,

@@ -9,7 +9,7 @@ import { isWithin } from '../../core/mounts.ts';
 import { run } from '../../run.ts';
 import { docker } from './engine.ts';
 
-/** Copies the folders out of a stopped container. Throws if that fails, and the container must then be kept. */
+/** Copies the etcd folders out of a stopped container. If this throws, the caller must not remove the container. */
 export async function setEtcdFoldersAside(container: string, aside: string): Promise<void> {
   // If the container has never run, an earlier replacement failed. The archives from that attempt still exist and must be kept.
   if ((await docker('inspect', '--format', '{{.State.Status}}', container)).trim() === 'created') return;

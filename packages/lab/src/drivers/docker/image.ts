@@ -10,7 +10,7 @@ import { docker, tryDocker } from './engine.ts';
 
 const ROOT = resolve(import.meta.dirname, '../../../../..');
 const REPOSITORY = 'kubelab';
-/** The image on which the members' image is built. Both Dockerfiles name it too. */
+/** The base image of the members' image. Both Dockerfiles also reference it. */
 export const PUBLIC_BASE = 'node:24-trixie-slim';
 /** Only a source checkout has a lock file. An installed package has bundles instead. */
 const IS_CHECKOUT = existsSync(join(ROOT, 'package-lock.json'));
@@ -21,7 +21,7 @@ const BUILD = IS_CHECKOUT ? 'images/build.ts' : 'dist/build-image.js';
 const LEFT_OUT = /\.test\.ts$|\.md$/;
 /** The tag of an image that was built for a lab. */
 const BUILT_TAG = /^kubelab:[0-9a-f]{12}(-systemd)?$/;
-/** An image whose tag ends like this also has the packages for `--init systemd`. */
+/** The tag suffix of images that include the packages for `--init systemd`. */
 export const SYSTEMD_SUFFIX = '-systemd';
 const NAME_FORMAT = '{{.Repository}}:{{.Tag}}';
 const LINES_SHOWN = 30;
@@ -31,7 +31,7 @@ export const IMAGE_PROGRAM = IS_CHECKOUT
   ? { folder: '/kubelab', start: '/kubelab/images/member.sh' }
   : { folder: '/opt/kubelab', start: '/opt/kubelab/node_modules/kubelab/images/member.sh' };
 
-/** A process builds each variant of the image only once, because all its labs run from the same sources. */
+/** Caches the build of each image variant. One build per process is enough, because all its labs run from the same sources. */
 const ensured = new Map<boolean, Promise<string>>();
 
 /** Builds the members' image from this checkout if the engine does not have it yet, and returns its name with the tag. */
@@ -72,7 +72,7 @@ async function buildImage(image: string, tell: (line: string) => void): Promise<
   createInterface({ input: build.stdout }).on('line', tell);
   const [said] = await Promise.all([text(build.stderr), once(build, 'close')]);
   if (build.exitCode === 0) return;
-  // A build prints a lot, and the reason for its failure is at the end.
+  // Show only the last lines: the build output is long, and the reason for a failure is at the end.
   const end = said.trim().split('\n').slice(-LINES_SHOWN).join('\n');
   throw new Error(`the image build failed; run "npm run images" for the full output. Last lines:\n${end}`);
 }
@@ -89,7 +89,7 @@ async function listImages(repository: string, format = NAME_FORMAT): Promise<str
   return (await docker('images', '--format', format, repository)).split('\n').filter(Boolean);
 }
 
-/** A hash of the names and contents of all sources, so that an edited checkout never runs from an old image. */
+/** Hashes the names and contents of all source files, so that an edited checkout never runs from an old image. */
 async function sourceHash(): Promise<string> {
   const hash = createHash('sha256');
   for (const source of SOURCES) {

@@ -1,4 +1,4 @@
-/** The Docker network `kind`. Each cluster keeps a network of its own, on which its members find each other, and joins this one too. */
+/** Manages the Docker network `kind`. Each cluster joins it in addition to the private network on which its members find each other. */
 import { USUAL_MTU } from './core/engine.ts';
 import { KIND_NETWORK } from './containers.ts';
 import { docker, tryDocker } from './engine.ts';
@@ -8,7 +8,7 @@ import { engineKind } from './probe.ts';
 /** The subnet that kind derives from the network's name. */
 const IPV6_SUBNET = 'fc00:f853:ccd:e793::/64';
 
-/** Why a new cluster with these nodes cannot join the network, if it cannot. */
+/** Returns the reason why a new cluster with these nodes cannot join the network, or undefined if it can. */
 export async function kindNetworkObstacle(nodes: readonly string[]): Promise<string | undefined> {
   if ((await engineKind()).isPodman) return 'the engine is podman';
   const containers = (await docker('ps', '--all', '--format', '{{.Names}}')).split('\n');

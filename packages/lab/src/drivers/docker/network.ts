@@ -37,15 +37,15 @@ export async function ensureNetwork(lab: DriverLab): Promise<void> {
   );
 }
 
-/** The MTU of one of the engine's networks, or undefined if there is no such network. */
+/** Returns the MTU of an engine network, or undefined if the network does not exist. */
 export async function networkMtu(name: string): Promise<number | undefined> {
-  // podman accepts Docker's option, and reports it under its own name.
+  // podman accepts Docker's MTU option, but reports it as `mtu`.
   const format = `{{or (index .Options "${MTU_OPTION}") (index .Options "mtu")}}`;
   const text = await tryDocker('network', 'inspect', '--format', format, name);
   return text === undefined ? undefined : Number(text) || USUAL_MTU;
 }
 
-/** The interface and the MTU of this machine's default route. Only available on Linux. */
+/** Returns the interface and MTU of this machine's default route. Only available on Linux. */
 export async function wayOutMtu(): Promise<{ readonly device: string; readonly mtu: number } | undefined> {
   const route = (await tryRun(['ip', 'route', 'get', EXAMPLE_ADDRESS])) ?? '';
   const device = /\bdev (\S+)/.exec(route)?.[1];

@@ -22,7 +22,7 @@ export const LABELS = {
   spec: 'kubelab.spec',
   /** On control-plane nodes: the members that run there as static pods. */
   hosted: 'kubelab.hosted',
-  /** A network that the container is on besides the lab's. */
+  /** An additional network that the container is connected to, besides the lab's network. */
   otherNetwork: 'kubelab.other-network',
 } as const;
 
@@ -44,7 +44,7 @@ export interface LabObject {
   readonly labId: string;
 }
 
-/** The lab's id is a hash of its CA certificate, so a later lab with the same name and folder has a different id. */
+/** Returns the lab's id, which is a hash of its CA certificate. A later lab with the same name and folder therefore has a different id. */
 export async function labId(folder: LabFolder): Promise<string> {
   const authority = await readFile(join(folder.path, 'pki/ca.crt'));
   return createHash('sha256').update(authority).digest('hex').slice(0, 12);
@@ -79,7 +79,7 @@ function rows(text: string, kind: LabObject['kind']): LabObject[] {
     });
 }
 
-/** Throws an error when the engine has objects of another lab of this name, because they would be mistaken for this lab's. */
+/** Throws if the engine has objects from another lab with the same name, because they would be mistaken for this lab's objects. */
 export async function refuseOtherLabs({ folder, plan }: DriverLab): Promise<void> {
   const own = await labId(folder);
   const name = machineName(plan);
@@ -111,7 +111,7 @@ export async function removeObjects(folder: LabFolder): Promise<number> {
   return ours.length;
 }
 
-/** Whether the object belongs to a lab in this folder, or in a folder that no longer holds a lab. */
+/** Reports whether the object belongs to the lab in this folder, or to a lab that no longer exists in its folder. */
 function isOurs(object: LabObject, folder: LabFolder): boolean {
   return object.folder === folder.path || !existsSync(join(object.folder, 'lab.json'));
 }

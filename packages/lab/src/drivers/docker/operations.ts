@@ -11,7 +11,7 @@ export interface OperatedContainer {
   readonly state: MemberState;
 }
 
-/** Does nothing if the container is already in the requested state. */
+/** Stops, kills, pauses or resumes a container. Does nothing if the container is already in the requested state. */
 export async function operateContainer(
   { id, member, state }: OperatedContainer,
   operation: 'stop' | 'kill' | 'pause' | 'resume',
@@ -85,7 +85,8 @@ async function changeRules(container: string, rules: string): Promise<void> {
 }
 
 /**
- * Checks the connection first, because the engine fails if a container is connected or disconnected twice, and drivers must be idempotent.
+ * Reports whether the container is connected to the network. Drivers must be idempotent, but the engine fails if a container is connected
+ * or disconnected twice.
  */
 async function isConnected(container: string, network: string): Promise<boolean> {
   const networks = await inspect(container, '{{json .NetworkSettings.Networks}}');

@@ -110,7 +110,7 @@ async function askEngine(endMs: number): Promise<EngineAnswers> {
   }
 }
 
-/** The address that the command `docker` uses: that of DOCKER_HOST, or else of the current context. */
+/** Returns the endpoint that the `docker` command uses: DOCKER_HOST if it is set, or else the current context's endpoint. */
 export async function engineEndpoint(): Promise<string | undefined> {
   const context = () => tryRun(['docker', 'context', 'inspect', '--format', '{{.Endpoints.docker.Host}}']);
   return process.env.DOCKER_HOST || (await context())?.trim() || undefined;
@@ -121,18 +121,18 @@ export function refusal(engine: Engine): Obstacle | undefined {
   return process.env[ANY_ENGINE] === '1' ? undefined : refusalOf(engine);
 }
 
-/** Why the `docker` driver cannot use this engine. */
+/** Returns the reason why the `docker` driver cannot use this engine, or undefined if it can. */
 export function obstacleOf(engine: Engine): Obstacle | undefined {
   return engine.state === 'running' || engine.state === 'podman' ? refusal(engine) : engine;
 }
 
-/** Whether there is an engine that responds, that this user may access, and that can run nodes. */
+/** Checks for an engine that responds, is accessible to this user, and can run nodes. */
 export async function probeDocker(): Promise<Probe> {
   const obstacle = obstacleOf(await discoverEngine());
   return obstacle === undefined ? { ok: true } : { ok: false, why: obstacle.why };
 }
 
-/** The socket path to mount into the image server. It is a path on the engine's own machine. */
+/** Returns the socket path to mount into the image server. The path is on the machine where the engine runs. */
 export async function engineSocket(): Promise<string> {
   if (process.env.DOCKER_SOCKET) return process.env.DOCKER_SOCKET;
   const isUsual = (await engineEndpoint()) === `unix://${USUAL_SOCKET}`;

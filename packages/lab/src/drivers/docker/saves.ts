@@ -1,4 +1,4 @@
-/** What saves and resets need from containers: access to their volumes, and a way to stop the controllers. */
+/** Container operations for saves and resets: accessing volumes and stopping the controllers. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';

@@ -14,20 +14,23 @@ export function sharedCommand(commands: MemberCommands): string[] {
   return ['shared-process', `${FLAG}${JSON.stringify(commands)}`];
 }
 
-/** Undefined if this is not the command of a shared container. */
+/** Parses the member commands from a shared container's command line. Returns undefined for any other command line. */
 export function commandsIn([component, flag]: readonly string[]): MemberCommands | undefined {
   if (component !== 'shared-process' || flag === undefined) return undefined;
   return JSON.parse(flag.slice(FLAG.length)) as MemberCommands;
 }
 
-/** All members in this member's container, including itself. */
+/** Returns all members that run in this member's container, including the member itself. */
 export function sharingWith(plan: LabPlan, member: MemberPlan): MemberPlan[] {
   return member.process === undefined
     ? [member]
     : plan.members.filter(({ process }) => process === member.process);
 }
 
-/** The engine can only act on the whole container, and there is no supervisor to act on a single member in it. */
+/**
+ * Rejects an operation on a single member of a shared container. The engine can only act on the whole container, and there is no supervisor
+ * inside it.
+ */
 export function refuseAlone(member: string): never {
   throw new UsageError(
     `${member} shares its container with the whole control plane of this light lab, so it cannot be started or stopped separately`,

@@ -60,7 +60,7 @@ export async function killHosted(node: string, member: string): Promise<void> {
   }
 }
 
-/** Moving a manifest out of the kubelet's folder stops its pod, and moving it back starts a new one. */
+/** Moves a static pod's manifest out of the kubelet's folder to stop the pod, or back to start a new pod. */
 export async function moveManifest(
   node: string,
   kind: MemberKind,

@@ -1,7 +1,7 @@
 import type { DriverLab } from '../driver.ts';
 import { ProcessDriver } from '../process-driver.ts';
 
-/** Nodes whose kubelets simulate pods in memory, without an engine, privileges or containers. */
+/** Runs nodes whose kubelets simulate pods in memory, without an engine, privileges or containers. */
 export class HollowDriver extends ProcessDriver {
   prepare(): Promise<void> {
     return Promise.resolve();

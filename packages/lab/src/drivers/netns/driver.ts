@@ -47,7 +47,7 @@ export class NetnsDriver extends ProcessDriver {
     await addHostRules(plan);
   }
 
-  /** Static pods are started by writing their manifests. */
+  /** Starts the given members. Members that run as static pods are started by writing their manifests. */
   override async start(lab: DriverLab, members: readonly MemberPlan[]): Promise<void> {
     for (const member of members.filter(({ host }) => host !== undefined))
       await placeManifest(lab, member, await this.#onHost(lab, member));
@@ -217,8 +217,8 @@ async function requireOwnUplink(plan: LabPlan): Promise<void> {
 }
 
 /**
- * Whether another lab of the same name owns the network namespaces. That is the case if their bridge is not connected to this lab's host
- * interface.
+ * Reports whether another lab with the same name owns the network namespaces. That is the case if their bridge is not connected to this
+ * lab's host interface.
  */
 async function isOfOtherLab(plan: LabPlan): Promise<boolean> {
   if (plan.joined !== undefined) return false;
@@ -234,7 +234,7 @@ async function isOfOtherLab(plan: LabPlan): Promise<boolean> {
 
 interface Link {
   readonly ifindex: number;
-  /** The other end of a veth. */
+  /** The interface index of the veth's peer. */
   readonly link_index?: number;
 }
 
@@ -244,8 +244,8 @@ async function linkOf(ip: readonly string[], name: string): Promise<Link | undef
 }
 
 /**
- * Earlier versions allowed labs with the same name in different home folders. Only one of them can run at a time, and it recreates the
- * namespaces when it starts.
+ * Throws if another running lab uses this lab's network namespaces, and deletes them if that lab is stopped. Earlier versions allowed labs
+ * with the same name in different home folders. Only one such lab can run at a time, and it recreates the namespaces when it starts.
  */
 async function requireOwnNamespaces({ folder, plan }: DriverLab): Promise<void> {
   if (!(await isOfOtherLab(plan))) return;
@@ -269,7 +269,7 @@ async function prepareRemoteNode(plan: LabPlan, node: MemberPlan, link: LinkEnd)
   await ensureAll(addressCommands(plan, node));
 }
 
-/** Runs each command and ignores errors that the object already exists. */
+/** Runs each command, ignoring "already exists" errors. */
 async function ensureAll(commands: readonly (readonly string[])[]): Promise<void> {
   for (const words of commands) {
     try {
@@ -280,7 +280,7 @@ async function ensureAll(commands: readonly (readonly string[])[]): Promise<void
   }
 }
 
-/** The loop devices of a node's block volumes outlive the node unless they are detached. */
+/** Detaches the loop devices of a node's block volumes, which would otherwise outlive the node. */
 async function detachLoopDevices(lab: DriverLab, node: MemberPlan): Promise<void> {
   const data = lab.folder.data(node.name);
   const own = (await readdir(join(data, 'files')).catch(() => [])).map((name) => join(data, 'files', name));
@@ -308,7 +308,7 @@ async function removeMadeFolders(lab: DriverLab, node: MemberPlan): Promise<void
   }
 }
 
-/** Whether the path is mounted in any process's mount namespace, such as another node's. */
+/** Reports whether the path is mounted in any process's mount namespace, such as another node's. */
 async function isMounted(path: string): Promise<boolean> {
   const seen = new Set<string>();
   for (const pid of await readdir('/proc')) {
@@ -329,7 +329,7 @@ async function killRemainingProcesses(namespace: string): Promise<void> {
   for (const pid of pids?.split('\n').filter(Boolean) ?? []) await tryRun(['kill', '-KILL', pid]);
 }
 
-/** The node's PID 1, which is the child of the `unshare` process that the supervisor started. */
+/** Returns the host pid of the node's PID 1, which is the child of the `unshare` process that the supervisor started. */
 async function firstProcess(unsharePid: number): Promise<string> {
   const children = await readFile(`/proc/${unsharePid}/task/${unsharePid}/children`, 'utf8').catch(() => '');
   const [pid = ''] = children.trim().split(' ');

@@ -1,4 +1,7 @@
-/** Adds and removes a lab's packet rules on the host. It uses nftables, or else iptables. With neither, a lab runs without rules. */
+/**
+ * Adds and removes a lab's firewall rules on the host, using nftables or else iptables. If neither is available, the lab runs without
+ * rules.
+ */
 import type { LabPlan } from '../../core/plan.ts';
 import { findFilterTool, findNatTool, iptablesVariants } from '../../iptables.ts';
 import { run, tryRun } from '../../run.ts';
@@ -12,7 +15,7 @@ export async function addHostRules(plan: LabPlan): Promise<void> {
       return false;
     },
   );
-  // firewalld has its own rules, which other rules cannot override.
+  // Add the lab's interface to firewalld's trusted zone, because other rules cannot override firewalld's rules.
   if ((await tryRun(['firewall-cmd', '--state'])) !== undefined)
     await run(['firewall-cmd', '--zone=trusted', `--add-interface=${networkNames(plan).uplink}`]);
   const lacksIptables = plan.gaps?.some(({ feature }) => feature === 'iptables') === true;
@@ -30,7 +33,7 @@ export async function addHostRules(plan: LabPlan): Promise<void> {
     const tool = await findNatTool(program);
     if (tool === undefined) continue;
     await run([`${tool}-restore`, '--wait', '--noflush'], script);
-    // Rules are inserted at the top, so these come before the rules that accept the lab's traffic.
+    // Each rule is inserted at the top of its chain, so these hooks end up before the rules that accept the lab's traffic.
     for (const hook of hooks) await ensureRule(tool, hook);
   }
 }
@@ -59,7 +62,7 @@ async function ensureRule(tool: string, rule: readonly string[]): Promise<void> 
     await run([tool, '--wait', '-I', ...rule]);
 }
 
-/** For kernels without the module xt_comment. */
+/** Removes the comment from a rule, for kernels without the xt_comment module. */
 function withoutComment(rule: readonly string[]): string[] {
   return rule.toSpliced(rule.indexOf('comment') - 1, 4);
 }

@@ -35,7 +35,7 @@ export function keepHostRoutes(
   };
 }
 
-/** Keeps the current node as long as it is up, and otherwise chooses the first one that is. */
+/** Chooses the node to route through: the current node if it is still up, or else the first node that is up. */
 export function routeNode(
   nodes: readonly MemberPlan[],
   via: string,

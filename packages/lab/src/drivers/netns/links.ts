@@ -19,7 +19,10 @@ export interface LinkEnd {
 
 const deviceOf = (vni: number) => `kubelab${vni}`;
 
-/** The device is created in the host's network namespace, which then carries its encapsulated packets, and is moved afterwards. */
+/**
+ * Creates a link's VXLAN device if it is missing. The device is created in the host's network namespace, so that its encapsulated packets
+ * use the host's network, and is then moved to `namespace`.
+ */
 export async function ensureLink({ vni, remote }: LinkEnd, namespace: string, name: string): Promise<void> {
   if ((await tryRun(['ip', '-n', namespace, 'link', 'show', name])) !== undefined) return;
   const device = deviceOf(vni);

@@ -5,9 +5,9 @@ import { hasIpv6, memberAddresses, memberCidrIpv6, memberIpv6 } from '../../core
 import { hostAddress, type LabPlan, machineName, type MemberPlan, membersOf } from '../../core/plan.ts';
 
 /**
- * The network of a `netns` lab: a bridge in a namespace of its own (in the host's namespace the engine's FORWARD rules would drop its
- * frames), one veth to the host that carries the control plane's addresses, and one veth to each node's namespace. This module only makes
- * the commands. Pure.
+ * The network of a `netns` lab consists of a bridge, one veth to the host that carries the control plane's addresses, and one veth to each
+ * node's namespace. The bridge is in a separate namespace, because the engine's FORWARD rules would drop its frames in the host's
+ * namespace. This module only builds the commands. Pure.
  */
 export interface NetworkNames {
   /** The namespace that holds the bridge. */
@@ -36,7 +36,7 @@ export function nodeNamespace(plan: LabPlan, node: MemberPlan): string {
   return `kubelab-${machineName(plan)}-${node.name}`;
 }
 
-/** The commands that create the bridge and the host's interface to it. */
+/** Returns the commands that create the bridge and connect the host to it. */
 export function uplinkCommands(plan: LabPlan): string[][] {
   const names = networkNames(plan);
   const gateway = hostAddress(plan, 1);
@@ -63,7 +63,10 @@ export function uplinkCommands(plan: LabPlan): string[][] {
   ];
 }
 
-/** The address is used without duplicate address detection, because the plan gives it to no other member. */
+/**
+ * Returns the command that assigns an IPv6 address. Duplicate address detection is disabled, because the plan gives each member a unique
+ * address.
+ */
 function ipv6Address(namespace: readonly string[], device: string, address: string): string[] {
   return ['ip', ...namespace, '-6', 'address', 'replace', address, 'dev', device, 'nodad'];
 }
@@ -105,13 +108,14 @@ export function portCommand(plan: LabPlan, node: MemberPlan, isJoined: boolean):
   return isJoined ? [...port, 'master', 'lab0'] : [...port, 'nomaster'];
 }
 
-/** The interfaces of this machine's own processes, labs and containers. */
+/** The interfaces that carry local traffic, from this machine's processes, labs and containers. */
 const LOCAL_INTERFACES = ['lo', 'kubelab*', 'docker0', 'br-*'];
 
 /**
- * Nodes reach the outside through the host, but other machines cannot open connections to the lab's addresses. `--listen`, published ports
- * and the links of joined nodes are unaffected, because they use the host's own addresses. The rules are in a table of their own, so that
- * they can be removed completely, and a drop in it is final whatever the host's firewall accepts.
+ * Returns the host's nftables rules. Nodes reach external networks through the host, but other machines cannot open connections to the
+ * lab's addresses. `--listen`, published ports and the links of joined nodes are unaffected, because they use the host's addresses. The
+ * rules are in a separate table, so that they can be removed completely, and so that a drop is final even if the host's firewall accepts
+ * the packet.
  */
 export function hostRules(plan: LabPlan): string {
   const { table, uplink } = networkNames(plan);
@@ -157,7 +161,8 @@ export const NFT_TRIAL =
   'add rule ip kubelab out ct status dnat masquerade';
 
 /**
- * The iptables equivalent of the firewall and masquerading in `hostRules`: a script for the lab's own chain, and rules for built-in chains.
+ * Returns the iptables equivalent of the firewall and masquerading in `hostRules`: a script for the lab's chain, and rules for built-in
+ * chains.
  */
 export function iptablesHostRules(plan: LabPlan) {
   const { table, uplink } = networkNames(plan);
@@ -191,8 +196,8 @@ export function iptablesHostRules(plan: LabPlan) {
 }
 
 /**
- * Makes pods and Services reachable from the host through a node, and keeps their traffic off the host's default route. If several labs use
- * the same networks, the first one is reached. Existing routes of the host take precedence.
+ * Returns the commands that route the host's traffic for pods and Services through a node, and keep it off the default route. If several
+ * labs use the same networks, traffic goes to the first lab. The host's existing routes take precedence.
  */
 export function routeCommands(
   plan: LabPlan,
@@ -208,7 +213,7 @@ export function routeCommands(
   });
 }
 
-/** Docker or a firewall on the host drops unknown traffic. These rules accept what `hostRules` lets through. */
+/** Returns iptables rules that accept the traffic that `hostRules` allows. Docker or a host firewall would otherwise drop it. */
 export function forwardRules(plan: LabPlan): string[][] {
   const { uplink, table } = networkNames(plan);
   const mark = ['-m', 'comment', '--comment', table, '-j', 'ACCEPT'];

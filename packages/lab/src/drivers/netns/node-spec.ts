@@ -14,7 +14,7 @@ export const ALLOWLIST_MARK = '/run/kubelab/allowlist';
 
 const INIT = fileURLToPath(new URL('init.sh', import.meta.url));
 
-/** The arguments of `unshare` that start a node. The node's main command follows them. */
+/** Returns the `unshare` arguments that start a node. The caller appends the node's main command. */
 export function nodeEntry(
   node: Readonly<Record<'name' | 'namespace' | 'cgroup' | 'data' | 'hidden', string>>,
 ): string[] {
@@ -36,7 +36,7 @@ export function nodeProcess(lab: DriverLab, node: MemberPlan): ProcessSpec {
   const cgroup = nodeCgroup(lab, node);
   const paths = { config: folder.config(node.name), data: folder.data(node.name) };
   const entry = kubelabCommand([...memberCommand(plan, node, paths), `--cgroup-parent=/${cgroup}`]);
-  // Control-plane nodes need the files of the members that run on them.
+  // Hide the lab's folder, except from control-plane nodes, which need the files of the members that run on them.
   const hidden = controlPlaneNodes(plan).has(node.name) ? '' : folder.path;
   const start = nodeEntry({
     name: node.name,
@@ -61,7 +61,8 @@ export function nodeProcess(lab: DriverLab, node: MemberPlan): ProcessSpec {
 }
 
 /**
- * The paths that a node needs to run kubelab: Node.js, and either the `node_modules` that kubelab is installed in or the checkout's code.
+ * Returns the paths that a node needs to run kubelab: Node.js, and either the `node_modules` that kubelab is installed in or the checkout's
+ * code.
  */
 function ownCode(init: string): string[] {
   const root = resolve(init, '../../../../../..');

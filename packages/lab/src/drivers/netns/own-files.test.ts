@@ -39,7 +39,7 @@ suite('the files of a node in namespaces', { skip }, () => {
     assert.equal(seen, '1777\nmachine\nmachine a machine a\nmachine machine\n');
   });
 
-  test('are shared with the host through mounts, whose folder is created if it is missing', () => {
+  test('can be shared with the host through mounts, and a missing host folder is created', () => {
     const write = 'echo one > /run/kubelab/mounts/0/f; echo two > /run/kubelab/mounts/1/f';
     assert.equal(onMachine(`node a '${write}'; cat given/f new/f`), 'one\ntwo\n');
   });
@@ -68,14 +68,14 @@ suite('the files of a node in a lab for lessons', { skip }, () => {
     export markers KUBELAB_ALLOWED=$PWD/code top=$PWD
   `;
 
-  test("are only the machine's programs and the allowed paths", () => {
+  test("include only the host's programs and the allowlisted paths", () => {
     const seen = onMachine(`${MARKERS}
       node a 'ls -d $markers /etc/shadow "$top/old" "$top/my, home" 2>/dev/null; grep marker /etc/passwd
         cat "$top/code/file" "$top/code/inner/file"; id -un; echo x | awk 1; ls /run/kubelab/allowlist'`);
     assert.equal(seen, 'code/file\ncode/inner/file\nroot\nx\n/run/kubelab/allowlist\n');
   });
 
-  test('keep their changes, which the host does not see', () => {
+  test('persist changes within the node, without affecting the host', () => {
     const paths = '/kubelab-test /etc/kubelab-test /usr/local/bin/kubelab-test';
     const seen = onMachine(`${MARKERS}
       node a 'echo a | tee ${paths} >> "$top/code/file"'

@@ -31,7 +31,7 @@ export type NetnsProbe = Probe & {
   readonly gaps?: readonly Gap[] | undefined;
 };
 
-/** Whether the user has the privileges and the tools to run nodes in namespaces. */
+/** Checks whether the user has the privileges and tools to run nodes in namespaces. */
 export async function probeNetns(): Promise<NetnsProbe> {
   if (process.platform !== 'linux') return { ok: false, why: 'network namespaces need Linux' };
   if (process.getuid?.() !== 0) return { ok: false, why: 'network namespaces need root' };
@@ -92,7 +92,7 @@ export async function tryNode(): Promise<NetnsProbe> {
   }
 }
 
-/** Whether a step of the probe failed because it is not permitted, rather than because of a timeout or a lack of resources. */
+/** Reports whether a probe step failed because it is not permitted, rather than because of a timeout or a lack of resources. */
 export function isRestriction(error: unknown): boolean {
   const exhausted = /no space left|quota exceeded|cannot allocate memory|too many open files/i;
   return error instanceof CommandError && error.code !== null && !exhausted.test(error.stderr);
@@ -141,7 +141,7 @@ async function hasAdminCapability(): Promise<boolean> {
   return ((BigInt(`0x${mask}`) >> CAP_SYS_ADMIN) & 1n) === 1n;
 }
 
-/** The number of user IDs or group IDs in this user namespace, whichever is less. */
+/** Returns the number of user IDs or group IDs that are mapped in this user namespace, whichever is smaller. */
 async function mappedIds(): Promise<number> {
   const count = async (file: string) => {
     // A kernel without user namespaces has no such file.

@@ -8,7 +8,7 @@ import type { DriverLab, MemberStatus } from '../driver.ts';
 import { podFiles } from '../pod-files.ts';
 import { type OnNode, placePodFiles, SYSTEM_FOLDERS } from '../static-pods.ts';
 
-/** `onNode` is undefined while the member's node is down. */
+/** Generates and writes the files of a member's static pod. `onNode` is undefined while the member's node is down. */
 export async function placeManifest(lab: DriverLab, member: MemberPlan, onNode?: OnNode): Promise<void> {
   const { folder, plan } = lab;
   const paths = { config: folder.config(member.name), data: folder.data(member.name) };
@@ -26,12 +26,12 @@ export async function placeManifest(lab: DriverLab, member: MemberPlan, onNode?:
   await placePodFiles(lab, member, files, { onNode });
 }
 
-/** The folder that holds a program with everything it imports: a checkout, or the folder that a package was installed into. */
+/** Returns the folder that contains a program and everything it imports: a checkout, or the folder that a package was installed into. */
 function programFolder(path: string): string {
   return /^(.+?)\/(?:node_modules|packages|\.cache)\//.exec(path)?.[1] ?? dirname(path);
 }
 
-/** The status of members that run as pods, read from this machine's list of processes. */
+/** Returns the status of members that run as static pods, based on this machine's process list. */
 export async function hostedStatus(lab: DriverLab): Promise<Map<string, MemberStatus>> {
   const hosted = lab.plan.members.filter(({ host }) => host !== undefined);
   const found = new Map<string, MemberStatus>(hosted.map(({ name }) => [name, { state: 'down' }]));

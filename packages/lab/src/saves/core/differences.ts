@@ -1,7 +1,7 @@
 /**
- * Computes the writes that restore the saved objects in etcd. Pure.
- * RESET-1: a key never changes its uid in one write. The other object is deleted first, as watchers expect.
- * RESET-2: an unchanged pod keeps running, and status that members report about themselves is never rolled back.
+ * Computes the writes that restore the saved objects in etcd. Pure. RESET-1: a single write never changes the uid under a key. The object
+ * with the other uid is deleted first, as watchers expect. RESET-2: an unchanged pod keeps running, and status that members report about
+ * themselves is never rolled back.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { EndpointSlice, KubeObject, Lease, Node, PersistentVolume, Pod } from '@kubelab/api';
@@ -95,8 +95,8 @@ export function keysOf({ writes, ending, starting }: Differences): string[] {
 const HAS_DERIVED_STATUS = /^\/registry\/(?!minions\/)([^./]+|[^/]+\.k8s\.io)\//;
 
 /**
- * Whether a reset would discard anything worth saving for an undo. Statuses and Leases change by themselves right after a reset. They are
- * ignored, so that a second reset does not overwrite the undo save of the first.
+ * Reports whether a reset would discard anything worth saving for an undo. Statuses and Leases are ignored, because they change right after
+ * a reset, and a second reset must not overwrite the first reset's undo save.
  */
 export function losesWork(saved: Objects, live: Objects, nodes: ReadonlySet<string>): boolean {
   const found = differences({ saved, live, nodes, restart: new Set(), created: new Set() });
@@ -140,13 +140,17 @@ export function eventChanges(saved: Objects, live: Objects): Change[] {
   ];
 }
 
-/** Values that cannot be parsed, such as encrypted ones, have no known uid and count as the same object. */
+/**
+ * Reports whether two values have the same uid. Values that cannot be parsed, such as encrypted ones, have no known uid and are treated as
+ * the same object.
+ */
 function hasSameUid(then: Stored, now: Stored): boolean {
   return then.value === now.value || objectOf(then)?.metadata.uid === objectOf(now)?.metadata.uid;
 }
 
 /**
- * Whether this reset has already recreated the pod. A pod that was terminating in the save is restored only once, and may then disappear.
+ * Reports whether this reset has already recreated the pod. A pod that was terminating in the save is restored only once, and may then
+ * disappear.
  */
 function isAlreadyRecreated(key: string, { saved, live, created }: Comparison): boolean {
   const [then, now] = [podOf(saved.get(key))?.metadata, podOf(live.get(key))?.metadata];
@@ -155,7 +159,7 @@ function isAlreadyRecreated(key: string, { saved, live, created }: Comparison): 
   return now.uid === then?.uid && now.deletionTimestamp === then.deletionTimestamp;
 }
 
-/** Whether the pod's containers are still those that were saved. RESET-2 */
+/** Reports whether the pod can keep running, because its containers are unchanged since the save. RESET-2 */
 function keepsRunning(key: string, { saved, live, restart }: Comparison): boolean {
   const [then, now] = [podOf(saved.get(key)), podOf(live.get(key))];
   if (then === undefined || now === undefined || (restart.has(key) && !isPodTerminal(then))) return false;
@@ -171,7 +175,7 @@ function keepsRunning(key: string, { saved, live, restart }: Comparison): boolea
   );
 }
 
-/** Returns the write that restores an object that still exists, or undefined if the object needs no change. */
+/** Returns the write that restores an object that still exists, or an empty list if the object needs no change. */
 function amendment(key: string, then: Stored, now: Stored, nodes: ReadonlySet<string>): Change[] {
   if (then.value === now.value && !key.startsWith(NODES)) return [];
   const [saved, live] = [objectOf(then), objectOf(now)];
@@ -186,7 +190,7 @@ function amendment(key: string, then: Stored, now: Stored, nodes: ReadonlySet<st
   return isDeepStrictEqual(wanted, found) ? [] : [{ key, value, ifRevision: now.revision }];
 }
 
-/** Merges the fields that running components report into the saved object. Undefined if the object has no such fields. RESET-2 */
+/** Merges the fields that running components report into the saved object. Returns undefined if the object has no such fields. RESET-2 */
 function withReports(
   key: string,
   saved: KubeObject,
@@ -232,7 +236,10 @@ function withoutDeadNodeTaints(node: Node, nodes: ReadonlySet<string>): Node {
   return { ...node, spec: { ...node.spec, taints: taints?.length === 0 ? undefined : taints } };
 }
 
-/** The value for an object that is recreated. A pod's status is reset as if it had just been bound, because its containers are gone. */
+/**
+ * Returns the value to store for a recreated object. A pod's status is reset as if the pod had just been bound, because its containers are
+ * gone.
+ */
 function recreated(key: string, stored: Stored, nodes: ReadonlySet<string>): string {
   const node = key.startsWith(NODES) ? nodeOf(stored) : undefined;
   if (node !== undefined) return valueOf(withoutDeadNodeTaints(node, nodes));
@@ -240,7 +247,7 @@ function recreated(key: string, stored: Stored, nodes: ReadonlySet<string>): str
   if (pod === undefined || isPodTerminal(pod) || pod.status?.containerStatuses === undefined)
     return stored.value;
   const { qosClass, resourceClaimStatuses, extendedResourceClaimStatus } = pod.status;
-  // Readiness gates stay, because their controllers may not set them a second time.
+  // Readiness gate conditions are preserved, because their controllers may not set them again.
   const kept = new Set([
     'PodScheduled',
     ...(pod.spec.readinessGates ?? []).map((gate) => gate.conditionType),
@@ -256,7 +263,7 @@ function recreated(key: string, stored: Stored, nodes: ReadonlySet<string>): str
   return valueOf({ ...pod, status });
 }
 
-/** The keys of the saved pods that mount one of the lab's volumes with these handles. */
+/** Returns the keys of the saved pods that mount a lab volume with one of these handles. */
 export function podsUsing(saved: Objects, handles: ReadonlySet<string>): string[] {
   const claims = new Set(
     under(VOLUMES, saved).flatMap(([, stored]) => {
@@ -279,7 +286,7 @@ export function podsWhere(objects: Objects, matches: (pod: Pod) => boolean): str
   });
 }
 
-/** The ready endpoints of all Services. `pair` identifies the Service and the pod, and `pod` is the pod's key. */
+/** Returns the ready endpoints of all Services. `pair` identifies the Service and the pod, and `pod` is the pod's key. */
 export function readyEndpoints(
   objects: Objects,
 ): { readonly pair: string; readonly pod: string; readonly ip: string }[] {

@@ -1,4 +1,4 @@
-/** Leases whose holders a reset has stopped. Pure. */
+/** Releases the Leases whose holders were stopped by a reset. Pure. */
 import type { Lease } from '@kubelab/api';
 import type { Change } from './differences.ts';
 import { isLeftAlone, LEASES, objectOf, type Objects, PODS, under, valueOf } from './objects.ts';

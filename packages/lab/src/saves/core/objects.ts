@@ -1,11 +1,11 @@
-/** etcd's objects as saves and resets see them: keys with values that are parsed only when needed. Pure. */
+/** The representation of etcd objects in saves and resets: keys with lazily parsed values. Pure. */
 import type { KubeObject, Node, Pod } from '@kubelab/api';
 import { attempt } from '@kubelab/component-base';
 
 export interface Stored {
-  /** In base64, as etcd's JSON gateway sends it. An encrypted value stays encrypted. */
+  /** The base64-encoded value, as etcd's JSON gateway sends it. An encrypted value stays encrypted. */
   readonly value: string;
-  /** The revision of its last change. Absent in a save. */
+  /** The revision at which the key was last modified. Absent in a save. */
   readonly revision?: number;
 }
 
@@ -30,7 +30,9 @@ const MEMBER_HEARTBEATS = new RegExp(
   ].join('|'),
 );
 
-/** Whether the object is neither saved nor reset. Mirror pods are excluded because they represent members and manifest files. */
+/**
+ * Reports whether the object is excluded from saves and resets. Mirror pods are excluded because they represent members and manifest files.
+ */
 export function isLeftAlone(key: string, stored: Stored): boolean {
   if (!key.startsWith(PODS)) return MEMBER_HEARTBEATS.test(key);
   return objectOf(stored)?.metadata.annotations?.['kubernetes.io/config.mirror'] !== undefined;

@@ -38,7 +38,7 @@ export function echoServer(options: ServerOptions = {}): EchoServer {
   const events: string[] = [];
   server.addService(services.kv, {
     unary: {
-      // Answers with the number of bytes of the key.
+      // Returns the key's length as the count.
       Range: ({ key }: Range) => ({ count: key.length }),
       // Never answers.
       Put: (_request, { signal }) =>
@@ -68,7 +68,7 @@ export function echoServer(options: ServerOptions = {}): EchoServer {
   });
   server.addService(services.maintenance, {
     unary: {
-      // Gives a large response.
+      // Returns a large response.
       Status: () => {
         events.push('status');
         return { version: VERSION };

@@ -36,7 +36,7 @@ export async function connectRaw(
   return session;
 }
 
-/** Makes a call with any content, valid or not. */
+/** Makes a gRPC call with arbitrary, possibly invalid, content. */
 export async function rawCall(session: ClientHttp2Session, request: RawRequest): Promise<RawAnswer> {
   const stream = session.request({
     ':method': 'POST',
@@ -74,7 +74,7 @@ export async function rawCall(session: ClientHttp2Session, request: RawRequest):
   };
 }
 
-/** The messages in a body. */
+/** Splits a response body into its gRPC messages. */
 export function messagesIn(body: Buffer): Buffer[] {
   const messages: Buffer[] = [];
   for (let at = 0; at < body.length; ) {

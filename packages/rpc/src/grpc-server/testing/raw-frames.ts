@@ -16,7 +16,7 @@ export const END_STREAM = 1;
 export const END_HEADERS = 4;
 export const ACK = 1;
 
-/** One HTTP/2 frame, valid or not. */
+/** Builds an HTTP/2 frame without validating it. */
 export function rawFrame(
   type: number,
   flags: number,
@@ -31,7 +31,7 @@ export function rawFrame(
   return Buffer.concat([head, payload]);
 }
 
-/** Headers in HPACK without compression and without use of the dynamic table. */
+/** Encodes headers in HPACK, without Huffman coding or the dynamic table. */
 export function rawHeaders(headers: Readonly<Record<string, string>>): Buffer {
   const text = (value: string): Buffer => {
     const length: number[] = [];
@@ -58,7 +58,7 @@ export const requestHeaders = (path: string): Buffer =>
     'content-type': 'application/grpc',
   });
 
-/** A socket that ignores errors when the server closes it. */
+/** Connects a socket that ignores errors, such as when the server closes the connection. */
 export async function connectSocket(port: number): Promise<Socket> {
   const socket = connect(port, '127.0.0.1');
   socket.on('error', () => undefined);
@@ -66,7 +66,7 @@ export async function connectSocket(port: number): Promise<Socket> {
   return socket;
 }
 
-/** Everything that the server still sends until it closes the connection. */
+/** Collects everything that the server sends until it closes the connection. */
 export async function untilClosed(socket: Socket): Promise<Buffer> {
   const chunks: Buffer[] = [];
   socket.on('data', (chunk: Buffer) => chunks.push(chunk));

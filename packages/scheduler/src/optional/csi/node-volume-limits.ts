@@ -2,7 +2,7 @@ import { claimNamesOf } from '@kubelab/api';
 import type { ClusterObjects, FilterPlugin } from '../../core/framework.ts';
 import type { AnyPod } from '../../core/pod-info.ts';
 
-/** The CSINode object limits how many volumes of a driver can be attached to the node. */
+/** Enforces the per-driver volume attach limits in the node's CSINode object. */
 export const nodeVolumeLimits: FilterPlugin = {
   name: 'NodeVolumeLimits',
   wakesOn: ['NodeAdd', 'AssignedPodDelete', 'Volume'],

@@ -26,7 +26,7 @@ export function isReservedFor({ status }: AnyClaim, { metadata }: AnyPod): boole
   return status?.reservedFor?.some(({ uid }) => uid === metadata.uid) === true;
 }
 
-/** The claim that the scheduler has created for the extended resources of the pod. */
+/** Reports whether the scheduler created this claim for the pod's extended resources. */
 export function isExtendedClaimOf({ metadata }: AnyClaim, pod: AnyPod): boolean {
   return (
     metadata.annotations?.[EXTENDED_RESOURCE_CLAIM_ANNOTATION] === 'true' &&
@@ -69,7 +69,7 @@ export class ClaimWriter {
     });
   }
 
-  /** Without the finalizer, a claim could disappear while its devices are in use. */
+  /** Adds the finalizer that prevents a claim from being deleted while its devices are in use. */
   async #protect(claim: AnyClaim): Promise<AnyClaim> {
     const { finalizers = [] } = claim.metadata;
     if (finalizers.includes(FINALIZER)) return claim;

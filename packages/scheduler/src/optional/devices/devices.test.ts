@@ -92,7 +92,7 @@ test("a claim gets a device that matches its selectors, and its pod is bound to 
   assert.equal(status?.reservedFor?.[0]?.name, 'p');
 });
 
-test('a selector that fails on one node keeps the pod pending, although another node fits', async (t) => {
+test('a CEL selector error on one node keeps the pod pending, even if another node fits', async (t) => {
   const { client, settle, stop } = await start();
   t.after(stop);
   const attributes = `device.attributes["${DRIVER}"]`;

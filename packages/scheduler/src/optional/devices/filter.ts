@@ -1,6 +1,6 @@
 import { type FilterPlugin, unresolvable } from '../../core/framework.ts';
 
-/** A pod with resource claims needs a node where their devices are, or can still be allocated. */
+/** Accepts only nodes on which the devices for the pod's resource claims are already allocated or can still be allocated. */
 export const dynamicResources: FilterPlugin = {
   name: 'DynamicResources',
   wakesOn: ['NodeAdd', 'NodeLabel', 'NodeAllocatable', 'Device'],

@@ -108,7 +108,7 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
   }
 
   /**
-   * Whether a DRA driver provides this extended resource. On a node where a device plugin also provides it, the device plugin takes
+   * Reports whether a DRA driver provides this extended resource. If a device plugin on a node also provides it, the device plugin takes
    * precedence.
    */
   provides(resource: string): boolean {
@@ -134,7 +134,7 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
     const left =
       resources.length === 0 ? [] : this.#claims.list().filter((one) => isExtendedClaimOf(one, pod));
     if (left.length > 0) {
-      // The claim is left over from an interrupted attempt. Its deletion wakes the pod.
+      // Delete claims left over from an interrupted attempt. The deletion requeues the pod.
       for (const claim of left)
         if (!isTerminating(claim)) void this.#writer.delete(claim).catch(() => undefined);
       return 'cannot schedule extended resource claim';
@@ -144,7 +144,7 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
     return new PodPlan({ pod, claims, resources: new Map(resources), nowMs, worldOf });
   }
 
-  /** The pod's claims, or the reason why it has to wait for one of them. */
+  /** Returns the pod's claims, or the reason why the pod must wait for a claim. */
   #claimsOf(pod: AnyPod): readonly AnyClaim[] | string {
     const claims: AnyClaim[] = [];
     const { namespace = '', name: podName, uid } = pod.metadata;
@@ -224,7 +224,7 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
     return this.planFor(pod) !== undefined;
   }
 
-  /** Called synchronously when the pod gets its node, so that its devices are reserved before any request is awaited. */
+  /** Called synchronously when the pod's node is chosen, so that its devices are reserved before any request is awaited. */
   async preBind(pod: AnyPod, nodeName: string, signal: AbortSignal, node: AnyNode): Promise<void> {
     const plan = this.planFor(pod);
     if (plan === undefined) return;

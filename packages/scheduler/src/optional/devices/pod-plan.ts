@@ -10,7 +10,7 @@ import type { AnyClaim, AnyDeviceClass, DeviceWorld } from './core/types.ts';
 
 /** The allocations for the pod's claims on one node. */
 export interface NodePlan {
-  /** The new allocation of each claim that has none. */
+  /** The new allocation for each claim that is not allocated yet. */
   readonly allocations: ReadonlyMap<AnyClaim, AllocationResult>;
   /** The claim for extended resources that DRA drivers, not device plugins, provide on this node. */
   readonly extended?:
@@ -20,7 +20,7 @@ export interface NodePlan {
 
 export interface PlanInput {
   readonly pod: AnyPod;
-  /** The claims that the pod names. */
+  /** The claims that the pod references. */
   readonly claims: readonly AnyClaim[];
   /** The pod's extended resources that are provided by DRA drivers, each with its DeviceClass. */
   readonly resources: ReadonlyMap<string, AnyDeviceClass>;
@@ -55,7 +55,7 @@ export class PodPlan implements DevicePlan {
     return plan;
   }
 
-  /** Higher if the node satisfies earlier alternatives in the claims' `firstAvailable` lists. */
+  /** Returns a score that is higher if the node satisfies earlier alternatives in the claims' `firstAvailable` lists. */
   preference(node: AnyNode): number {
     const plan = this.on(node);
     if (typeof plan === 'string') return 0;
@@ -111,12 +111,12 @@ export class PodPlan implements DevicePlan {
 
 const ALTERNATIVES_MAX = 8;
 
-/** Whether a device plugin on the node provides the extended resource. */
+/** Reports whether a device plugin on the node provides the extended resource. */
 export function isProvided(name: string, { status }: AnyNode): boolean {
   return Number(status?.allocatable?.[name] ?? 0) > 0;
 }
 
-/** The extended resources that the pod requests. */
+/** Returns the names of the extended resources that the pod requests. */
 export function extendedResourcesOf(pod: AnyPod): readonly string[] {
   return Object.entries(podRequests(pod)).flatMap(([name, amount]) =>
     name.includes('/') && amount > 0 ? [name] : [],

@@ -1,7 +1,7 @@
 import type { ReplicaSet, ReplicationController } from '../../../generated/types.ts';
 import type { FieldRules } from '../../../kind-rules.ts';
 
-/** Shared by ReplicaSets and ReplicationControllers. */
+/** The field selectors that ReplicaSets and ReplicationControllers share. */
 export const replicaFields: FieldRules<ReplicaSet | ReplicationController> = {
   'status.replicas': ({ status }) => status?.replicas ?? 0,
 };

@@ -102,7 +102,7 @@ function withAnnotations(
   return Object.keys(annotations).length === 0 ? rest : { ...rest, annotations };
 }
 
-/** Any client can write annotations, so an invalid one counts as absent. */
+/** Parses an annotation as a JSON object. Any client can write annotations, so an invalid value is treated as absent. */
 function parsed(text: string | undefined): object | undefined {
   const value = text && attempt<unknown>(() => JSON.parse(text));
   return typeof value === 'object' && value !== null ? value : undefined;

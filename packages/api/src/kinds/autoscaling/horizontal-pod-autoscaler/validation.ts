@@ -49,7 +49,10 @@ export function* validateHorizontalPodAutoscaler(
       yield* validateRules(behavior[direction], `spec.behavior.${direction}`);
 }
 
-/** ReplicationController is the only scalable kind in the core group. An unchanged target is accepted even if it breaks this rule. */
+/**
+ * Requires an API group in `scaleTargetRef.apiVersion`, except for ReplicationController, the only scalable kind in the core group. An
+ * unchanged target is always accepted.
+ */
 function* validateTargetGroup(
   target: CrossVersionObjectReference | undefined,
   old: CrossVersionObjectReference | undefined,
@@ -132,7 +135,7 @@ function* validateTarget(target: MetricTarget, path: string): Errors {
     yield invalid(`${path}.averageUtilization`, utilization, 'must be greater than 0');
 }
 
-/** The type of metric determines which target values are allowed. */
+/** Checks that the target sets the values that its metric type allows. */
 function* validateChoice(
   { value, averageValue, averageUtilization }: MetricTarget,
   kind: keyof typeof SOURCES,

@@ -66,7 +66,7 @@ function defaultJob(job: Job): void {
     job.metadata.labels = labels;
 }
 
-/** Defaults of jobs and of the job template in CronJobs. */
+/** Sets the defaults that apply both to Jobs and to the job template of CronJobs. */
 export function defaultJobSpec(spec: JobSpec): void {
   defaultPodTemplate(spec.template);
   for (const rule of spec.podFailurePolicy?.rules ?? []) {

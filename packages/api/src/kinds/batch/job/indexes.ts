@@ -2,7 +2,7 @@
 
 type Interval = readonly [first: number, last: number];
 
-/** The number of indexes, or the reason why the text is invalid. */
+/** Returns the number of indexes in a list, or an error message if the list is invalid. */
 export function countIndexes(text: string, completions: number): number | string {
   if (text === '') return 0;
   let count = 0;
@@ -37,7 +37,7 @@ function parseInterval(part: string, completions: number): Interval | string {
   return [first, last];
 }
 
-/** The first index that is in both lists. Invalid parts are left out, because they are reported elsewhere. */
+/** Returns the first index that is in both lists. Invalid intervals are skipped, because they are reported elsewhere. */
 export function firstSharedIndex(one: string, other: string, completions: number): number | undefined {
   const intervals = (text: string) =>
     text === ''

@@ -5,7 +5,7 @@ import { labelSelectorMatcher } from '../../../selectors/labels.ts';
 import type { Errors } from '../../shared/checks.ts';
 import { validateLabelSelector } from '../../shared/labels.ts';
 
-/** The labels that a job uses to select its pods. The two legacy labels are kept for older clients. */
+/** Returns the labels that a job uses to select its pods, including two legacy labels for older clients. */
 function generatedLabels({ name, uid }: Job['metadata']): Record<string, string> {
   return {
     'batch.kubernetes.io/controller-uid': uid,
@@ -35,7 +35,7 @@ export function generateJobSelector(job: Job): void {
     job.metadata.labels = { ...template.metadata.labels };
 }
 
-/** If the server generates the selector, the user may not add to the selector or set the generated labels to other values. */
+/** Validates a job whose selector the server generates: the user may not extend the selector or override the generated labels. */
 export function* validateGeneratedSelector({ metadata, spec }: Job): Errors {
   if (spec.selector === undefined) return;
   const generated = generatedLabels(metadata);

@@ -78,7 +78,7 @@ function* validateCompletion(status: JobStatus, old: JobStatus): Errors {
     yield wrongConditions('cannot set Complete=True condition without the SuccessCriteriaMet=true condition');
 }
 
-/** A finished job has no active or uncounted pods. */
+/** Checks that a finished job has a start time and no active or uncounted pods. */
 function* validateFinished(job: Job, status: JobStatus, old: JobStatus): Errors {
   if (!isFinished(status)) return;
   const isNew = !isFinished(old);
@@ -140,7 +140,7 @@ function* validateSuccess({ spec }: Job, status: JobStatus): Errors {
   }
 }
 
-/** A job's progress cannot be reversed. */
+/** Rejects status updates that undo a job's progress, such as removing a terminal condition or decreasing a counter. */
 function* validateProgress({ spec }: Job, status: JobStatus, old: JobStatus): Errors {
   for (const type of ['Failed', 'Complete', 'FailureTarget'])
     if (isTrue(old, type) && !isTrue(status, type))

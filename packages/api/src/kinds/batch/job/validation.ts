@@ -24,7 +24,7 @@ export function* validateJob(job: Job, old?: Job): Errors {
   if (old !== undefined) yield* validateJobUpdate(job, old);
 }
 
-/** The pods of an indexed job have host names that consist of the job's name and their index. */
+/** Checks that the pod host names of an indexed job, `<job name>-<index>`, are valid DNS labels. */
 function* validatePodNames({ metadata, spec }: Job): Errors {
   if (spec.completionMode !== 'Indexed' || !spec.completions || !metadata.name) return;
   const host = `${metadata.name}-${spec.completions - 1}`;
@@ -33,7 +33,7 @@ function* validatePodNames({ metadata, spec }: Job): Errors {
   yield invalid('metadata.name', metadata.name, why);
 }
 
-/** The rules that jobs and the templates of cron jobs share. */
+/** Validates the spec fields that Jobs and the job template of CronJobs share. */
 export function* validateJobSpec(spec: JobSpec, path: string): Errors {
   const counts = [
     'parallelism',
@@ -139,7 +139,7 @@ function* validateJobUpdate({ spec }: Job, old: Job): Errors {
   }
 }
 
-/** An indexed job can be resized if its completions and parallelism stay equal. */
+/** Rejects changes to `completions`, unless the job is indexed and the new value equals `parallelism`. */
 function* validateCompletionsUpdate(spec: JobSpec, old: JobSpec): Errors {
   if (spec.completions === old.completions) return;
   const isElastic =
@@ -152,7 +152,9 @@ function* validateCompletionsUpdate(spec: JobSpec, old: JobSpec): Errors {
   } else yield invalid('spec.completions', spec.completions ?? null, 'field is immutable');
 }
 
-/** While a suspended job has no pods, the placement and the resources of its pods can be changed. */
+/**
+ * Rejects changes to the pod template, except to scheduling constraints and resources while the job is suspended and has no active pods.
+ */
 function* validateTemplateUpdate(spec: JobSpec, old: Job): Errors {
   if (semanticEqual(spec.template, old.spec.template)) return;
   if (!hasOpenTemplate(old)) yield invalid('spec.template', spec.template, 'field is immutable');

@@ -8,7 +8,7 @@ import { validateCertificateSigningRequest } from './validation.ts';
 
 export const certificateSigningRequestRules: KindRules<CertificateSigningRequest> = {
   needsSpec: true,
-  // The request itself cannot be changed, because it may have been approved already.
+  // Restore the stored spec on update, because the request may already have been approved.
   prepareForUpdate: (csr, old) => {
     csr.spec = old.spec;
   },
@@ -48,7 +48,10 @@ function keepDecisions<T extends { type: string }>(conditions: readonly T[], bef
   return kept;
 }
 
-/** `/approval` sets conditions of any type, and keeps the signer's certificate. Validation prevents a decision from being reversed. */
+/**
+ * Limits a write to the `approval` subresource to metadata and conditions of any type; the signer's certificate is preserved. Validation
+ * prevents a decision from being reversed.
+ */
 function keepToApproval(csr: CertificateSigningRequest, old: CertificateSigningRequest): void {
   const conditions = csr.status?.conditions;
   replaceAll(csr, { ...old, metadata: csr.metadata, status: { ...old.status, conditions } });

@@ -15,7 +15,7 @@ import { validateSignerName } from '../../shared/signer-names.ts';
 const EXPIRATION_SECONDS_MIN = 600;
 const LEGACY_SIGNER = 'kubernetes.io/legacy-unknown';
 const DECISIONS = ['Approved', 'Denied'];
-/** Conditions that are either true or absent. */
+/** Condition types whose status must be `True`. */
 const ONLY_TRUE = [...DECISIONS, 'Failed'];
 const STATUSES = ['False', 'True', 'Unknown'];
 const USAGES = [
@@ -90,7 +90,7 @@ function ofType(conditions: Conditions, type: string): Conditions {
   return conditions.filter((condition) => condition.type === type);
 }
 
-/** Errors that the stored object already has are tolerated. */
+/** Validates the status conditions, tolerating errors that the stored object already has. */
 function* validateConditions(csr: CertificateSigningRequest, old: CertificateSigningRequest): Errors {
   const field = 'status.conditions';
   const conditions = csr.status?.conditions ?? [];
@@ -113,7 +113,7 @@ function* validateConditions(csr: CertificateSigningRequest, old: CertificateSig
       yield forbidden(field, `updates may not remove a condition of type "${type}"`);
 }
 
-/** Only approvers may approve or deny. Only signers may set the certificate, and only once. */
+/** Checks that only approvers approve or deny a request, and that only signers set the certificate, and only once. */
 function* validateCertificate(
   csr: CertificateSigningRequest,
   old: CertificateSigningRequest,

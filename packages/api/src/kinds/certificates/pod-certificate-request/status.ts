@@ -22,7 +22,7 @@ const HOUR_MS = 60 * MINUTE_MS;
 const OUTCOMES = ['Issued', 'Denied', 'Failed'];
 const CHAIN = 'status.certificateChain';
 
-/** A request has one outcome, which is final. */
+/** Validates the outcome in the status (Issued, Denied or Failed). Once a request has an outcome, its status is immutable. */
 export function* validatePodCertificateOutcome(
   { status = {} }: PodCertificateRequest,
   old: PodCertificateRequest,
@@ -56,7 +56,7 @@ function outcomeOf(status: PodCertificateRequestStatus | undefined): string | un
 function* validateConditions({ conditions = [] }: PodCertificateRequestStatus): Errors {
   let outcomeCount = 0;
   for (const [index, { type, status }] of conditions.entries()) {
-    // Upstream's path really has a dot before the index.
+    // The dot before the index is intentional: it matches upstream's field path.
     const at = `status.conditions.[${index}]`;
     if (!OUTCOMES.includes(type)) {
       yield notSupported(`${at}.type`, type, OUTCOMES);
@@ -96,7 +96,7 @@ function issuedProblem(
   return names;
 }
 
-/** Clients reject certificates with malformed names. */
+/** Validates the leaf certificate's DNS names and email addresses, because clients reject certificates with malformed names. */
 function* nameProblems(leaf: X509Certificate): Errors {
   const { dnsNames, emailAddresses } = namesOfCertificate(leaf);
   for (const name of dnsNames) {
@@ -153,7 +153,7 @@ function timeProblems(
     const why = 'must be set to the NotAfter time encoded in the leaf certificate';
     return [invalid('status.notAfter', notAfter, why)];
   }
-  // Upstream writes durations in nanoseconds here.
+  // Report the lifetime in nanoseconds, as upstream's error messages do.
   const lifetime = (endMs - beginMs) * 1e6;
   if (endMs - beginMs < HOUR_MS)
     return [invalid(CHAIN, lifetime, 'leaf certificate lifetime must be >= 1 hour')];

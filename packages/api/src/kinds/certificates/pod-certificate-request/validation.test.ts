@@ -53,7 +53,7 @@ suite('PodCertificateRequest spec', () => {
     );
   });
 
-  test('the public key must come in a self-signed request', () => {
+  test('stubPKCS10Request must be a valid, self-signed PKCS#10 request', () => {
     const field = 'spec.stubPKCS10Request: ';
     assert.equal(of({ stubPKCS10Request: 'AAAA' }), `${field}Invalid value: must be a valid PKCS#10 CSR`);
     const long = Buffer.alloc(10 * 1024 + 1).toString('base64');

@@ -56,7 +56,7 @@ function* validateSpec(spec: PodCertificateRequestSpec): Errors {
   yield* validateKey(spec);
 }
 
-/** The keys of annotations for the signer must have a domain prefix. */
+/** Validates the annotations for the signer. Their keys must have a domain prefix. */
 function* validateUserAnnotations(annotations: Record<string, string> | undefined, field: string): Errors {
   const wrong = [...validateAnnotations(annotations, field)];
   yield* wrong;
@@ -66,7 +66,10 @@ function* validateUserAnnotations(annotations: Record<string, string> | undefine
       yield invalid(field, key.toLowerCase(), 'must be a domain-prefixed key (such as "acme.io/foo")');
 }
 
-/** The public key comes in a self-signed PKCS #10 request. Older kubelets send it separately, with a signature of the pod's UID. */
+/**
+ * Validates the public key, which normally arrives in a self-signed PKCS #10 request. Older kubelets send the bare key instead, with a
+ * signature of the pod's UID.
+ */
 function* validateKey(spec: PodCertificateRequestSpec): Errors {
   const request = bytesOf(spec.stubPKCS10Request);
   const publicKey = bytesOf(spec.pkixPublicKey);
@@ -80,7 +83,7 @@ function* validateKey(spec: PodCertificateRequestSpec): Errors {
   }
 }
 
-/** Only the key and the signature are checked. The subject of the request is ignored. */
+/** Validates the key and signature of a PKCS #10 request. Its subject is ignored. */
 function* validateStub(der: Buffer): Errors {
   if (der.length > KEY_BYTES_MAX) {
     yield tooLong(REQUEST, KEY_BYTES_MAX);

@@ -15,7 +15,7 @@ export const eventFields: FieldRules<Event> = {
   type: (e) => e.type,
 };
 
-/** The same fields under their `events.k8s.io` names. They are read from the stored event, which is in the core group. */
+/** The event field selectors under their `events.k8s.io` names. Their values are read from the stored event, which is in the core group. */
 export const newEventFields: FieldRules<Event> = Object.fromEntries(
   Object.entries(eventFields)
     .filter(([field]) => field !== 'source')

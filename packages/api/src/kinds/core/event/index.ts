@@ -40,7 +40,7 @@ export const eventRules: KindRules<Event> = {
         source(event),
         (event.message ?? '').trim(),
         first,
-        // An event of `events.k8s.io` that has occurred once has no count.
+        // An `events.k8s.io` event that occurred only once has no count, so default to 1.
         event.series?.count ?? (event.count || 1),
         event.metadata.name,
       ];
@@ -54,7 +54,7 @@ function* validateEvent(event: Event): Errors {
   const isHome = about === '' ? CLUSTER_EVENT_NAMESPACES.includes(namespace) : about === namespace;
   if (!isHome) yield invalid('involvedObject.namespace', about, 'does not match event.namespace');
   if (!event.eventTime) return;
-  // Events of `events.k8s.io` must name the reporter and the action.
+  // `events.k8s.io` events must specify the reporting controller and instance, the action and the reason.
   for (const [field, value] of [
     ['reportingController', event.reportingComponent],
     ['reportingInstance', event.reportingInstance],
@@ -73,13 +73,13 @@ function lastSeen(event: Event, first: string, nowMs: number): string {
   return last === UNKNOWN ? first : last;
 }
 
-/** For example, `pod/web-0`. */
+/** Formats the event's involved object, such as `pod/web-0`. */
 function target({ involvedObject }: Event): string {
   const kind = (involvedObject?.kind ?? '').toLowerCase();
   return involvedObject?.name ? `${kind}/${involvedObject.name}` : kind;
 }
 
-/** For example, `kubelet, node-1`. */
+/** Formats the event's source component and host, such as `kubelet, node-1`. */
 function source(event: Event): string {
   const component = event.source?.component || event.reportingComponent || '';
   const host = event.source?.host || event.reportingInstance || '';

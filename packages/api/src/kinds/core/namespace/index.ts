@@ -19,7 +19,8 @@ export const namespaceRules: KindRules<Namespace> = {
   subresources: { finalize: keepToFinalizers },
   validate: validateNamespace,
   validateStatus: validateNamespaceStatus,
-  // A namespace becomes Terminating and waits for `spec.finalizers`, because its controller has to delete its content first.
+  // A deleted namespace stays Terminating until `spec.finalizers` is empty, because the namespace controller has to delete its contents
+  // first.
   deletion: {
     isHeld: ({ spec }) => (spec?.finalizers ?? []).length > 0,
     mark: markNamespace,
@@ -40,7 +41,7 @@ function markNamespace(
     metadata: { ...metadata, deletionTimestamp },
     status: { ...status, phase: 'Terminating' },
   };
-  // Unlike for other kinds, `orphanDependents: false` means Foreground.
+  // For namespaces, unlike other kinds, `orphanDependents: false` means foreground deletion.
   const { orphanDependents, propagationPolicy } = options;
   const policy =
     orphanDependents === undefined ? propagationPolicy : orphanDependents ? 'Orphan' : 'Foreground';
@@ -73,7 +74,7 @@ function prepareNamespace(namespace: Namespace): void {
   labelWithName(namespace);
 }
 
-/** `spec.finalizers` can only be changed through `/finalize`. */
+/** Restores the stored `spec.finalizers`, because they can only be changed through the `finalize` subresource. */
 function keepNamespaceFinalizers(namespace: Namespace, old: Namespace): void {
   namespace.spec = { ...namespace.spec, finalizers: old.spec?.finalizers };
   labelWithName(namespace);

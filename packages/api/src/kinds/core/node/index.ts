@@ -13,7 +13,7 @@ import { nodePrinter } from './table.ts';
 
 export const nodeRules: KindRules<Node> = {
   applyDefaults: defaultNode,
-  // A kubelet registers its node together with its status.
+  // Keep the status that the client sent, because a kubelet includes it when it registers its node.
   firstStatus: (node) => node.status ?? {},
   prepareForCreate: dropNodeConfig,
   prepareForUpdate: dropNodeConfig,
@@ -32,7 +32,10 @@ function defaultNode(node: Node): void {
   if (node.status?.capacity !== undefined) node.status.allocatable ??= { ...node.status.capacity };
 }
 
-/** Kubelets no longer take their configuration from the API. */
+/**
+ * Drops `spec.configSource` and `status.config` unless the stored node has them, because kubelets no longer read their configuration from
+ * the API.
+ */
 function dropNodeConfig(node: Node, old?: Node): void {
   if (old?.spec?.configSource === undefined) delete node.spec?.configSource;
   if (old?.status?.config === undefined) delete node.status?.config;
@@ -60,7 +63,7 @@ function* validatePodCidrs(ranges: readonly string[]): Errors {
     if (ranges.indexOf(range) < index) yield duplicate(`${path}[${index}]`, range);
 }
 
-/** A node's pod addresses and provider id can only be set once. */
+/** Rejects duplicate node addresses, and changes to `podCIDRs` or `providerID` once they are set. */
 function* validateNodeUpdate(node: Node, old: Node): Errors {
   const seen = new Set<string>();
   for (const [index, address] of (node.status?.addresses ?? []).entries()) {
@@ -80,7 +83,10 @@ function* validateNodeUpdate(node: Node, old: Node): Errors {
     yield forbidden('spec.externalID', 'may not be updated');
 }
 
-/** Kubelets no longer read their configuration from ConfigMaps. The fields are still there, and are still checked. */
+/**
+ * Validates `spec.configSource` and `status.config`. The fields still exist, although kubelets no longer read their configuration from
+ * ConfigMaps.
+ */
 function* validateConfigSources({ spec, status }: Node): Errors {
   if (spec?.configSource !== undefined) yield* validateSource(spec.configSource, false, 'spec.configSource');
   for (const field of ['assigned', 'active', 'lastKnownGood'] as const) {

@@ -16,7 +16,10 @@ export const persistentVolumeClaimQuota: QuotaRules<PersistentVolumeClaim> = {
     classesOf(claim).some((name) => matchesName(name, operator, values)),
 };
 
-/** While its volume is being modified, a claim counts against the quotas of both the old and the new class. */
+/**
+ * Returns the VolumeAttributesClasses whose quotas a claim counts against. While its volume is being modified, these include both the old
+ * and the new class.
+ */
 function classesOf({ spec, status }: DeepReadonly<PersistentVolumeClaim>): (string | undefined)[] {
   const names = [
     spec?.volumeAttributesClassName,

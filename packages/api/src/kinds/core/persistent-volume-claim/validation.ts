@@ -38,7 +38,7 @@ export function* validatePersistentVolumeClaim(
   }
 }
 
-/** Old claims name their storage class in an annotation. An update may copy it to `storageClassName`. */
+/** Reports whether an update copies the storage class from the legacy annotation to `storageClassName`, which is allowed. */
 function takesClassFromAnnotation(claim: PersistentVolumeClaim, old: PersistentVolumeClaim): boolean {
   const annotated = old.metadata.annotations?.[OLD_CLASS];
   return (
@@ -49,7 +49,10 @@ function takesClassFromAnnotation(claim: PersistentVolumeClaim, old: PersistentV
   );
 }
 
-/** The spec is immutable, except for the fields that the volume binder sets, and the size and attributes class of a bound claim. */
+/**
+ * Reports whether the immutable part of the spec is unchanged. Only the fields that the volume binder sets, and the size and attributes
+ * class of a bound claim, may change.
+ */
 function isUnchanged(claim: PersistentVolumeClaim, old: PersistentVolumeClaim): boolean {
   const isBound = claim.status?.phase === 'Bound';
   const [now, before] = [claim.spec, old.spec];
@@ -109,7 +112,7 @@ export function* validateClaimStatus({ spec, status = {} }: PersistentVolumeClai
   }
 }
 
-/** `storage` is the only built-in resource name that a claim can have. */
+/** Validates a resource name in a claim. `storage` is the only built-in name that is allowed. */
 function* claimResource(name: string, path: string): Errors {
   const reasons = qualifiedNameErrors(name);
   yield* because(path, name, reasons);

@@ -83,7 +83,7 @@ const SHORT_MODES: Readonly<Record<string, string>> = {
   ReadWriteOncePod: 'RWOP',
 };
 
-/** In upstream's order and without duplicates. */
+/** Formats access modes as comma-separated abbreviations, in upstream's order and without duplicates. */
 export function accessModes(modes: readonly string[] | undefined): string {
   return Object.entries(SHORT_MODES)
     .filter(([mode]) => modes?.includes(mode))
@@ -95,7 +95,7 @@ export function phaseOf(object: PersistentVolume | PersistentVolumeClaim): strin
   return object.metadata.deletionTimestamp === undefined ? (object.status?.phase ?? '') : 'Terminating';
 }
 
-/** The legacy annotation takes precedence over the field. */
+/** Returns the storage class name. The legacy annotation takes precedence over `storageClassName`. */
 export function classOf(
   { annotations }: ObjectMeta,
   spec: { readonly storageClassName?: string | undefined },

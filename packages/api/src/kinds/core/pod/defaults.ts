@@ -4,7 +4,10 @@ import { semanticEqual } from '../../../helpers/semantic-equal.ts';
 import { defaultHostPorts, defaultPodSpec } from '../../shared/pod-template/defaults.ts';
 import { hasBadAmounts } from '../../shared/resources.ts';
 
-/** Defaults that only apply to pods and not to templates: requests equal to limits, and service links. */
+/**
+ * Sets a pod's defaults, including those that do not apply to pod templates: missing requests are copied from limits, and service links are
+ * enabled.
+ */
 export function defaultPod(pod: Pod): void {
   pod.spec ??= { containers: [] };
   defaultPodSpec(pod.spec);

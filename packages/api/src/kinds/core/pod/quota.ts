@@ -34,7 +34,7 @@ export const podQuota: QuotaRules<Pod> = {
   demand: missingResources,
 };
 
-/** The quota usage of a pod. A terminated pod only counts towards the object count. */
+/** Returns the quota usage of a pod. A terminated pod only counts towards `count/pods`. */
 function podUsage(pod: SeenPod, nowMs: number): MutableResourceList {
   if (isPodTerminal(pod) || isPastGrace(pod, nowMs)) return {};
   const usage = computeUsage(podTotal(pod, 'requests'), podTotal(pod, 'limits'));
@@ -74,7 +74,10 @@ function textOf(list: ResourceList | undefined): MutableResourceList {
   return addLists(list, undefined);
 }
 
-/** Returns `cpu`, `requests.cpu`, `limits.cpu` and so on. For extended resources, only requests are counted. */
+/**
+ * Converts requests and limits to quota usage, keyed by `cpu`, `requests.cpu`, `limits.cpu` and so on. For extended resources, only
+ * requests are counted.
+ */
 function computeUsage(requests: ResourceList, limits: ResourceList): MutableResourceList {
   const usage: MutableResourceList = {};
   for (const name of NATIVE) {
@@ -101,7 +104,7 @@ function isPodResource(name: string): boolean {
   return name.startsWith('requests.') && bare.includes('/');
 }
 
-/** Names the containers that omit a request or limit that the quota tracks. Returns undefined if there are none. */
+/** Returns an error message that lists the containers missing a request or limit that the quota tracks, or undefined if there are none. */
 function missingResources({ spec }: SeenPod, names: readonly string[]): string | undefined {
   const required = names.filter((name) => REQUIRED_RESOURCES.has(name)).toSorted();
   const isSpecified = (

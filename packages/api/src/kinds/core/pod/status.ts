@@ -15,7 +15,7 @@ import { validatePodAnnotationsUpdate } from '../../shared/pod-template/annotati
 
 const PATH = 'status';
 const NOT_NEGATIVE = 'must be a non-negative integer';
-/** The built-in condition types. Most conditions have one of these. */
+/** Built-in condition types, which skip name validation. Most conditions have one of these types. */
 const SYSTEM_CONDITIONS = new Set(['Initialized', 'PodScheduled', 'Ready']);
 
 export function* validatePodStatus(pod: Pod, old: Pod): Errors {
@@ -99,7 +99,7 @@ function* validateClaims({ spec, status }: Pod): Errors {
 
 type Addresses = readonly { readonly ip?: string | undefined }[];
 
-/** Allows one address, or one for each IP family. */
+/** Validates a list of IP addresses, which may contain at most one address per IP family. */
 function* validateAddresses(list: Addresses, old: Addresses, path: string): Iterable<FieldError> {
   const known = old.map(({ ip = '' }) => ip);
   for (const [index, { ip }] of list.entries()) yield* ipAddress(`${path}[${index}]`, ip, known);

@@ -16,8 +16,8 @@ export function firstPodStatus(pod: Pod): Pod['status'] {
 }
 
 /**
- * `matchLabelKeys` and `mismatchLabelKeys`: when a pod is created, its own values of these labels are added to the selector. The scheduler
- * and other clients then only need the selector.
+ * When a pod is created, adds its values for the labels in `matchLabelKeys` and `mismatchLabelKeys` to the label selectors. The scheduler
+ * and other clients then only need to read the selectors.
  */
 export function mergeLabelKeys({ metadata, spec }: Pod): void {
   const { podAffinity, podAntiAffinity } = spec.affinity ?? {};
@@ -34,7 +34,7 @@ function mergeInto(
   term: Partial<PodAffinityTerm> | undefined,
   labels: Readonly<Record<string, string>>,
 ): void {
-  // Without a selector nothing matches, whatever the keys are.
+  // A term without a `labelSelector` matches no pods, so there is nothing to merge the keys into.
   if (term?.labelSelector === undefined) return;
   const { matchLabelKeys = [], mismatchLabelKeys = [] } = term;
   const added = [

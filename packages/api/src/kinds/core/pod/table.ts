@@ -34,11 +34,14 @@ interface Summary {
   containerCount: number;
   readyCount: number;
   restartCount: number;
-  /** When a restarted container last terminated, in ms. */
+  /** The time of the most recent termination of any restarted container, in ms. */
   lastRestartMs: number | undefined;
 }
 
-/** Deletion and the pod's phase can override the reason that comes from the containers. */
+/**
+ * Returns the Status column: normally `reason`, which comes from the containers, but `Terminating` or `Unknown` can replace it while the
+ * pod is being deleted.
+ */
 function statusOf(pod: Pod, reason: string): string {
   if (pod.metadata.deletionTimestamp === undefined) return reason;
   if (pod.status?.reason === NODE_UNREACHABLE) return 'Unknown';
@@ -70,7 +73,7 @@ function firstReason({ status }: Pod): string {
   return status?.reason || status?.phase || '';
 }
 
-/** Init containers run one after the other, so the first incomplete one determines the pod's status. */
+/** Adds the init containers to the summary. They run sequentially, so the first incomplete init container determines the pod's status. */
 function summarizeInit(pod: Pod, sidecars: ReadonlySet<string>, summary: Summary) {
   for (const [index, container] of (pod.status?.initContainerStatuses ?? []).entries()) {
     countRestarts(summary, container);
@@ -89,7 +92,7 @@ function summarizeInit(pod: Pod, sidecars: ReadonlySet<string>, summary: Summary
   return { summary, isInitializing: false };
 }
 
-/** Once initialization is complete, only the restarts of sidecars and of normal containers count. */
+/** Summarizes a pod that has finished initializing. From then on, only restarts of sidecars and regular containers are counted. */
 function summarizeRunning(pod: Pod, sidecars: ReadonlySet<string>, summary: Summary): Summary {
   const { status } = pod;
   summary.restartCount = 0;

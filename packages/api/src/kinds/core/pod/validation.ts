@@ -19,7 +19,7 @@ export function* validatePod(pod: Pod, old?: Pod, subresource?: string): Errors 
   if (old !== undefined) yield* validatePodAnnotationsUpdate(pod, old);
   if (pod.metadata.annotations !== undefined)
     yield* validatePodAnnotations(pod.metadata.annotations, pod.spec, 'metadata.annotations');
-  // Most updates only change the metadata, and the stored spec was validated when it was written.
+  // Skip validating an unchanged spec: most updates only change the metadata, and the stored spec was validated when it was written.
   const isSpecSame = old !== undefined && semanticEqual(pod.spec, old.spec);
   if (!isSpecSame) {
     yield* validatePodSpec(pod.spec, 'spec', { isPod: true, podName: pod.metadata.name });
@@ -156,7 +156,7 @@ function* validateEphemeralUpdate(pod: Pod, old: Pod): Errors {
 
 const SHOWN_MAX = 10;
 
-/** Paths of the innermost differences, at most ten. */
+/** Returns the paths of up to ten innermost fields that differ. */
 function changedFields(value: unknown, old: unknown, path: string): string[] {
   return [...differences(value, old, path)].slice(0, SHOWN_MAX);
 }

@@ -105,7 +105,7 @@ function externalIp({ spec, status }: Service): string {
   return all.length > 0 ? all.join(',') : '<pending>';
 }
 
-/** For example, `80/TCP` or `80:30080/TCP`. */
+/** Formats each port of a Service, such as `80/TCP` or `80:30080/TCP`. */
 function servicePorts({ spec }: Service): string[] {
   return (spec.ports ?? []).map(({ port, nodePort, protocol }) => {
     return nodePort ? `${port}:${nodePort}/${protocol}` : `${port}/${protocol}`;

@@ -60,7 +60,10 @@ export function keepNodePorts(spec: ServiceSpec, old: ServiceSpec): void {
   }
 }
 
-/** Called by the allocator, because the range comes from the API server's `--service-node-port-range`. */
+/**
+ * Returns an error if `port` is outside the node port range. The allocator calls this, because the range comes from the API server's
+ * `--service-node-port-range`.
+ */
 export function nodePortRangeError(
   field: string,
   port: number,
@@ -74,7 +77,9 @@ export function nodePortRangeError(
   );
 }
 
-/** The error for a Service that requests a node port that is already allocated. Returns undefined if it does not request `port`. */
+/**
+ * Returns the error for a Service that requests the already allocated node port `port`, or undefined if the Service does not request it.
+ */
 export function takenNodePortError(spec: ServiceSpec | undefined, port: number): FieldError | undefined {
   const index = (spec?.ports ?? []).findIndex(({ nodePort }) => nodePort === port);
   if (index < 0 && spec?.healthCheckNodePort !== port) return undefined;

@@ -104,7 +104,7 @@ function* validateAddresses(clusterIPs: readonly string[], path: string): Errors
   }
 }
 
-/** There is at most one address of each family, in the order of `ipFamilies`. */
+/** Checks that there is at most one address of each IP family, and that the addresses are in the order of `ipFamilies`. */
 function* validateFamilies(ips: readonly string[], families: readonly string[], path: string): Errors {
   const actual = ips.map((ip) => (addressFamily(ip) === 6 ? 'IPv6' : 'IPv4'));
   if (ips.length > 1 && new Set(actual).size < 2)
@@ -126,7 +126,9 @@ function* validateExternalIp(ip: string, path: string): Errors {
   yield* found === NONE ? reachableIp(path, ip) : found;
 }
 
-/** `annotation` is the legacy form of `loadBalancerSourceRanges`. It is used if that field is empty. */
+/**
+ * Validates the load balancer fields. `annotation` is the legacy form of `loadBalancerSourceRanges`, and is used if that field is empty.
+ */
 function* validateLoadBalancer(spec: ServiceSpec, annotation: string | undefined): Errors {
   const isBalancer = spec.type === 'LoadBalancer';
   const ranges = spec.loadBalancerSourceRanges ?? [];
@@ -169,7 +171,7 @@ function* validateTraffic(spec: ServiceSpec): Errors {
   yield* optionalOneOf('spec.trafficDistribution', spec.trafficDistribution, distributions);
 }
 
-/** Cluster IPs cannot be changed, except when the type changes to or from ExternalName. */
+/** Rejects changes to immutable fields. Cluster IPs can only change when the type changes to or from ExternalName. */
 function* validateServiceUpdate(spec: ServiceSpec, old: ServiceSpec): Errors {
   if (needsClusterIP(spec) && needsClusterIP(old)) {
     yield* validateChangedAddresses(spec, old);
@@ -193,7 +195,7 @@ function isHeadless({ clusterIP, clusterIPs }: ServiceSpec): boolean {
   return (clusterIPs?.[0] ?? clusterIP) === 'None';
 }
 
-/** The secondary cluster IP may be added or removed. Removing it requires the policy `SingleStack`. */
+/** Validates a change to `clusterIPs`. The secondary IP may be added or removed, but removing it requires `ipFamilyPolicy: SingleStack`. */
 function* validateChangedAddresses(spec: ServiceSpec, old: ServiceSpec): Errors {
   if (isHeadless(spec) && isHeadless(old)) return;
   const [before, after] = [addressesOf(old), addressesOf(spec)];

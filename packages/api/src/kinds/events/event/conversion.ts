@@ -1,10 +1,10 @@
 /**
- * Converts between events of `events.k8s.io/v1` and of the core group. They have the same content under different names; the older fields
- * are called `deprecated…` in the newer version.
+ * Converts between `events.k8s.io/v1` events and core events. They contain the same data under different field names; in
+ * `events.k8s.io/v1`, the legacy fields have the prefix `deprecated`.
  */
 import type { KubeObject } from '../../../meta.ts';
 
-/** New name → name in the core group. */
+/** Maps `events.k8s.io/v1` field names to core Event field names. */
 const RENAMED = {
   regarding: 'involvedObject',
   note: 'message',
@@ -29,6 +29,6 @@ function renamed(event: KubeObject, names: ReadonlyMap<string, string>, apiVersi
     names.get(name) ?? name,
     value,
   ]);
-  // Only the field names have changed, so the result is still an event.
+  // The cast is safe, because only the field names have changed.
   return { ...Object.fromEntries(fields), apiVersion } as unknown as KubeObject;
 }

@@ -26,7 +26,7 @@ export const newEventRules: KindRules = {
   quota: neverCounted,
 };
 
-/** A new event of `events.k8s.io/v1` must have an action and a reporter, and the deprecated fields must be empty. */
+/** Validates a new `events.k8s.io/v1` event. The action and the reporting fields are required, and the deprecated fields must be empty. */
 function* validateNewEvent(event: Partial<EventsV1Event>): Errors {
   if (!event.eventTime) yield required('eventTime');
   if (event.type !== 'Normal' && event.type !== 'Warning')

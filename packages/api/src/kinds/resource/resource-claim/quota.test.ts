@@ -21,7 +21,7 @@ test('a claim is charged for the maximum number of devices that it can get from 
   });
 });
 
-test("a claim counts toward its DeviceClass's extended resource quota, minus the amount already counted for its pod", () => {
+test("a claim is charged to its DeviceClass's extended resource quota, minus what its pod was charged", () => {
   const meta = (name: string) => ({
     name,
     uid: name,

@@ -37,7 +37,7 @@ function claimUsage(claim: Claim, nowMs: number, related?: RelatedObjects): Muta
   return { ...byClass, ...growth(extended, (pod && podQuota.usage?.(pod, nowMs)) ?? {}) };
 }
 
-/** The maximum number of devices that the claim can get from each class. */
+/** Returns the maximum number of devices that can be allocated to the claim from each DeviceClass. */
 function deviceCounts({ spec }: Claim): Map<string, number> {
   const totals = new Map<string, number>();
   for (const { exactly, firstAvailable = [] } of spec.devices?.requests ?? []) {

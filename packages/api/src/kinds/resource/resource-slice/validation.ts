@@ -60,7 +60,7 @@ export function* validateResourceSlice({ spec }: ResourceSlice, old?: ResourceSl
   const { devices, sharedCounters } = spec;
   if (devices !== undefined && sharedCounters !== undefined)
     yield invalid('spec', '', 'only one of `sharedCounters` or `devices` is allowed');
-  // Devices that are stored already stay valid as long as they are not changed.
+  // Skip validation if the device list is unchanged, so that stored devices remain valid.
   const areNew = before === undefined || !semanticEqual(devices, before.devices);
   const most = (devices ?? []).some(isLarge) ? LARGE_DEVICES_MAX : DEVICES_MAX;
   if (areNew)

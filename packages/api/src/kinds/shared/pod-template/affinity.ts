@@ -1,4 +1,4 @@
-/** Validates the rules for the placement of pods: affinity, tolerations, topology spreading, and the taints of nodes. */
+/** Validates pod scheduling constraints (affinity, tolerations and topology spread) and node taints. */
 import {
   duplicate,
   forbidden,
@@ -37,7 +37,7 @@ export function* validateAffinity(affinity: Affinity | undefined, path: string):
   if (node?.[REQUIRED] !== undefined) yield* validateNodeSelector(node[REQUIRED], `${ofNode}.${REQUIRED}`);
   for (const [{ weight, preference }, at] of withPaths(node?.[PREFERRED], `${ofNode}.${PREFERRED}`)) {
     yield* validateWeight(weight, at);
-    // An invalid label value never matches, which is harmless in a preferred term.
+    // Do not validate label values in a preferred term. An invalid value never matches, which is harmless.
     yield* validateNodeSelectorTerm(preference ?? {}, `${at}.preference`, false);
   }
   for (const kind of ['podAffinity', 'podAntiAffinity'] as const) {

@@ -40,7 +40,10 @@ export function* validatePodAnnotations(annotations: Annotations, spec: PodSpec,
   }
 }
 
-/** A leading plus sign or leading zeros are not allowed, so each cost has only one spelling. */
+/**
+ * Returns whether the text is a valid pod deletion cost. A plus sign and leading zeros are rejected, so that each cost has only one
+ * spelling.
+ */
 function isDeletionCost(text: string): boolean {
   return /^(0|-?[1-9]\d{0,9})$/.test(text) && Math.abs(Number(text)) <= INT32_MAX;
 }
@@ -51,7 +54,7 @@ function* validateSeccomp(profile: string, path: string): Errors {
   else yield invalid(path, profile, 'must be a valid seccomp profile');
 }
 
-/** The mirror pod annotation and the security profile annotations are immutable. */
+/** Rejects changes to the mirror pod annotation and the AppArmor annotations. */
 export function* validatePodAnnotationsUpdate(pod: Pod, old: Pod): Errors {
   const [now, before] = [pod.metadata.annotations ?? {}, old.metadata.annotations ?? {}];
   if (now === before) return;
@@ -69,7 +72,7 @@ export function* validatePodAnnotationsUpdate(pod: Pod, old: Pod): Errors {
   }
 }
 
-/** A profile that is set by both a field and an annotation must be the same in both. */
+/** Checks that a seccomp or AppArmor profile that is set by both a field and an annotation has the same value in both. */
 export function* validateProfilesMatch(
   { annotations = {} }: Pick<ObjectMeta, 'annotations'>,
   spec: PodSpec,
@@ -108,14 +111,14 @@ function* sameProfile(
     yield forbidden(`${at}.localhostProfile`, `${kind} profile in annotation and field must match`);
 }
 
-/** All containers, each with its field path. */
+/** Returns all init, regular and ephemeral containers, each with its field path. */
 export function containersOf(spec: PodSpec): readonly (readonly [path: string, container: AnyContainer])[] {
   return (['initContainers', 'containers', 'ephemeralContainers'] as const).flatMap((kind) =>
     (spec[kind] ?? []).map((container, index) => [`${kind}[${index}]`, container] as const),
   );
 }
 
-/** A cheaper alternative to `containersOf`, for rules that apply to few pods. */
+/** Returns whether any container passes `test`. This is cheaper than `containersOf`, so it suits rules that apply to few pods. */
 export function someContainer(spec: PodSpec, test: (container: AnyContainer) => boolean): boolean {
   return (
     (spec.containers ?? []).some(test) ||

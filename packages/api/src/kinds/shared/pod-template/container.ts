@@ -33,7 +33,7 @@ export interface PodContext {
   readonly restartPolicy: string | undefined;
   /** `spec.os.name`. */
   readonly system: string | undefined;
-  /** Whether the pod has a user namespace of its own. */
+  /** Whether the pod runs in its own user namespace (`hostUsers: false`). */
   readonly hasOwnUsers: boolean;
   /** Names of the pod's resource claims. */
   readonly claims: readonly string[];
@@ -124,7 +124,7 @@ export function* validateEphemeralContainers(
   }
 }
 
-/** Defaulting may add empty objects, which count as not set. */
+/** Returns whether a field is set. Empty objects are treated as unset, because defaulting may add them. */
 function isSet(value: unknown): boolean {
   return (
     value !== undefined && value !== null && (typeof value !== 'object' || Object.keys(value).length > 0)
@@ -200,7 +200,7 @@ function* validateMounts(container: AnyContainer, context: PodContext, path: str
   }
 }
 
-/** Raw block devices must come from PersistentVolumeClaims, and cannot also be mounted. */
+/** Validates `volumeDevices`. A raw block device must come from a PersistentVolumeClaim, and cannot also be mounted. */
 function* validateDevices(container: AnyContainer, context: PodContext, path: string): Errors {
   const mounts = container.volumeMounts ?? [];
   const [names, paths] = [new Set<string>(), new Set<string>()];

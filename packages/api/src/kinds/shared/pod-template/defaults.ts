@@ -1,4 +1,4 @@
-/** Defaults of every pod spec, in pods and in templates, with its containers and volumes. */
+/** Defaulting for pod specs, including their containers and volumes. Applies to both pods and pod templates. */
 import type { EnvVarSource } from '../../../generated/kinds.ts';
 import type {
   Container,
@@ -29,7 +29,7 @@ export function defaultPodSpec(spec: PodSpec): void {
   canonicalizeResources(spec.overhead);
 }
 
-/** `serviceAccount` is the old name of `serviceAccountName`; both are always set. */
+/** Keeps `serviceAccountName` and its deprecated alias `serviceAccount` in sync. */
 export function mirrorServiceAccount(spec: PodSpec): void {
   spec.serviceAccountName ||= spec.serviceAccount;
   if (spec.serviceAccountName) spec.serviceAccount = spec.serviceAccountName;
@@ -70,7 +70,7 @@ function defaultContainer(container: Container | EphemeralContainer): void {
   defaultHttpGet(container.lifecycle?.preStop?.httpGet);
 }
 
-/** An image without a tag, or with `latest`, may change, so it is always pulled. */
+/** Returns the default `imagePullPolicy`. An untagged or `latest` image may change, so it is always pulled. */
 export function pullPolicyOf(image: string): 'Always' | 'IfNotPresent' {
   const [tagged = '', digest] = image.split('@');
   const name = tagged.slice(tagged.lastIndexOf('/') + 1);

@@ -10,7 +10,7 @@ interface Handler extends Pick<LifecycleHandler, 'exec' | 'httpGet' | 'tcpSocket
   grpc?: { port?: number | undefined } | undefined;
 }
 
-/** `graceSeconds` is the pod's grace period, which a `sleep` hook must not exceed. */
+/** Validates a probe. `graceSeconds` is the pod's termination grace period, which a `sleep` handler must not exceed. */
 export function* validateProbe(
   probe: Probe | undefined,
   kind: 'livenessProbe' | 'readinessProbe' | 'startupProbe',
@@ -53,7 +53,7 @@ export function* validateLifecycle(
   if (stopSignal !== undefined) yield* validateStopSignal(stopSignal, system, `${path}.stopSignal`);
 }
 
-/** The valid signals depend on the operating system, so the pod must set `spec.os`. */
+/** Validates `lifecycle.stopSignal`. The pod must set `spec.os`, because the valid signals depend on the operating system. */
 function* validateStopSignal(signal: string, system: string | undefined, path: string): Errors {
   if (system === undefined) yield forbidden(path, 'may not be set for containers with empty `spec.os.name`');
   const known = system === 'windows' ? WINDOWS_SIGNALS : LINUX_SIGNALS;

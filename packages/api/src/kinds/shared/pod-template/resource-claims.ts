@@ -1,4 +1,4 @@
-/** Validates the devices that a pod claims (dynamic resource allocation), and the containers that use them. */
+/** Validates a pod's `resourceClaims` (dynamic resource allocation) and the containers' references to them. */
 import { duplicate, fieldNotFound, invalid, required, unique, withPaths } from '../../../field-errors.ts';
 import type { PodResourceClaim, ResourceRequirements } from '../../../generated/types.ts';
 import { dnsLabel, dnsSubdomain, type Errors } from '../checks.ts';
@@ -27,7 +27,9 @@ export function* validatePodResourceClaims(
   }
 }
 
-/** `resources.claims` of a container: each entry refers to a claim of the pod or to one of its requests, without duplicates. */
+/**
+ * Validates a container's `resources.claims`. Each entry must be unique and reference one of the pod's claims, or a request in that claim.
+ */
 export function* validateClaimUse(
   claims: ResourceRequirements['claims'],
   podClaims: readonly string[],

@@ -1,4 +1,4 @@
-/** Validates the restart policies of single containers, with rules by exit code, and the policy for resizing. */
+/** Validates a container's `restartPolicy`, `restartPolicyRules` and `resizePolicy`. */
 import { invalid, required, unique, withPaths } from '../../../field-errors.ts';
 import type { Container } from '../../../generated/types.ts';
 import { atMostItems, type Errors, oneOf, optionalOneOf } from '../checks.ts';

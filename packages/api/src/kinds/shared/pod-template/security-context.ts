@@ -58,7 +58,7 @@ function sharedWithHost(sysctl: string, spec: PodSpec): 'hostNetwork' | 'hostIPC
   return spec.hostIPC === true && isIpc ? 'hostIPC' : undefined;
 }
 
-/** `hasOwnUsers`: the pod has a user namespace of its own. */
+/** Validates a container's security context. `hasOwnUsers` is true if the pod runs in its own user namespace. */
 export function* validateSecurityContext(
   context: SecurityContext | undefined,
   path: string,
@@ -114,7 +114,7 @@ function* validateAppArmor(profile: AppArmorProfile | undefined, path: string): 
   }
 }
 
-/** A pod with its own user namespace cannot share other namespaces with the host. */
+/** Checks that a pod with `hostUsers: false` does not share other namespaces with the host. */
 export function* validateHostUsers(spec: PodSpec, path: string): Errors {
   if (spec.hostUsers !== false) return;
   const why = 'when `hostUsers` is false';

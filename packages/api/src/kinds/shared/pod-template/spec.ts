@@ -1,4 +1,4 @@
-/** Validates the spec of a pod or of a template: its containers and all other fields. */
+/** Validates the spec of a pod or pod template, including its containers. */
 import {
   fieldNotFound,
   forbidden,
@@ -42,7 +42,7 @@ export interface PodSpecRules {
   /** False inside templates, where the rules are less strict. */
   readonly isPod: boolean;
   readonly podName?: string | undefined;
-  /** Names of additional volumes that the pods get: the claims of a StatefulSet. */
+  /** The names of a StatefulSet's `volumeClaimTemplates`, which become additional volumes in its pods. */
   readonly claims?: readonly string[] | undefined;
 }
 
@@ -142,7 +142,7 @@ function* validateDns(config: PodDNSConfig | undefined, policy: string | undefin
   for (const [index, search] of searches.entries()) {
     if (search === '.') continue;
     const name = search.replace(/\.$/, '');
-    // Underscores are allowed here, as in the DNS itself.
+    // Underscores are allowed, because DNS itself allows them.
     yield* because(`${path}.searches[${index}]`, name, dns1123SubdomainErrors(name.replaceAll('_', 'x')));
   }
   for (const [index, option] of options.entries()) {
@@ -195,7 +195,7 @@ function usesFiles({ env }: AnyContainer): boolean {
   return env?.some(({ valueFrom }) => valueFrom?.fileKeyRef !== undefined) === true;
 }
 
-/** Environment files must be in an emptyDir volume, where init containers write them. */
+/** Checks that each `fileKeyRef` references an emptyDir volume, which is where init containers write environment files. */
 function* validateEnvFiles(spec: PodSpec, path: string): Errors {
   if (!someContainer(spec, usesFiles)) return;
   for (const [at, { env }] of containersOf(spec)) {

@@ -1,4 +1,7 @@
-/** Validates a pod's volumes: their names, exactly one source each, and the sources that only pods have. */
+/**
+ * Validates a pod's volumes: their names, the rule that each has exactly one source, and the source types that PersistentVolumes do not
+ * support.
+ */
 import {
   duplicate,
   type FieldError,
@@ -208,7 +211,7 @@ function* validateDownwardFile(item: DownwardAPIVolumeFile, path: string): Error
   yield* validateMode(item.mode, `${path}.mode`);
 }
 
-/** All sources are written to one directory, so two files cannot have the same name. */
+/** Validates a projected volume. All sources are written to one directory, so their file paths must be unique. */
 function* validateProjected({ defaultMode, sources }: ProjectedVolumeSource, path: string): Errors {
   yield* validateMode(defaultMode, `${path}.defaultMode`);
   const taken = new Set<string>();

@@ -42,7 +42,7 @@ const USE_APPARMOR_FIELD = 'deprecated since v1.30; use the "appArmorProfile" fi
 
 type PlacedContainer = readonly [container: Container, path: string];
 
-/** `path` is the template's path with a trailing dot, or empty for a pod. */
+/** Returns the warnings for a pod or pod template. `path` is the template's field path with a trailing dot, or empty for a pod. */
 export function* podWarnings(template: PodTemplateSpec | undefined, path: string): Iterable<string> {
   const { spec, metadata } = template ?? {};
   if (spec === undefined) return;
@@ -122,7 +122,7 @@ function* annotationWarnings(
   }
 }
 
-/** `source` is a volume of a pod, or the spec of a persistent volume. */
+/** Warns about deprecated volume types. `source` is a pod's volume or a PersistentVolume spec. */
 export function* oldVolumeWarnings(source: object, path: string): Iterable<string> {
   for (const type of Object.keys(source)) {
     const why = ownValue(OLD_VOLUMES, type);
@@ -151,7 +151,7 @@ function* repeated<T>(
   }
 }
 
-/** A variable may be redefined without a warning if it refers to its earlier value, as in `$(PATH):/more`. */
+/** Warns about duplicate environment variables, unless the new value extends the earlier one, as in `$(PATH):/more`. */
 function* environmentWarnings({ env }: Container, path: string): Iterable<string> {
   if (env === undefined || env.length < 2) return;
   const seen = new Set<string>();

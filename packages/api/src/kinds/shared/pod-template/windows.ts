@@ -1,4 +1,4 @@
-/** Validates the options that containers only have on Windows. */
+/** Validates the Windows-specific container options (`windowsOptions`). */
 import { invalid } from '../../../field-errors.ts';
 import type { PodSpec, WindowsSecurityContextOptions } from '../../../generated/types.ts';
 import { dnsSubdomain, type Errors } from '../checks.ts';
@@ -27,7 +27,7 @@ export function* validateWindowsOptions(
       yield invalid(`${path}.runAsUserName`, user, `runAsUserName${why}`);
 }
 
-/** `user`, or `DOMAIN\user`. */
+/** Validates a Windows user name of the form `user` or `DOMAIN\user`. */
 function* userNameErrors(text: string): Iterable<string> {
   const parts = text.split('\\');
   if (text === '') yield ' cannot be an empty string';
@@ -52,7 +52,7 @@ function asksForHost({ securityContext }: AnyContainer): boolean {
   return securityContext?.windowsOptions?.hostProcess !== undefined;
 }
 
-/** Either all or none of a pod's containers must be HostProcess containers, and they require hostNetwork. */
+/** Checks that either all or none of a pod's containers are HostProcess containers, and that a HostProcess pod uses `hostNetwork`. */
 export function* validateHostProcesses(spec: PodSpec, path: string): Errors {
   const whole = spec.securityContext?.windowsOptions?.hostProcess;
   if (whole === undefined && !someContainer(spec, asksForHost)) return;

@@ -15,7 +15,7 @@ import { seccompProfileBaseline, seccompProfileRestricted } from './seccomp-prof
 import { seLinuxOptions } from './se-linux-options.ts';
 import { sysctls } from './sysctls.ts';
 
-/** The Pod Security Standards, in the order in which error messages name them. */
+/** The Pod Security Standards checks, in the order in which error messages list them. */
 export const checks: readonly Check[] = [
   appArmorProfile,
   capabilitiesBaseline,

@@ -3,7 +3,7 @@ import { type Check, contextsOf, quoted, settersOf, sortedSet } from '../check.t
 
 type Options = NonNullable<NonNullable<PodSpec['securityContext']>['seLinuxOptions']>;
 
-/** Only SELinux types for containers are allowed, and no other user or role. */
+/** Only the container SELinux types are allowed, and the SELinux user and role must not be set. */
 export const seLinuxOptions: Check = {
   id: 'seLinuxOptions',
   level: 'baseline',

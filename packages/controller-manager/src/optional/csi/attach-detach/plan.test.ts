@@ -41,7 +41,7 @@ const plan = (more: Partial<AttachSources>) => {
 };
 
 suite('attaching volumes', () => {
-  test('a volume is attached for its pods, and detached after the last one', () => {
+  test('a volume is attached while pods use it, and detached after the last pod is gone', () => {
     assert.deepEqual(plan({}), [['pv'], [], []]);
     assert.deepEqual(plan({ attachments: [attachment('n1')] }), [[], [], []]);
     assert.deepEqual(plan({ attachments: [attachment('n1')], pods: [] }), [[], ['n1'], []]);

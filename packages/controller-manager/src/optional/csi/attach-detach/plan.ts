@@ -18,7 +18,7 @@ const OWN_DRIVERS = /(^|\.)storage\.kubelab\.dev$/;
 export const UNMOUNT_MS = 6 * 60_000;
 
 export interface WantedAttachment {
-  /** Derived from volume, driver and node, so that an attachment cannot be created twice. */
+  /** The attachment's name. It is derived from the volume, driver and node, so that an attachment cannot be created twice. */
   readonly name: string;
   readonly volume: string;
   readonly driver: string;
@@ -75,7 +75,7 @@ export function planAttachments(sources: AttachSources): AttachPlan {
   };
 }
 
-/** By default, a driver's volumes have to be attached. */
+/** Whether a driver's volumes need to be attached, which is the default. */
 function isAttached(name: string, { driver }: Pick<AttachSources, 'driver'>): boolean {
   return !OWN_DRIVERS.test(name) && driver(name)?.spec.attachRequired !== false;
 }

@@ -15,7 +15,7 @@ import { ifThere } from '../../../shared/writes.ts';
 import type { CachedClaim } from './unused-claims.ts';
 
 const CLAIM_NAME = 'resource.kubernetes.io/pod-claim-name';
-/** The maximum length of a `generateName` prefix. The API server appends five characters, and the name may have at most 63. */
+/** The maximum length of a `generateName` prefix, as in upstream. It leaves room for the suffix that the API server appends. */
 const LONGEST_BASE = 57;
 /** The maximum number of pods that can share one claim. */
 const MOST_CONSUMERS = 256;
@@ -66,7 +66,7 @@ export function podClaims({ client, informers, events }: ControllerDeps) {
     }
   }
 
-  /** The claim named in the pod's status, if it still exists and belongs to the pod. */
+  /** Returns the claim recorded in the pod's status, if it still exists and belongs to the pod. */
   async function recorded(pod: CachedPod, wanted: string): Promise<CachedClaim | undefined> {
     const { namespace = '' } = pod.metadata;
     const name = pod.status?.resourceClaimStatuses?.find((one) => one.name === wanted)?.resourceClaimName;
@@ -108,7 +108,10 @@ export function podClaims({ client, informers, events }: ControllerDeps) {
   }
 }
 
-/** If the combined name is too long, both parts are shortened proportionally so that they stay recognizable. */
+/**
+ * Returns the `generateName` prefix for a pod's claim. If it is too long, the pod name and the claim name are shortened proportionally so
+ * that both stay recognizable.
+ */
 export function baseName(podName: string, claimName: string): string {
   const whole = `${podName}-${claimName}-`;
   if (whole.length <= LONGEST_BASE) return whole;

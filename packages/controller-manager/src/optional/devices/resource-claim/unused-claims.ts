@@ -52,7 +52,7 @@ export function unusedClaims({ client, informers }: ControllerDeps) {
     if (resource !== Pod.resource) return true;
     const { namespace = '' } = claim.metadata;
     const seen = pods.get(`${namespace}/${name}`);
-    // The scheduler may have reserved the claim for a pod that the cache does not have yet.
+    // Fall back to the API server, because the scheduler may have reserved the claim for a pod that is not in the cache yet.
     const pod = seen?.metadata.uid === uid ? seen : await ifThere(() => client.get(Pod, { namespace, name }));
     return pod?.metadata.uid === uid && !isPodDone(pod);
   }

@@ -98,7 +98,7 @@ export function deviceTaintEvictionController(
       .filter(({ status }) => status?.reservedFor?.some((consumer) => consumer.uid === uid) === true);
   }
 
-  /** Uses the pool's newest generation, because a driver adds new slices before it deletes the old ones. */
+  /** Returns a device's taints. Uses the pool's newest generation, because a driver adds new slices before it deletes the old ones. */
   function taintsOf(place: AllocatedDevice) {
     const ofPool = slices
       .list()

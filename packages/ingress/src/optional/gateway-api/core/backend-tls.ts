@@ -19,7 +19,7 @@ import {
 /** The settings of a BackendTLSPolicy, and the errors in it. */
 interface JudgedPolicy {
   readonly policy: DeepReadonly<BackendTlsPolicy>;
-  /** Undefined if the policy is invalid. Nothing is sent to its backends then. */
+  /** Undefined if the policy is invalid, in which case no requests are sent to its backends. */
   readonly tls: BackendTls | undefined;
   readonly conditions: readonly Condition[];
 }
@@ -48,7 +48,7 @@ export class BackendTlsPolicies {
     }
   }
 
-  /** Returns undefined if no policy targets the Service port, and `broken` if its policy is invalid. */
+  /** Returns the TLS settings for a Service port, undefined if no policy targets the port, or `broken` if its policy is invalid. */
   of(
     service: string,
     portName: string,

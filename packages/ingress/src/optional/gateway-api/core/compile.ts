@@ -43,7 +43,7 @@ export interface ServedListener {
   readonly stream?: StreamListener | undefined;
   /** Routes by host name, in the order in which they are tried. */
   readonly routes: ReadonlyMap<string, readonly Route[]>;
-  /** The Secrets with its certificates, as `namespace/name`. */
+  /** The Secrets that contain the listener's certificates, as `namespace/name`. */
   readonly certificates: readonly string[];
   /** If set, clients must present a certificate issued by one of these CAs. */
   readonly clientAuthorities?: string | undefined;
@@ -198,7 +198,7 @@ function parentKey({ metadata }: DeepReadonly<KubeObject>, parent: DeepReadonly<
   return group === GROUP ? `${kind}/${namespace}/${name}` : '';
 }
 
-/** The listeners that accept the route, or the reason why none does. */
+/** Returns the listeners that accept the route, or the reason why no listener accepts it. */
 function attach(
   from: Pick<AnyRoute, 'kind' | 'route'>,
   parent: DeepReadonly<ParentReference>,

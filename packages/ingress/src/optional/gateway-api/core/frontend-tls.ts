@@ -14,7 +14,7 @@ import {
 const INSECURE_MODE = 'AllowInsecureFallback';
 
 export interface ClientCheck {
-  /** A client's certificate must be issued by one of these CAs. If undefined, every client is served. */
+  /** A client's certificate must be issued by one of these CAs. If undefined, no client certificate is required. */
   readonly authorities?: string | undefined;
   /** The listener's `Accepted` condition, if the listener must not serve. */
   readonly refusal?: Condition | undefined;
@@ -79,7 +79,7 @@ export function clientCheckOf(
   return { failure, authorities: isDemanded ? authorities.join('\n') : undefined };
 }
 
-/** The conditions that a Gateway has because of its `spec.tls`. */
+/** Returns the status conditions that result from a Gateway's `spec.tls`. */
 export function tlsConditions({ spec: { tls } }: DeepReadonly<Gateway>): Condition[] {
   const settings = [tls?.frontend?.default, ...(tls?.frontend?.perPort ?? []).map((each) => each.tls)];
   const conditions: Condition[] = [];

@@ -149,7 +149,7 @@ suite('Gateway routes', () => {
     assert.equal(ask(plan, facts('shop.example.org', '/')), undefined);
   });
 
-  test("a route's status says why it is not attached, or which reference is unresolved", () => {
+  test("a route's status reports why it is not attached, or which reference is unresolved", () => {
     const foreign = { parentRefs: [{ name: 'gw', namespace: 'default' }] };
     const listeners = [{ ...http, hostname: '*.example.org' }];
     const cases: readonly (readonly [string, HttpRoute, Record<string, string>])[] = [
@@ -264,7 +264,7 @@ suite('listeners', () => {
     assert.deepEqual(plan.listeners[0]?.certificates, ['default/c']);
   });
 
-  test('Gateways of other classes are left alone', () => {
+  test('Gateways of other GatewayClasses are ignored', () => {
     const plan = compileGateways(
       sources({ gateways: [gateway('gw', [http], 'other')], routes: [route('r', [])] }),
     );
@@ -285,7 +285,7 @@ suite('route rules', () => {
     for (const [a, b, want] of cases) assert.equal(intersect(a, b), want, `${a} ${b}`);
   });
 
-  test('requests are split by weight, and weight zero gets none', () => {
+  test('requests are split by weight, and a backend with weight 0 receives none', () => {
     const backend = (id: string, weight: number) => ({
       upstream: { id, targets: [] },
       weight,
@@ -366,7 +366,7 @@ suite('route rules', () => {
   });
 });
 
-test('a status is written only if more than its timestamps differs, and unchanged conditions keep their times', () => {
+test('status comparison ignores timestamps, and unchanged conditions retain their lastTransitionTime', () => {
   const wanted = { conditions: [{ type: 'Accepted', status: 'True', reason: 'Accepted', message: '' }] };
   const known = { conditions: [{ ...wanted.conditions[0], lastTransitionTime: 'then' }] };
   assert.ok(isSame(known, wanted));
@@ -389,7 +389,7 @@ test('requests for a route with an unknown filter get an error instead of fallin
   assert.equal(plan.gatewayStatus.get('default/gw')?.listeners?.[0]?.attachedRoutes, 1);
 });
 
-test("GATEWAY-3 a listener requires client certificates from its Gateway's CAs, or rejects all clients", async () => {
+test("GATEWAY-3 a listener verifies clients against its Gateway's CAs, and rejects all if they are invalid", async () => {
   const { cert, key } = await createAuthority('clients', Date.now());
   const data = { 'tls.crt': btoa(cert), 'tls.key': btoa(key) };
   const judge = (

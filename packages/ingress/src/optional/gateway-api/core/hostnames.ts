@@ -5,7 +5,7 @@ export function hostMatches(pattern: string, host: string): boolean {
   return pattern.startsWith('*.') && host.length >= pattern.length && host.endsWith(pattern.slice(1));
 }
 
-/** The host names that match both patterns, as a pattern. Undefined if there are none. */
+/** Returns a pattern for the host names that match both patterns, or undefined if there are none. */
 export function intersect(a: string, b: string): string | undefined {
   if (a === b || b === '') return a;
   if (a === '') return b;
@@ -23,7 +23,7 @@ export function compareHosts(a: string, b: string): number {
   return rank(b) - rank(a) || b.length - a.length || a.localeCompare(b);
 }
 
-/** The patterns that match a host: `a.b.org` → `a.b.org`, `*.b.org`, `*.org`, ''. */
+/** Yields the patterns that match a host: `a.b.org` → `a.b.org`, `*.b.org`, `*.org`, ''. */
 export function* patternsFor(host: string): Generator<string> {
   yield host;
   for (let dot = host.indexOf('.'); dot >= 0; dot = host.indexOf('.', dot + 1)) yield `*${host.slice(dot)}`;

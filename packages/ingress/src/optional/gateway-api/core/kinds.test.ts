@@ -145,7 +145,7 @@ suite('BackendTLSPolicy', () => {
   const reasons = (plan: GatewayPlan) =>
     plan.policyStatus.get('default/secure')?.[0]?.conditions.map(({ reason }) => reason);
 
-  test("the Service is verified against the policy's CA certificates", () => {
+  test("the backend's certificate is verified against the policy's CA certificates", () => {
     const caCertificateRefs = [{ group: '', kind: 'ConfigMap', name: 'ca' }];
     const configMap = () => ({ data: { 'ca.crt': pem } }) as unknown as ConfigMap;
     const plan = compile({ routes, configMap, tlsPolicies: [policy({ caCertificateRefs })] });
@@ -153,7 +153,7 @@ suite('BackendTLSPolicy', () => {
     assert.deepEqual(reasons(plan), ['Accepted', 'ResolvedRefs']);
   });
 
-  test('nothing is sent while the policy is invalid, and the status says why', () => {
+  test('an invalid policy blocks traffic to the backend, and its status reports the reason', () => {
     const caCertificateRefs = [{ group: '', kind: 'ConfigMap', name: 'missing' }];
     const plan = compile({ routes, tlsPolicies: [policy({ caCertificateRefs })] });
     assert.deepEqual(upstreamOf(plan)?.targets, []);

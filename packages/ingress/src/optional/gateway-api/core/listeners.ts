@@ -20,7 +20,7 @@ import {
 /** A validated listener of a Gateway, with its errors and the routes that it can serve. */
 export interface JudgedListener {
   readonly gateway: DeepReadonly<Gateway>;
-  /** The object that has the listener: the Gateway, or a ListenerSet of it. */
+  /** The object that declares the listener: the Gateway or one of its ListenerSets. */
   readonly owner: ListenerOwner;
   readonly listener: DeepReadonly<Listener>;
   readonly hostname: string;
@@ -28,7 +28,7 @@ export interface JudgedListener {
   /** Whether the listener accepts connections. */
   readonly isServed: boolean;
   readonly supportedKinds: readonly { readonly group: string; readonly kind: string }[];
-  /** The Secrets of its certificates, as `namespace/name`. */
+  /** The Secrets that contain the listener's certificates, as `namespace/name`. */
   readonly certificates: readonly string[];
   readonly clientAuthorities: string | undefined;
   readonly conditions: readonly Condition[];
@@ -117,8 +117,8 @@ function judgeProtocol({ protocol, port, tls }: DeepReadonly<Listener>, sources:
 }
 
 /**
- * Two listeners of a Gateway can share a port if they have the same protocol and different host names. If conflicting listeners are
- * in the same object, both are marked; otherwise only the later one is.
+ * Returns a listener's `Conflicted` condition. Two listeners of a Gateway can share a port if they have the same protocol and different
+ * host names. If conflicting listeners are in the same object, both are marked; otherwise only the later one is.
  */
 function conflictOf(
   listener: DeepReadonly<Listener>,
@@ -128,7 +128,7 @@ function conflictOf(
   const others = competing.filter(
     ({ port, protocol }) => port === listener.port && (protocol === 'UDP') === isUdp,
   );
-  // TLS connections are distinguished by their host name, whether they are decrypted here or by the backend.
+  // Treat TLS like HTTPS, because both are routed by SNI host name, whether the Gateway or the backend terminates TLS.
   const family = ({ protocol }: DeepReadonly<Listener>) => (protocol === 'TLS' ? 'HTTPS' : protocol);
   const conflict = (reason: string, what: string) =>
     condition('Conflicted', true, reason, `Another listener uses the port for ${what}`);

@@ -11,7 +11,7 @@ export interface ChosenStream {
   readonly backends: readonly WeightedBackend[];
 }
 
-/** The backends for a connection to this port; undefined if no listener matches its protocol and host. */
+/** Returns the backends for a connection to this port, or undefined if no listener matches its protocol and host. */
 export function chooseStream(
   listeners: readonly ServedListener[],
   port: number,
@@ -29,7 +29,7 @@ export function chooseStream(
   return undefined;
 }
 
-/** The route of a request on this port. Undefined if no Gateway has one for it. */
+/** Returns the Gateway route that matches a request on this port, or undefined if there is none. */
 export function chooseGatewayRoute(
   listeners: readonly ServedListener[],
   port: number,
@@ -58,7 +58,10 @@ export function chooseGatewayRoute(
   return undefined;
 }
 
-/** The Secret with the certificate for a host. An Ingress's certificate takes precedence over that of a listener without a host name. */
+/**
+ * Returns the Secret that contains the certificate for a host. An Ingress's certificate takes precedence over that of a listener without a
+ * host name.
+ */
 export function chooseSecret(
   listeners: readonly ServedListener[],
   host: string,

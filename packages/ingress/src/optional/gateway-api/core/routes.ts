@@ -90,8 +90,8 @@ export function compileRoute(
 }
 
 /**
- * The backends of a TLSRoute, TCPRoute or UDPRoute, which see connections instead of requests. Only the first rule is used, because
- * such rules have no conditions to distinguish them.
+ * Resolves the backends of a TLSRoute, TCPRoute or UDPRoute, which route connections instead of requests. Only the first rule is used,
+ * because such rules have no match conditions to distinguish them.
  */
 export function compileStream(
   kind: RouteKind,
@@ -168,7 +168,7 @@ function matchRules({ headers = [], queryParams = [], method }: DeepReadonly<Htt
   };
 }
 
-/** If there are two matches for the same name, the first one is used. */
+/** Compiles header or query parameter matches. If two matches have the same name, the first one is used. */
 function valueMatches(
   matches: DeepReadonly<readonly TextMatch[]>,
   nameOf: (name: string) => string,
@@ -184,7 +184,7 @@ function valueMatches(
 
 const NEVER = /(?!)/;
 
-/** A regular expression has to match the whole value. */
+/** Compiles a regular expression that must match the whole value. */
 function pattern(text: string): RegExp | undefined {
   return pathPattern(`^(?:${text})$`, '');
 }
@@ -228,7 +228,7 @@ function headerChanges(filters: DeepReadonly<readonly HttpFilter[]>) {
   };
 }
 
-/** Returns undefined for an invalid reference, and adds the reason to `failures`. */
+/** Resolves a backend reference. If the reference is invalid, returns undefined and adds the reason to `failures`. */
 function findUpstream(
   from: RouteKind,
   route: DeepReadonly<KubeObject & { spec: { parentRefs?: ParentReference[] } }>,
@@ -253,7 +253,7 @@ function findUpstream(
   const id = `${key}:${port}`;
   const { appProtocol } = found;
   const tls = sources.policies.of(key, found.name ?? '', route);
-  // Nothing is sent if it is unknown which certificates to trust.
+  // Return no targets if the BackendTLSPolicy is invalid, because it is then unknown which certificates to trust.
   if (tls === 'broken') return { id, targets: [] };
   const shared = { id, tls, ...(appProtocol === 'kubernetes.io/h2c' ? { speaksHttp2: true } : {}) };
   return { ...shared, targets: targetsOf(sources, key, found.port) };

@@ -18,7 +18,7 @@ import {
   type StreamRoute,
 } from './types.ts';
 
-/** The `spec.controllerName` of the GatewayClasses that are served here. */
+/** The `spec.controllerName` value of the GatewayClasses that this controller serves. */
 export const GATEWAY_CONTROLLER = 'kubelab.io/gateway';
 
 /** The current objects of the API. */
@@ -50,7 +50,10 @@ export function ourGateways({ classes, gateways }: Pick<GatewaySources, 'classes
   return gateways.filter(({ spec }) => names.has(spec.gatewayClassName));
 }
 
-/** Whether an object may refer to another one. In its own namespace it always may, elsewhere a ReferenceGrant has to allow it. */
+/**
+ * Reports whether an object may reference another object. References within a namespace are always allowed, and cross-namespace references
+ * require a ReferenceGrant.
+ */
 export function isGranted(
   grants: GatewaySources['grants'],
   from: { readonly kind: string; readonly namespace: string },
@@ -70,7 +73,7 @@ export function isGranted(
   );
 }
 
-/** The CA certificates in a ConfigMap's `ca.crt`; undefined if it has none. */
+/** Returns the CA certificates in a ConfigMap's `ca.crt`, or undefined if it contains none. */
 export function authoritiesIn(sources: GatewaySources, key: string): string | undefined {
   const text = sources.configMap?.(key)?.data?.['ca.crt'] ?? '';
   return attempt(() => new X509Certificate(text).subject) === undefined ? undefined : text;

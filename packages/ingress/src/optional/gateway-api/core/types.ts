@@ -1,6 +1,6 @@
 import { type DeepReadonly, type KubeObject, type LabelSelector, resourceType } from '@kubelab/api';
 
-/** The kinds of the Gateway API with the fields that are used here. Names are upstream's. */
+/** Types for the Gateway API kinds, limited to the fields that this controller uses. The names match upstream. */
 export const GROUP = 'gateway.networking.k8s.io';
 
 export interface Condition {
@@ -213,7 +213,7 @@ export interface BackendTlsPolicy extends KubeObject {
   status?: { ancestors?: readonly PolicyAncestorStatus[] };
 }
 
-/** Allows objects of other namespaces to refer to objects of its own namespace. */
+/** Allows objects in other namespaces to reference objects in the grant's namespace. */
 export interface ReferenceGrant extends KubeObject {
   spec: {
     from: { group: string; kind: string; namespace: string }[];

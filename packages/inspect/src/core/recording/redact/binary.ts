@@ -1,7 +1,7 @@
 /** Recognizes data that cannot be searched. Nothing is ever decompressed, so a small input cannot expand. */
 import type { Span } from './bytes.ts';
 
-/** gzip, zip, Zstandard, xz, bzip2, LZ4, 7z and Snappy. */
+/** The magic numbers of gzip, zip, Zstandard, xz, bzip2, LZ4, 7z and Snappy. */
 const SIGNATURES = [
   '\x1f\x8b\x08',
   'PK\x03\x04',
@@ -48,7 +48,10 @@ export function isCertificate(bytes: string): boolean {
   return bytes.length === low.charCodeAt(0) + (high === undefined ? 3 : 4 + 256 * high.charCodeAt(0));
 }
 
-/** In each line with binary data, the part from its first binary byte to its last, extended to the surrounding spaces. */
+/**
+ * Returns a span for each line that contains binary data. The span runs from the first binary byte to the last, extended to the surrounding
+ * spaces.
+ */
 export function binarySpans(bytes: string): Span[] {
   if (isText(bytes)) return [];
   NOT_ASCII_TEXT.lastIndex = 0;

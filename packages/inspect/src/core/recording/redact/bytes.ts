@@ -11,7 +11,7 @@ export function textOf(bytes: string): string {
   return Buffer.from(bytes, 'latin1').toString();
 }
 
-/** Accepts the standard and the URL-safe alphabet, with or without padding. */
+/** Decodes base64 in the standard or the URL-safe alphabet, with or without padding. */
 export function fromBase64(text: string): string {
   return Buffer.from(text, 'base64').toString('latin1');
 }
@@ -31,7 +31,7 @@ export function merged(spans: readonly Span[]): Span[] {
 const HASHED_LENGTH_MAX = 16_000;
 const ENTRIES_MAX = 200_000;
 
-/** Remembers a result for recently seen texts. */
+/** Caches results for recently seen strings. */
 export class TextCache<T> {
   readonly #entries = new Map<string | number, readonly [string, T]>();
 

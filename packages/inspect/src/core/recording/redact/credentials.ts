@@ -2,11 +2,11 @@
 import { fieldOf } from '../delta.ts';
 import type { Span } from './bytes.ts';
 
-/** The endings of names whose values are credentials. etcd's cluster token is only a name. */
+/** Name suffixes that indicate a credential. etcd's `initial-cluster-token` is excluded, because it is only a name. */
 const WORDS =
   'pass(?:word|wd|phrase)|(?<!initial-cluster-)token|secret|credentials?|authorization|(?:api|access|account|private|secret)[._-]?key|' +
   'key-data|secret_key_base|requirepass|masterauth|[._-]pass|;pwd';
-/** These only match in uppercase, because `cache_key` and `topologyKey` are harmless. */
+/** These suffixes only match in uppercase, because names such as `cache_key` and `topologyKey` are harmless. */
 const VARIABLES = '_(?:KEY|PASS|PWD)';
 const SECRET_NAME = new RegExp(`(?:${WORDS})$`, 'i');
 const SECRET_VARIABLE = new RegExp(`${VARIABLES}$`);
@@ -31,7 +31,10 @@ function assignments(name: string, flags: string): RegExp[] {
   ].map((source) => new RegExp(source, `dgm${flags}`));
 }
 
-/** Every repetition that can fail is bounded or cannot restart inside its own match, so the time is linear. */
+/**
+ * Patterns that match credentials. They run in linear time, because every repetition that can fail is either bounded or cannot restart
+ * inside its own match.
+ */
 const PATTERNS = [
   /(?<value>-----BEGIN [A-Z ]{0,20}PRIVATE KEY[A-Z ]{0,10}-{0,5}(?:[^-]|-(?!----)){0,16384}(?:-----END [A-Z ]{0,40}-----)?)/dg,
   // A JSON Web Token, or a signature in that form.
@@ -68,7 +71,7 @@ export function credentialSpans(bytes: string): Span[] {
     const spans: Span[] = [];
     for (let match = pattern.exec(bytes); match !== null; match = pattern.exec(bytes)) {
       const [start, end] = match.indices?.groups?.['value'] ?? [0, 0];
-      // The quotes stay, so that a line of JSON remains valid.
+      // Exclude the quotes from the span, so that a line of JSON remains valid after redaction.
       const quotes = Number(/^(["']).*\1$/.test(bytes.slice(start, end)));
       if (end - start > 2 * quotes) spans.push([start + quotes, end - quotes]);
     }

@@ -69,7 +69,10 @@ export const ENCODINGS: readonly Encoding[] = [
   },
 ];
 
-/** Random base64 is 40% uppercase and 40% lowercase letters, and rarely forms words. Names and paths are mostly words, or in one case. */
+/**
+ * Reports whether a run looks like random base64, which is 40% uppercase and 40% lowercase letters and rarely forms words. Names and paths
+ * mostly consist of words, or use a single case.
+ */
 function looksRandom(run: string): boolean {
   if (run.length < BLOB_CHARACTERS_MIN) return false;
   return (
@@ -90,7 +93,7 @@ function shareOf(text: string, pattern: RegExp): number {
 /** The minimum length of a line that may continue on the next one. Tools wrap base64 and hex at 60 to 76 columns. */
 const WRAPPED_CHARACTERS_MIN = 40;
 
-/** The runs of an encoding in a text. A run that is wrapped over several lines is one run. */
+/** Yields each run of encoded data in a text. Data that is wrapped over several lines is treated as a single run. */
 export function* runsIn(
   bytes: string,
   { pattern, continuation }: Encoding,

@@ -38,7 +38,7 @@ export const ESCAPINGS: readonly Escaping[] = [
   },
   // URLs.
   { pattern: /%[\da-fA-F]{2}/g, decode: (escape) => byteOf(escape.slice(1), 16) },
-  // Forms, in which `+` is a space.
+  // URL-encoded form data, in which `+` stands for a space.
   {
     pattern: /%[\da-fA-F]{2}|\+/g,
     requires: '%',
@@ -51,7 +51,7 @@ export const ESCAPINGS: readonly Escaping[] = [
   },
   // A quote inside single quotes, in YAML, SQL and shells.
   { pattern: /'\\''|'"'"'|''/g, decode: () => "'" },
-  // ASCII in UTF-16.
+  // ASCII text encoded as UTF-16.
   { pattern: /\0/g, decode: () => '' },
   // Colours, links and other terminal sequences, which grep and highlighters put in the middle of a word.
   {
@@ -68,7 +68,7 @@ export const FOLDING: Escaping = {
   decode: (escape) => (escape.startsWith('\\') ? '' : ' '),
 };
 
-/** Matches wherever one of the escapings might. */
+/** Matches any text that might contain one of the supported escape sequences. */
 // oxlint-disable-next-line no-control-regex
 export const MAYBE_ESCAPED = /[\\\0\x1b]|\xc2\x9b|%[\da-fA-F]{2}|&[#a-z]\w{1,7};|'['"]/;
 

@@ -1,10 +1,10 @@
 /**
- * Finds any of the Secrets' values in a text. The time depends on the length of the text, and not on the number of values.
- * The values are kept as pieces in a set. At each position of the text, two hash tables say which lengths are worth looking up there.
+ * Finds the values of Secrets in a text. The running time depends on the length of the text, not on the number of values. The values are
+ * split into pieces and stored in a set. At each position in the text, two hash tables determine which piece lengths are worth looking up.
  */
 import type { Span } from './bytes.ts';
 
-/** A shorter value would match all over the recording by chance. */
+/** Shorter values are not searched for, because they would match all over the recording by chance. */
 export const VALUE_BYTES_MIN = 4;
 /** A longer value is stored in pieces of this size, so a copy that was truncated or wrapped is mostly found too. */
 const PIECE_BYTES = 32;
@@ -40,7 +40,10 @@ export class KnownValues {
     this.#search(bytes, false, (piece) => this.#pieces.delete(piece));
   }
 
-  /** If `isEncoded`, the text was decoded from base64 or the like, and short values match inside words too. */
+  /**
+   * Returns the spans of known values in the text. If `isEncoded` is true, the text was decoded from base64 or a similar encoding, and
+   * short values also match inside words.
+   */
   find(bytes: string, isEncoded: boolean): Span[] {
     const spans: [number, number][] = [];
     this.#search(bytes, isEncoded, ({ length }, at) => {
@@ -67,7 +70,7 @@ export class KnownValues {
   }
 }
 
-/** A URL's query has `+` for a space, so both count as the same character. */
+/** Replaces each `+` with a space so that the two compare as equal, because URL queries encode a space as `+`. */
 function withSpaces(bytes: string): string {
   return bytes.replaceAll('+', ' ');
 }

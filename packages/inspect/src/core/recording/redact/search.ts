@@ -6,7 +6,10 @@ import { ENCODINGS, type Encoding, runsIn } from './encodings.ts';
 import { beforeUnescaping, ESCAPINGS, FOLDING, MAYBE_ESCAPED, unescaped } from './escapes.ts';
 import type { KnownValues } from './known-values.ts';
 
-/** The total decoded size of a run or line is limited to this multiple of its own size. If it exceeds the limit, it is removed. */
+/**
+ * The total decoded size of a run or line is limited to this multiple of its original size. A run or line that exceeds the limit is
+ * redacted.
+ */
 const EFFORT_MAX = 100;
 
 interface Context {
@@ -32,7 +35,7 @@ export class Search {
     this.#known = known;
   }
 
-  /** The spans are sorted and disjoint. */
+  /** Returns the sorted, disjoint spans of the text that must be redacted. */
   spansIn(bytes: string, findsCredentials: boolean): Span[] {
     return merged(this.#withEscapes(bytes, { isEncoded: false, isText: true, findsCredentials }));
   }
@@ -53,7 +56,10 @@ export class Search {
     return spans;
   }
 
-  /** Tries the escape formats in every order. Most orders produce a text that was already `seen`. */
+  /**
+   * Decodes the escape formats in every order and searches each result. Most orders produce a text that is already in `seen`, which is
+   * skipped.
+   */
   #unescaping(bytes: string, context: Context & { readonly budget: Budget }, seen: Set<string>): Span[] {
     return ESCAPINGS.flatMap((escaping) => {
       if (context.budget.bytesLeft < 0) return [];

@@ -14,10 +14,10 @@ const LONG_WORD = /[^\t-\r "'=:;,@/&?<>{}[\]()\\._|-]{10,}/g;
 /** Random-looking words are searched for in fragments of this size, so that a truncated copy is found too. */
 const FRAGMENT = /.{10,12}/g;
 const FRAGMENT_BYTES = 12;
-/** Larger values are archives, such as Helm releases, and their fragments would only fill the memory. */
+/** Larger values are not split into fragments. They are archives, such as Helm releases, whose fragments would only waste memory. */
 const FRAGMENTED_BYTES_MAX = 20_000;
 
-/** Certificates are public, so they are not among the parts. */
+/** Returns the certificates in a value. They are public, so they are not treated as secret parts. */
 export function certificatesIn(bytes: string): string[] {
   return bytes.match(CERTIFICATE) ?? [];
 }
@@ -80,7 +80,10 @@ function credentialsIn(text: string): string[] {
   return [...new Set([...written, ...parsed])];
 }
 
-/** A private key is not split, because its fragments also occur in unrelated certificates. */
+/**
+ * Splits the random-looking words of a text into fragments. Private keys are not split, because their fragments also occur in unrelated
+ * certificates.
+ */
 function fragmentsOf(text: string): string[] {
   if (text.length > FRAGMENTED_BYTES_MAX) return [];
   const words = text.replace(/-----BEGIN [A-Z ]+-----[^-]*/g, ' ').match(LONG_WORD) ?? [];
@@ -94,7 +97,7 @@ function looksGenerated(word: string): boolean {
   return /[A-Z]/.test(word) && /[a-z]/.test(word) && shareOfWords(word) < 1 / 2;
 }
 
-/** `String.trim` would also treat the byte 0xA0 as a space. */
+/** Trims ASCII whitespace. `String.trim` is not used, because it would also treat the byte 0xA0 as a space. */
 function trimmed(bytes: string): string {
   return /[^\t-\r ](?:[^]*[^\t-\r ])?/.exec(bytes)?.[0] ?? '';
 }

@@ -1,4 +1,4 @@
-/** What a recording keeps of a Secret, and which of its values are searched for elsewhere. */
+/** Defines which parts of a Secret a recording retains, and which of the Secret's values are searched for in other data. */
 import { fieldOf, type Fields, isFields } from '../delta.ts';
 
 export const LEFT_OUT = '(left out)';
@@ -28,14 +28,17 @@ const HARMLESS = new Set([
   'meta.helm.sh/release-namespace',
 ]);
 
-/** Checking `kind` is not enough, because a reference to a Secret or a custom resource can also have the kind `Secret`. */
+/**
+ * Reports whether a value is a Secret. Checking `kind` is not enough, because a reference to a Secret or a custom resource can also have
+ * the kind `Secret`.
+ */
 export function isSecret(value: object): boolean {
   const isCustom = String(fieldOf(value, 'apiVersion')).includes('/');
   const fields = isCustom ? ['data', 'stringData'] : ['data', 'stringData', 'metadata'];
   return fieldOf(value, 'kind') === 'Secret' && fields.some((key) => isFields(fieldOf(value, key)));
 }
 
-/** An allowlist: a field that is not named here is dropped. */
+/** Returns the parts of a Secret that are safe to record. This is an allowlist, so all other fields are dropped. */
 export function harmlessPartOf(secret: object): Fields {
   return mapFields(secret, (key, value) => {
     if (key === 'data' || key === 'stringData') return keysOnly(value);
@@ -66,7 +69,7 @@ function mapFields(value: unknown, map: (key: string, inner: unknown) => unknown
 /** These entries of a bootstrap token are public, and other objects refer to them. */
 const PUBLIC_IN_BOOTSTRAP_TOKEN = /^(?:token-id|expiration|auth-extra-groups|usage-bootstrap-\w+)$/;
 
-/** The values of a Secret, in base64. */
+/** Returns the values of a Secret, base64-encoded. */
 export function valuesOf(secret: object): string[] {
   const data = fieldOf(secret, 'data');
   const isToken = fieldOf(secret, 'type') === 'bootstrap.kubernetes.io/token';

@@ -84,7 +84,7 @@ describe('exclusive CPUs', () => {
   const text = (cpus: CpuAssignments, podUid: string, container = 'app') =>
     formatCpuSet(cpus.cpusOf(podUid, container) ?? new Set());
 
-  test('CPU-1 CPU-2 other containers share the remaining CPUs, and get more when the pod terminates', () => {
+  test('CPU-1 CPU-2 containers without exclusive CPUs use the shared pool, which regains released CPUs', () => {
     const cpus = create();
     cpus.assign(request('a', 2));
     cpus.assign(request('b', 1));
@@ -108,7 +108,7 @@ describe('exclusive CPUs', () => {
     assert.equal(formatCpuSet(cpus.shared), '0,3-4,7');
   });
 
-  test('supports the options for whole cores and strict CPU reservation', () => {
+  test('supports the full-pcpus-only and strict-cpu-reservation options', () => {
     const whole = create({ fullCoresOnly: true });
     assert.throws(
       () => whole.assign(request('a', 3)),

@@ -12,7 +12,7 @@ import {
 } from '../../topology-manager/core/hints.ts';
 import { takeCpus } from './take-cpus.ts';
 
-/** Upstream's options of the policy `static`. */
+/** Upstream's options for the `static` CPU manager policy. */
 export interface CpuPolicyOptions {
   readonly fullCoresOnly: boolean;
   readonly acrossNumaNodes: boolean;
@@ -32,11 +32,11 @@ export interface CpuRequest {
 export interface CpuManagerState {
   readonly policyName: string;
   readonly defaultCpuSet: string;
-  /** By pod uid and container. */
+  /** The assigned CPUs, keyed by pod UID and container name. */
   readonly entries?: Readonly<Record<string, Readonly<Record<string, string>>>>;
 }
 
-/** The requested number of CPUs is not a whole number of cores. */
+/** Thrown if the requested number of CPUs is not a whole number of cores. */
 export class SmtAlignmentError extends Error {
   constructor(message: string) {
     super(`SMT Alignment Error: ${message}`);
@@ -84,7 +84,7 @@ export class CpuAssignments {
     return cpuHints(this.#topology, { free: this.#free, reusable, count });
   }
 
-  /** Prefers CPUs on the NUMA nodes in `nodes`. Throws if there are not enough CPUs. */
+  /** Assigns exclusive CPUs to a container, preferring the NUMA nodes in `nodes`. Throws if there are not enough CPUs. */
   assign({ podUid, container, count, runsOnce }: CpuRequest, nodes: NodeMask = 0): void {
     if (count === 0) return;
     if (this.#options.fullCoresOnly) this.#checkCores(count);
@@ -98,7 +98,7 @@ export class CpuAssignments {
     this.#byPod.set(podUid, ofPod.set(container, union(first, rest)));
   }
 
-  /** Returns whether the pod had any exclusive CPUs. */
+  /** Releases the pod's exclusive CPUs. Returns true if it had any. */
   release(podUid: string): boolean {
     return this.#byPod.delete(podUid);
   }
@@ -179,7 +179,10 @@ export class CpuAssignments {
   }
 }
 
-/** The sets of NUMA nodes that could provide `count` CPUs. `reusable` are the CPUs that must be reused from the pod's init containers. */
+/**
+ * Returns the sets of NUMA nodes that could provide `count` CPUs. `reusable` are the CPUs that must be reused from the pod's init
+ * containers.
+ */
 export function cpuHints(
   topology: CpuTopology,
   { free, reusable, count }: { readonly free: CpuSet; readonly reusable: CpuSet; readonly count: number },

@@ -35,8 +35,8 @@ export function distributeCpus(
 }
 
 /**
- * How many CPU groups to take from each NUMA node. Uses as few nodes as possible and spreads the groups evenly. Ties go to the choice that
- * leaves the most balanced remainder. Returns undefined if there is no solution.
+ * Returns how many CPU groups to take from each NUMA node, or undefined if there is no solution. Uses as few nodes as possible and spreads
+ * the groups evenly. Ties go to the choice that leaves the free CPUs most balanced.
  */
 function evenShares(
   groupsFree: ReadonlyMap<number, number>,

@@ -43,7 +43,9 @@ export function takeCpus(
   return taken;
 }
 
-/** From the largest to the smallest: a socket may have several NUMA nodes, or a NUMA node several sockets. */
+/**
+ * Returns the topology levels from largest to smallest. The order varies, because a socket may contain several NUMA nodes, or vice versa.
+ */
 function levelsOf(topology: CpuTopology): readonly Level[] {
   return countOf(topology, 'socket') >= countOf(topology, 'numaNode')
     ? ['numaNode', 'socket', 'core']

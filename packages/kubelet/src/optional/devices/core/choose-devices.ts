@@ -29,7 +29,7 @@ export interface DeviceChoice {
   readonly reusable: ReadonlySet<string>;
 }
 
-/** Throws if there are not enough devices. */
+/** Chooses `count` healthy devices, starting with reusable ones. Throws if there are not enough. */
 export function chooseDevices(resource: string, { count, healthy, taken, reusable }: DeviceChoice): string[] {
   const reused = [...reusable].filter((id) => healthy.has(id)).slice(0, count);
   const free = freeDevices({ healthy, taken, reusable });

@@ -26,7 +26,7 @@ export interface DonglePlugin {
   stop(): Promise<void>;
 }
 
-/** A device plugin for tests. */
+/** Starts a device plugin for tests. */
 export async function startDonglePlugin(options: DonglePluginOptions): Promise<DonglePlugin> {
   const { folder, resource, grant = (ids) => ({ envs: { DONGLES: ids.join(',') } }), prefer } = options;
   const endpoint = `${resource.replace('/', '-')}.sock`;

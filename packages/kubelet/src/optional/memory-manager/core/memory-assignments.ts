@@ -71,7 +71,7 @@ export class MemoryAssignments {
     });
   }
 
-  /** Throws if no group of NUMA nodes has enough memory. */
+  /** Assigns memory to a container, preferring the NUMA nodes in `wanted`. Throws if no group of NUMA nodes has enough memory. */
   assign(request: MemoryRequest, wanted?: NodeMask): void {
     const { podUid, container, amounts } = request;
     const types = Object.entries(amounts).filter(([, bytes]) => bytes > 0);

@@ -20,7 +20,9 @@ export function threadsPerCore(topology: CpuTopology): number {
   return Math.max(1, Math.floor(topology.length / Math.max(1, countOf(topology, 'core'))));
 }
 
-/** A topology with one socket, one NUMA node and one thread per core. Used for nodes that declare more CPUs than the machine has. */
+/**
+ * Returns a topology with one socket, one NUMA node and one thread per core. Used for nodes that declare more CPUs than the machine has.
+ */
 export function flatTopology(count: number): CpuTopology {
   return Array.from({ length: count }, (_, id) => ({ id, core: id, socket: 0, numaNode: 0 }));
 }

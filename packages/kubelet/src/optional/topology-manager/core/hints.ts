@@ -1,6 +1,6 @@
 /** Topology hints: the NUMA nodes that could provide a resource, and whether they are preferred. Upstream: `topologymanager`. */
 
-/** NUMA nodes as bits: `0b101` for the nodes 0 and 2. */
+/** A bitmask of NUMA nodes. For example, `0b101` is nodes 0 and 2. */
 export type NodeMask = number;
 
 export interface TopologyHint {
@@ -28,7 +28,7 @@ export function nodeCount(mask: NodeMask): number {
   return count;
 }
 
-/** All non-empty subsets of the nodes. */
+/** Returns all non-empty subsets of `nodes`, smallest first. */
 export function masksWithin(nodes: NodeMask): NodeMask[] {
   const masks: NodeMask[] = [];
   for (let mask = nodes; mask > 0; mask = (mask - 1) & nodes) masks.push(mask);

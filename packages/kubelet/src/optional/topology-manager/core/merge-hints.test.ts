@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { TopologyHint } from './hints.ts';
 import { mergeHints, type TopologyPolicy } from './merge-hints.ts';
 
-test('policies decide whether the resources are sufficiently aligned', () => {
+test('each topology policy merges NUMA hints and admits or rejects the result', () => {
   const at = (nodes: number | undefined, isPreferred = true): TopologyHint => ({ nodes, isPreferred });
   type Result = TopologyHint | 'refused';
   const cases: [title: string, hints: TopologyHint[][], results: Partial<Record<TopologyPolicy, Result>>][] =

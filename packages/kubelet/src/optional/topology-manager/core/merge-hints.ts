@@ -1,10 +1,13 @@
-/** Finds the NUMA nodes on which a container gets all of its resources, and decides whether they are good enough. */
+/** Finds the NUMA nodes that can provide all of a container's resources, and decides whether the topology policy accepts them. */
 import { nodeCount, type NodeMask, type TopologyHint } from './hints.ts';
 
 export const TOPOLOGY_POLICIES = ['none', 'best-effort', 'restricted', 'single-numa-node'] as const;
 export type TopologyPolicy = (typeof TOPOLOGY_POLICIES)[number];
 
-/** `hints` has the candidate NUMA nodes for each resource. Returns undefined if the policy rejects the container. */
+/**
+ * Merges the hints for all resources into one. `hints` lists the candidate NUMA nodes for each resource. Returns undefined if the policy
+ * rejects the container.
+ */
 export function mergeHints(
   policy: TopologyPolicy,
   allNodes: NodeMask,
@@ -59,7 +62,7 @@ function merge(allNodes: NodeMask, choice: readonly TopologyHint[]): MergedHint 
   };
 }
 
-/** `wanted` is the number of nodes that the most demanding resource needs. */
+/** Reports whether `hint` is better than `than`. `wanted` is the number of NUMA nodes that the most demanding resource needs. */
 function isBetter(hint: MergedHint, than: MergedHint, wanted: number): boolean {
   if (hint.isPreferred !== than.isPreferred) return hint.isPreferred;
   const [count, otherCount] = [nodeCount(hint.nodes), nodeCount(than.nodes)];

@@ -3,7 +3,7 @@ import { suite, test } from 'node:test';
 import { mergeRegistries, registriesOfEngine } from './engine-registries.ts';
 
 suite("the registries of the machine's engine", () => {
-  test('nodes get its mirrors, insecure registries and proxy', () => {
+  test("nodes inherit the engine's mirrors, insecure registries and proxy", () => {
     const info = {
       HttpProxy: '',
       HttpsProxy: 'http://proxy.example:3128',

@@ -18,7 +18,7 @@ export const OF_DESKTOP = /\.docker\.internal\b/;
 /** The engine replaces the credentials in a proxy's URL with this text. */
 export const HIDDEN_LOGIN = 'xxxxx:xxxxx@';
 
-/** The registry settings of the host's engine, whether they come from its configuration file, its flags or systemd. */
+/** Extracts the registry settings of the host's engine, whether they come from its configuration file, its flags or systemd. */
 export function registriesOfEngine(info: EngineRegistryInfo): RegistrySettings {
   const { Mirrors, InsecureRegistryCIDRs, IndexConfigs } = info.RegistryConfig ?? {};
   const usable = (url = '') =>
@@ -54,7 +54,7 @@ export interface ProxyFiles {
   readonly client?: Proxies | undefined;
 }
 
-/** The settings that nodes get. A proxy on the machine's loopback is skipped, because nodes cannot reach it. */
+/** Returns the merged registry settings for nodes. A proxy on the host's loopback is skipped, because nodes cannot reach it. */
 export function nodeRegistries(
   shell: Proxies,
   files: ProxyFiles,

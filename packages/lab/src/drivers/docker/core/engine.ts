@@ -49,7 +49,7 @@ export interface RunningEngine {
   readonly isPodman?: boolean;
   readonly version: string;
   readonly endpoint: string;
-  /** Whether its containers run on the kernel and in the network of this machine. */
+  /** Whether the engine's containers share this machine's kernel and network. */
   readonly isHere: boolean;
   readonly oldestApi: string | undefined;
   /** The cgroup controllers that systemd has delegated to this user, if that is known. */
@@ -223,7 +223,7 @@ function engineCommand(verb: 'start' | 'restart', endpoint: string, host: Host):
   return `${isWsl(host) ? `${verb} Docker Desktop, or ` : ''}run "sudo systemctl ${verb} docker"`;
 }
 
-/** Returns why an installed engine is not supported, if it is not. */
+/** Returns why an installed engine is not supported, or undefined if it is supported. */
 export function refusalOf(engine: Engine): Obstacle | undefined {
   if (engine.state !== 'running') return engine.state === 'podman' ? engine : undefined;
   if (engine.isPodman === true) return podmanRefusal(engine);
@@ -270,7 +270,7 @@ function podmanRefusal(engine: RunningEngine): Obstacle | undefined {
   return engine.mode === 'rootless' ? rootlessRefusal(engine) : undefined;
 }
 
-/** The path of the engine's socket on the engine's own machine. In a virtual machine it is always the default path. */
+/** Returns the engine's socket path on the machine where the engine runs. In a virtual machine, this is always the default path. */
 export function socketOf(engine: Engine): string {
   const isOwn = engine.state === 'running' && isOnLocalSocket(engine);
   return isOwn ? engine.endpoint.slice('unix://'.length) : USUAL_SOCKET;
@@ -285,7 +285,7 @@ function parse<T extends object>(text: string | undefined): Partial<T> {
   try {
     return (JSON.parse(text ?? '') as T | null) ?? {};
   } catch {
-    // The command printed nothing, or is not Docker's.
+    // The command printed nothing, or is not the Docker CLI.
     return {};
   }
 }

@@ -15,12 +15,12 @@ const DELEGATE = [
   `printf '[Service]\\nDelegate=cpu cpuset io memory pids\\n' | sudo tee ${DELEGATE_FOLDER}/delegate.conf`,
 ].join(' && ');
 
-/** The file that lists the controllers which systemd has delegated to a user. */
+/** Returns the path of the file that lists the cgroup controllers that systemd has delegated to a user. */
 export function delegationFile(uid: number): string {
   return `/sys/fs/cgroup/user.slice/user-${uid}.slice/user@${uid}.service/cgroup.controllers`;
 }
 
-/** Why nodes cannot run on this rootless engine, and the fix. */
+/** Returns why nodes cannot run on this rootless engine and how to fix it, or undefined if they can run. */
 export function rootlessRefusal({ info, delegated, isPodman }: RootlessEngine) {
   const engine = `the ${isPodman === true ? 'podman' : 'Docker'} engine is rootless`;
   if (info.CgroupVersion !== '2')

@@ -6,7 +6,7 @@ import { onlyPrograms } from '../../../testing/programs.ts';
 import { LABELS } from '../objects.ts';
 import { ContainerLab, parseStats } from './container-lab.ts';
 
-/** A lab on a fake engine whose containers have these states. `calls` returns the commands that changed something. */
+/** Creates a lab on a fake engine with containers in the given states. `calls` returns the docker commands that changed something. */
 function fakeLab(t: TestContext, states: Readonly<Record<string, string>>) {
   const folder = onlyPrograms(t, {
     docker:

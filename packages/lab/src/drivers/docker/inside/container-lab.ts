@@ -21,8 +21,8 @@ import {
 } from './list.ts';
 
 /**
- * A lab of containers as seen from inside its image server, the only member with access to the engine's socket. There is no plan there, so
- * the lab is found from the labels of the image server's own container.
+ * A container-based lab as seen from inside its image server, the only member with access to the engine's socket. The lab's plan is not
+ * available there, so the lab is identified by the labels on the image server's container.
  */
 export class ContainerLab implements RunningLab {
   readonly images: string;
@@ -42,12 +42,12 @@ export class ContainerLab implements RunningLab {
     return listContainers(await this.own());
   }
 
-  /** Whether the lab was started by `kubelab up`, which labels its nodes and makes its first save. Compose does neither. */
+  /** Reports whether the lab was started by `kubelab up`, which labels the nodes and creates the first save. Compose does neither. */
   async isSetUpByCommand(): Promise<boolean> {
     return (await this.own()).memberLabel === LABELS.member;
   }
 
-  /** The labels and taints of each node. */
+  /** Returns the labels and taints of each node. */
   async nodeMarks(): Promise<Readonly<Record<string, NodeMarks>>> {
     if (await this.isSetUpByCommand()) return recordedMarks(this.images);
     const nodes = (await this.containers()).filter(({ kind }) => kind === 'node');
@@ -68,7 +68,7 @@ export class ContainerLab implements RunningLab {
       }),
     );
     members.push(...(await Promise.all(containers.map(staticPodsOf))).flat());
-    // The engine lists containers by age, which is arbitrary for those that start together.
+    // Sort by name, because the engine lists containers by age, which is arbitrary for containers that start together.
     members.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
     return { name: lab, driver: 'docker', members };
   }
@@ -150,7 +150,7 @@ export class ContainerLab implements RunningLab {
   }
 }
 
-/** The members that run as pods of this node, found from its processes. */
+/** Returns the members that run as static pods on this node. Their state comes from the node's process list. */
 async function staticPodsOf({ id, state, hosted }: Container): Promise<RunningMember[]> {
   const found = state === 'running' ? await hostedProcesses(id, hosted) : undefined;
   return hosted.map((name) => ({

@@ -26,7 +26,7 @@ export class ContainerRoutes {
     this.#log = log;
   }
 
-  /** Call this whenever the containers have been listed. `image` must contain the program `ip`. */
+  /** Updates the host routes. Call this each time the containers are listed. `image` must contain the `ip` command. */
   async follow(image: string, containers: readonly RouteNode[]): Promise<void> {
     this.#latest = containers;
     if (this.#networks.length === 0 || this.#isBusy) return;
@@ -36,7 +36,7 @@ export class ContainerRoutes {
       for (;;) {
         const node = chooseNode(this.#latest, this.#via);
         if (node === undefined || node.address === this.#via) return;
-        // Only a container in the machine's own network can change the machine's routes.
+        // Use the host network, because only a container in that network can change the host's routes.
         const options = ['--rm', '--network', 'host', '--cap-add', 'NET_ADMIN', '--entrypoint', 'sh'];
         await docker('run', ...options, image, '-ec', routeScript(this.#networks, node));
         this.#via = node.address;
@@ -62,7 +62,10 @@ export function chooseNode<T extends RouteNode>(containers: readonly T[], via: s
   );
 }
 
-/** Each lab has its own metric, so that no lab replaces the routes of another one. */
+/**
+ * Returns a script that routes `networks` through the given node. Each lab uses a different metric, so that labs do not replace each
+ * other's routes.
+ */
 export function routeScript(networks: readonly string[], { address, gateway }: RouteNode): string {
   const [, second = 0, third = 0] = gateway.split('.').map(Number);
   const metric = ROUTE_METRIC + second * 256 + third;

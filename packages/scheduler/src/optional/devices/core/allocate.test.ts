@@ -25,7 +25,7 @@ interface World {
   readonly classes?: readonly DeviceClass[];
 }
 
-/** The chosen devices of each claim as `request=device`, or why there are none. */
+/** Returns each claim's chosen devices as `request=device`, or the reason why allocation failed. */
 function choose(input: World): readonly (readonly string[])[] | string {
   const found = allocate(input);
   if (typeof found === 'string') return found;

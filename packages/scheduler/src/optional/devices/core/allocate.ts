@@ -24,7 +24,7 @@ const DEVICES_PER_CLAIM_MAX = 32;
 const STEPS_MAX = 50_000;
 const TAINT_EFFECTS = ['NoSchedule', 'NoExecute'];
 
-/** The claim or its class is invalid, so no node can satisfy it. */
+/** Thrown if the claim or its DeviceClass is invalid, so that no node can satisfy it. */
 export class AllocationError extends Error {
   override readonly name = 'AllocationError';
 }
@@ -41,7 +41,7 @@ export interface Choice {
   readonly needsCounters: boolean;
 }
 
-/** A request, or one of its alternatives. */
+/** A device request, or one of its `firstAvailable` alternatives. */
 export interface Option {
   /** `gpu`, or `gpu/large` for an alternative. */
   readonly name: string;
@@ -63,7 +63,7 @@ interface OpenClaim {
 /** `too-many`: the claim would get more devices than allowed, so trying other devices for earlier requests does not help. */
 type Outcome = 'found' | 'none' | 'too-many';
 
-/** The devices for each claim, in the order of the claims, or the reason why the node cannot provide them. */
+/** Returns the chosen devices for each claim, in claim order, or the reason why the node cannot provide them. */
 export function chooseDevices(
   claims: readonly AnyClaim[],
   world: DeviceWorld,
@@ -192,7 +192,7 @@ class Search {
     return owners.length === 0 && !this.#world.inUse.whole.has(id);
   }
 
-  /** Whether the expressions of the class and of the request select the device. */
+  /** Reports whether the device matches the CEL selectors of both the DeviceClass and the request. */
   #isSelected(claim: AnyClaim, { wanted, deviceClass }: Option, { device, slice }: Candidate): boolean {
     const lists = [
       [`class ${deviceClass.metadata.name}`, deviceClass.spec.selectors ?? []],
@@ -211,7 +211,7 @@ class Search {
     );
   }
 
-  /** The capacity that the request gets, or undefined if there is not enough. */
+  /** Returns the device capacity that the request would consume, or undefined if not enough is left. */
   #shareOf({ wanted }: Option, { id, device }: Candidate): Capacity | undefined {
     const share = capacityTaken(device, wanted.capacity?.requests);
     if (share === undefined) return undefined;
@@ -254,7 +254,7 @@ class Search {
     if (needsCounters) this.#counters.giveBack(pool, device);
   }
 
-  /** Whether any claim already has a share of the device. If so, the device's counters have already been consumed. */
+  /** Reports whether any claim already has a share of the device. If so, the device's counters have already been consumed. */
   #hasShares(id: string): boolean {
     return this.#world.inUse.shared.has(id) || (this.#shares.get(id) ?? []).length > 0;
   }

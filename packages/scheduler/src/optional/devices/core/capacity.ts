@@ -10,15 +10,15 @@ import type { AnyDevice, Capacity } from './types.ts';
 
 const NANOS = 1_000_000_000n;
 const nanosOf = (value: Quantity): bigint => parseQuantity(value).nanos;
-/** Steps are counted in whole units. */
+/** Rounds a quantity up to an integer, because capacity steps are counted in whole units. */
 const wholeOf = (value: Quantity): bigint => {
   const nanos = nanosOf(value);
   return nanos > 0n ? (nanos + NANOS - 1n) / NANOS : nanos / NANOS;
 };
 
 /**
- * The capacity that a request takes: the requested amounts, rounded up to what the device allows. Undefined if the device lacks a requested
- * capacity, or does not allow that much.
+ * Returns the capacity that a request consumes: the requested amounts, rounded up to values that the device allows. Returns undefined if
+ * the device lacks a requested capacity or does not allow that amount.
  */
 export function capacityTaken(device: AnyDevice, requests: Capacity = {}): Capacity | undefined {
   const capacity = device.capacity ?? {};
@@ -56,7 +56,7 @@ function isAllowed(amount: Quantity, { requestPolicy }: DeepReadonly<DeviceCapac
   return step === undefined || (wholeOf(amount) - wholeOf(min)) % wholeOf(step) === 0n;
 }
 
-/** Whether the device has this much capacity left, given what is already used. */
+/** Reports whether the device has enough capacity left for `taken`, given the amounts in `used`. */
 export function isCapacityLeft(
   device: AnyDevice,
   taken: Capacity,

@@ -1,4 +1,4 @@
-/** Constraints of a claim: its devices share the value of an attribute, or differ in it. Pure. */
+/** Pure checks for a claim's constraints, which require its devices to have matching or distinct values for an attribute. */
 import type { DeepReadonly, DeviceConstraint } from '@kubelab/api';
 import type { Candidate } from './types.ts';
 
@@ -38,7 +38,7 @@ export class Constraint {
   }
 }
 
-/** `gpu.example.com/model`; a driver's own attributes may be written without its name. */
+/** Looks up a device attribute such as `gpu.example.com/model`. The device may omit the prefix for its own driver's attributes. */
 function attributeOf({ device, slice }: Candidate, name: string): string | undefined {
   const slash = name.indexOf('/');
   const isOwn = name.slice(0, slash) === slice.spec.driver;

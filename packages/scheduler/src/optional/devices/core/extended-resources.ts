@@ -17,7 +17,10 @@ interface Need {
   readonly mappings: readonly Mapping[];
 }
 
-/** Init containers finish before the other containers start, so they can reuse the same devices. */
+/**
+ * Builds the device requests for a pod's extended resources. Init containers finish before the other containers start, so they can reuse
+ * the same devices.
+ */
 export function extendedRequests(
   { spec }: AnyPod,
   resources: ReadonlyMap<string, AnyDeviceClass>,

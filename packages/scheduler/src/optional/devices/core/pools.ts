@@ -1,4 +1,4 @@
-/** Collects the devices that a node can use from the ResourceSlices of all drivers: pure. */
+/** Pure functions that collect the devices available to a node from the ResourceSlices of all drivers. */
 import {
   type DeepReadonly,
   type Device,
@@ -47,7 +47,10 @@ export function newestSlices(slices: readonly AnySlice[]): ReadonlyMap<string, r
   return byPool;
 }
 
-/** The pools with devices for the node, in the order in which they are tried: by name, but pools with binding conditions last. */
+/**
+ * Returns the pools that have devices for the node, in the order in which they are tried: sorted by name, but with pools that have binding
+ * conditions last.
+ */
 export function poolsFor(node: AnyNode, byPool: ReadonlyMap<string, readonly AnySlice[]>): readonly Pool[] {
   const pools = [...byPool].flatMap(([id, slices]) => {
     const here = slices.filter((slice) => isUsable(slice, node));
@@ -59,7 +62,7 @@ export function poolsFor(node: AnyNode, byPool: ReadonlyMap<string, readonly Any
   return pools.toSorted((a, b) => compareLists(rank(a), rank(b)));
 }
 
-/** Whether the slice applies to the node. Slices with shared counters apply to all nodes. */
+/** Reports whether the slice applies to the node. Slices with shared counters apply to all nodes. */
 function isUsable({ spec }: AnySlice, node: AnyNode): boolean {
   if ((spec.sharedCounters ?? []).length > 0) return true;
   if (spec.perDeviceNodeSelection !== true) return isFor(node, spec);

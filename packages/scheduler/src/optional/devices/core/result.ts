@@ -47,7 +47,10 @@ function resultOf({ option, candidate, share }: Choice, newShareId: () => string
   };
 }
 
-/** The driver configuration: that of each class once, with the requests that use it, followed by the claim's own. */
+/**
+ * Returns the driver configuration: one copy of each DeviceClass's configuration, with the requests that use it, followed by the claim's
+ * configuration.
+ */
 function configurationsOf(claim: AnyClaim, choices: readonly Choice[]): Configurations {
   const requests = claim.spec.devices?.requests ?? [];
   const chosen = choices.map(({ option }) => option);
@@ -80,7 +83,7 @@ function copied(
   return opaque === undefined ? {} : { opaque: { ...opaque, parameters: { ...opaque.parameters } } };
 }
 
-/** The nodes that can use all of the devices; undefined if every node can. */
+/** Returns a selector for the nodes that can use all of the devices, or undefined if every node can. */
 function selectorOf(choices: readonly Choice[], node: AnyNode): NodeSelector | undefined {
   const term: Required<NodeSelectorTerm> = { matchExpressions: [], matchFields: [] };
   for (const { candidate } of choices) {

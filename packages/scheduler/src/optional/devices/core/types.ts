@@ -6,7 +6,7 @@ export type AnyDevice = DeepReadonly<Device>;
 export type AnySlice = DeepReadonly<ResourceSlice>;
 export type AnyDeviceClass = DeepReadonly<DeviceClass>;
 
-/** `driver/pool/device`: unique in the cluster. */
+/** Returns a device's cluster-wide unique ID, `driver/pool/device`. */
 export function deviceId(driver: string, pool: string, device: string): string {
   return `${driver}/${pool}/${device}`;
 }
@@ -39,9 +39,9 @@ export type Capacity = Readonly<Record<string, Quantity>>;
 
 /** The devices that are already allocated. Allocations with admin access do not count. */
 export interface DevicesInUse {
-  /** Ids of devices that belong to one claim. */
+  /** IDs of devices that are allocated exclusively to one claim. */
   readonly whole: ReadonlySet<string>;
-  /** Ids of devices that several claims may share, and that at least one uses. */
+  /** IDs of shareable devices that are used by at least one claim. */
   readonly shared: ReadonlySet<string>;
   /** The used capacity of shared devices, in nano-units. */
   readonly capacity: ReadonlyMap<string, ReadonlyMap<string, bigint>>;
@@ -53,7 +53,7 @@ export interface DeviceWorld {
   readonly pools: readonly Pool[];
   readonly inUse: DevicesInUse;
   deviceClass(name: string): AnyDeviceClass | undefined;
-  /** Whether the expression selects the device. Throws if it cannot be evaluated. */
+  /** Reports whether the CEL expression matches the device. Throws if the expression cannot be evaluated. */
   matches(expression: string, driver: string, device: AnyDevice): boolean;
   readonly newShareId: () => string;
 }
