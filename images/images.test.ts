@@ -23,7 +23,7 @@ suite('the base image', () => {
   };
   const chosen = (sources: Partial<BaseSources>) => baseImage(() => undefined, { ...offline, ...sources });
 
-  test('the public Node.js image is preferred, then a build from Debian packages, then from host binaries', async () => {
+  test('the base image is the public Node.js image, or else is built from Debian packages, or else from host binaries', async () => {
     assert.equal(await chosen({ pull: works, bootstrap: works }), PUBLIC_BASE);
     assert.match(await chosen({ bootstrap: works, copy: works }), /^kubelab-base:debian13-/);
     assert.match(await chosen({ copy: works }), /^kubelab-base:[0-9a-f]{12}$/);
@@ -35,7 +35,7 @@ suite('the base image', () => {
     assert.equal(await chosen({ has, pull: works }), PUBLIC_BASE);
   });
 
-  test('reports the pull error first, and tries no fallback on macOS', async () => {
+  test('if no base image is available, the pull error is reported first, and no fallback is tried on macOS', async () => {
     await assert.rejects(chosen({}), /pull rate limit.*\n.*mmdebstrap.*\n.*busybox.*\n.*docker login/);
     await assert.rejects(chosen({ platform: 'darwin', copy: works }), /pull rate limit.*\n.*docker login/);
   });
@@ -52,7 +52,7 @@ suite('the base image', () => {
 suite("the machine's settings in the build", () => {
   const build = { dockerfile: 'Dockerfile', image: 'kubelab:1', base: PUBLIC_BASE };
 
-  test('passes a proxy in upper and lower case, and keeps its password out of the arguments', () => {
+  test('the image build gets both HTTP_PROXY and http_proxy, and the proxy password is not on the command line', () => {
     const { words, env } = buildCommand(build, true, { HTTP_PROXY: 'http://ada:s3cret@proxy:3128' });
     assert.match(words.join(' '), /--load --build-arg HTTP_PROXY --build-arg http_proxy \.$/);
     assert.equal(env.http_proxy, 'http://ada:s3cret@proxy:3128');
@@ -87,7 +87,7 @@ suite("the machine's settings in the build", () => {
     assert.equal(seenFromVm(npmrc('localhost')), npmrc('host.docker.internal'));
   });
 
-  test("passes npm's registries and their credentials, but no other credentials or settings", () => {
+  test('the .npmrc for the image build has the configured registries and their tokens, but no unrelated ones', () => {
     const config = { registry: 'https://npm.example/all/', proxy: null, noproxy: ['a', 'b'], prefix: '/usr' };
     const file = [`//npm.example/all/:_authToken=\${TOKEN}`, '//other.example/:_authToken=x', 'fund=false'];
     assert.equal(
@@ -112,7 +112,7 @@ suite('on Windows', () => {
     assert.equal(execFileSync('git', words).toString(), 'kubelab: eol: lf\nimages/member.sh: eol: lf\n');
   });
 
-  test('npm start suggests WSL 2 and Compose', () => {
+  test('on Windows, npm start fails and suggests WSL 2 or Docker Compose', () => {
     const script = `Object.defineProperty(process, 'platform', { value: 'win32' }); require('./scripts/refuse-windows.cjs')`;
     const { status, stderr } = spawnSync(process.execPath, ['-e', script], { cwd: ROOT, encoding: 'utf8' });
     assert.equal(status, 1);

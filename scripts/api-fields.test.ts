@@ -80,7 +80,7 @@ function wordsOf(place: string): ReadonlySet<string> {
   return found;
 }
 
-test('every API field is listed either in GAPS or with the component that implements it', () => {
+test('every API field is listed either as unimplemented (GAPS) or under the component that implements it', () => {
   const missing = settable.filter(({ type, name, id, isSpec }) => {
     if (isSpec || places.has(id)) return false;
     // If a field has only two possible values and one is listed as a known gap, the other is the default and needs no implementation.
@@ -94,7 +94,7 @@ test('every API field is listed either in GAPS or with the component that implem
   );
 });
 
-test("every field in GAPS or in a component's list exists, and no field is listed twice", () => {
+test('the lists of implemented and unimplemented API fields contain no unknown fields and no duplicates', () => {
   const ids = new Set(settable.map(({ id }) => id));
   const gaps = GAPS.flatMap(({ types, fields }) =>
     types.flatMap((type) => fields.map((name) => `${type}.${name}`)),
@@ -113,7 +113,7 @@ test("every field in GAPS or in a component's list exists, and no field is liste
   );
 });
 
-test("each component's code mentions every field that is listed for it", () => {
+test("every API field that is listed as implemented by a component appears in that component's code", () => {
   const unused = listed.filter(({ place, name }) => !NOT_PLACES.has(place) && !wordsOf(place).has(name));
   assert.deepEqual(
     unused.map(({ place, id }) => `${place}: ${id}`),
@@ -121,7 +121,7 @@ test("each component's code mentions every field that is listed for it", () => {
   );
 });
 
-test("each component's code mentions every value of its enums, except for one fallback", () => {
+test("all but at most one value of each implemented API enum appear in the implementing component's code", () => {
   const unnamed = listed.flatMap(({ place, type, name, id }) => {
     if (NOT_PLACES.has(place)) return [];
     const [pkg = ''] = place.split('/');

@@ -20,7 +20,7 @@ test('the code excerpts in the documents are up to date', () => {
     assert.equal(read(path), woven(path, read(path), excerpts), `${path} is stale: run "npm run weave"`);
 });
 
-test('every marked region is shown in a document or a lesson', () => {
+test('every code region marked as an excerpt is used by a document or a lesson', () => {
   const shown = documentPaths().flatMap((path) => namesIn(read(path)));
   const linked = lessonLinks.flatMap(({ region }) => region ?? []);
   assert.deepEqual(new Set(excerpts.keys()), new Set([...shown, ...linked]));
@@ -47,7 +47,7 @@ test('the excerpts in the code walkthrough have 5 to 15 lines', () => {
   }
 });
 
-test('a stale excerpt is replaced, and a missing region is an error', () => {
+test('an outdated code excerpt in a document is regenerated, and an unknown excerpt name throws an error', () => {
   const document = 'Before.\n<!-- excerpt: sum -->\nold\n<!-- /excerpt -->\nAfter.';
   const sources = new Map([['sum', { path: 'packages/a/src/b.ts', code: 'return `$&${1 + 2}`;' }]]);
   assert.deepEqual(woven('docs/page.md', document, sources).split('\n'), [

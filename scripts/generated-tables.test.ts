@@ -14,7 +14,7 @@ test('the generated tables in the documents are up to date', () => {
     assert.equal(read(path), withTables(read(path)), `${path} is stale: run "npm run weave"`);
 });
 
-test('old rows are replaced, and an unknown table is an error', () => {
+test('withTables regenerates an outdated table in a document, and throws for an unknown table name', () => {
   const page = (name: string) => `Before.\n<!-- table: ${name} -->\n| stale |\n<!-- /table -->\nAfter.`;
   const updated = withTables(page('unimplemented-fields'));
   assert.match(updated, /^Before\.\n.*\| Type \| Field \|.*\nAfter\.$/s);
@@ -22,7 +22,7 @@ test('old rows are replaced, and an unknown table is an error', () => {
   assert.throws(() => withTables(page('other')), /no generated table "other"/);
 });
 
-test('a help text becomes a section with a table of flags, and special characters are escaped', () => {
+test("helpToMarkdown converts a command's help to a section with a table of flags, and escapes special characters", () => {
   const help = helpText('kubelab x <a|b>', 'Prints <a>.', {
     all: { type: 'boolean', description: 'include *' },
     wait: { type: 'duration', default: 2000, description: 'a|b' },

@@ -21,7 +21,7 @@ function removePart(folder: string): void {
   rmSync(folder, { recursive: true });
 }
 
-test('the components compile without their optional parts', (t) => {
+test('the components still compile after the features in their src/optional folders are removed', (t) => {
   const copy = mkdtempSync(join(tmpdir(), 'kubelab-optional-'));
   t.after(() => rmSync(copy, { recursive: true }));
   const isSource = (path: string) => !/\.test\.ts$|\/testing$/.test(path);

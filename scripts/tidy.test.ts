@@ -110,7 +110,7 @@ suite('tidy', () => {
     assert.deepEqual(circles(everything), []);
   });
 
-  test('an optional part is imported only by optional/parts.ts and by other parts', () => {
+  test('a feature in an optional/ folder is imported only by optional/parts.ts, other optional features and tests', () => {
     assert.deepEqual(importsOfOptionalParts(everything), []);
   });
 
@@ -118,7 +118,7 @@ suite('tidy', () => {
     assert.deepEqual(mainsThatDoMore(everything), []);
   });
 
-  test('a top-level let has a comment that explains why the whole process or page shares it', () => {
+  test('every module-level let has a comment that explains why its state is global', () => {
     assert.deepEqual(unexplainedModuleState(everything), []);
   });
 
@@ -130,7 +130,7 @@ suite('tidy', () => {
     );
   });
 
-  test('array and object literals are not spread directly', () => {
+  test('the spread operator is never applied directly to an array or object literal', () => {
     assert.deepEqual(spreadsOfLiterals(everything), []);
   });
 

@@ -121,7 +121,7 @@ suite('export and backup', {
     await second.kubectlOk(rollout);
   });
 
-  test('a damaged or unrelated file is rejected, and leaves nothing behind', async () => {
+  test('kubelab restore rejects a truncated backup or a file that is not a backup, and leaves no files behind', async () => {
     const whole = await readFile(join(first.home, 'lab.backup'));
     const cut = join(first.home, 'cut.backup');
     await writeFile(cut, whole.subarray(0, whole.length - 1000));

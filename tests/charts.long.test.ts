@@ -125,7 +125,7 @@ suite('charts', { timeout: 900_000, skip: helmPath === undefined && 'helm is not
   const replicas = () => get('deployment', 'hi', '-o', 'jsonpath={.spec.replicas} {.status.readyReplicas}');
   const waiting = ['--wait', '--timeout', '3m'];
 
-  test('install waits until everything is ready, and hooks have run', async () => {
+  test('helm install, upgrade and test succeed, with ready workloads and a completed hook Job', async () => {
     await helmOk('install', 'hi', chart, '--create-namespace', ...waiting);
     assert.equal(await replicas(), '1 1');
     assert.equal(await get('job', 'hi-migrate', '-o', 'jsonpath={.status.succeeded}'), '1');

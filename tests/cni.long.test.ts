@@ -134,7 +134,7 @@ suite("a lab with the user's CNI plugin", { skip: unavailable(), timeout: 900_00
     assert.match(await lab.ok(['status']), /node-2 +running/);
   });
 
-  test('pods wait for the plugin', async () => {
+  test('without a CNI plugin, pods report NetworkNotReady, and kubelab why suggests installing one', async () => {
     const [web, plugin] = [join(lab.home, 'web.tar'), join(lab.home, 'cni.tar')];
     await writeTestImage(web, busybox ?? '');
     await writeDebianImage(plugin, {
@@ -156,7 +156,7 @@ suite("a lab with the user's CNI plugin", { skip: unavailable(), timeout: 900_00
     await eventually('both pods report what they are waiting for', check, WAIT_MS, 500);
   });
 
-  test('with the plugin, pods reach each other, a Service and a host port', async () => {
+  test('once a CNI plugin is installed, pods reach each other, a Service and a host port', async () => {
     const all = await nodes();
     const networks = all.map((node) => `${node.metadata.name},${node.spec.podCIDR},${addressOf(node)}`);
     await apply(daemonSet(networks.join(' ')));
@@ -166,7 +166,7 @@ suite("a lab with the user's CNI plugin", { skip: unavailable(), timeout: 900_00
     assert.match(await fromWeb1('127.0.0.1:8080'), /^web-1 /);
   });
 
-  test('the plugin stays installed when the lab restarts', async () => {
+  test("pod networking still works with the user's CNI plugin after kubelab stop and start", async () => {
     await lab.ok(['stop']);
     assert.doesNotMatch(await lab.ok(['start'], { timeoutMs: 240_000 }), /No CNI plugin/);
     await assertConnected();

@@ -156,7 +156,7 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
     seconds(t, `${compose?.join(' ')} up to nodes Ready`, startMs);
   });
 
-  test('the kubectl service reaches the lab, and reads files in the project folder', async () => {
+  test('"docker compose run kubectl" creates an object from a manifest in the project folder', async () => {
     const map = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'by-compose' } };
     await writeFile(join(folder, 'map.json'), JSON.stringify(map));
     assert.match(
@@ -230,14 +230,14 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
     },
   );
 
-  test("the dashboard logs its address, and controls this project's containers", async () => {
+  test('the dashboard container logs its URL, and can kill and start a component of its Compose project', async () => {
     const log = await composed('logs', '--no-color', 'dashboard-1');
     const url = /http:\/\/127\.0\.0\.1:\d+\/\?key=[\w.-]+/.exec(log)?.[0] ?? '';
     assert.ok(url.startsWith(`http://127.0.0.1:${pagePort}/`), log);
     await checkControl(url, 'scheduler-1');
   });
 
-  test('commands in the project folder find this lab, including its project name and ports', async () => {
+  test('kubelab commands run in the Compose project folder find the lab, and use its project name and ports', async () => {
     assert.match(
       await kubelab('labs'),
       new RegExp(`^lab +compose +running +3 +https://127.0.0.1:${apiPort}$`, 'm'),
@@ -255,25 +255,28 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
   });
 
   longTest(
-    'the command and the dashboard restore a save with its volume data, and a full etcd is rebuilt',
+    'the CLI and the dashboard restore a saved state with its volume data, and a full etcd is rebuilt',
     () => checkReset({ kubelab, kubectl }, folder),
   );
 
-  longTest('commands inject faults into this lab and undo them', async () => {
-    await kubelab('pause', 'scheduler-2');
-    assert.equal((await member('scheduler-2'))?.state, 'paused');
-    await kubelab('resume', 'scheduler-2');
-    await kubelab('cut', 'scheduler-2');
-    assert.equal((await member('scheduler-2'))?.isCut, true);
-    await kubelab('reconnect', 'scheduler-2');
-    await kubelab('stop', 'scheduler-2');
-    assert.equal((await member('scheduler-2'))?.state, 'down');
-    assert.match(await kubelab('kill', 'node-3', '--watch'), /^node-3 killed\n.*\d ?m?s/);
-    assert.match(await kubelab('start'), /is ready/);
-    assert.match(await kubelab('labs'), /compose +running/);
-  });
+  longTest(
+    'kubelab pause, cut, stop and kill work on a Compose lab, and resume, reconnect and start undo them',
+    async () => {
+      await kubelab('pause', 'scheduler-2');
+      assert.equal((await member('scheduler-2'))?.state, 'paused');
+      await kubelab('resume', 'scheduler-2');
+      await kubelab('cut', 'scheduler-2');
+      assert.equal((await member('scheduler-2'))?.isCut, true);
+      await kubelab('reconnect', 'scheduler-2');
+      await kubelab('stop', 'scheduler-2');
+      assert.equal((await member('scheduler-2'))?.state, 'down');
+      assert.match(await kubelab('kill', 'node-3', '--watch'), /^node-3 killed\n.*\d ?m?s/);
+      assert.match(await kubelab('start'), /is ready/);
+      assert.match(await kubelab('labs'), /compose +running/);
+    },
+  );
 
-  test('commands that would remove or copy parts of this lab suggest an alternative, and change no files', async () => {
+  test('kubelab down, remove and backup fail on a Compose lab, suggest an alternative, and change no files', async () => {
     const refusals = [
       [['down'], `"docker compose -p ${PROJECT} down"`],
       [['remove', 'node-3'], 'kubelab stop node-3"'],
@@ -304,7 +307,7 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
   });
 
   longTest(
-    "the demo survives docker kill of its counter's node, and Compose's kubectl shows the node as NotReady",
+    'the demo app survives docker kill of the node that runs its counter pod, and the node becomes NotReady',
     async (t) => {
       const victim = /the counter on (node-\d)/.exec(await kubelab('demo'))?.[1] ?? '';
       const demoPods = async () =>
@@ -338,7 +341,7 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
     },
   );
 
-  longTest('restart keeps the address of the Service', async (t) => {
+  longTest('a LoadBalancer Service keeps its IP address after docker compose restart', async (t) => {
     const startMs = performance.now();
     await composed('restart');
     await waysInAnswer('after the restart');

@@ -36,7 +36,7 @@ suite('control-plane nodes', { skip: unavailable(), timeout: 900_000 }, () => {
       500,
     );
 
-  test('have the control-plane role and taint, and run only control plane components', async () => {
+  test('control plane nodes have the control-plane role and NoSchedule taint, and run the control plane pods', async () => {
     const taints = 'jsonpath={range .items[*]}{.metadata.name} {.spec.taints[*].effect}{"\\n"}{end}';
     const role = 'node-role.kubernetes.io/control-plane';
     const planes = await lab.kubectlOk(['get', 'nodes', '-l', role, '-o', taints]);
@@ -50,7 +50,7 @@ suite('control-plane nodes', { skip: unavailable(), timeout: 900_000 }, () => {
       assert.ok(names.includes(name), `${name} of ${names.join(' ')}`);
   });
 
-  test('take their components down with them when they die, and the cluster keeps working', async () => {
+  test('killing a control plane node stops its etcd and API server, and the cluster still accepts writes', async () => {
     await lab.ok(['kill', 'node-1']);
     const { members } = await lab.status();
     for (const name of ['etcd-1', 'apiserver-1'])

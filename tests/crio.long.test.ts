@@ -125,7 +125,7 @@ suite('CRI-O', { timeout: 900_000, skip: programs === undefined && 'KUBELAB_TEST
     await eventually('a new container', async () => (await crictl('ps', '--quiet')) !== '', WAIT_MS, 1000);
   });
 
-  test('loading an image again replaces it', async () => {
+  test('after an image is loaded again under the same tag, new pods run the new image', async () => {
     await load(10);
     await runPod('new', { containers: [{ name: 'web', image: TEST_IMAGE }] });
     assert.equal(await lab.kubectlOk(['exec', 'new', '--', 'wc', '-c', '/fill']), '10 /fill\n');

@@ -195,7 +195,7 @@ suite('the dashboard', {
     await see('[data-node=node-1]');
   });
 
-  test('the command line and the dashboard promptly report a fault that the cluster cannot recover from', async () => {
+  test('when the only scheduler is killed, the CLI and the dashboard report that no other scheduler can take over', async () => {
     await go('#/board');
     const text = await lab.ok(['kill', 'scheduler-1', '--watch']);
     assert.match(text, /New leader elected: not yet\nThere is no other scheduler/);

@@ -30,7 +30,7 @@ suite('a static-pod control plane on the docker driver', {
   const stateOf = async (member: string) =>
     (await lab.status()).members.find(({ name }) => name === member)?.state;
 
-  test('components are static pods of a node, and one stops when its manifest is moved away', async () => {
+  test('control plane components run as static pods, and the scheduler stops when its manifest is moved away', async () => {
     await lab.ok(['up', ...SMALL, '--control-plane', 'pods'], { timeoutMs: 400_000 });
     const { items } = await lab.json<{ items: Pod[] }>(['get', 'pods', '-n', 'kube-system']);
     const hosted = items
@@ -66,7 +66,7 @@ suite('a static-pod control plane on the docker driver', {
     assert.match(await onNode('kubectl get nodes'), /node-2 +Ready/);
   });
 
-  test('etcd is restored as the Kubernetes documentation describes, and pods report their status again', {
+  test('etcdctl snapshot restore brings back a deleted object, and the control plane pods become Ready again', {
     skip: etcdctl === undefined ? 'no etcd here' : false,
   }, async () => {
     await lab.ok(['cp', etcdctl ?? '', 'node-1:/usr/local/bin/etcdctl']);
@@ -93,7 +93,7 @@ suite('a static-pod control plane on the docker driver', {
     await eventually('the pods are ready', podsAreReady, 120_000, 1000);
   });
 
-  test('a backup restored after "down" gives the same lab', async () => {
+  test('kubelab restore after kubelab down brings back the objects in the backup', async () => {
     await lab.kubectlOk(['create', 'configmap', 'kept', '--from-literal=a=b']);
     const file = join(lab.home, 'lab.backup');
     await lab.ok(['backup', file], { timeoutMs: 120_000 });

@@ -163,7 +163,7 @@ suite('a lab of containers', { skip: await unavailable(), timeout: 1_200_000 }, 
     assert.doesNotMatch(ofNode, /"component":"kubelet"/);
   });
 
-  test('the dashboard controls components through the image server', async () => {
+  test("the dashboard can kill and start a component's container in a lab with the docker driver", async () => {
     const address = (await lab.ok(['open', '--no-browser'])).trim();
     await checkControl(address, 'controller-manager-1');
   });
@@ -179,7 +179,7 @@ suite('a lab of containers', { skip: await unavailable(), timeout: 1_200_000 }, 
     assert.ok(recording.faults.some(({ members }) => members.includes('controller-manager-1')));
   });
   longTest(
-    'the command and the dashboard restore a save with its volume data, and a full etcd is rebuilt',
+    'the CLI and the dashboard restore a saved state with its volume data, and a full etcd is rebuilt',
     () =>
       checkReset(
         { kubelab: (...words) => lab.ok(words), kubectl: (...words) => lab.kubectlOk(words) },
@@ -272,39 +272,42 @@ suite('a lab of containers', { skip: await unavailable(), timeout: 1_200_000 }, 
     await eventually('node-2 is Ready', () => nodeReady('node-2'), 60_000);
   });
 
-  longTest('stop and start bring the same cluster back although every address has changed', async (t) => {
-    const pods = new Set((await readyPods(4)).map(({ metadata }) => metadata.uid));
-    const before = await addresses();
-    await lab.ok(['stop'], { timeoutMs: 120_000 });
-    assert.ok(
-      namesIn(await recordLab(lab), '/api/v1/namespaces/default/pods').length >= 4,
-      'a stopped lab is recorded',
-    );
-    // Start two containers that take the network's first addresses while the lab is down.
-    const [image = ''] = await lines('images', '--format', '{{.Repository}}:{{.Tag}}', 'kubelab');
-    const squat = ['--detach', '--rm', '--network', `kubelab-${lab.name}`, '--entrypoint', 'sleep', image];
-    const squatters = [await docker('run', ...squat, '600'), await docker('run', ...squat, '600')];
-    const startMs = performance.now();
-    await lab.ok(['start'], { timeoutMs: 240_000 });
-    const after = await readyPods(4);
-    seconds(t, 'whole lab back', startMs);
-    await docker('rm', '--force', ...squatters.map((id) => id.trim()));
-    assert.ok(
-      !(await addresses()).every((address, i) => address === before[i]),
-      'the addresses have changed',
-    );
-    assert.deepEqual(new Set(after.map(({ metadata }) => metadata.uid)), pods);
-    const [from] = after;
-    const to = after.find(({ spec }) => spec.nodeName !== from?.spec.nodeName) ?? from;
-    await eventually(
-      'pods reach each other again',
-      async () => (await fromPod(from, `http://${to?.status.podIP}:8080/cgi-bin/who`)) !== '',
-    );
-    await eventually(
-      'the Service answers',
-      async () => (await fromPod(from, 'http://web/cgi-bin/who')) !== '',
-    );
-  });
+  longTest(
+    'kubelab stop and start bring back the same cluster even if the containers get new IP addresses',
+    async (t) => {
+      const pods = new Set((await readyPods(4)).map(({ metadata }) => metadata.uid));
+      const before = await addresses();
+      await lab.ok(['stop'], { timeoutMs: 120_000 });
+      assert.ok(
+        namesIn(await recordLab(lab), '/api/v1/namespaces/default/pods').length >= 4,
+        'a stopped lab is recorded',
+      );
+      // Start two containers that take the network's first addresses while the lab is down.
+      const [image = ''] = await lines('images', '--format', '{{.Repository}}:{{.Tag}}', 'kubelab');
+      const squat = ['--detach', '--rm', '--network', `kubelab-${lab.name}`, '--entrypoint', 'sleep', image];
+      const squatters = [await docker('run', ...squat, '600'), await docker('run', ...squat, '600')];
+      const startMs = performance.now();
+      await lab.ok(['start'], { timeoutMs: 240_000 });
+      const after = await readyPods(4);
+      seconds(t, 'whole lab back', startMs);
+      await docker('rm', '--force', ...squatters.map((id) => id.trim()));
+      assert.ok(
+        !(await addresses()).every((address, i) => address === before[i]),
+        'the addresses have changed',
+      );
+      assert.deepEqual(new Set(after.map(({ metadata }) => metadata.uid)), pods);
+      const [from] = after;
+      const to = after.find(({ spec }) => spec.nodeName !== from?.spec.nodeName) ?? from;
+      await eventually(
+        'pods reach each other again',
+        async () => (await fromPod(from, `http://${to?.status.podIP}:8080/cgi-bin/who`)) !== '',
+      );
+      await eventually(
+        'the Service answers',
+        async () => (await fromPod(from, 'http://web/cgi-bin/who')) !== '',
+      );
+    },
+  );
 
   test('kubelab down leaves no container, network or volume', async (t) => {
     const outcome = await lab.kubelab(['down'], { timeoutMs: 120_000 });

@@ -99,7 +99,7 @@ async function defineAndMakeShop(admin: KubeClient) {
 }
 
 suite('kubelab envtest', { concurrency: true, timeout: 240_000 }, () => {
-  test('two control planes run side by side, with the users, tokens and webhooks of envtest', async (t) => {
+  test("two envtest control planes run independently, and support envtest's users, tokens and webhooks", async (t) => {
     const [one, other] = await Promise.all([
       startEnvtest(t, plain),
       // Open-source test suites pass these additional flags.
@@ -197,7 +197,7 @@ suite('kubelab envtest', { concurrency: true, timeout: 240_000 }, () => {
     );
   });
 
-  test("the assets folder contains the machine's kubectl, and is reused for the same flags", async () => {
+  test("the envtest assets folder provides the host's kubectl, and is reused when the flags are the same", async () => {
     assert.equal(
       must('kubectl', await execute(join(plain, 'kubectl'), ['this machine'])),
       'the kubectl of this machine\n',

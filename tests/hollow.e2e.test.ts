@@ -117,7 +117,7 @@ suite(isThorough ? 'a light lab with several nodes' : 'a hollow lab', { timeout:
   test('kubelab kubectl downloads kubectl if none is installed', () => checkFetchedKubectl(lab));
 
   labTest(
-    'the demo explains the limits of hollow nodes, reverts changes, and can be removed completely',
+    'kubelab demo warns that hollow nodes run no containers, reverts edits to its objects, and supports --remove',
     {
       skip: kubectl === undefined ? 'no kubectl is installed' : false,
     },
@@ -146,7 +146,7 @@ suite(isThorough ? 'a light lab with several nodes' : 'a hollow lab', { timeout:
   );
 
   labTest(
-    'kubelab why explains a problem, and the step that it suggests fixes the problem',
+    'kubelab why suggests a kubectl command for a suspended Job, and running it lets the Job complete',
     { skip: kubectl === undefined ? 'no kubectl is installed' : false },
     () => checkWhy(lab),
   );
@@ -216,17 +216,20 @@ suite(isThorough ? 'a light lab with several nodes' : 'a hollow lab', { timeout:
     },
   );
 
-  labTest('a node from another lab folder joins with a token, and is removed again', async () => {
-    const command = (await lab.ok(['token', 'create'])).trim().split(' ').slice(1);
-    const guest = ownName('guest');
-    const { stdout, stderr } = await lab.bare([...command, '--node-name', guest]);
-    // The message appears once the node is Ready.
-    assert.match(stdout, new RegExp(`${guest} has joined lab "${lab.name}"`), stderr);
-    const forged = command.map((word) => word.replace(/^sha256:../, 'sha256:00'));
-    assert.match((await lab.bare(forged)).stderr, /the CA of the cluster .* does not match/);
-    assert.match(await lab.ok(['remove', guest]), new RegExp(`${guest} removed`));
-    assert.equal((await lab.bare(['down', '--name', guest])).code, 0);
-  });
+  labTest(
+    'a node outside the lab joins with the command from "kubelab token create", and "kubelab remove" removes it',
+    async () => {
+      const command = (await lab.ok(['token', 'create'])).trim().split(' ').slice(1);
+      const guest = ownName('guest');
+      const { stdout, stderr } = await lab.bare([...command, '--node-name', guest]);
+      // The message appears once the node is Ready.
+      assert.match(stdout, new RegExp(`${guest} has joined lab "${lab.name}"`), stderr);
+      const forged = command.map((word) => word.replace(/^sha256:../, 'sha256:00'));
+      assert.match((await lab.bare(forged)).stderr, /the CA of the cluster .* does not match/);
+      assert.match(await lab.ok(['remove', guest]), new RegExp(`${guest} removed`));
+      assert.equal((await lab.bare(['down', '--name', guest])).code, 0);
+    },
+  );
 
   labTest('a component can be paused and resumed', async () => {
     await lab.ok(['pause', 'etcd-1']);
@@ -391,22 +394,25 @@ suite(isThorough ? 'a light lab with several nodes' : 'a hollow lab', { timeout:
     assert.ok(live.stdout.split('\x1b[H').length > 2);
   });
 
-  labTest('commands report a killed supervisor, and start repairs the lab', async () => {
-    const supervisor = (await labTraces(lab.name)).find((trace) =>
-      /supervisor(\/src\/main\.ts|\.js)/.test(trace),
-    );
-    process.kill(Number(/process (\d+)/.exec(supervisor ?? '')?.[1]), 'SIGKILL');
-    const refused = await lab.kubelab(['kill', 'etcd-1']);
-    assert.equal(refused.code, 1);
-    assert.match(
-      refused.stderr,
-      new RegExp(
-        `the supervisor of lab "${lab.name}" is not running: run "\\./kubelab start --name ${lab.name}"`,
-      ),
-    );
-    await lab.ok(['start'], { timeoutMs: 120_000 });
-    assert.ok((await lab.status()).members.every(({ state: each }) => each === 'running'));
-  });
+  labTest(
+    'after the supervisor process is killed, commands report that it is not running, and kubelab start recovers',
+    async () => {
+      const supervisor = (await labTraces(lab.name)).find((trace) =>
+        /supervisor(\/src\/main\.ts|\.js)/.test(trace),
+      );
+      process.kill(Number(/process (\d+)/.exec(supervisor ?? '')?.[1]), 'SIGKILL');
+      const refused = await lab.kubelab(['kill', 'etcd-1']);
+      assert.equal(refused.code, 1);
+      assert.match(
+        refused.stderr,
+        new RegExp(
+          `the supervisor of lab "${lab.name}" is not running: run "\\./kubelab start --name ${lab.name}"`,
+        ),
+      );
+      await lab.ok(['start'], { timeoutMs: 120_000 });
+      assert.ok((await lab.status()).members.every(({ state: each }) => each === 'running'));
+    },
+  );
 
   labTest('start reports a port that another program is using', async () => {
     await lab.ok(['stop'], { timeoutMs: 60_000 });

@@ -88,25 +88,28 @@ suite('the node image', { skip, timeout: 1_800_000 }, () => {
       assert.ok(proxy.tunnels > 0);
     });
 
-  longTest('the classic builder builds a fresh clone, including the dashboard and the bundles', async (t) => {
-    const clone = join(folder, 'whole');
-    await writeFreshClone(clone, '\r\n');
-    await addCompanyFiles(clone);
-    t.after(() => execute('docker', ['rmi', 'kubelab-test:classic']));
-    const base = `--build-arg=NODE_BASE=${await baseImage(() => undefined)}`;
-    const words = [
-      'build',
-      '--force-rm',
-      base,
-      '-t=kubelab-test:classic',
-      `-f=${clone}/images/Dockerfile`,
-      clone,
-    ];
-    must('build', await execute('docker', words, { env: { DOCKER_BUILDKIT: '0' }, timeoutMs: 900_000 }));
-    const script =
-      'ls packages/dashboard/dist/index.html .cache/members/current/node.js; sh /kubelab/images/member.sh lb --help';
-    assert.match(await inImage(script, 'kubelab-test:classic'), /Usage: kubelab lb/);
-  });
+  longTest(
+    'the node image builds from a fresh clone with DOCKER_BUILDKIT=0, and includes the dashboard and the bundles',
+    async (t) => {
+      const clone = join(folder, 'whole');
+      await writeFreshClone(clone, '\r\n');
+      await addCompanyFiles(clone);
+      t.after(() => execute('docker', ['rmi', 'kubelab-test:classic']));
+      const base = `--build-arg=NODE_BASE=${await baseImage(() => undefined)}`;
+      const words = [
+        'build',
+        '--force-rm',
+        base,
+        '-t=kubelab-test:classic',
+        `-f=${clone}/images/Dockerfile`,
+        clone,
+      ];
+      must('build', await execute('docker', words, { env: { DOCKER_BUILDKIT: '0' }, timeoutMs: 900_000 }));
+      const script =
+        'ls packages/dashboard/dist/index.html .cache/members/current/node.js; sh /kubelab/images/member.sh lb --help';
+      assert.match(await inImage(script, 'kubelab-test:classic'), /Usage: kubelab lb/);
+    },
+  );
 
   for (const [runtime, declare] of [
     ['docker', test],

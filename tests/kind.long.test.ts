@@ -130,7 +130,7 @@ suite('kind clusters with real containers', { skip, timeout: 900_000 }, () => {
     });
 });
 
-test('reset and restore keep the node names, and a restored lab is not a kind cluster', async () => {
+test("kubelab reset and restore keep kind's node names, but a restored backup is no longer a kind cluster", async () => {
   await using caller = new KindCaller('hollow');
   const name = ownName('saved');
   const nodes = `node/${name}-control-plane\nnode/${name}-worker\n`;

@@ -7,7 +7,9 @@ import { HollowLab } from './support/hollow-lab.ts';
 const ADMISSION = '/apis/admissionregistration.k8s.io/v1';
 const WORKER = 'node-role.kubernetes.io/worker';
 
-test('up retries when the API fails to label a Ready node', { timeout: 300_000 }, async (t) => {
+test('kubelab up retries if the API server rejects its request to label a Ready node', {
+  timeout: 300_000,
+}, async (t) => {
   const lab = new HollowLab('labels');
   t.after(() => lab.remove());
   await lab.up(1);

@@ -90,7 +90,7 @@ suite('the lesson controls in the dashboard', {
       }
     });
 
-    test('reloading asks for confirmation while the editor is open, and keeps the step and the files', async () => {
+    test('reloading a lesson asks for confirmation while vi is open, and keeps the current step and the edited files', async () => {
       await button('Larger').click();
       await page.locator('.lesson-terminal:not([hidden]) .xterm.focus').waitFor();
       await page.keyboard.type('clear; vi duo.yaml\n');
@@ -120,7 +120,7 @@ suite('the lesson controls in the dashboard', {
       }
     });
 
-    test("the dashboard has no Kill button for the terminal's node, and can recover that node if a command kills it", async () => {
+    test('the node that hosts the lesson\'s terminal has no Kill button, and "Recover the node" restarts it if killed', async () => {
       const kill = (node: string) =>
         page.locator(`[data-node=${node}]`).getByRole('button', { name: 'Kill' });
       await kill('node01').waitFor();
@@ -159,7 +159,7 @@ suite('the lesson controls in the dashboard', {
       assert.ok(lines.split('\n').every((line) => source.includes(line)));
     });
 
-    test('another lesson can be started from the list, and "Again" resets its files', async () => {
+    test('another lesson can be started from the lesson list, and the "Again" button restores that lesson\'s files', async () => {
       await button('All lessons').click();
       await page.getByRole('button', { name: /^Two writers/ }).click();
       await page.getByRole('heading', { name: /^Two writers/ }).waitFor();
@@ -173,7 +173,7 @@ suite('the lesson controls in the dashboard', {
       await shows('found 0');
     });
 
-    test('a failed background script is reported while the foreground script is still waiting for it', async () => {
+    test("the dashboard shows the error of a lesson's background script while its foreground script is still waiting", async () => {
       const folder = join(lab.home, 'waiting');
       const details = { steps: [{ title: 'First', background: 'back.sh', foreground: 'front.sh' }] };
       mkdirSync(folder);

@@ -19,7 +19,7 @@ suite('the lessons that need systemd', { skip: withoutTool('crictl') || (await r
   // Run the lessons in reverse order, so that the lessons after the etcd restore also verify that a reset undoes it.
   for (const lesson of COURSE.filter(needsSystemd).toReversed()) testLesson(lab, lesson, 'docker');
 
-  test("a lesson's commands have the same restrictions in its terminal, over SSH and in its own units", async () => {
+  test("a lesson's commands have limited capabilities and a read-only /proc/sys in its shell, SSH and systemd units", async () => {
     await lab.ok(['learn', 'etcd-backup'], { env: WITH_TOOLS });
     const probe = 'grep CapBnd /proc/self/status; test -w /proc/sys/kernel/hostname || echo read-only';
     for (const way of [

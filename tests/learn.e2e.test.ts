@@ -52,7 +52,7 @@ suite('lessons in a lab with containers', { skip: await lessonsUnavailable(), ti
     assert.match(await ok('--verify', 'labels'), /red after the wrong solution[^]*1 of 1 lessons passed/);
   });
 
-  test("--verify takes a third-party scenario's solution from its text, and rejects a check that passes from the start", async () => {
+  test("learn --verify runs a third-party scenario's code blocks, and rejects a check that passes before they run", async () => {
     const facts =
       'echo $(k get nodes,sc -o name) $(k get nodes -o jsonpath={..taints..key}) $(k get sc | grep default)';
     // These blocks are deliberately difficult: the first sets a variable without exporting it, the manifest changes immutable Pod fields,
@@ -119,7 +119,7 @@ suite('lessons in a lab with containers', { skip: await lessonsUnavailable(), ti
     assert.match((await inside('kubelab status --name other')).stderr, /cannot be used within a lesson/);
   });
 
-  test("neither a lesson's scripts nor its hostPath pods see files outside the machine's program folders", async () => {
+  test("a lesson's scripts and hostPath pods can see the host's /usr/bin, but not other files such as /etc/shadow", async () => {
     const marker = join(lab.home, 'marker');
     writeFileSync(marker, '');
     const hidden = [marker, join(ROOT, 'README.md'), '/etc/shadow'];
@@ -142,14 +142,14 @@ suite('lessons in a lab with containers', { skip: await lessonsUnavailable(), ti
     assert.equal((await inside(`k exec look -- ${list('/node')}`)).stdout, '/node/usr/bin/env\n');
   });
 
-  test('"check" restarts a killed controlplane node, but does not restart killed components', async () => {
+  test('"kubelab learn check" restarts a killed controlplane node, but not a killed scheduler', async () => {
     await lab.ok(['kill', 'scheduler-1', 'controlplane']);
     assert.match(await ok('check'), /^Done/);
     assert.match(must('status', await inside('kubelab status')), /scheduler-1 +down/);
   });
 
   longTest(
-    'the terminal works without the API, and "again" resets the components, cluster, files and processes',
+    'a lesson\'s shell works with the API server down, and "learn again" resets the cluster, files and processes',
     async () => {
       const leave = `mkdir /${lab.name}; touch /tmp/left; (sleep 987 >/dev/null 2>&1 &); echo hi | ssh node01 'cat; hostname'`;
       const broken = await inside(`${leave}; kubelab kill apiserver-1; kubelab status | grep apiserver`);
@@ -196,7 +196,7 @@ suite('lessons in a lab with containers', { skip: await lessonsUnavailable(), ti
     assert.match(await ok('--report'), new RegExp(`^labels +${stepCount}/${stepCount} +1 +0 `, 'm'));
   });
 
-  test('the tutor exits when the lab is removed, and the progress is kept', async () => {
+  test("kubelab down stops the lesson's background process (the tutor), and keeps the learner's progress", async () => {
     const pid = Number(readFileSync(join(lab.folder, 'data/lesson/tutor.pid'), 'utf8'));
     assert.ok(isRunning(pid));
     await lab.ok(['down']);
@@ -209,7 +209,7 @@ suite('lessons in a lab with containers', { skip: await lessonsUnavailable(), ti
   });
 });
 
-test('a lesson does not reset a lab that was not created for lessons', async (t) => {
+test('kubelab learn refuses to start a lesson in a lab that was not created for lessons', async (t) => {
   const lab = new TestLab('work');
   t.after(() => lab.remove());
   await lab.ok(['up', '--light']);

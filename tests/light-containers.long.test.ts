@@ -59,12 +59,12 @@ suite('a user who is not root, at a terminal', {
     await stopEngine();
   });
 
-  test('gets a light lab of hollow nodes', async () => {
+  test('a non-root user can start a lab of hollow nodes with "kubelab up --light"', async () => {
     assert.match(await kubelab('up --light'), /is ready/);
     assert.match(await kubelab('status'), /hollow[^]*node-1.*Ready/);
     await kubelab('down');
   });
 
-  test('gets a light lab that runs containers, and recovers from a killed node', () =>
+  test("a non-root user's --light lab runs containers with the docker driver, and recovers from a killed node", () =>
     checkLightLab('docker', kubelab));
 });

@@ -7,7 +7,7 @@ import { eventually } from '@kubelab/component-base/testing';
 import { createLab } from '../packages/cli/src/library/index.ts';
 import { labTraces } from './support/traces.ts';
 
-test('a light lab is one process, runs a Deployment, and leaves nothing behind', {
+test('a --light lab runs in a single process, runs a Deployment, and leaves nothing behind when removed', {
   timeout: 300_000,
 }, async (t) => {
   await using lab = await createLab({ light: true });

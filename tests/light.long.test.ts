@@ -17,7 +17,7 @@ suite('a light lab', { timeout: 540_000, skip: kubectl === undefined && 'no kube
   const placeOfPod = (of: TestLab) =>
     of.kubectlOk(['get', 'pods', '--field-selector=status.phase=Running', '-o=jsonpath={..nodeName}']);
 
-  test('is created from a configuration file, and "up" adds a node to the same process', async () => {
+  test('"light: true" in the config file creates a single-process lab, and an added node runs in the same process', async () => {
     const file = join(lab.home, 'lab.yaml');
     await writeFile(file, 'light: true');
     await lab.ok(['up', '--config', file]);
@@ -27,7 +27,7 @@ suite('a light lab', { timeout: 540_000, skip: kubectl === undefined && 'no kube
     assert.equal(await processCount(lab), 1);
   });
 
-  test('each component has its own log, and the dashboard responds', async () => {
+  test('in a single-process (--light) lab, each component has its own log, and the dashboard responds', async () => {
     assert.match(await lab.ok(['logs', 'scheduler-1']), /^(\{.*"component":"scheduler".*\}\n)+$/);
     const page = await fetch((await lab.ok(['open'])).trim(), { redirect: 'manual' });
     assert.ok(page.status < 400, `status ${page.status}`);
@@ -38,7 +38,7 @@ suite('a light lab', { timeout: 540_000, skip: kubectl === undefined && 'no kube
     await eventually('it runs there', async () => (await placeOfPod(lab)).includes('node-2'), 90_000);
   });
 
-  test('keeps its objects across a restart, and restoring its backup gives another light lab', async () => {
+  test('a --light lab keeps its objects across a restart, and its backup is restored as a --light lab', async () => {
     await lab.ok(['stop']);
     await lab.ok(['start']);
     const file = join(lab.home, 'backup.tgz');

@@ -84,7 +84,7 @@ suite('input that exceeds a limit is rejected', () => {
   }
   const create = (resource: string, object: object) => ask(`POST ${resource}`, JSON.stringify(object));
 
-  test('a lab and its configuration file', async () => {
+  test('kubelab up rejects too many nodes or API servers, a long name, and an oversized or alias-bomb config file', async () => {
     const up = ['up', '--driver=hollow', '--name=other'];
     assert.equal(await refuses([...up, '--nodes=1001'], '', /1000/), 2);
     for (const driver of [[], ['--driver=netns'], ['--driver=docker']])
@@ -96,7 +96,7 @@ suite('input that exceeds a limit is rejected', () => {
     await refuses([...up, '--config=/dev/zero'], '', /larger than 1 MiB/);
   });
 
-  test('an image archive', async () => {
+  test('kubelab load rejects an image archive that exceeds a size or count limit, or has a path outside the archive', async () => {
     const load = async (entries: readonly Entry[], reason: RegExp) =>
       refuses(['load', file, `--name=${lab.name}`], gzipSync(await tarOf(entries), { level: 1 }), reason);
     await load([{ name: '../out' }], /points outside the archive/);
@@ -113,7 +113,7 @@ suite('input that exceeds a limit is rejected', () => {
     );
   });
 
-  test('a backup', async () => {
+  test('kubelab restore rejects a backup that exceeds a limit, or has a path outside the archive', async () => {
     const plan = { name: 'other', driver: 'hollow', members: [] };
     const content = JSON.stringify({ format: 'kubelab-backup', version: 1, plan });
     const header = { name: 'kubelab-backup.json', content };
@@ -136,7 +136,7 @@ suite('input that exceeds a limit is rejected', () => {
     await restore([header, ...links], /link names exceed 64 MiB/);
   });
 
-  test('a body sent to the API server', async () => {
+  test('the API server rejects a request body that is too large, too deeply nested or has too many YAML aliases', async () => {
     assert.match(await ask('POST configmaps', ' '.repeat(3 * MIB + 1)), /^413 /);
     for (const type of ['application/json', 'application/yaml'])
       assert.match(
@@ -163,7 +163,7 @@ suite('input that exceeds a limit is rejected', () => {
     );
   });
 
-  test('an object', async () => {
+  test('the API server rejects an object, ConfigMap data, Secret data or annotations above the size limit', async () => {
     const metadata = { name: 'large' };
     const containers = [{ name: 'a', image: 'a', args: ['a'.repeat(1.5 * MIB)] }];
     assert.match(
@@ -177,7 +177,7 @@ suite('input that exceeds a limit is rejected', () => {
     assert.match(await create('configmaps', { metadata: { ...metadata, annotations } }), /^422 .*262144/);
   });
 
-  test('HTTP/2 headers and streams', async (t) => {
+  test('the API server limits HTTP/2 to 250 concurrent streams, and rejects too many or too long headers', async (t) => {
     assert.equal(session.remoteSettings.maxConcurrentStreams, 250);
     for (const headers of [{ 'x-many': times(10_001, String) }, { 'x-long': '~'.repeat(70_000) }]) {
       const own = open().on('error', () => undefined);
@@ -188,7 +188,7 @@ suite('input that exceeds a limit is rejected', () => {
     }
   });
 
-  test('the request line sent to a kubelet or the dashboard', async () => {
+  test('the kubelet and the dashboard accept a URL just under 1 MiB, and reject a longer one with 431', async () => {
     const port = await lab.kubectlOk([
       'get',
       'node/node-1',

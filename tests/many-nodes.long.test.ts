@@ -13,7 +13,7 @@ suite(`a lab that grows to ${NODES} hollow nodes`, { timeout: 600_000 }, () => {
   after(() => lab.remove());
   const pidOf = async (node: string) => (await lab.status()).members.find(({ name }) => name === node)?.pid;
 
-  test('has a pod subnet for each node, two processes for the new nodes, and a larger heap for the controllers', async () => {
+  test("scaling up to many hollow nodes gives each a podCIDR, adds two processes, and tunes the controllers' heap", async () => {
     await lab.up(1);
     await lab.up(NODES);
     const { items } = await lab.client.list(Node);
@@ -25,7 +25,7 @@ suite(`a lab that grows to ${NODES} hollow nodes`, { timeout: 600_000 }, () => {
     assert.doesNotMatch(await commandOf('etcd-1'), /--heap-growing-percent/);
   });
 
-  test('replaces only the affected pods when a tenth of the nodes is killed, and prints a short summary', async () => {
+  test('killing a tenth of the nodes replaces only their pods, and kubelab status lists those nodes on one line', async () => {
     await lab.deploy(PODS);
     const before = await lab.readyPods(PODS);
     assert.equal(await lab.ok(['kill', 'node-11..36']), 'node-11..36 killed\n');
@@ -40,7 +40,7 @@ suite(`a lab that grows to ${NODES} hollow nodes`, { timeout: 600_000 }, () => {
     await lab.readyNodes(NODES);
   });
 
-  test('terminates the pods of a node that is stopped', async () => {
+  test('kubelab stop on a hollow node marks its pods as Terminated', async () => {
     const pods = await lab.readyPods(PODS);
     const { metadata, spec } = pods.find((pod) => pod.spec.nodeName !== 'node-1') ?? assert.fail();
     await lab.ok(['stop', spec.nodeName ?? '']);
@@ -49,7 +49,7 @@ suite(`a lab that grows to ${NODES} hollow nodes`, { timeout: 600_000 }, () => {
     await lab.ok(['start', spec.nodeName ?? '']);
   });
 
-  test('restarts the nodes of a process that has died', async () => {
+  test('when a process that hosts many hollow nodes is killed, its nodes restart in a new process', async () => {
     const [pid = assert.fail(), other] = [await pidOf('node-255'), await pidOf('node-2')];
     process.kill(pid, 'SIGKILL');
     await eventually(

@@ -48,7 +48,7 @@ suite('Prometheus', { skip: unavailable(), timeout: 600_000 }, () => {
     await lab.remove();
   });
 
-  test('scrapes every process of a lab', async () => {
+  test('Prometheus scrapes every process of a lab with the configuration from "kubelab prometheus"', async () => {
     const few = ['--etcd', '1', '--apiservers', '1', '--nodes', '1'];
     await lab.ok(['up', '--driver', 'netns', '--yes', ...few], { timeoutMs: 240_000 });
     await lab.kubectlOk(['apply', '-f', '-'], { input: ROLE });

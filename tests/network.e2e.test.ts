@@ -81,7 +81,7 @@ suite('traffic into a cluster', { skip: unavailable(), timeout: 400_000 }, () =>
     assert.match(ways, new RegExp(`^http://${address} +LoadBalancer address$`, 'm'));
   });
 
-  test('trace follows a change from its request to the container, its readiness and the packet rules', async () => {
+  test('kubelab trace follows a Deployment update from the API request to the ready container and the packet rules', async () => {
     const probe = { name: 'web', readinessProbe: { periodSeconds: 1, httpGet: { path: '/', port: 8080 } } };
     const patch = { spec: { template: { spec: { containers: [probe] } } } };
     await lab.kubectlOk(['patch', 'deployment/web', '-p', JSON.stringify(patch)]);

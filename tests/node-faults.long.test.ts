@@ -140,7 +140,7 @@ for (const { runtime, engineWords } of RUNTIMES) {
       assert.deepEqual(await containers('steady'), steady);
     });
 
-    test('after the kubelet and the engine are killed during a pull, the image exists once and its pods run', async () => {
+    test('after the kubelet or container runtime is killed during a pull, the image is stored once and its pods run', async () => {
       const engine = (...words: string[]) =>
         lab.ok(['docker', 'node-1', '--', ...words], { timeoutMs: LONG_MS });
       const { plan } = JSON.parse(await readFile(join(lab.folder, 'lab.json'), 'utf8')) as SavedLab;
@@ -188,7 +188,7 @@ for (const { runtime, engineWords } of RUNTIMES) {
       await assertNothingTwice('steady', 2);
     });
 
-    test('after the engine is killed, all pods run again without duplicates', async () => {
+    test('after the container runtime is killed, all pods run again without duplicates', async () => {
       await kill(engineWords);
       await eventually(
         'the engine answers again',

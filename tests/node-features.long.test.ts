@@ -93,7 +93,7 @@ suite('node features that tutorials use', { skip: unavailable(), timeout: 1_800_
   });
   after(() => lab.remove());
 
-  test('labels and folders from the configuration file are applied, and a misspelt key is reported', async () => {
+  test("node labels and host folder mounts from the lab's config file are applied, and an unknown key is rejected", async () => {
     assert.match(await lab.kubectlOk(['get', 'nodes', '-l', 'zone=a', '-o', 'name']), /node-1/);
     assert.equal(await lab.ok(['shell', 'node-1', '--', 'cat', '/lesson/page']), 'from the machine\n');
     await writeFile(join(lab.home, 'wrong.yaml'), 'driver: netns\nnods: 3\n');
@@ -154,7 +154,7 @@ suite('node features that tutorials use', { skip: unavailable(), timeout: 1_800_
   });
 
   for (const [version, path] of kubectls)
-    test(`kubectl ${version} debugs a copy of a pod, and a node`, async () => {
+    test(`kubectl ${version}: "debug --copy-to" and "debug node/" both work`, async () => {
       lab.kubectlPath = path;
       const name = `copy-${version.replaceAll('.', '-')}`;
       const look = ['--image', TEST_IMAGE, '-c', 'look', '--', 'sleep', '10000'];
@@ -213,7 +213,7 @@ suite('node features that tutorials use', { skip: unavailable(), timeout: 1_800_
     );
   });
 
-  test('an image pushed to the lab’s registry can be run under that name', async () => {
+  test("a pod can pull and run an image that was pushed to the lab's registry", async () => {
     const { plan } = JSON.parse(readFileSync(join(lab.folder, 'lab.json'), 'utf8')) as {
       plan: { members: { kind: string; published: Record<string, number> }[] };
     };

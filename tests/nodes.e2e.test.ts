@@ -202,7 +202,7 @@ suite('pods on containerd', { skip: unavailable(), timeout: 600_000 }, () => {
     assert.deepEqual([code, stdout], [3, 'hello\n']);
   });
 
-  test('a container is resized while it runs', async () => {
+  test("an in-place pod resize changes a container's CPU limit without restarting it", async () => {
     const resources = { requests: { cpu: '200m' }, limits: { cpu: '2', memory: '96Mi' } };
     const patch = JSON.stringify({ spec: { containers: [{ name: 'c', resources }] } });
     await lab.kubectlOk(['patch', 'pod', 'web', '--subresource=resize', '-p', patch]);
@@ -219,14 +219,14 @@ suite('pods on containerd', { skip: unavailable(), timeout: 600_000 }, () => {
     await eventually('it is killed', async () => (await reason()) === 'OOMKilled', 60_000);
   });
 
-  test('a debugging container sees the processes of its target', async () => {
+  test("an ephemeral container from kubectl debug --target sees the target container's processes", async () => {
     const words = ['debug', 'web', '--image', TEST_IMAGE, '--target=c', '-c', 'look', '--', 'ps'];
     await lab.kubectlOk(words);
     const shown = async () => (await lab.kubectl(['logs', 'web', '-c', 'look'])).stdout;
     await eventually('the processes', async () => (await shown()).includes('httpd'), 60_000);
   });
 
-  test('the previous container’s log is available, and so are the log files that collectors read', async () => {
+  test("kubectl logs --previous works, and a log collector pod can read the node's container log files", async () => {
     await eventually(
       'a second run',
       async () => Number(await read('{.status.containerStatuses[0].restartCount}', 'crash')) > 0,
@@ -289,7 +289,7 @@ suite('pods on containerd', { skip: unavailable(), timeout: 600_000 }, () => {
     assert.match(log, /^\S+Z default\/gone gone before it went\n$/);
   });
 
-  test('a container that asks for unsupported isolation does not start, and its status explains why', async () => {
+  test('a pod with hostUsers: false does not start, and its status says that user namespaces are not supported', async () => {
     const input = JSON.stringify(pod('remapped', {}, { hostUsers: false }));
     await lab.kubectlOk(['apply', '-f', '-'], { input });
     const waiting = '{.status.containerStatuses[0].state.waiting.message}';
@@ -300,7 +300,7 @@ suite('pods on containerd', { skip: unavailable(), timeout: 600_000 }, () => {
     );
   });
 
-  test('stopping a node first terminates its pods, and records the reason', async () => {
+  test('kubelab stop on a node first terminates its pods, which become Failed with reason Terminated', async () => {
     await lab.ok(['stop', 'node-1']);
     assert.equal(await read('{.status.phase} {.status.reason}', 'web'), 'Failed Terminated');
   });

@@ -71,7 +71,7 @@ suite('a node with containers on another machine', { skip: unavailable(), timeou
     await rm(home, { recursive: true, force: true });
   });
 
-  test('joins with the printed command, and runs pods from the images of the lab', async () => {
+  test('a remote node joins with the command from "kubelab token create", and runs pods from the lab\'s images', async () => {
     const command = (await lab.ok(['token', 'create'])).trim().split(' ').slice(1);
     assert.equal(command[1]?.startsWith(HERE), true);
     const joined = await there([...command, '--node-name', FAR]);
@@ -107,7 +107,7 @@ suite('a node with containers on another machine', { skip: unavailable(), timeou
       });
   });
 
-  test('when the node dies, its pods move, and it can rejoin', async () => {
+  test('when the remote node is killed, its pods are replaced on a local node, and the remote node can rejoin', async () => {
     const image = `--image=${TEST_IMAGE}`;
     await lab.kubectlOk(['create', 'deployment', 'moving', image, '--replicas=4']);
     await lab.kubectlOk(['rollout', 'status', 'deployment/moving', '--timeout=120s']);

@@ -196,7 +196,7 @@ suite('a recording', { timeout: 900_000 }, () => {
       }
     });
 
-    test('the recording shows explanations, write authors, traces, scheduling decisions, logs and a list of missing data', async () => {
+    test('the recording shows diagnoses, who made each change, traces, scheduling decisions, logs and what is missing', async () => {
       await sees('.explanation', 'needs the Secret absent');
       const pod = must(recording.placements.find(({ node }) => node === 'node-1')?.pod);
       await go(`#/objects/-/v1/pods/${pod}?tab=why`);
@@ -288,7 +288,7 @@ suite('a recording', { timeout: 900_000 }, () => {
     });
   });
 
-  test("the user's own files are not overwritten, and an invalid size is rejected", async () => {
+  test('kubelab record refuses to overwrite a file that is not a recording, and rejects an invalid --max-size', async () => {
     const mine = join(lab.home, 'mine.html');
     await writeFile(mine, 'mine');
     for (const words of [[mine], [lab.home], [file, '--max-size=3']])
@@ -296,7 +296,7 @@ suite('a recording', { timeout: 900_000 }, () => {
     assert.equal(await readFile(mine, 'utf8'), 'mine');
   });
 
-  test('without a quorum, the objects come from the last etcd member, and the file lists what is missing', async () => {
+  test('without an etcd quorum, kubelab record reads objects from the surviving member, and lists the missing data', async () => {
     await lab.ok(['pause', 'etcd-1']);
     await lab.ok(['kill', 'etcd-2']);
     const halfDead = await recordLab(lab);
@@ -311,7 +311,7 @@ suite('a recording', { timeout: 900_000 }, () => {
     );
   });
 
-  test("a stopped lab is recorded from etcd's files", async () => {
+  test("kubelab record reads the objects of a stopped lab from etcd's data files", async () => {
     await lab.ok(['stop']);
     const stopped = await recordLab(lab, '--logs=false');
     assert.match(

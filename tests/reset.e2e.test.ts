@@ -50,7 +50,7 @@ suite('saves and resets', { timeout: 900_000 }, () => {
   });
   after(() => lab.remove());
 
-  test('unchanged pods keep running, unless --restart-pods is given', async () => {
+  test('kubelab reset keeps unchanged pods running, unless --restart-pods is given', async () => {
     const pods = await versions(`${CORE}/pods`);
     await lab.ask('PATCH', `${APPS}/deployments/web`, { spec: { replicas: 9 } });
     await eventually(
@@ -107,11 +107,11 @@ suite('saves and resets', { timeout: 900_000 }, () => {
     );
   }
 
-  test("the JavaScript client's informers have the right cache after each reset (every third round of damage)", (t) =>
+  test("the JavaScript client's informer caches match the API server after each reset (every third round)", (t) =>
     checkInformers(t, (round) => round % 3 === 0));
 
   longTest(
-    "the JavaScript client's informers have the right cache after each reset (the rounds that the short test skips)",
+    "the JavaScript client's informer caches match the API server after each reset (the remaining rounds)",
     (t) => checkInformers(t, (round) => round % 3 !== 0),
   );
 
@@ -173,7 +173,7 @@ suite('saves and resets', { timeout: 900_000 }, () => {
   });
 
   prerequisite(
-    '"before-reset" undoes a reset, and is not overwritten by a reset that changes nothing',
+    'restoring the automatic "before-reset" save undoes a reset, and a no-op reset does not overwrite that save',
     async () => {
       await lab.ask('POST', `${CORE}/configmaps`, { metadata: { name: 'later' } });
       assert.match(await reset('with an undo'), /To undo this reset, run ".*reset before-reset/);
@@ -186,7 +186,7 @@ suite('saves and resets', { timeout: 900_000 }, () => {
   );
 
   longTest(
-    'backups include saves, and a plain "reset" restores a stopped lab to the "first-ready" save',
+    'backups include saved states, and "kubelab reset" with no name restores a stopped lab to "first-ready"',
     async (t) => {
       const copy = new TestLab('resetcopy');
       t.after(() => copy.remove());

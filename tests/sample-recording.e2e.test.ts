@@ -16,7 +16,7 @@ test('the sample recording embeds no third-party fonts or licences', () => {
   );
 });
 
-test('the sample recording shows its dead node, with the installed libraries', {
+test('the sample recording loads without errors using the libraries in node_modules, and shows node-2 as down', {
   skip: browserPath === undefined && 'no Chromium is installed',
   timeout: 180_000,
 }, async (t) => {

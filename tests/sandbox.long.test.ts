@@ -77,7 +77,9 @@ interface Diagnosis {
 suite('a pod with limits answers through its Service', { skip, concurrency: 2 }, () => {
   for (const [conditions, command, rows, notice] of REAL) {
     const skip = conditions === 'no-memory-v1' && !existsSync('/sys/fs/cgroup/memory') && 'needs cgroup v1';
-    test(`${command}: ${conditions}`, { skip }, async (t) => {
+    test(`"${command}" runs a reachable pod in a sandbox with these restrictions: ${conditions}`, {
+      skip,
+    }, async (t) => {
       const section = await inSandbox(t, conditions, command);
       assert.equal(section('answer'), 'kubelab');
       assert.equal(section('exec'), 'web');
@@ -105,7 +107,7 @@ suite('a lab falls back to hollow nodes, and says why', { skip }, () => {
     ['one-id', 'up', /images need 65536 user and group IDs, but this user namespace has 1/],
     ['overlay-root no-sys-admin', 'kind', /the CAP_SYS_ADMIN capability is missing/],
   ] as const) {
-    test(`${command}: ${conditions}`, async (t) => {
+    test(`"${command}" falls back to hollow nodes and says why, in a sandbox with these restrictions: ${conditions}`, async (t) => {
       const section = await inSandbox(t, conditions, command);
       assert.match(section('start'), /THE NODES ARE HOLLOW/);
       assert.match(section('start'), why);

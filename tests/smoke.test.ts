@@ -116,7 +116,7 @@ suite('a lab with kubectl and the dashboard', { skip: unavailable(), timeout: 60
     await go('#/board');
   });
 
-  test('killing a node from the board moves its pods, and shows how long each stage took', async (t) => {
+  test('killing a node in the dashboard replaces its pods, and the dashboard shows how long each recovery stage took', async (t) => {
     await soon(
       'six pods are on the board',
       async () => (await page.locator('.node .cell.tone-ready').count()) === 6,
@@ -169,7 +169,7 @@ suite('a lab with kubectl and the dashboard', { skip: unavailable(), timeout: 60
     });
   });
 
-  test('an edit is merged with concurrent changes, and asks what to keep if they conflict', async () => {
+  test("the dashboard's YAML editor merges concurrent changes, and asks which value to keep on a conflict", async () => {
     await go('#/objects/apps/v1/deployments/default/web?tab=yaml');
     const area = page.getByLabel('YAML');
     await soon('the editor shows the current object', async () =>
@@ -228,7 +228,7 @@ suite('a lab with kubectl and the dashboard', { skip: unavailable(), timeout: 60
     );
   });
 
-  test('the time bar shows the same pods as a list request at that revision', async () => {
+  test("moving the dashboard's time slider back shows the same pods as a list request at that resourceVersion", async () => {
     await go('#/board');
     await page.waitForSelector('[data-node]');
     const scaledMs = performance.now();
@@ -254,7 +254,7 @@ suite('a lab with kubectl and the dashboard', { skip: unavailable(), timeout: 60
     await page.click('text=Live');
   });
 
-  test('"Save" creates a save, and "Go back here" restores the objects from an earlier moment', async () => {
+  test('the dashboard\'s "Save" button saves the cluster state, and "Go back here" restores an earlier state', async () => {
     const uids = async () =>
       sorted(
         (await pods()).flatMap(({ metadata }) =>

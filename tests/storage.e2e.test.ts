@@ -60,7 +60,7 @@ suite('claims of the default class', { skip: !isPossible, timeout: 300_000 }, ()
     lab.kubectlOk(['scale', 'statefulset', 'web', `--replicas=${replicas}`]);
 
   prerequisite(
-    'keep a StatefulSet’s data when it is scaled down and up, and when its node restarts',
+    "default-class PVCs keep a StatefulSet's data when it is scaled down and up, and when its node restarts",
     async () => {
       const members = ['--etcd', '1', '--apiservers', '1', '--nodes', '2'];
       await lab.ok(['up', '--driver', 'netns', '--yes', ...members], { timeoutMs: 240_000 });
@@ -92,7 +92,7 @@ suite('claims of the default class', { skip: !isPossible, timeout: 300_000 }, ()
     },
   );
 
-  test('block the removal of their node, unless --delete-data is given', async () => {
+  test('kubelab remove refuses to remove a node that holds PVC data, unless --delete-data is given', async () => {
     const [first] = await ready(2);
     const node = first?.spec.nodeName ?? '';
     const refused = await lab.kubelab(['remove', node]);
@@ -103,7 +103,7 @@ suite('claims of the default class', { skip: !isPossible, timeout: 300_000 }, ()
     assert.ok((await ready(2)).every(({ spec }) => spec.nodeName !== node));
   });
 
-  test('are listed when down deletes their data', async () => {
+  test('kubelab down lists the PVCs whose data it deletes', async () => {
     assert.match(await lab.ok(['down']), /^including the data of default\/www-web-0, default\/www-web-1$/m);
   });
 });

@@ -86,7 +86,7 @@ suite('streams to real containers', { skip: unavailable(), timeout: 600_000 }, (
   });
   after(() => lab.remove());
 
-  test('a log arrives complete, even with very long lines', async () => {
+  test('kubectl logs returns the complete log, even with very long lines', async () => {
     await lab.kubectlOk(['wait', '--for=jsonpath={.status.phase}=Succeeded', 'pod/talker', '--timeout=60s']);
     for (let i = 0; i < 3; i++) {
       const log = await lab.kubectlOk(['logs', 'talker']);

@@ -105,7 +105,7 @@ suite('nodes with systemd', { skip: await reserveEngine(), timeout: 1_500_000 },
     }
   });
 
-  test('each mistake in the configuration shows in the journal, and pods survive it', async () => {
+  test('kubelab why reports each kubelet misconfiguration, and running pods are not restarted', async () => {
     const pid = await sleeper();
     const restart = 'systemctl daemon-reload && systemctl restart kubelet';
     for (const [file, script, error] of MISTAKES) {
@@ -145,7 +145,7 @@ suite('nodes with systemd', { skip: await reserveEngine(), timeout: 1_500_000 },
     }
   });
 
-  test('edits survive a restart, and a reset restores the saved configuration', async () => {
+  test("changes to a node's kubelet setup survive a node restart, and kubelab reset restores the saved setup", async () => {
     await ssh('node-2', `echo 'maxPods: 42' >>${CONFIG} && systemctl restart kubelet`);
     await kubectl('wait node/node-2 --for=jsonpath={.status.capacity.pods}=42');
     await lab.ok(['save', 'edited']);
@@ -198,7 +198,7 @@ suite('nodes with systemd', { skip: await reserveEngine(), timeout: 1_500_000 },
     );
   });
 
-  test('restarting the lab does not bring back a removed manifest, and a recreated node keeps its restored etcd data', async () => {
+  test('a removed static pod manifest stays removed, and restored etcd data is kept, when nodes are recreated', async () => {
     const manifests = '/etc/kubernetes/manifests';
     await kubectl('create configmap restored');
     await ssh(

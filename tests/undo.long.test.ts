@@ -113,7 +113,7 @@ suite('a reset loses nothing', { timeout: 900_000, skip: process.platform !== 'l
     assert.deepEqual(await describe('before-reset'), undo);
   });
 
-  test('undo works if only files in a volume had changed, even if the lab was stopped before the reset', async () => {
+  test('a reset of a stopped lab can be undone even if only files in a volume had changed', async () => {
     await writeFile(rows, 'only a file');
     await lab.ok(['stop']);
     await lab.ok(['reset', 'shop']);
@@ -225,7 +225,7 @@ suite('a reset loses nothing', { timeout: 900_000, skip: process.platform !== 'l
     await assertState('second');
   });
 
-  test('a reset does not replace a "before-reset" that the user has saved', async () => {
+  test('the automatic undo save of a reset does not overwrite a save that the user named "before-reset"', async () => {
     await work('mine');
     await lab.ok(['save', 'before-reset']);
     await work('later');

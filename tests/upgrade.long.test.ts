@@ -110,7 +110,7 @@ suite(`a lab created by ${RELEASED}`, { skip: await unavailable(), timeout: 3_00
   });
 
   for (const runtime of ['docker', 'containerd'])
-    test(`with kubelab up and ${runtime} keeps its objects, claims and loaded images after an upgrade`, async (t) => {
+    test(`a lab from an older release with ${runtime} keeps its objects, PVCs and loaded images after an upgrade`, async (t) => {
       const lab = new TestLab('upgrade');
       t.after(() => lab.remove());
       const released = (...words: string[]) =>
@@ -130,7 +130,7 @@ suite(`a lab created by ${RELEASED}`, { skip: await unavailable(), timeout: 3_00
       await check();
     });
 
-  test('using Compose keeps its objects, claims and loaded images', async (t) => {
+  test('a Compose lab from an older release keeps its objects, PVCs and loaded images after an upgrade', async (t) => {
     const socket = process.env.DOCKER_HOST?.replace('unix://', '') ?? '/var/run/docker.sock';
     const env: Record<string, string> = { DOCKER_SOCKET: socket };
     // Use free ports, because another lab on this machine may be using the default ports.

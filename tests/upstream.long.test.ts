@@ -81,7 +81,7 @@ suite("a hollow lab with upstream's programs", { skip: withoutUpstream }, () => 
     );
   });
 
-  test("a recording reads upstream's protobuf from etcd", async () => {
+  test('kubelab record decodes the protobuf objects that the upstream kube-apiserver stores in etcd', async () => {
     const recording = await recordLab(lab);
     assert.deepEqual(namesIn(recording, '/apis/apps/v1/namespaces/default/deployments'), ['web']);
     assert.doesNotMatch(recording.missing.join(), /Versions of|All objects/);
@@ -157,7 +157,7 @@ const withoutRoot = process.getuid?.() !== 0 && 'nodes in namespaces need root';
 suite("netns nodes with upstream's programs", { skip: withoutUpstream || withoutRoot }, () => {
   const lab = newLab('upstream-netns');
 
-  test('three etcd members agree, the demo answers through its Ingress, and the API server reaches the kubelet', async () => {
+  test('with --upstream=all and three etcd members, the demo app runs, and the API server can proxy to the kubelet', async () => {
     await lab.ok(
       ['up', '--driver=netns', ...SMALL, '--etcd=3', '--apiservers=1', '--upstream=all', FROM],
       LONG,

@@ -281,7 +281,7 @@ suite('tutorials from the Kubernetes documentation', { skip: unavailable(), time
     await lab.kubectlOk(['delete', 'deployment,service', '--all', '--wait=false']);
   });
 
-  test('a blog keeps its posts on a claim when its pod is replaced and when its node dies', async () => {
+  test("a blog keeps its posts on a PVC when its database pod is replaced and when that pod's node dies", async () => {
     await apply(BLOG);
     await rollout('blog-db', 'blog');
     const address = await addressOf('blog');

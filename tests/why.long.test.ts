@@ -29,7 +29,8 @@ suite('kubelab why in a hollow lab', { skip: withoutKubectl, timeout: 900_000 },
     await lab.remove();
   });
 
-  test('the command distinguishes the three outcomes', () => checkWhy(lab));
+  test('kubelab why distinguishes an object with a problem, a healthy object and a kind that it has no rules for', () =>
+    checkWhy(lab));
   test('why and trace take arguments as kubectl does', () => checkArguments(lab));
 
   test('WHY-1 an object is not reported as healthy if any read fails', async () => {
@@ -53,7 +54,7 @@ suite('kubelab why in a hollow lab', { skip: withoutKubectl, timeout: 900_000 },
     for (const [name, each] of Object.entries(CASES)) test(name, () => asker.check(each, name));
   });
 
-  test('the dashboard explains each outcome, a deleted pod, and a kind with an older API version', {
+  test('the dashboard shows a diagnosis for a deleted pod, a healthy Deployment and a v1alpha1 custom resource', {
     skip: findBrowser() === undefined,
   }, async (t) => {
     const browser = await launchBrowser(must(findBrowser()));

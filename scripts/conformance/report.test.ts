@@ -14,7 +14,7 @@ const second = report(`
   <testcase name="[It] [sig-apps] Job should wait" time="9"/>
   <testcase name="[It] [sig-node] Pods a &lt;b&gt; | c" time="1"/>`);
 
-test('merges the reports of a run, and keeps a failure even if the case passed later', () => {
+test('mergeReports keeps a conformance test as failed even if it passed in another report', () => {
   for (const reports of [
     [first, second],
     [second, first],
@@ -30,7 +30,7 @@ test('merges the reports of a run, and keeps a failure even if the case passed l
     );
 });
 
-test('counts the results of each run, and shows the known reason or the message of each failure', () => {
+test("the conformance tables show totals per run, and each failure's known reason or else its error message", () => {
   const runs = new Map([['netns', mergeReports([first])]]);
   const tables = resultTables(runs, []);
   assert.match(tables, /\| netns \| 1 \| 1 \| 1 \|/);

@@ -26,7 +26,7 @@ const CHANGES: Readonly<Record<string, (at: (path: string) => string) => void>> 
 };
 
 for (const [name, change] of Object.entries(CHANGES)) {
-  test(`the command runs from the bundles, but falls back to the sources after ${name}`, async (t) => {
+  test(`./kubelab runs the prebuilt bundle, but falls back to the TypeScript sources after ${name}`, async (t) => {
     const root = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), 'kubelab checkout ')));
     t.after(() => fs.rmSync(root, { recursive: true }));
     const at = (path: string) => join(root, path);

@@ -21,21 +21,21 @@ async function runFile(t: TestContext, source: string, limitMs = 60_000) {
 }
 
 describe('a test process that does not exit', { concurrency: true }, () => {
-  test('is stopped at its time limit, and the summary names the test that was running', async (t) => {
+  test('a test process that hangs is stopped at its time limit, and the summary names the test that was running', async (t) => {
     const source = `test('waits', () => new Promise((resolve) => setTimeout(resolve, 50_000)));`;
     const { hasPassed, lines } = await runFile(t, source, 6000);
     assert.equal(hasPassed, false);
     assert.match(lines, /stopped after 6 s \(running: waits\)/);
   });
 
-  test('is reported with both the test failure and the handle that the test left open', async (t) => {
+  test('if a failing test leaves a timer open, the runner reports both the failure and the open handle', async (t) => {
     const source = `test('leaks', () => { setTimeout(() => {}, 50_000); throw new Error('the cause'); });`;
     const { output, lines } = await runFile(t, source);
     assert.match(lines, /leaks: the cause/);
     assert.match(output, /still open after the last test: .*Timeout/);
   });
 
-  test('still has its results reported if it hangs in an exit handler', async (t) => {
+  test('the results of a test process are reported even if it hangs in an exit handler', async (t) => {
     const block = `Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 10_000)`;
     const source = `test('passes', () => {}); process.on('exit', () => { ${block}; process.exitCode = 1; });`;
     assert.match((await runFile(t, source)).lines, /1 passed, 0 failed/);

@@ -29,7 +29,7 @@ test('an import cycle is reported once, including cycles through types and dynam
   assert.deepEqual(found(circles, texts), ['a.ts → in/b.ts → c.ts → a.ts']);
 });
 
-test('spreading a literal is allowed only if it is transformed first', () => {
+test('spreadsOfLiterals reports ...[a, b] and ...{ a }, but allows ...[a, b].map(g)', () => {
   const text = ["f({ …{ a: '}', b: { c } }, d });", 'f(…[a, b].map(g), …(x && { a }));', '[…[a,\nb]];'];
   assert.deepEqual(found(spreadsOfLiterals, { 'a.ts': text.join('\n').replaceAll('…', '...') }), [
     'a.ts:1',
@@ -37,7 +37,7 @@ test('spreading a literal is allowed only if it is transformed first', () => {
   ]);
 });
 
-test('an optional part is imported only by the list of parts, by other parts and by tests', () => {
+test('importsOfOptionalParts reports imports of an optional feature, except from parts.ts, other features and tests', () => {
   const texts = {
     'optional/parts.ts': lazily('./csi/index.ts'),
     'optional/devices/index.ts': "import '../csi/index.ts';",
@@ -51,7 +51,7 @@ test('an optional part is imported only by the list of parts, by other parts and
   ]);
 });
 
-test('a main file may only run its component, unless a comment explains the exception', () => {
+test('mainsThatDoMore reports a main() that does more than call runComponent, unless a comment explains why', () => {
   const main = (body: string) =>
     `import { m } from './m.ts';\nexport async function main(argv: string[]) {\n${body}\n}\nif (import.meta.main) await main([]);`;
   const texts = {
@@ -63,7 +63,7 @@ test('a main file may only run its component, unless a comment explains the exce
   assert.deepEqual(found(mainsThatDoMore, texts), ['unexplained.ts', 'inline.ts']);
 });
 
-test('a top-level variable needs a comment that explains why the process shares it', () => {
+test('unexplainedModuleState reports a module-level let unless its comment says why the process shares it', () => {
   const text = '/** A cache for the whole process. */\nlet a;\nlet b;\n\n/** The count. */\nlet c;\n';
   assert.deepEqual(found(unexplainedModuleState, { 'a.ts': text }), ['a.ts:5']);
 });

@@ -5,7 +5,7 @@ import { differencesOf, factsOf, lineOf } from './facts.ts';
 const lines = (ours: unknown, theirs: unknown) =>
   differencesOf('step', factsOf(ours), factsOf(theirs)).map(lineOf);
 
-test('generated names, times, addresses, wording and the order of conditions do not count as differences', () => {
+test('the comparison with upstream ignores generated names, times, IPs, message wording and condition order', () => {
   const [ready, scheduled] = [{ type: 'Ready' }, { type: 'PodScheduled' }];
   assert.deepEqual(
     lines(
@@ -28,7 +28,7 @@ test('generated names, times, addresses, wording and the order of conditions do 
   );
 });
 
-test('a different value, a missing field and a missing message count as differences', () => {
+test('the comparison with upstream reports a different value, a missing field and a missing message', () => {
   assert.deepEqual(lines({ status: { ready: 1 } }, { status: { ready: 2, active: 0, message: 'a' } }), [
     'step: status.ready | kubelab 1 | upstream 2',
     'step: status.active | kubelab (absent) | upstream 0',

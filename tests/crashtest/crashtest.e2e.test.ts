@@ -8,7 +8,7 @@ import { awaitOutput, crashtest, create, operator, scratch, withoutKubectl } fro
 const FLAGS = ['--settle=2s', `--workload=${create()} && ${awaitOutput('get secret db-tls')}`];
 
 suite('crashtest', { concurrency: true, skip: withoutKubectl }, () => {
-  test('finds a planted bug, reports it once, and leaves only the report', async (t) => {
+  test('crashtest finds a deliberate bug in an operator, reports it once, and leaves no files except the report', async (t) => {
     const folder = await scratch(t);
     const report = join(folder, 'report');
     const { code, stdout, stderr } = await crashtest(
@@ -66,7 +66,7 @@ suite('crashtest', { concurrency: true, skip: withoutKubectl }, () => {
     }
   });
 
-  test('finds nothing in the same operator without the bug', async (t) => {
+  test('crashtest reports no findings for an operator without bugs', async (t) => {
     const { code, stdout, stderr } = await crashtest(
       await scratch(t),
       ...FLAGS,

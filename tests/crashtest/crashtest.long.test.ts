@@ -95,7 +95,7 @@ function outputOf(child: ChildProcess, pattern: RegExp): Promise<void> {
 }
 
 suite('crashtest', { concurrency: 3, skip: withoutKubectl }, () => {
-  test('a correct operator passes every type of fault, in two labs at once', async (t) => {
+  test('with --jobs=2, a correct operator passes the trials of every fault type', async (t) => {
     const { code, stdout, stderr } = await crashtest(
       await scratch(t),
       '--json',
@@ -113,7 +113,9 @@ suite('crashtest', { concurrency: 3, skip: withoutKubectl }, () => {
     );
   });
 
-  test('a finding is confirmed on real Kubernetes', { skip: withoutUpstream }, async (t) => {
+  test('a replay with --upstream=all confirms an operator bug on upstream Kubernetes', {
+    skip: withoutUpstream,
+  }, async (t) => {
     const { code, stdout, stderr } = await replay(
       t,
       CASES[2],
@@ -184,7 +186,7 @@ suite('crashtest', { concurrency: 3, skip: withoutKubectl }, () => {
     assert.equal(invalid.code, 2);
   });
 
-  test('a replay that reaches no verdict exits with code 2', async (t) => {
+  test('a replay exits with code 2 if the change that should trigger its fault never occurs', async (t) => {
     const { code, stdout, stderr } = await replay(t, CASES[0], '--workload', create());
     assert.match(
       stdout,
@@ -194,7 +196,7 @@ suite('crashtest', { concurrency: 3, skip: withoutKubectl }, () => {
     assert.equal(code, 2);
   });
 
-  test('a delayed change that would also happen without the fault is not reported as a symptom', async (t) => {
+  test('a pod that becomes ready late, regardless of the injected fault, is not reported as an operator bug', async (t) => {
     const folder = await scratch(t);
     // The readiness delay is longer than a run without faults, but shorter than the operator's slow restart.
     const readinessProbe = { exec: { command: ['true'] }, initialDelaySeconds: 9 };
@@ -230,7 +232,7 @@ suite('crashtest', { concurrency: 3, skip: withoutKubectl }, () => {
     );
   });
 
-  test('a symptom that appeared only once is reported as intermittent, even if the workload contains a sleep', async (t) => {
+  test('an operator failure that cannot be reproduced is reported as intermittent, even if the workload sleeps', async (t) => {
     // The operator misbehaves only on its fifth start, which is its restart in the first trial.
     const flaky =
       'echo >> "$TMPDIR/starts"; test $(wc -l < "$TMPDIR/starts") -ne 5 || kubectl create configmap once; exec "$@"';
@@ -269,7 +271,7 @@ suite('crashtest', { concurrency: 3, skip: withoutKubectl }, () => {
     assert.match(varied.stderr, /disagree\.\n {2}ConfigMap first: the runs ended with 1, 0, 0/);
   });
 
-  test('an interrupted run reports the symptom found so far, and passing its accept.txt makes the next run pass', async (t) => {
+  test('an interrupted run reports the problem found so far, and a rerun that is given its accept.txt passes', async (t) => {
     const folder = await scratch(t);
     const [report, junit] = [join(folder, 'report'), join(folder, 'junit.xml')];
     const flags = ['--settle=2s', `--workload=${create()} && ${awaitOutput('get secret db-tls')}`];

@@ -24,7 +24,7 @@ test('every shell command in the manual is run verbatim, or covered by a test th
   assert.deepEqual(wrong, []);
 });
 
-test('every entry in plays.ts selects at least one command', () => {
+test('every entry in plays.ts matches at least one shell command in the manual', () => {
   const empty = PLAYS.filter((play) => commandsIn(play, commandsOf(play.page)).length === 0);
   assert.deepEqual(empty, []);
 });

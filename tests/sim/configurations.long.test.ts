@@ -67,7 +67,7 @@ function refusalOf(error: unknown): string {
 }
 
 describe('independence from the configuration', () => {
-  test(`${STREAMS} streams of requests get the same responses in ${CONFIGURATIONS.length} configurations`, async () => {
+  test(`${STREAMS} random request sequences get the same responses in ${CONFIGURATIONS.length} etcd configurations`, async () => {
     for (let seed = 1; seed <= STREAMS; seed++) {
       let expected: string[] | undefined;
       for (const settings of CONFIGURATIONS) {

@@ -9,12 +9,12 @@ describe('reintroduced etcd bugs are detected', () => {
   after(() => nursery[Symbol.dispose]());
 
   for (const file of new Set(REGRESSION_BUGS.map((bug) => bug.test)))
-    test(`all scenarios in ${file} pass without a bug`, () => {
+    test(`all regression scenarios in ${file} pass when no bug is injected`, () => {
       assert.ok(!nursery.fails(undefined, pathOf(file), 'etcd'));
     });
 
   for (const { issue, test: file, ...bug } of REGRESSION_BUGS)
-    test(`etcd ${issue}`, () => {
+    test(`a regression scenario fails when the bug from etcd issue ${issue} is reintroduced`, () => {
       assert.ok(nursery.fails(bug, pathOf(file), `etcd.* ${issue}`), 'no scenario detects the bug');
     });
 });

@@ -142,10 +142,10 @@ test('kubectl get -w shows each change as it happens', async () => {
   assert.equal(stdout.split('\n').filter((line) => line.startsWith('seen')).length, 2, stdout);
 });
 
-test('A1 no update is lost when eight writers increment a counter 15 times over both listeners', () =>
+test('A1 no update is lost when eight REST and gRPC clients each increment a counter 15 times', () =>
   incrementConcurrently(15));
 
-longTest('A1 no update is lost when eight writers increment a counter 100 times over both listeners', () =>
+longTest('A1 no update is lost when eight REST and gRPC clients each increment a counter 100 times', () =>
   incrementConcurrently(100),
 );
 
@@ -171,7 +171,7 @@ async function incrementConcurrently(increments: number): Promise<void> {
   for (const one of clients) one.close();
 }
 
-test('E1 a write through one listener is immediately visible through the other', async () => {
+test('E1 a write over REST is immediately visible over gRPC, and vice versa', async () => {
   const [rest, grpc] = [client(lab.url), client(`grpcs://127.0.0.1:${lab.grpcPort}`)];
   for (let i = 0; i < 50; i++) {
     const ref = { name: `seen-${i}`, namespace: 'default' };
@@ -184,7 +184,7 @@ test('E1 a write through one listener is immediately visible through the other',
   grpc.close();
 });
 
-test('a gRPC call does not need a body', async (t) => {
+test('a deletecollection call over gRPC succeeds without a request body', async (t) => {
   const grpc = client(`grpcs://127.0.0.1:${lab.grpcPort}`);
   t.after(() => grpc.close());
   const where = { namespace: 'default', labelSelector: 'bodiless' };

@@ -85,7 +85,7 @@ test('the response to removing the last finalizer does not contain that finalize
   assert.equal((await api.ask(`GET ${CM}/held`)).code, 404);
 });
 
-test('the response to deleting an unscheduled pod has the deletion fields', async () => {
+test('the response to deleting an unscheduled pod has deletionTimestamp and deletionGracePeriodSeconds: 0', async () => {
   await api.make(PODS, pod('idle'));
   const { metadata } = (await api.ask(`DELETE ${PODS}/idle`)).json;
   assert.ok(metadata.deletionTimestamp);

@@ -11,7 +11,7 @@ before(async () => {
 });
 after(() => api.stop());
 
-test('a plain object is removed immediately, and the response is a Status', async () => {
+test('an object without finalizers is deleted immediately, and the response is a Status', async () => {
   const made = await api.make(CM, { metadata: { name: 'a' } });
   const gone = await api.ask(`DELETE ${CM}/a`);
   assert.equal(gone.code, 200);

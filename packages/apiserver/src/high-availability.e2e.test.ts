@@ -49,7 +49,7 @@ test('both servers are endpoints of the kubernetes Service, and a stopped one is
   one.close();
 });
 
-test('A2 an informer misses nothing while servers are killed and the store is restarted', async () => {
+test('A2 an informer misses no changes while API servers are killed and etcd is restarted', async () => {
   const abort = new AbortController();
   const urls = lab.servers.flatMap((server) => [server.grpcUrl, server.url]);
   const informed = client(...urls);

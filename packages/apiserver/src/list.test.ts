@@ -71,7 +71,7 @@ test('listing at a compacted resourceVersion gives 410, even if the resource has
   assert.equal(exact.code, 410);
 });
 
-test('a continue token expires five minutes after the first page, without compaction', async (t) => {
+test('a continue token gets 410 five minutes after the first page, even if etcd has not been compacted', async (t) => {
   let aheadMs = 0;
   const own = await Harness.start({ clock: { ...realClock, now: () => realClock.now() + aheadMs } });
   t.after(() => own.stop());

@@ -144,7 +144,7 @@ test('an empty list resets the managed fields, and the next apply adds before-fi
   assert.match((await apply(deployment('reset', 2))).json.message, /conflict with "before-first-apply"/);
 });
 
-test("lists and watches include managed fields, except for kubelab's own components", async () => {
+test("lists and watches include managedFields, except in responses to kubelab's own components", async () => {
   const list = await api.ask(`GET ${DEPLOYMENTS}`);
   assert.ok(list.json.items.length > 0);
   for (const item of list.json.items) assert.notEqual(item.metadata.managedFields?.length, 0);

@@ -89,7 +89,7 @@ test('custom resources do not support protobuf, but their metadata does', async 
   );
 });
 
-test('a review cannot be returned as a table', async () => {
+test('a SelfSubjectAccessReview request that only accepts a Table gets 406', async () => {
   const path = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews';
   const body = { spec: { nonResourceAttributes: { path: '/', verb: 'get' } } };
   const table = 'application/json;as=Table;v=v1;g=meta.k8s.io';

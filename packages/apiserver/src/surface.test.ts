@@ -101,7 +101,7 @@ for (const resource of resources.filter(({ verbs }) => verbs.includes('create') 
   });
 }
 
-test('there is a sample of every kind that is stored', () => {
+test("the test's SAMPLES table has an object for every stored kind", () => {
   const kinds = resources
     .filter(({ verbs }) => verbs.includes('create') && verbs.includes('get'))
     .map(qualifiedResource);

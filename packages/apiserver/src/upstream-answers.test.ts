@@ -21,7 +21,7 @@ after(() => api.stop());
 const tried = (path: string, fields: object, name = 'tried'): Promise<Answer> =>
   api.ask(`POST ${path}?dryRun=All`, { body: { metadata: { name }, ...fields } });
 
-test('binding a pod does not increment its generation, and evicting it records the reason', async () => {
+test('binding a pod does not increment its generation, and evicting it adds the DisruptionTarget condition', async () => {
   const path = `${CORE}/pods/evicted`;
   await api.make(`${CORE}/pods`, pod('evicted'));
   await api.make(`${path}/binding`, { target: { name: 'node-1' } });
@@ -150,7 +150,7 @@ test('a CRD is rejected for an empty list or map type, and gets a warning for un
   assert.deepEqual(made.json.status, { acceptedNames: { plural: '', kind: '' }, storedVersions: ['v1'] });
 });
 
-test('unusual values are accepted, corrected or dropped as in Kubernetes', async () => {
+test('edge-case values, such as a negative grace period or port 0, are accepted, corrected or dropped as upstream', async () => {
   const topologySpreadConstraints = [
     { maxSkew: 1, topologyKey: 'Not ok!', whenUnsatisfiable: 'DoNotSchedule' },
   ];
@@ -226,7 +226,7 @@ test('q-values in Accept take precedence over order', async () => {
   assert.equal(await typeFor('application/yaml;q=0, application/json;q=0.1'), 'application/json');
 });
 
-test("responses include the zero values that Go writes, and a deletion's Status has no code", async () => {
+test('responses include the same zero-valued fields as upstream, and the Status of a successful delete has no code', async () => {
   const sets = at('apps/v1', 'statefulsets');
   const set = await api.make(sets, {
     metadata: { name: 'a' },
@@ -276,7 +276,7 @@ test('pod-level resources can be resized, but not removed', async () => {
   );
 });
 
-test('responses include the nulls that Go writes, and writing them back changes nothing', async () => {
+test('responses include the same null fields as upstream, and a PUT of such a response changes nothing', async () => {
   const slices = at('discovery.k8s.io/v1', 'endpointslices');
   await api.make(slices, { metadata: { name: 'empty' }, addressType: 'IPv4', ports: [] });
   await api.make(`${CORE}/pods`, pod('probed'));

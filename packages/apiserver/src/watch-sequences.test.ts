@@ -92,7 +92,7 @@ test('a dry-run delete returns the pod with a deletionTimestamp, and emits no wa
   assert.deepEqual(await eventsOf(PODS, dryRun), []);
 });
 
-test('other kinds are removed in one event, and their finalizers keep their order', async () => {
+test('deleting a ConfigMap emits a single DELETED event; if it has finalizers, their order is preserved', async () => {
   await api.make(MAPS, { metadata: { name: 'plain' } });
   assert.deepEqual(await eventsOf(MAPS, `DELETE ${MAPS}/plain`), ['DELETED']);
   await api.make(MAPS, { metadata: { name: 'held', finalizers: ['orphan', 'a.b/c'] } });

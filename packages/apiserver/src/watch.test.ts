@@ -136,7 +136,7 @@ test('a table watch sends one-row tables, with columns only in the first', async
   await events.stop();
 });
 
-test('in a table, the bookmark after the initial events is a row with the annotation', async () => {
+test('in a Table watch, the bookmark after the initial events is a row annotated k8s.io/initial-events-end', async () => {
   const query =
     'watch=true&sendInitialEvents=true&resourceVersionMatch=NotOlderThan&allowWatchBookmarks=true&labelSelector=none';
   const kinds = { Metadata: 'PartialObjectMetadata', None: 'PartialObjectMetadata', Object: 'ConfigMap' };

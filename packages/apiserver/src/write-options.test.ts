@@ -73,7 +73,7 @@ test('a namespace in a patch of a cluster-scoped object is ignored, because char
   assert.deepEqual([code, json.metadata.labels, json.metadata.namespace], [200, { a: 'b' }, undefined]);
 });
 
-test("a pod's API token is valid for a year, and records when it should be renewed", async () => {
+test('a pod-bound token requested for 3607 s is extended to a year, and has a warnafter claim', async () => {
   const accounts = '/api/v1/namespaces/default/serviceaccounts';
   await api.make(accounts, { metadata: { name: 'default' } });
   const pod = await api.make('/api/v1/namespaces/default/pods', {

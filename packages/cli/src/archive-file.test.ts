@@ -26,7 +26,7 @@ test('a piped archive is copied to a temporary file that is removed afterwards, 
   );
 });
 
-test('a regular file is not copied, and an endless device is rejected', async () => {
+test('a regular archive file is used without a copy, and a device such as /dev/zero is rejected', async () => {
   assert.equal(await withArchiveFile(import.meta.filename, async (file) => file), import.meta.filename);
   await assert.rejects(withArchiveFile('/dev/zero', readFile), /is a device, not an archive/);
 });

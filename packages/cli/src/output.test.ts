@@ -22,7 +22,7 @@ test('a command runs to completion even if the process that reads its stdout and
   assert.deepEqual(await piped(write, '| head -n 1'), ['line', 'exit 0']);
 });
 
-test('a command that prints forever exits when its reader does', async () => {
+test('a command with endless output exits cleanly when its pipe is closed, as with "| head -n 1"', async () => {
   const write = `output.endWithReader(); await new Promise(() => setInterval(() => process.stdout.write('line\\n'), 10))`;
   assert.deepEqual(await piped(write, '| head -n 1'), ['line', 'exit 0']);
 });

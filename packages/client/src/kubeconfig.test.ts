@@ -39,7 +39,7 @@ test('reads inline data and the server of the current context', async () => {
   });
 });
 
-test('reads relative files and a token file, and accepts servers from the command line', async () => {
+test("a kubeconfig's relative CA and tokenFile paths are resolved, and command-line servers override its server", async () => {
   await writeFile(path.join(folder, 'ca.crt'), 'CA');
   await writeFile(path.join(folder, 'token'), 'T\n');
   const text = yaml('server: "https://lb:6443", certificate-authority: ca.crt', 'tokenFile: token');
@@ -67,7 +67,7 @@ test('an exec plugin provides the token, and runs again when the token has expir
   await assert.rejects(load(yaml('server: "https://x"', missing)), /no-such-program not found\ninstall it/);
 });
 
-test('"as" is converted to impersonation headers', async () => {
+test("a kubeconfig user's as, as-groups and as-user-extra fields become Impersonate-* headers", async () => {
   const user = 'token: t, as: jane, as-groups: [dev, ops], as-user-extra: {scopes: [a]}';
   assert.deepEqual((await load(yaml('server: "https://x"', user))).headers, {
     'Impersonate-User': 'jane',

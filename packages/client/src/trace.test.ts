@@ -88,7 +88,7 @@ test('a retried reconcile keeps its trace causes, and a requeued one keeps them 
   );
 });
 
-test('if there are too many causes, the first and the newest are kept', () => {
+test('joinCauses keeps the first and the seven newest trace causes if there are more than eight', () => {
   const causes = Array.from({ length: 20 }, (_, index) => [{ revision: index + 1 }]).reduce((all, one) => [
     ...joinCauses(all, one),
   ]);

@@ -13,7 +13,7 @@ function waitedFor(patience: AdaptiveWait, calls: number, ms: number): number {
   return count;
 }
 
-test('blocking calls stay allowed on a fast disk, despite an occasional slow call', () => {
+test('AdaptiveWait keeps allowing synchronous I/O on a fast disk, despite an occasional slow call', () => {
   const patience = new AdaptiveWait(0.5);
   for (let i = 0; i < 100; i++) {
     assert.equal(waitedFor(patience, 10, 0.08), 10);
@@ -21,7 +21,7 @@ test('blocking calls stay allowed on a fast disk, despite an occasional slow cal
   }
 });
 
-test('blocking calls are allowed less and less often on a slow disk, until the disk is fast again', () => {
+test('AdaptiveWait backs off from synchronous I/O on a slow disk, and allows it again once the disk is fast', () => {
   const patience = new AdaptiveWait(0.5);
   assert.ok(waitedFor(patience, 20_000, 10) < 100);
   while (!patience.mayBlock());

@@ -41,7 +41,7 @@ suite('fake clock', () => {
 });
 
 suite('random numbers', () => {
-  test('the same seed gives the same sequence, uuids included', () => {
+  test('seededRandom returns the same numbers and UUIDs for the same seed', () => {
     const [a, b] = [seededRandom(7), seededRandom(7)];
     assert.deepEqual([a.float(), a.int(100), a.uuid()], [b.float(), b.int(100), b.uuid()]);
     assert.match(
@@ -91,7 +91,7 @@ suite('utilities', () => {
   });
 });
 
-test('short periods are aligned to the wall clock, and long ones are not', () => {
+test('msToBeat aligns periods of up to 1 s to the wall clock, and returns longer periods unchanged', () => {
   const cases = [
     [7000, 1000],
     [7300, 1000],

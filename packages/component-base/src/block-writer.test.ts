@@ -33,7 +33,7 @@ function numbers(seed: number): (below: number) => number {
   };
 }
 
-test('writes at any position and in any order change only their own bytes', (t) => {
+test('BlockWriter writes at random offsets without changing the surrounding bytes', (t) => {
   const { writer, model, content, file } = fileOf(t, 'any');
   if (writer === undefined) return t.skip('no O_DIRECT here');
   const random = numbers(1);
@@ -53,7 +53,7 @@ test('writes at any position and in any order change only their own bytes', (t) 
   assert.ok(content().equals(model));
 });
 
-test('a write that is too large or would extend the file is declined without changing anything', (t) => {
+test('writeNow returns false and writes nothing if the data is too large or would extend the file', (t) => {
   const { writer, model, content } = fileOf(t, 'end');
   if (writer === undefined) return t.skip('no O_DIRECT here');
   assert.equal(writer.writeNow(SIZE - 10, Buffer.alloc(20, 1)), false);
@@ -64,11 +64,11 @@ test('a write that is too large or would extend the file is declined without cha
   assert.deepEqual([...content().subarray(SIZE - 12)], [7, 7, ...Array.from({ length: 10 }, () => 1)]);
 });
 
-test('opening returns undefined if the file cannot be opened', () => {
+test('BlockWriter.open returns undefined if the file does not exist', () => {
   assert.equal(BlockWriter.open(join(folder, 'absent')), undefined);
 });
 
-test('a file contains the data from every kind of write', async () => {
+test('a realDisk file reads back correctly after a mix of write, writeSynced and truncate calls', async () => {
   const path = join(folder, 'disk');
   const disk = await realDisk.open(path, { create: true });
   await disk.preallocate(SIZE);

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { HealthMetrics, runHealthChecks } from './health.ts';
 import { metricsText } from './metrics-text.ts';
 
-test('health checks can be run individually or excluded, and a failure lists the result of each check', () => {
+test("/readyz supports ?exclude and single-check paths, and lists each check's result when it fails", () => {
   const ask = (path: string) =>
     runHealthChecks({ sync: () => false }, new URL(path, 'https://x'), new HealthMetrics());
   assert.deepEqual(ask('/readyz?exclude=sync'), { code: 200, text: 'ok' });

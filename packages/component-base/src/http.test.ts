@@ -11,7 +11,7 @@ for (const [name, request, status] of [
   ['a URL that is too long', `GET /${'a'.repeat(8_000_000)} HTTP/1.1\r\n\r\n`, 431],
   ['data that is not HTTP', '\0'.repeat(8_000_000), 400],
 ] as const)
-  test(`a client that sends all of ${name} before it reads still gets ${status}`, async (t) => {
+  test(`a client that finishes sending ${name} before reading the response still receives HTTP ${status}`, async (t) => {
     const server = http.createServer().on('clientError', rejectMalformedRequest);
     const port = await freePort();
     await once(server.listen(port, '127.0.0.1'), 'listening');

@@ -53,7 +53,7 @@ test('accepts the same addresses as Node.js', () => {
   }
 });
 
-test("a network's addresses can be counted and indexed", () => {
+test('a CIDR gives its size, its nth address and whether it contains an IP; invalid CIDRs are rejected', () => {
   const network = parseNetwork('fd00:10:96::5/112');
   assert.ok(network);
   assert.deepEqual(
@@ -69,14 +69,14 @@ test("a network's addresses can be counted and indexed", () => {
     assert.equal(parseNetwork(wrong), undefined, wrong);
 });
 
-test("each family's network is picked from a comma-separated pair", () => {
+test('ofFamily picks the IPv4 or IPv6 CIDR from a dual-stack pair, and hostPort brackets IPv6 addresses', () => {
   const both = '10.96.0.0/16, fd00:10:96::/112';
   assert.deepEqual([ofFamily(both, 'IPv4'), ofFamily(both, 'IPv6')], ['10.96.0.0/16', 'fd00:10:96::/112']);
   assert.equal(ofFamily('10.96.0.0/16', 'IPv6'), undefined);
   assert.deepEqual([hostPort('10.0.0.1', 80), hostPort('fd00::1', 80)], ['10.0.0.1:80', '[fd00::1]:80']);
 });
 
-test('addresses are read as strictly as in Go', () => {
+test('parseIp rejects leading zeros, hex, short forms and zone IDs, as Go does', () => {
   for (const text of [
     '010.0.0.1',
     '0x1.0.0.1',

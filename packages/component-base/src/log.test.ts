@@ -15,7 +15,7 @@ function logged(fields: LogFields): LogFields {
   ) as LogFields;
 }
 
-test('a log line starts with its level, time and component, and is written to each matching output', (t) => {
+test('log lines are JSON that starts with level, time and component, and are written even if one output is closed', (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-log-'));
   t.after(() => rmSync(folder, { recursive: true }));
   const file = join(folder, 'new/log');

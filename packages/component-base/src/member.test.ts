@@ -31,14 +31,14 @@ function setUp() {
   return { steps, contexts, start };
 }
 
-test('a component stops once, running beforeStop first and then onStop in reverse order', async () => {
+test('calling stop() twice runs the hooks once: beforeStop first, then the onStop hooks in reverse order', async () => {
   const { steps, start } = setUp();
   const running = await start([], { KUBELAB_PROBE_ID: 'a' });
   await Promise.all([running.stop(), running.stop()]);
   assert.deepEqual(steps, ['a prepares', 'a closes the port', 'a closes the store']);
 });
 
-test('a fatal error stops only that component, and skips beforeStop', async () => {
+test('a fatal error stops only the component that raised it, and skips its beforeStop hook', async () => {
   const { steps, contexts, start } = setUp();
   const [a, b] = [await start(['--id=a']), await start(['--id=b'])];
   contexts.get('a')?.fatal('the lease is lost');
@@ -48,7 +48,7 @@ test('a fatal error stops only that component, and skips beforeStop', async () =
   await b.stop();
 });
 
-test('a start that fails leaves nothing running', async () => {
+test('a component that fails to start releases the resources that it had already opened', async () => {
   const { steps, start } = setUp();
   await assert.rejects(start([]), UsageError);
   await assert.rejects(start(['--id=a', '--fail=throw']), /the port is taken/);

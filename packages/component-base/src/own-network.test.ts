@@ -6,7 +6,7 @@ import { ownInterfaces } from './own-network.ts';
 const at = (address: string, internal = false) =>
   ({ address, internal, family: address.includes(':') ? 'IPv6' : 'IPv4' }) as NetworkInterfaceInfo;
 
-test("a component chooses the interface on the lab's network, whatever the interface is named", () => {
+test("ownInterfaces selects the network interface by the lab's CIDR, not by the interface name", () => {
   const eth1 = [at('172.19.0.4'), at('fd00::4')];
   const all = {
     lo: [at('127.0.0.1', true)],

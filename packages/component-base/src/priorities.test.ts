@@ -20,17 +20,17 @@ function prioritiesAfter(...acts: string[]): (readonly [name: string, priority: 
 
 const skip = process.platform !== 'linux';
 
-test("quietWorkers lowers the priority of V8's threads only", { skip }, () => {
+test("quietWorkers sets nice 19 on V8's worker threads, and leaves other threads unchanged", { skip }, () => {
   const threads = prioritiesAfter('quietWorkers');
   assert.ok(threads.some(([name]) => name === 'V8Worker'));
   for (const [name, priority] of threads) assert.equal(priority, name === 'V8Worker' ? 19 : 0, name);
 });
 
-test('stepBack lowers the priority of all threads', { skip }, () => {
+test('stepBack lowers the CPU priority of all threads to nice 10', { skip }, () => {
   for (const [name, priority] of prioritiesAfter('stepBack')) assert.equal(priority, 10, name);
 });
 
-test("stepBack does not raise the priority of V8's threads", { skip }, () => {
+test("after quietWorkers, stepBack leaves V8's worker threads at nice 19", { skip }, () => {
   for (const [name, priority] of prioritiesAfter('quietWorkers', 'stepBack'))
     assert.equal(priority, name === 'V8Worker' ? 19 : 10, name);
 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { sharedLookup } from './shared-lookup.ts';
 
-test('concurrent connections to a host share one lookup, and a later one starts a new lookup', () => {
+test('concurrent DNS lookups of a host are coalesced into one, and the result is not cached', () => {
   const asked: string[] = [];
   const answers: (() => void)[] = [];
   const lookup = sharedLookup((hostname, _options, callback) => {

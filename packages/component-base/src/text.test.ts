@@ -16,7 +16,7 @@ suite('reads text files in common encodings', () => {
   for (const [title, bytes, want] of cases)
     test(title, () => assert.equal(decodeText(bytes, 'a.yaml'), want));
 
-  test('Latin-1 is rejected with a clear error instead of being garbled', () => {
+  test('decodeText rejects a Latin-1 file with a "not UTF-8" error that names the file', () => {
     assert.throws(() => decodeText(Buffer.from('Grüße', 'latin1'), 'a.yaml'), /a\.yaml is not UTF-8 text/);
   });
 });

@@ -26,12 +26,12 @@ test("--controllers accepts upstream's current and legacy names, and the names u
   assert.deepEqual(selected('persistentvolume-attach-detach-controller'), ['attachdetach-controller']);
 });
 
-test('an upstream controller that kubelab does not implement is distinguished from an unknown name', () => {
+test('--controllers parsing reports unimplemented upstream controllers separately from misspelled names', () => {
   const { unknown, leftOut } = selectControllers(['ttl', '-route', 'deplyoment', '-jbo']);
   assert.deepEqual({ unknown, leftOut }, { unknown: ['deplyoment', '-jbo'], leftOut: ['ttl'] });
 });
 
-test('a controller whose role is missing on an upstream API server logs this once and backs off', async (t) => {
+test('a controller that gets 403 because its ClusterRole is missing logs one warning and backs off', async (t) => {
   const warnings: string[] = [];
   const log = { ...silentLogger, warn: (message: string) => void warnings.push(message) };
   const { client, pass, stop } = await startHarness(

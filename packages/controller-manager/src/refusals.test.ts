@@ -100,7 +100,7 @@ test('a CronJob whose next Job is rejected still records that the last one finis
   });
 });
 
-test('a Deployment still counts its pods when scaling its ReplicaSet is rejected', async (t) => {
+test("a Deployment's status.readyReplicas is still updated while updates to its ReplicaSet are rejected", async (t) => {
   const { client, pass, stop } = await startHarness((deps) => [deploymentController(deps)], {
     prepare: (fake) => fake.seed(Deployment, { metadata, spec: { ...pods, replicas: 1 } }),
   });
@@ -125,7 +125,7 @@ test('a Deployment still counts its pods when scaling its ReplicaSet is rejected
   assert.equal(client.find(Deployment, KEY)?.status?.readyReplicas, 1);
 });
 
-test('a quota keeps the last usage of a resource that cannot be listed, and counts the others', async (t) => {
+test('if listing one resource fails, a ResourceQuota keeps its previous usage for it and updates the others', async (t) => {
   const over = new AbortController();
   const { client, pass, stop } = await startHarness((deps) => [resourceQuotaController(deps, over.signal)], {
     prepare(fake) {

@@ -34,7 +34,7 @@ test('a write is attributed to the operator even if the response is a PartialObj
   assert.deepEqual(injector.writes, [{ change, subresource: '', isGuarded: false, followsError: false }]);
 });
 
-test('after a crash, a Lease is deleted only if it has a holder and an expiry time', async () => {
+test("after an injected crash, only the operator's Leases that have a holder and an expiry time are deleted", async () => {
   const { injector, write, deleted } = setUp();
   const held = { holderIdentity: 'a', leaseDurationSeconds: 15, renewTime: '2026-01-01T00:00:00.000000Z' };
   for (const [name, spec] of [

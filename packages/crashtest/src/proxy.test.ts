@@ -86,7 +86,7 @@ test('PROXY-1 the proxy listens on loopback and requires its own token or certif
   assert.deepEqual(seen, [undefined, undefined]);
 });
 
-test('a write passes unchanged over HTTP/2, and a dropped response still commits it', async (t) => {
+test('an HTTP/2 write is forwarded unchanged, and reaches the server even if the proxy drops its response', async (t) => {
   const bodies: Buffer[] = [];
   const serve: Serve = (incoming, outgoing) =>
     void buffer(incoming).then((body) => outgoing.writeHead(201).end(bodies[bodies.push(body) - 1]));
@@ -172,7 +172,7 @@ test('a streaming list keeps its query, its initial events and the bookmark that
   assert.deepEqual(seen, [path]);
 });
 
-test('events that arrive together can be delivered one at a time', async (t) => {
+test('the proxy can split a chunk of several watch events and deliver them one at a time', async (t) => {
   const serve: Serve = (_incoming, outgoing) => outgoing.write('{"n":1}\n{"n":2}\n{"n":3}\n');
   const deliveries = ['deliver', 'deliver-one', 'deliver-one', 'expire'] as const;
   let count = 0;
@@ -194,7 +194,7 @@ test('the proxy forwards the response headers of an idle watch, and passes upgra
   assert.equal(await text(socket), 'ping');
 });
 
-test('FAULT-1 only a list with resourceVersion=0 permits a stale response', () => {
+test('FAULT-1 a stale response may be injected only for a list with resourceVersion=0', () => {
   const permits = (query: string) => permitsStaleList(parseRequest('GET', `${PODS}?${query}`));
   assert.ok(permits('limit=500&resourceVersion=0'));
   for (const query of [
@@ -206,7 +206,7 @@ test('FAULT-1 only a list with resourceVersion=0 permits a stale response', () =
     assert.ok(!permits(query), query);
 });
 
-test('FAULT-2 only a write with a resourceVersion can conflict', () => {
+test('FAULT-2 a conflict may be injected only for a write that has a resourceVersion precondition', () => {
   const of = (method: string, body: object) =>
     preconditionOf(
       parseRequest(method, `${PODS}/web`),

@@ -99,7 +99,7 @@ async function searched(
   };
 }
 
-test('FIND-1 a symptom that does not repeat, or that resolves over time, is not a finding', async () => {
+test('FIND-1 a failure is not reported as a finding if it does not reproduce, or disappears after a longer wait', async () => {
   const resultsOf = async (runs: Partial<Trial>[], options?: Options) =>
     (await searched([A], runs, options)).results;
   assert.deepEqual(await resultsOf([missing('Secret b'), {}, missing('Secret c')]), ['not-repeated']);
@@ -108,14 +108,14 @@ test('FIND-1 a symptom that does not repeat, or that resolves over time, is not 
   assert.deepEqual(await resultsOf([missing('Secret b'), {}, missing('Secret b')]), ['finding']);
 });
 
-test('a symptom that waiting cannot fix is not attributed to slowness, even if the repeated trial was slow', async () => {
+test('a pod that was created twice is not dismissed as operator slowness, even if the rerun of the trial was slow', async () => {
   const symptoms = [{ type: 'recreated', object: 'Pod a', message: 'Pod a was created twice.' } as const];
   assert.deepEqual((await searched([A], [{ symptoms }, { longestSilenceMs: 5000 }])).results, [
     'not-repeated',
   ]);
 });
 
-test('a symptom first seen in a repeated trial is reported with evidence, even if a later run is slow', async () => {
+test('a failure first seen in a rerun is reported as intermittent with its log, even if a later run is slow', async () => {
   const { intermittent } = await searched(
     [A],
     [missing('Secret x'), missing('Secret y'), { longestSilenceMs: 5000 }],
@@ -146,7 +146,7 @@ test('one bug that affects two objects is one finding, and a different bug is a 
   ]);
 });
 
-test('confirming a symptom takes priority over new trials when time is short, and may exceed the budget', async () => {
+test('when time is short, a failed trial is rerun before new trials start, even if that exceeds the time budget', async () => {
   const bug = missing('Secret x');
   assert.deepEqual((await searched([A, B], [bug, bug], { repeatMs: 2_000_000 })).order, [
     'hasty a',
@@ -156,7 +156,7 @@ test('confirming a symptom takes priority over new trials when time is short, an
   assert.deepEqual((await searched([A, B], [bug, 'budget', bug])).results, ['finding', 'not-tried']);
 });
 
-test('when time is short, a symptom that does not recur is retried only once, so that others can be confirmed', async () => {
+test('when time is short, a failure that does not reproduce is rerun only once, so that others can be confirmed', async () => {
   const runs = [missing('Secret x'), missing('Secret y'), {}, missing('Secret y')];
   const options = {
     // After both trials have run, raise the estimate so that the remaining budget is tight.
@@ -169,7 +169,7 @@ test('when time is short, a symptom that does not recur is retried only once, so
   assert.deepEqual(results, ['not-repeated', 'finding']);
 });
 
-test('a serious symptom is still reported if the repeated trial only shows a minor one', async () => {
+test('a missing object is still reported if the rerun of the trial shows only a flapping condition', async () => {
   const flap = { type: 'condition', object: 'Queue q', message: 'A condition flapped.' } as const;
   const both = { symptoms: [flap, ...(missing('Secret x').symptoms ?? [])] };
   const objectsOf = (found: readonly Finding[]) =>
@@ -184,7 +184,7 @@ test('a serious symptom is still reported if the repeated trial only shows a min
   assert.deepEqual([healed.order.length, healed.intermittent], [2, []]);
 });
 
-test('parallel jobs share the trials, and report one bug once', async () => {
+test('trials are divided among parallel jobs, and a bug that two jobs hit is reported once', async () => {
   const bug = missing('Secret x');
   const { order, findings, results } = await searched([A, B], [bug, bug, bug, bug], { jobs: 2 });
   assert.deepEqual(order.slice(0, 2), ['hasty a', 'hasty b in 1']);
@@ -246,7 +246,7 @@ test('an interrupted search still has a result, including the symptoms that were
   assert.match(junitXml(report), /errors="1"[^]*<error message="interrupted"/);
 });
 
-test('a replay runs several times, and fails if any attempt fails', async () => {
+test('a replay makes several attempts, and reports a finding if any of them reproduces the failure', async () => {
   const once = await searched([A], [{}, {}, missing('Secret x'), { wasInjected: false }], { attempts: 5 });
   assert.match(
     reportText(once),
@@ -259,7 +259,7 @@ test('a replay runs several times, and fails if any attempt fails', async () => 
   );
 });
 
-test('an accepted finding also matches under a different fault and object name, but does not hide a new symptom', async () => {
+test('an accept-list entry also matches under another fault and object name, but does not hide a new failure', async () => {
   const bug = missing('Secret one-ca');
   const accepted = `${acceptText((await searched([A], [bug, bug])).findings[0] as Finding)}\r\nextra Pod fixed\r\n`;
   const worse = missing('Secret one-ca', 'Secret one-key');
@@ -272,7 +272,7 @@ test('an accepted finding also matches under a different fault and object name, 
   assert.match(reportText(report), /1 trial with accepted findings\./);
 });
 
-test('accepting a symptom does not hide an intermittent symptom or an invariant violation in the same trial', async () => {
+test('an accept-list entry does not hide an intermittent failure or an invariant violation in the same trial', async () => {
   const [known, accepted] = [missing('Secret x'), 'missing Secret x'];
   const once = await searched([A], [missing('Secret x', 'Secret y'), known, known, known], { accepted });
   assert.deepEqual(
@@ -283,7 +283,7 @@ test('accepting a symptom does not hide an intermittent symptom or an invariant 
   assert.deepEqual((await searched([A], [{ symptoms }, { symptoms }], { accepted })).results, ['finding']);
 });
 
-test('accepting one panic of the operator does not accept another', async () => {
+test('an accept-list entry for one operator panic does not match a different panic', async () => {
   const exit = (output: string) => ({
     symptoms: [
       { type: 'operator-exited', message: `The operator exited with code 2. Its output: ${output}` } as const,

@@ -73,7 +73,7 @@ suite('DNS server', () => {
   });
   after(() => server.stop());
 
-  test('a resolver finds addresses, ports and reverse names', async () => {
+  test('the server answers A, SRV and PTR queries for a Service', async () => {
     assert.deepEqual(await resolver.resolve4('web.default.svc.cluster.local'), ['10.96.0.7']);
     assert.equal((await resolver.resolveSrv('_http._tcp.web.default.svc.cluster.local'))[0]?.port, 80);
     assert.deepEqual(await resolver.reverse('10.96.0.7'), ['web.default.svc.cluster.local']);

@@ -35,7 +35,7 @@ async function storeIn(folder: string, name: string) {
   };
 }
 
-test('two stores in one process have separate keys, and release their ports and directories when they stop', async (t) => {
+test('two etcd-lite servers in one process have separate data, and release their ports and directories on stop', async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'kubelab-stores-'));
   const [a, b] = [await storeIn(folder, 'a'), await storeIn(folder, 'b')];
   let runningA = await a.start();

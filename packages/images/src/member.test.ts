@@ -37,7 +37,7 @@ test('two image servers in one process have separate registries, and stop indepe
   assert.equal(await statusAt(b), 404);
 });
 
-test("the package's entry point accepts the flags of kubelab images", () => {
+test('main.ts --help lists --images-dir, --member-pods-server and --host-routes', () => {
   const help = execFileSync(process.execPath, [join(import.meta.dirname, 'main.ts'), '--help']).toString();
   for (const flag of ['--images-dir', '--member-pods-server', '--host-routes'])
     assert.ok(help.includes(flag), flag);

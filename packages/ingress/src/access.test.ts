@@ -20,7 +20,7 @@ const secretOf = (data: Record<string, string>) =>
   }) as unknown as Secret;
 
 suite('access control annotations', () => {
-  test('supports htpasswd and openssl hashes, and rejects unknown formats', () => {
+  test('basic auth verifies apr1, MD5-crypt, {SHA} and {PLAIN} password hashes, and rejects unknown formats', () => {
     const long = 'a long secret of more than 16';
     const cases: readonly (readonly [string, string, boolean])[] = [
       [long, '$apr1$abcdefgh$fjElNCDiG9EoflaN1ZrYk.', true],
@@ -45,7 +45,7 @@ suite('access control annotations', () => {
   };
   const basic = (text: string) => `Basic ${Buffer.from(text).toString('base64')}`;
 
-  test('requires a password, and rejects all requests if the Secret is missing', async () => {
+  test('basic auth returns 401 without the right password, and for every request if the auth Secret is missing', async () => {
     const annotations = named({ 'auth-type': 'basic', 'auth-secret': 'users' });
     const access = accessOf(annotations, 'shop', (key) =>
       key === 'shop/users' ? secretOf({ auth: 'ann:{PLAIN}one' }) : undefined,
@@ -58,7 +58,7 @@ suite('access control annotations', () => {
     assert.equal(await check(guard, broken, '10.0.0.1', basic('ann:one')), 401);
   });
 
-  test('source ranges allow or deny clients', async () => {
+  test('whitelist-source-range and denylist-source-range return 403 for blocked client IPs', async () => {
     const none = () => undefined;
     const allowed = accessOf(named({ 'whitelist-source-range': '10.0.0.0/8, fd00::/8' }), '', none);
     const denied = accessOf(named({ 'denylist-source-range': '10.1.0.0/16' }), '', none);
@@ -87,7 +87,7 @@ suite('access control annotations', () => {
     assert.deepEqual([await ask(), await ask()], [200, 503]);
   });
 
-  test('concurrent connections count against the limit until they close', async () => {
+  test('limit-connections returns 503 at the limit, and admits the client again once a connection closes', async () => {
     const guard = new AccessGuard();
     const access = accessOf(named({ 'limit-connections': '1' }), '', () => undefined);
     const ends: (() => void)[] = [];
@@ -122,7 +122,7 @@ suite('access control annotations', () => {
   });
 });
 
-test('unsupported settings of an Ingress are reported', () => {
+test('UnsupportedAnnotation and UnsupportedBackend are reported for a configuration-snippet and a resource backend', () => {
   const ingress = {
     metadata: { name: 'a', annotations: named({ 'configuration-snippet': 'more_set_headers "x: y";' }) },
     spec: { defaultBackend: { resource: { kind: 'Bucket', name: 'files' } } },

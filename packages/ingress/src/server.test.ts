@@ -161,7 +161,7 @@ suite('ingress server', () => {
     assert.equal((await ask('web.test', '/', 'x'.repeat(2000))).code, 413);
   });
 
-  test('a dead endpoint is skipped, even for a request with a body', async () => {
+  test('a request is retried on another endpoint if one is down, even if it has a body', async () => {
     routes['half.test'] = { targets: [dead, await backend('alive')] };
     routes['gone.test'] = { targets: [dead] };
     routes['empty.test'] = { targets: [] };
@@ -206,7 +206,7 @@ suite('ingress server', () => {
     assert.equal(echoed, 'ping');
   });
 
-  test('a protocol upgrade is rejected for clients that may not use the route', async () => {
+  test('an Upgrade request without credentials gets 401 on a route that requires basic auth', async () => {
     const access = { rates: [], unlimited: [], basic: { realm: 'staff', users: new Map() } };
     routes['closed.test'] = { targets: [await backend('ws')], options: { access } };
     publish();

@@ -51,7 +51,7 @@ const NETWORK = `
 for (const [mode, tool] of Object.entries({ nftables: 'nft', iptables: 'iptables', userspace: 'ip' })) {
   const missing = ['unshare', 'ip', 'conntrack', tool].find((name) => spawnSync(name, ['-V']).error);
   const skip = process.getuid?.() === 0 ? missing && `needs ${missing}` : 'needs root';
-  test(`${mode}: a UDP client moves to the Service's new endpoint, and the TCP timeout is set`, {
+  test(`${mode}: a UDP client moves to the Service's new endpoint, and the conntrack CLOSE_WAIT timeout is set`, {
     skip,
   }, async () => {
     const program = [process.execPath, '--input-type=module', '-e', PROGRAM];

@@ -122,7 +122,7 @@ suite('rules in the kernel', { skip: unavailable() }, () => {
     assert.ok(PODS.includes(connect('203.0.113.7', 80, 1)[0] ?? ''));
   });
 
-  test('the kernel supports all expressions that the rules use', async () => {
+  test("the kernel supports every nftables expression that kube-proxy's rules use", async () => {
     assert.deepEqual(await missingExpressions(), []);
   });
 

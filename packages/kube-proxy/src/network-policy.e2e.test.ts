@@ -112,7 +112,7 @@ suite('network policies in the kernel', { skip: unavailable() }, () => {
     for (const place of [...Object.keys(PLACES), 'node']) ip('netns', 'delete', `${PREFIX}-${place}`);
   });
 
-  test('POLICY-3 a selected pod accepts the peers that a policy allows, even on the same node, and gets replies to its own connections', () => {
+  test('POLICY-3 a NetworkPolicy admits only the listed peers and ports, but does not block reply traffic', () => {
     assert.equal(reaches('api', 'web'), 'yes');
     apply({
       podSelector: { matchLabels: { app: 'web' } },
@@ -139,7 +139,7 @@ suite('network policies in the kernel', { skip: unavailable() }, () => {
     assert.deepEqual([fromNode(NODE_IP), reaches('api', 'web')], ['yes', 'no']);
   });
 
-  test('a connection must be allowed at both ends, and ipBlock exceptions apply', () => {
+  test('a connection must pass both egress and ingress NetworkPolicies, and ipBlock.except is enforced', () => {
     apply(
       {
         podSelector: { matchLabels: { app: 'api' } },

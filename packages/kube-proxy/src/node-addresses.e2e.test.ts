@@ -26,7 +26,7 @@ function unavailable(): string | false {
 suite('load balancer addresses of a node', { skip: unavailable() }, () => {
   after(() => execFileSync('ip', ['netns', 'delete', NAMESPACE]));
 
-  test("are added and removed without changing the interface's hardware address", () => {
+  test("IP addresses are added to and removed from a node's interface without changing its MAC address", () => {
     const set = (...words: string[]) => execFileSync('ip', ['-n', NAMESPACE, ...words], { encoding: 'utf8' });
     // The machine has an interface of the same name, just as every machine and node has an eth0.
     set('link', 'add', 'lo0', 'type', 'veth', 'peer', 'name', 'far');

@@ -43,7 +43,7 @@ staticPodPath: /manifests
   assert.deepEqual(ignored, ['cgroupDriver']);
 });
 
-test('a config file without a kind uses flag names as keys, and a wrong kind or disabled webhook authentication is rejected', () => {
+test('a config file without a kind is read as flags; a wrong kind or disabled webhook authentication is rejected', () => {
   assert.deepEqual(readKubeletConfig('max-pods: 5\r\n').values, { 'max-pods': 5 });
   assert.throws(() => readKubeletConfig('kind: Pod'), /its kind is "Pod", not KubeletConfiguration/);
   assert.throws(
@@ -52,7 +52,7 @@ test('a config file without a kind uses flag names as keys, and a wrong kind or 
   );
 });
 
-test('/configz shows the flags as fields, with durations as strings and pairs as maps', () => {
+test("/configz shows the kubelet's flags as KubeletConfiguration fields, and omits secret header values", () => {
   const argv = ['--kubeconfig=k', '--node-ip=10.0.0.1', '--client-ca-file=ca', '--cluster-dns=10.96.0.10'];
   argv.push(
     '--eviction-hard=memory.available<1Gi',

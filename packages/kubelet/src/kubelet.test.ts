@@ -36,7 +36,7 @@ function isPhase(test: TestKubelet, name: string, phase: string) {
   });
 }
 
-test('a kubelet that manages no routes lists only its own Node, as the Kubernetes API server requires', async () => {
+test('a kubelet that does not manage pod routes lists Nodes with a field selector for its own name', async () => {
   const client = new FakeKubeClient({ clock: realClock });
   const selectors = new Set<string | undefined>();
   const list = client.list.bind(client);
@@ -256,7 +256,7 @@ test('a pod that requests more than the node has is rejected with OutOfcpu', asy
   assert.match(refused.status?.message ?? '', /requested: 700, used: 700, capacity: 1000/);
 });
 
-test('MANAGER-1 containers of a deleted pod are removed once both the API and the runtime have been listed', async () => {
+test('MANAGER-1 a restarted kubelet removes the containers of a pod that was deleted while it was down', async () => {
   const first = await startTestKubelet();
   await first.client.create(Pod, testPod('web'));
   await isPhase(first, 'web', 'Running');

@@ -4,7 +4,7 @@ import { type AddressInfo, createServer } from 'node:net';
 import { test } from 'node:test';
 import { canConnect } from './connect.ts';
 
-test('a port accepts connections only while a server listens on it', async () => {
+test('canConnect returns true while a server listens on the port, and false after it closes', async () => {
   const server = createServer((socket) => socket.resume()).listen(0, '127.0.0.1');
   await once(server, 'listening');
   const address = { host: '127.0.0.1', port: (server.address() as AddressInfo).port };

@@ -177,7 +177,7 @@ test('a hidden asset is copied only if it is listed by name and resolves to a fi
   for (const file of ['.env', '../.env', '.v*']) assert.throws(() => placed(file), /is a hidden file/);
 });
 
-test("consent applies to a lesson's resolved path and one driver, and built-in lessons need none", () => {
+test('consent to run a lesson is stored per resolved path and driver, and built-in lessons need no consent', () => {
   const course = write({ 'course/a/index.json': {}, 'course/b/index.json': {} });
   symlinkSync('a', join(course, 'link'));
   const asked = (driver: Driver) =>
@@ -267,7 +267,7 @@ test('links to source code embed the linked lines, only local images are embedde
   assert.deepEqual(broken, ['../../x.ts#none']);
 });
 
-test('LEARN-3 a passed step keeps its progress when a step is inserted before it, and reports include it', () => {
+test('LEARN-3 a passed lesson step is still reported as passed after a new step is inserted before it', () => {
   const steps = [
     { title: 'New <&>', text: 'new.md' },
     { title: 'Old', text: 'old.md' },

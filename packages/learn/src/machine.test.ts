@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { kubeconfigText } from '@kubelab/pki';
 import { kubeconfigWithin, lastLine } from './machine.ts';
 
-test("a check's message is its last line that contains a letter or digit", () => {
+test("a lesson check's message is the last line of its output that contains a letter or digit", () => {
   assert.equal(lastLine('=====\n  the Service selects no pod\n=====\n\n'), 'the Service selects no pod');
   assert.equal(lastLine('-----\n'), '');
 });

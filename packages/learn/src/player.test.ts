@@ -9,7 +9,7 @@ import { lessonFolders, readLesson } from './lesson.ts';
 import { begin, currentOf } from './player.ts';
 import type { Host } from './stage.ts';
 
-test('a process can start a lesson again after failing to prepare it', async () => {
+test('a lesson whose preparation failed is marked as interrupted, and the same process can start it again', async () => {
   await using home = await mkdtempDisposable(join(tmpdir(), 'kubelab-player-'));
   process.env.KUBELAB_HOME = home.path;
   const lab = { folder: new LabFolder('learn'), plan: testPlan({ driver: 'hollow' }) } as OpenLab;

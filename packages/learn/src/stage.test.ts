@@ -27,6 +27,6 @@ test('if the background script succeeds, the lesson waits for the foreground scr
   assert.deepEqual(await failures(t, Promise.resolve([]), delay(50, ['late'])), ['late']);
 });
 
-test('a background script that never exits neither blocks the page nor counts as a failure', async (t) => {
+test('a background script that never exits neither blocks the lesson step nor counts as a failure', async (t) => {
   assert.deepEqual(await failures(t, endless, Promise.resolve(['failed'])), ['failed']);
 });

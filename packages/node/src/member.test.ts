@@ -15,7 +15,7 @@ async function kubelets(): Promise<string[]> {
   return Array.from(rows.matchAll(own), ([, name = '']) => name).toSorted();
 }
 
-test('two nodes in one process have separate kubelets, and each stops with its node', async (t) => {
+test('two nodes in one process have separate kubelets, and stopping one node stops only its kubelet', async (t) => {
   // The folder has no kubeconfig, so the kubelets connect to nothing.
   const folder = await mkdtemp(join(tmpdir(), 'kubelab-node-'));
   t.after(() => rm(folder, { recursive: true }));

@@ -33,7 +33,7 @@ suite("a node's environment", () => {
     assert.deepEqual(daemonConfig(undefined, {}), {});
   });
 
-  test('containerd gets the same settings, in one file for each registry', () => {
+  test("the host's registry mirrors and insecure registries become one containerd hosts file per registry", () => {
     const host = {
       'registry-mirrors': ['https://mirror.example'],
       'insecure-registries': ['registry.lan:5000', '10.0.0.0/8'],
@@ -50,7 +50,7 @@ suite("a node's environment", () => {
     );
   });
 
-  test('an unverified registry or mirror is still reached only with TLS', () => {
+  test('containerd uses HTTPS with skip_verify for an unverified registry or mirror, and never plain HTTP', () => {
     const files = registryHosts({
       registryMirrors: ['https://hub.test', 'https://other.test'],
       unverified: ['hub.test'],
@@ -112,7 +112,7 @@ test("the node's engine runs with iptables and ip6tables disabled", () => {
   );
 });
 
-test('containerd limits OOM scores only on nodes that cannot lower them', () => {
+test("containerd's restrict_oom_score_adj is true only on nodes that cannot lower OOM scores", () => {
   const cni = { programs: '/opt/cni/bin', config: '/etc/cni/net.d' };
   assert.match(containerdConfig('/data', '/hosts', cni, true), /restrict_oom_score_adj = false/);
   assert.match(containerdConfig('/data', '/hosts', cni, false), /restrict_oom_score_adj = true/);

@@ -82,7 +82,7 @@ async function requestOf(name: JsonNameParams, extensions: Extension[] = []): Pr
   return (await library.Pkcs10CertificateRequestGenerator.create(params)).toString('pem');
 }
 
-test('a signed certificate has exactly the subject that the approver saw', async () => {
+test("a signed certificate's subject matches the parsed CSR's exactly, even with quotes, commas or escapes", async () => {
   for (const text of [
     '"system:masters"',
     'x"system:masters"',

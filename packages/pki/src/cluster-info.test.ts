@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { createAuthority } from './authority.ts';
 import { caCertificateHash, detachedSignature, isSignedBy } from './cluster-info.ts';
 
-test('a signature verifies only with the token’s secret and the original content', () => {
+test("a cluster-info signature verifies only with the bootstrap token's secret and the original content", () => {
   const signature = detachedSignature('text', 'abcdef', '0123456789abcdef');
   assert.ok(isSignedBy('text', signature, 'abcdef', '0123456789abcdef'));
   assert.ok(!isSignedBy('other', signature, 'abcdef', '0123456789abcdef'));

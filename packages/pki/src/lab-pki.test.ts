@@ -112,7 +112,7 @@ suite('lab PKI', () => {
     }
   });
 
-  test('a second run changes nothing', async () => {
+  test('running ensureLabPki again does not regenerate an existing kubelet kubeconfig', async () => {
     const before = await read('members/node-1/kubelet.conf');
     await ensureLabPki(folder, plan, Date.now());
     assert.equal(await read('members/node-1/kubelet.conf'), before);

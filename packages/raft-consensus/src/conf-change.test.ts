@@ -72,7 +72,7 @@ test('an invalid change is rejected and has no effect', () => {
   assert.throws(() => decodeConfChange(new TextEncoder().encode('{')), ConfChangeError);
 });
 
-test('a change survives encoding and decoding', () => {
+test('a configuration change is unchanged after an encode and decode round trip', () => {
   const change = confChange([add('4'), learn('2')], 'four at http://10.0.0.4:2380');
   assert.deepEqual(decodeConfChange(encodeConfChange(change)), change);
 });

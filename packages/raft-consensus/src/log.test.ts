@@ -85,7 +85,7 @@ test('RAFT-8 entries that are truncated while they are being written do not coun
   assert.equal(log.stable, 2);
 });
 
-test('RAFT-12 writes are acknowledged in order', () => {
+test('RAFT-12 acknowledging log writes out of order throws an error', () => {
   const log = logOf([1]);
   log.takeUnwritten();
   const second = log.takeUnwritten().write;

@@ -155,7 +155,7 @@ test('§5.2 a leader sends heartbeats to all members every heartbeatTicks', () =
   );
 });
 
-test('§5.2 RAFT-9 an append replaces a heartbeat, unless a read is waiting for that heartbeat', () => {
+test('§5.2 RAFT-9 the leader skips a heartbeat after sending an append, unless a ReadIndex request is pending', () => {
   const lone = new SingleMember({ ...bare, electionTicks: 10 }).elected();
   lone.acknowledge('2', 1);
   lone.settle();
@@ -220,14 +220,14 @@ test('§9.6 a majority of pre-votes starts the election, but grants from an earl
   assert.deepEqual([roleOf(lone), lone.raft.status().term], ['candidate', 5]);
 });
 
-test('§9.6 a rejection from a later term moves the pre-candidate to that term', () => {
+test('§9.6 a pre-vote rejection with a higher term makes the pre-candidate a follower in that term', () => {
   const lone = new SingleMember();
   lone.raft.campaign();
   lone.step({ type: 'pre-vote-response', from: '2', term: 6, granted: false });
   assert.deepEqual([roleOf(lone), lone.raft.status().term], ['follower', 6]);
 });
 
-test('§6.2 within the lease, vote requests are ignored unless they are part of a leadership transfer', () => {
+test('§6.2 a follower that recently heard from its leader ignores vote requests, except for a leadership transfer', () => {
   const lone = new SingleMember({ electionTicks: 5 });
   lone.step({ ...append, from: '2', term: 1 });
   lone.settle();

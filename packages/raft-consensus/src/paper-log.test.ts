@@ -124,7 +124,7 @@ test('RAFT-8 the leader sends appends immediately, but counts its own copy only 
   assert.equal(lone.raft.status().commit, 2);
 });
 
-test('RAFT-8 only votes, vote requests and acknowledgements wait for the write', () => {
+test('RAFT-8 only votes, vote requests and append responses wait for state to be persisted before they are sent', () => {
   const envelope = { from: '1', to: '2', term: 1 };
   const vote = { ...envelope, lastIndex: 0, lastTerm: 0 };
   assert.ok(
@@ -138,7 +138,7 @@ test('RAFT-8 only votes, vote requests and acknowledgements wait for the write',
   assert.ok(!mustWaitForWrite({ ...envelope, type: 'heartbeat-response', round: 0 }));
 });
 
-test('RAFT-12 Readies are persisted and advanced in the order they were taken', () => {
+test('RAFT-12 persisting or advancing Ready batches out of order throws an error', () => {
   const lone = new SingleMember(bare).elected();
   const first = lone.raft.ready();
   lone.raft.propose(new Uint8Array(1));
@@ -187,7 +187,7 @@ test('§6 RAFT-10 a member with a committed but unapplied configuration change d
   assert.equal(roleOf(lone), 'candidate');
 });
 
-test('§6 RAFT-17 a rejected candidate learns the commit index, and applies the entries before it campaigns again', () => {
+test('§6 RAFT-17 a candidate learns the commit index from a vote rejection, steps down and applies the entries', () => {
   const lone = new SingleMember(bare);
   const data = encodeConfChange(confChange([{ type: 'remove', node: '3' }]));
   const entry = { index: 1, term: 1, type: 'conf-change', data } as const;
@@ -317,7 +317,7 @@ test('§8 RAFT-9 a late response to an earlier round does not confirm a later re
   assert.equal(lone.raft.ready()?.reads.length, 1);
 });
 
-test('§8 pending reads are limited, and a follower reports when it has no leader', () => {
+test('§8 readIndex returns too-many-pending over the limit, and no-leader on a follower without a leader', () => {
   const follower = new SingleMember(bare);
   assert.equal(follower.raft.readIndex('a'), 'no-leader');
   const leader = new SingleMember({ ...bare, readsPendingMax: 2 }).elected();

@@ -18,7 +18,7 @@ test('RAFT-11 the in-flight window limits both messages and bytes, and rejects a
   assert.ok(!byBytes.isFull());
 });
 
-test("the window's counts stay correct over a long stream of appends", () => {
+test('the count of in-flight appends stays correct after 1,000 appends and acknowledgements', () => {
   const window = new Inflights(limits);
   for (let index = 1; index <= 1000; index++) {
     window.add(index, 10);
@@ -79,7 +79,7 @@ for (const [name, make, rejected, hint, wantNews, wantNext] of retreats) {
   });
 }
 
-test('probing resumes after a delivered snapshot, or at the old position after a lost one', () => {
+test("the leader probes a follower from the snapshot's index if it was delivered, or the old index if it was lost", () => {
   const delivered = new Progress(2, 3, limits);
   delivered.becomeSnapshot(20);
   assert.ok(delivered.isPaused());

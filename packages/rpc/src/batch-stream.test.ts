@@ -99,7 +99,7 @@ test('calls that time out while the stream is full are never sent', async (t) =>
   assert(received < count / 2, `the server received ${received} calls`);
 });
 
-test('a call whose connection breaks is not reported as unsent, and its handler is notified', async (t) => {
+test("if the connection breaks during a call, the error is not UnsentError, and the handler's signal is aborted", async (t) => {
   const aborted = Promise.withResolvers<unknown>();
   const { server, call } = await connect(t, (_, { signal }) => {
     aborted.resolve(once(signal, 'abort'));
@@ -109,7 +109,7 @@ test('a call whose connection breaks is not reported as unsent, and its handler 
   await aborted.promise;
 });
 
-test('a stopping server completes running calls, rejects new ones as unsent, and does not wait for the stream', async (t) => {
+test('during graceful shutdown, running calls complete and new calls fail with UnsentError', async (t) => {
   const [begun, may] = [Promise.withResolvers<void>(), Promise.withResolvers<string>()];
   const { server, call } = await connect(t, () => (begun.resolve(), may.promise));
   const running = call('a');

@@ -95,7 +95,7 @@ test('a grpc-js client calls the server', async (t) => {
   await assert.rejects(ask('DeleteRange'), { code: StatusCode.NOT_FOUND, details: ODD_TEXT });
 });
 
-test('a call to a stopped server fails as unsent, and the next call succeeds once it is running', async (t) => {
+test('a call to a stopped server fails with UNAVAILABLE and is marked unsent; calls succeed after a restart', async (t) => {
   const { server, port } = await ownServer(t);
   await server.stop(0);
   const channel = channelTo(t, `http://127.0.0.1:${port}`);
@@ -184,7 +184,7 @@ for (const scheme of ['http', 'https']) {
   });
 }
 
-test('after a failure, calls do not wait for a server that accepts connections but never responds', async (t) => {
+test('after a refused connection, calls fail fast with UNAVAILABLE if the server accepts but never responds', async (t) => {
   const { server, port } = await ownServer(t);
   await server.stop(0);
   const channel = channelTo(t, `http://127.0.0.1:${port}`);

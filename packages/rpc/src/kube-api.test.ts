@@ -36,7 +36,7 @@ async function callerOf(t: TestContext, server: GrpcServer) {
     String((await client.call({ verb: 'get', ...request }, { authorization, timeoutMs })).body);
 }
 
-test('a call carries its request and response fields, and a watch streams in both directions', async () => {
+test('request and response fields survive a Kubernetes API call over gRPC, and a watch streams both ways', async () => {
   const server = kubeApiServer({
     call: (request, call) =>
       Promise.resolve({
@@ -144,7 +144,7 @@ test('a stopping server completes its active calls, and later calls fail as unse
   await stopped;
 });
 
-test('a call is not reported as unsent if its connection breaks', async (t) => {
+test('if the connection breaks during a call, the error is not UnsentError', async (t) => {
   const server = serverOf(() => server.stop(0).then(() => new Promise(() => undefined)));
   const call = await callerOf(t, server);
   await assert.rejects(call({}), (error) => isRpcError(error) && !(error instanceof UnsentError));

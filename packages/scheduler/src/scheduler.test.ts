@@ -270,7 +270,7 @@ test('SCHED-3 a rejected binding frees the reserved resources, and is retried af
   stop.abort();
 });
 
-test('SCHED-3 after a binding without a response, the pod is reread and its resources stay reserved', async () => {
+test("SCHED-3 if the response to a binding is lost, the pod's resources are not given to another pod", async () => {
   const { clock, client, stop, run, bindings } = await setUp();
   client.seed(Node, newNode('node-1', { cpu: '1' }));
   // The binding reaches the server, but the response is lost and the watch is late.

@@ -52,7 +52,7 @@ const textOf = (seen: Seen, channel: number) =>
     .map((frame) => frame.text)
     .join('');
 
-test('v5: closing stdin ends the input, and the output still arrives before the status', async () => {
+test('v5.channel.k8s.io: after the client closes stdin, it still receives all stdout and then the exit status', async () => {
   serve = async (session) => {
     assert.ok(session.stdin !== undefined && session.stdout !== undefined);
     await pipeline(session.stdin, session.stdout, { end: false });
@@ -69,7 +69,7 @@ test('v5: closing stdin ends the input, and the output still arrives before the 
   assert.equal(seen.code, 1000);
 });
 
-test('STREAM-1 the status is sent after all output, however large', async () => {
+test('STREAM-1 the exit status of exec is sent after all output, however large the output is', async () => {
   const lots = 'x'.repeat(3_000_000);
   serve = async (session) => {
     session.stdout?.write(lots);
@@ -97,7 +97,7 @@ test('STREAM-2 unread stdin pauses the socket until it is read', async () => {
   assert.equal(bytes, 40 * piece.length);
 });
 
-test('a resize is delivered even if it arrived before the handler was set', async () => {
+test('a terminal resize that arrives before onResize is called is still delivered to the handler', async () => {
   const sizes: unknown[] = [];
   serve = async (session) => {
     for await (const _ of session.stdin ?? []);
@@ -129,14 +129,14 @@ test('an invalid terminal size is ignored', () => {
   }
 });
 
-test('an upgrade without a common protocol is rejected with 400', async () => {
+test('a WebSocket upgrade that offers no supported subprotocol is rejected with 400', async () => {
   await assert.rejects(
     talk('stdout=1', ['v9.channel.k8s.io'], () => undefined),
     /400/,
   );
 });
 
-test('query parameters such as stdin=True enable a stream, and stdin may arrive in text frames', async () => {
+test('exec accepts capitalized query values such as stdin=True, and stdin sent in WebSocket text frames', async () => {
   serve = async (session) => {
     assert.ok(session.stdin !== undefined && session.stdout !== undefined);
     await pipeline(session.stdin, session.stdout, { end: false });
@@ -156,7 +156,7 @@ test('query parameters such as stdin=True enable a stream, and stdin may arrive 
   assert.equal(frames[0], '\u0001typed');
 });
 
-test('channel.k8s.io: success sends nothing, and a failure is sent as plain text', async () => {
+test('channel.k8s.io: the error channel is empty on success, and carries plain text on failure', async () => {
   serve = async (session) => {
     session.stdout?.write('done');
     await session.finish(success);

@@ -94,7 +94,7 @@ test('STREAM-1 exec over SPDY accepts streams as kubectl opens them, and sends t
   await connection.close();
 });
 
-test('clients before v4 get a failure as plain text, and nothing on success', async () => {
+test('exec protocols before v4.channel.k8s.io: the error stream is empty on success, and plain text on failure', async () => {
   for (const [status, told] of [
     [exitStatus(2), 'command terminated with non-zero exit code: exit status 2'],
     [success, ''],
@@ -154,7 +154,7 @@ test('port-forward: the connection to the pod is closed a few seconds after the 
   await connection.close();
 });
 
-test('a WebSocket client that offers no protocol gets plain binary channels', async () => {
+test('exec and port-forward use binary channel framing if the WebSocket client offers no subprotocol', async () => {
   serve = async (session) => {
     session.stdout?.write('hello');
     await session.finish(success);

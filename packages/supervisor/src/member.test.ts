@@ -31,7 +31,7 @@ async function supervise(t: TestContext) {
   return { running, ask };
 }
 
-test('two supervisors in one process manage their own members, and stop independently', async (t) => {
+test('two supervisors in one process each control only their own components, and stop independently', async (t) => {
   const [a, b] = [await supervise(t), await supervise(t)];
   assert.equal((await a.ask({ op: 'kill', member: 'etcd-1' }))?.state, 'down');
   assert.equal((await b.ask({ op: 'status' }))?.state, 'running');

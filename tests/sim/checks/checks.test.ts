@@ -107,7 +107,7 @@ describe('the history checks', () => {
     assert.equal(beginningOf(steps, 3).length, 2, 'the third overlaps with the fourth');
   });
 
-  test('detects members with different histories, and values that were written twice', () => {
+  test('the history check detects etcd members whose revisions differ, and values that were written twice', () => {
     const history = revisions();
     const change = { key: 'k', createRevision: 2, lease: 0 };
     assert.throws(

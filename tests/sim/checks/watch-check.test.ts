@@ -131,7 +131,7 @@ describe('the watch check', () => {
     });
   }
 
-  test('resumable: no events from before the start revision, even if it is in the future', () => {
+  test("the watch check rejects events older than the watch's start revision, even if that revision is in the future", () => {
     assert.throws(() => checkFrom(5).take(events(at(4))), /watch: /);
     assert.throws(() => checkFrom(5).take(events(at(4), at(5))), /watch: /);
     checkFrom(5).take(events(at(5)));

@@ -15,7 +15,7 @@ const probe = SmallDisk.mount(BYTES);
 const skip = probe === undefined && 'this process may not mount file systems';
 probe?.[Symbol.dispose]();
 
-test('a process with a full disk rejects writes with the reason, serves reads, and recovers once space is freed', {
+test('with a full disk, etcd rejects writes and says why, still serves reads, and recovers once space is freed', {
   skip,
 }, async () => {
   using disk = SmallDisk.mount(BYTES);
@@ -72,7 +72,7 @@ describe('three processes whose disks fill up', { skip }, () => {
     for (const disk of disks.values()) disk[Symbol.dispose]();
   });
 
-  test("followers continue while the leader's disk is full, and it catches up once space is freed", async (t) => {
+  test("the other etcd members keep serving while the leader's disk is full, and it recovers once space is freed", async (t) => {
     const sums = await trial.chapter(async () => {
       const leader = await trial.cluster.leader();
       disks.get(leader)?.fill();

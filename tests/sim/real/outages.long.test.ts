@@ -8,7 +8,7 @@ for (const [target, pauses, troubles] of [
   [etcd, 2, NETWORK_FAULTS.slice(0, 4)],
 ] as const) {
   describe(`${target.name} stays consistent`, { skip: target.skip }, () => {
-    test(`through ${pauses} leader and follower pauses, each longer than an election`, async (t) => {
+    test(`the etcd cluster stays consistent through ${pauses} leader and follower pauses, each longer than an election`, async (t) => {
       const trial = await target.start();
       try {
         report(t, await trial.chapter(() => pauseOften(trial, pauses)));
@@ -17,7 +17,7 @@ for (const [target, pauses, troubles] of [
       }
     });
 
-    test(`through ${troubles.length} network faults, including one-way partitions`, async (t) => {
+    test(`the etcd cluster stays consistent through ${troubles.length} network faults, including one-way partitions`, async (t) => {
       const trial = await target.start({ isProxied: true });
       try {
         report(t, await trial.chapter(() => breakNetwork(trial, troubles)));

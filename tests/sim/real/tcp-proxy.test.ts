@@ -54,7 +54,7 @@ describe('the proxy between members', () => {
     proxy.update();
   }
 
-  test('forwards data', async () => {
+  test('the fault-injection TCP proxy forwards data in both directions when no fault is active', async () => {
     socket.write('hello');
     await eventually('the echo', () => received === 'hello');
   });
@@ -92,7 +92,7 @@ describe('the proxy between members', () => {
   });
 
   const skip = platform() !== 'linux' && 'needs /proc';
-  test('identifies the connecting process by its port', { skip }, async () => {
+  test('holderOf finds the PID of the process that owns a local TCP port', { skip }, async () => {
     assert.equal(await holderOf(socket.localPort ?? 0, [1, process.pid]), process.pid);
     assert.equal(await holderOf(socket.localPort ?? 0, []), undefined);
     assert.equal(await holderOf(1, [process.pid]), undefined);

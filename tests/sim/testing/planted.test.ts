@@ -8,7 +8,7 @@ import { REGRESSION_BUGS } from './regression-bugs.ts';
 
 const PACKAGES = resolve(import.meta.dirname, '../../../packages');
 
-test('the text that each planted bug replaces occurs exactly once', () => {
+test('the source snippet that each deliberately injected bug replaces occurs exactly once in its file', () => {
   const wrong = [...BUGS, ...MEMBER_BUGS, ...SCENARIO_BUGS, ...REGRESSION_BUGS].flatMap(({ file, from }) => {
     const count = readFileSync(join(PACKAGES, file), 'utf8').split(from).length - 1;
     return count === 1 ? [] : [`"${from}" occurs ${count} times in ${file}`];

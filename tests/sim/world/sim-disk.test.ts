@@ -118,7 +118,7 @@ describe('the simulated disk', () => {
     );
   });
 
-  test('a failed sync makes nothing durable, a full disk rejects writes, and operations of a dead process never complete', async () => {
+  test('the simulated disk models a failed fsync (EIO), a full disk (ENOSPC) and I/O by a dead process', async () => {
     const machine = new Machine(1);
     await machine.run(writtenTwice);
     const again = (disk: Disk): Promise<void> => disk.open('/f').then((file) => file.sync());

@@ -204,7 +204,7 @@ describe('server-side apply', () => {
     ],
   ];
   for (const [name, patch, manager, code, text] of refused) {
-    test(`rejects ${name}`, () => {
+    test(`server-side apply rejects ${name}`, () => {
       const error = refusal(() => apply(undefined, patch, manager));
       assert.equal(error.code, code);
       assert.match(error.message, text);
@@ -239,7 +239,7 @@ describe('server-side apply', () => {
 });
 
 describe('updates that are not applies', () => {
-  test('take ownership of changed fields and drop removed ones', () => {
+  test('a non-apply update takes ownership of the fields that it changes, and removed fields lose their owner', () => {
     assert.ok(deployments);
     const live = apply(undefined, web({ replicas: 2, paused: true }, { a: 'b' }), 'me');
     const updated = { ...live, spec: { replicas: 5 } } as KubeObject;
@@ -253,14 +253,14 @@ describe('updates that are not applies', () => {
     );
   });
 
-  test('are not tracked for objects without managed fields', () => {
+  test('a non-apply update does not add managedFields to an object that has none', () => {
     assert.ok(deployments);
     const live = web({ replicas: 1 }) as KubeObject;
     const updated = web({ replicas: 2 }) as KubeObject;
     assert.equal(trackUpdate(deployments, live, updated, by('me')), updated);
   });
 
-  test('leave the managers unchanged if they change nothing', () => {
+  test('a non-apply update that changes nothing leaves managedFields unchanged', () => {
     assert.ok(deployments);
     const live = apply(undefined, web({ replicas: 2 }), 'me');
     const { managedFields: _, ...metadata } = live.metadata;
@@ -276,7 +276,7 @@ describe('field sets', () => {
     return root;
   });
 
-  test('obey the laws of sets', () => {
+  test('union, intersection and difference of field sets obey the laws of set algebra', () => {
     fc.assert(
       fc.property(rooted, rooted, (a, b) => {
         assert.ok(isEqual(union(difference(a, b), intersection(a, b)), a));
@@ -286,7 +286,7 @@ describe('field sets', () => {
     );
   });
 
-  test('survive a round trip through FieldsV1', () => {
+  test('a field set is unchanged after conversion to FieldsV1 and back', () => {
     fc.assert(
       fc.property(rooted, (a) => {
         assert.ok(isEqual(fromFieldsV1(JSON.parse(JSON.stringify(toFieldsV1(a)))), a));

@@ -64,7 +64,7 @@ describe('protobuf bodies recorded from kubectl 1.33', () => {
 });
 
 describe('JSON bodies', () => {
-  test('are normalized: apiVersion and kind come first, zero values are dropped, and quantities and times are canonical', () => {
+  test('decoding JSON puts apiVersion and kind first, drops zero values, and normalizes quantities and times', () => {
     const { object, unknown } = decodeObject(
       bytes({
         metadata: { name: 'p', creationTimestamp: null, labels: {} },
@@ -116,13 +116,13 @@ describe('JSON bodies', () => {
     );
   });
 
-  test('take a missing apiVersion and kind from the request path', () => {
+  test('a JSON body without apiVersion and kind takes them from the request path', () => {
     const into = kindFor('apps/v1', 'Deployment');
     const { object } = decodeObject(bytes({ metadata: { name: 'web' } }), undefined, { into });
     assert.deepEqual([object.apiVersion, object.kind], ['apps/v1', 'Deployment']);
   });
 
-  test('report unknown fields with their paths', () => {
+  test('decoding JSON drops unknown fields and reports their paths', () => {
     const { object, unknown } = decodeObject(
       pod({ containers: [{ name: 'c' }, { name: 'd', imagee: 'x' }], foo: { bar: 1 } }),
       undefined,
@@ -131,7 +131,7 @@ describe('JSON bodies', () => {
     assert.ok(!JSON.stringify(object).includes('imagee'));
   });
 
-  test('report duplicate fields', () => {
+  test('decoding JSON reports duplicate fields with their paths', () => {
     const text =
       '{"apiVersion":"v1","kind":"Pod","spec":{"containers":[{"name":"a"},{"name":"b","name":"c"}]},"spec":{}}';
     assert.deepEqual(decodeObject(bytes(text), undefined).unknown, [
@@ -188,14 +188,14 @@ describe('JSON bodies', () => {
     ['excessive nesting', bytes('['.repeat(100_000)), /exceeded max depth/],
   ];
   for (const [name, body, message] of refused) {
-    test(`reject ${name}`, () => {
+    test(`decoding a JSON body rejects ${name}`, () => {
       const actual = refusal(() => decodeObject(body, undefined));
       if (typeof message === 'string') assert.equal(actual, message);
       else assert.match(actual, message);
     });
   }
 
-  test('are rejected if their kind or version differs from the request path', () => {
+  test('a JSON body is rejected if its kind or apiVersion does not match the request path', () => {
     const into = kindFor('apps/v1', 'Deployment');
     assert.match(
       refusal(() => decodeObject(pod({}), undefined, { into })),
@@ -210,7 +210,7 @@ describe('JSON bodies', () => {
     );
   });
 
-  test('are rejected with 415 if the content type is unsupported', () => {
+  test('a body with an unsupported Content-Type is rejected with 415', () => {
     assert.match(
       refusal(() => decodeObject(pod({}), 'text/html'), 415),
       /application\/json, application\/yaml/,
@@ -219,7 +219,7 @@ describe('JSON bodies', () => {
 });
 
 describe('YAML bodies', () => {
-  test('are parsed with the same rules as in Kubernetes', () => {
+  test('a YAML body is parsed as in Kubernetes: an unquoted yes is true, and a quoted date stays a string', () => {
     const text =
       'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: c}\nimmutable: yes\ndata:\n  when: "2024-01-01"\n';
     assert.deepEqual(decodeObject(bytes(text), 'application/yaml').object, {
@@ -231,7 +231,7 @@ describe('YAML bodies', () => {
     });
   });
 
-  test('keep octal modes', () => {
+  test('defaultMode: 0400 in a YAML body is parsed as an octal number', () => {
     const text = 'apiVersion: v1\nkind: Pod\nspec:\n  volumes: [{name: v, secret: {defaultMode: 0400}}]\n';
     const { object } = decodeObject(bytes(text), 'application/yaml');
     assert.deepEqual(object, {
@@ -242,7 +242,7 @@ describe('YAML bodies', () => {
     });
   });
 
-  test('are rejected if their aliases expand too far', () => {
+  test('a YAML body with excessive alias expansion (billion laughs) is rejected', () => {
     const levels = Array.from({ length: 9 }, (_, i) => `a${i + 1}: &a${i + 1} [${`*a${i},`.repeat(9)}]`);
     const text = `a0: &a0 [x]\n${levels.join('\n')}\n`;
     assert.match(
@@ -287,7 +287,7 @@ describe('decodeAs', () => {
 });
 
 describe('API-5 decoding adds missing required fields with empty values', () => {
-  test("adds metadata and spec, including those of a workload's template", () => {
+  test('decoding an empty Deployment adds empty metadata, spec and spec.template.spec', () => {
     const { object } = decodeObject(bytes({ apiVersion: 'apps/v1', kind: 'Deployment' }), undefined);
     assert.deepEqual(object, {
       apiVersion: 'apps/v1',
@@ -297,7 +297,7 @@ describe('API-5 decoding adds missing required fields with empty values', () => 
     });
   });
 
-  test('adds required fields inside list elements', () => {
+  test('decoding adds missing required fields to list elements, such as an empty container name', () => {
     const { object } = decodeObject(pod({ containers: [{}], volumes: [{ secret: {} }] }), undefined);
     assert.deepEqual(object, {
       apiVersion: 'v1',
@@ -307,7 +307,7 @@ describe('API-5 decoding adds missing required fields with empty values', () => 
     });
   });
 
-  test('does not add a selector, because a missing one differs from an empty one', () => {
+  test('decoding does not add spec.selector, because a missing selector differs from an empty one', () => {
     const { object } = decodeObject(
       bytes({ apiVersion: 'apps/v1', kind: 'ReplicaSet', spec: {} }),
       undefined,
@@ -326,13 +326,13 @@ describe('YAML text encodings', () => {
     ['UTF-16 big-endian', Buffer.from(utf16).swap16()],
   ];
   for (const [name, body] of bodies) {
-    test(`is read from ${name}`, () => {
+    test(`a YAML body is decoded from ${name}`, () => {
       const { object } = decodeObject(body, 'application/yaml');
       assert.deepEqual((object as { data?: unknown }).data, { a: 'größer' });
     });
   }
 
-  test('rejects other encodings and reports the line', () => {
+  test('a Latin-1 YAML body is rejected as not UTF-8, and the error gives the line number', () => {
     assert.throws(
       () => decodeObject(Buffer.from(text, 'latin1'), 'application/yaml'),
       /yaml: line 4: the text is not UTF-8/,

@@ -35,7 +35,7 @@ function decoded(resource: ServedResource, random: (below: number) => number): K
 }
 
 describe('protobuf and JSON encode the same content', () => {
-  test('for random objects of every kind', () => {
+  test('random objects of every kind except CRDs survive a protobuf round trip', () => {
     // Skip CRDs, because random ones have strings where a schema, boolean or list is required. The next test covers valid CRDs.
     const kinds = everyResource.filter(({ kind }) => kind !== 'CustomResourceDefinition');
     let objectCount = 0;
@@ -58,7 +58,7 @@ describe('protobuf and JSON encode the same content', () => {
     assert.ok(objectCount > 150, `only ${objectCount} objects were sound`);
   });
 
-  test('for a CRD with every form of schema', () => {
+  test('a CRD with every form of schema survives a protobuf round trip', () => {
     const resource = everyResource.find(({ kind }) => kind === 'CustomResourceDefinition');
     assert.ok(resource !== undefined);
     const openAPIV3Schema = {
@@ -108,7 +108,7 @@ test('all list kinds use the same field numbers for metadata and items', () => {
   }
 });
 
-test('a list assembled from its head and items equals the list encoded in one step', () => {
+test('a protobuf list assembled from separately encoded items equals the list encoded in one step', () => {
   const type = { apiVersion: 'v1', kind: 'PodList' };
   const metadata = { resourceVersion: '7' };
   fc.assert(

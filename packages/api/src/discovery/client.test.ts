@@ -38,7 +38,7 @@ describe('discoverResources', () => {
     assert.deepEqual(failures, []);
   });
 
-  it('reports the versions that failed, and uses the others', async () => {
+  it('discovery reports the group versions that failed, and returns the resources of the others', async () => {
     const { resources, failures } = await discoverFrom({
       '/apis/a.io/v1': new Error('unavailable'),
       '/apis/a.io/v0': list('olds'),
@@ -50,7 +50,7 @@ describe('discoverResources', () => {
     ]);
   });
 
-  it('accepts a version without resources, but fails if the group list cannot be read', async () => {
+  it('discovery accepts a group version without resources, but fails if the API group list cannot be read', async () => {
     const empty = { resources: null };
     const { failures } = await discoverFrom({
       '/apis/a.io/v2': empty,

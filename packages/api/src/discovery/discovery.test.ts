@@ -80,7 +80,7 @@ describe('aggregated discovery', () => {
   });
 });
 
-test('the preferred version comes first', () => {
+test('API versions sort by Kubernetes priority: GA, then beta, then alpha, with higher numbers first', () => {
   const versions = ['v1alpha1', 'foo1', 'v1', 'v10', 'v2beta1', 'v11alpha2', 'v2', 'v3beta1', 'v1beta2'];
   const inOrder = ['v10', 'v2', 'v1', 'v3beta1', 'v2beta1', 'v1beta2', 'v11alpha2', 'v1alpha1', 'foo1'];
   assert.deepEqual(versions.sort(compareVersions), inOrder);

@@ -16,7 +16,7 @@ test('host ports conflict only if the protocol matches and the addresses overlap
   assert.equal(hostPortsClash(taking({}), taking({})), false);
 });
 
-test('the host ports of sidecars count, but those of regular init containers do not', () => {
+test("a pod's host ports include those of sidecars, but not those of regular init containers", () => {
   const initContainers = [
     container({ hostPort: 1 }),
     { ...container({ hostPort: 2 }), restartPolicy: 'Always' },

@@ -23,7 +23,7 @@ const documents = Object.keys(index.paths).map(
 );
 
 describe('the OpenAPI v3 index', () => {
-  test('lists every served group version once, with a stable hash', () => {
+  test('the OpenAPI v3 index lists every served group version once, with a stable hash', () => {
     const want = new Set(resources.map((r) => (r.group === '' ? 'api/v1' : `apis/${r.apiVersion}`)));
     assert.deepEqual(new Set(Object.keys(index.paths)), want);
     for (const [path, { serverRelativeURL }] of Object.entries(index.paths)) {
@@ -74,7 +74,7 @@ describe('an OpenAPI v3 document', () => {
     ],
   ];
   for (const [place, id, codes] of operations) {
-    test(`has an operation with the operationId ${id}`, () => {
+    test(`the OpenAPI v3 operation ${id} exists and has the expected response codes`, () => {
       const [path = '', method = ''] = place.split(' ');
       const operation = documents.flatMap(([, { paths }]) => paths[path]?.[method] ?? [])[0];
       assert.deepEqual([operation?.operationId, Object.keys(operation?.responses ?? {}).join()], [id, codes]);

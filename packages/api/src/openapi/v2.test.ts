@@ -15,7 +15,7 @@ interface Schema {
 const document = openapiV2() as { swagger: string; definitions: Record<string, Schema> };
 
 describe('the OpenAPI v2 document', () => {
-  test('defines everything that it references, and has no v3-only keywords', () => {
+  test('the OpenAPI v2 document has no dangling $ref and no v3-only keywords', () => {
     const text = JSON.stringify(document);
     for (const [, target = ''] of text.matchAll(/"\$ref":"#\/definitions\/([^"]+)"/g)) {
       assert.ok(target in document.definitions, target);
@@ -158,7 +158,7 @@ function result(steps: Generator<void, Buffer[]> | undefined): Buffer {
   }
 }
 
-test('writing the document incrementally produces the full document, with or without cached pieces', () => {
+test('writing an OpenAPI document incrementally gives the same bytes as encoding it at once, even when cached', () => {
   for (const _ of ['new pieces', 'kept pieces']) {
     assert.ok(result(writeOpenapiV2('json')).equals(Buffer.from(JSON.stringify(document))));
     assert.ok(result(writeOpenapiV2('protobuf')).equals(encodeDocumentV2(document)));

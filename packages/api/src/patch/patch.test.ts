@@ -46,7 +46,7 @@ describe('JSON patch', () => {
     assert.throws(() => run(1), { code: 422 });
   });
 
-  test('may replace the whole object', () => {
+  test('a JSON patch `replace` with an empty path replaces the whole object', () => {
     assert.deepEqual(jsonPatch<unknown>({ a: 1 }, [{ op: 'replace', path: '', value: { b: 2 } }]), { b: 2 });
   });
 
@@ -102,7 +102,7 @@ describe('merge patch', () => {
     test(name, () => assert.deepEqual(mergePatch(object, patch), want));
   }
 
-  test('is idempotent', () => {
+  test('applying a JSON merge patch twice gives the same result as applying it once', () => {
     fc.assert(
       fc.property(fc.object(), fc.object(), (object, patch) => {
         const once = mergePatch(object, patch);
@@ -314,7 +314,7 @@ describe('strategic merge patch', () => {
     assert.ok(process.cpuUsage(started).user < 5_000_000);
   });
 
-  test('is idempotent', () => {
+  test('applying a strategic merge patch twice gives the same result as applying it once', () => {
     const names = fc.constantFrom('a', 'b', 'c', 'd');
     const containers = fc.uniqueArray(fc.record({ name: names, image: fc.string() }), {
       selector: (c) => c.name,
@@ -352,7 +352,7 @@ describe('applyPatch', () => {
     assert.throws(() => patch('{"a": 1,}', 'application/merge-patch+json'), /error decoding patch/);
   });
 
-  test("converts the result to the kind's canonical form and reports unknown fields", () => {
+  test('applyPatch normalizes the patched object, and reports unknown and duplicate fields', () => {
     const decoded = applyPatch(
       deployments,
       object,

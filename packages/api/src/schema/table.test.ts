@@ -13,7 +13,7 @@ function eachField(check: (field: Field, name: string, definition: Definition) =
 }
 
 describe('the schema table', () => {
-  test('defines every type that it references', () => {
+  test('the schema table defines every type that its fields refer to', () => {
     eachField((field, name, definition) => {
       for (let f: Field | undefined = field; f !== undefined; f = f.items) {
         if (f.type === 'object')
@@ -24,7 +24,7 @@ describe('the schema table', () => {
     });
   });
 
-  test('merges lists only by keys that their elements have', () => {
+  test("every merge key and list map key in the schema table is a field of the list's element type", () => {
     eachField((field, name, definition) => {
       const keys = [...field.listMapKeys, ...(field.mergeKey === undefined ? [] : [field.mergeKey])];
       const element = field.items?.ref;
@@ -37,7 +37,7 @@ describe('the schema table', () => {
     });
   });
 
-  test('requires only fields that exist', () => {
+  test('every required field in the schema table is defined in its type', () => {
     for (const { name, required, fields } of definitions) {
       for (const field of required) assert.ok(fields.has(field), `${name}.${field}`);
     }
@@ -75,7 +75,7 @@ describe('the protobuf table', () => {
   const isListWrapper = (type: string): boolean =>
     rows.some(([name, row]) => name === type && row['1']?.[0] === '[]');
 
-  test('contains only fields that exist in the schema table with the same shape', () => {
+  test('every field in the protobuf table is also in the schema table, and both agree on lists and maps', () => {
     for (const [message, fields] of rows) {
       if (!hasDefinition(message)) continue;
       const definition = definitionOf(message);
@@ -90,7 +90,7 @@ describe('the protobuf table', () => {
     }
   });
 
-  test('defines every message that it references', () => {
+  test('the protobuf table defines every message type that its fields refer to', () => {
     const scalars = new Set(['string', 'bool', 'bytes', 'int32', 'int64', 'double']);
     for (const [message, fields] of rows) {
       for (const [json, type] of Object.values(fields)) {

@@ -272,7 +272,7 @@ test('imagePullPolicy defaults to Always only for untagged and latest images', (
   for (const [image, want] of cases) assert.equal(pullPolicyOf(image), want, image);
 });
 
-test('a StatefulSet that sets only its update strategy type gets no partition', () => {
+test('defaulting adds no partition to a StatefulSet whose updateStrategy sets only type: RollingUpdate', () => {
   const updateStrategy = { type: 'RollingUpdate' };
   const { spec } = defaulted('statefulsets', { spec: { template: { spec: podSpec }, updateStrategy } });
   assert.deepEqual((spec as { updateStrategy: unknown }).updateStrategy, updateStrategy);

@@ -134,7 +134,7 @@ test('each validation error names its field', () => {
   for (const [place, fields, message] of BAD) assert.match(problems(place, fields), message, place[1]);
 });
 
-test("a volume's source is immutable, and a claim cannot shrink", () => {
+test("a PV's source and a PVC's accessModes are immutable, but an unset volumeName can be set", () => {
   assert.match(
     problems(VOLUMES, volume({ hostPath: { path: '/other' } }), volume({})),
     /is immutable after creation/,

@@ -94,7 +94,7 @@ test('STR-1 STR-2 /status keeps the spec and the generation', () => {
   });
 });
 
-test('STR-3 identity and deletion fields come from the stored object', () => {
+test('STR-3 an update cannot change uid, creationTimestamp, deletionTimestamp or deletionGracePeriodSeconds', () => {
   const old = object({}, { deletionTimestamp: '2026-01-31T09:00:00Z', deletionGracePeriodSeconds: 30 });
   const update = object({}, { uid: 'other', creationTimestamp: '2000-01-01T00:00:00Z' });
   prepareForUpdate(configMaps, update, old);
@@ -193,7 +193,7 @@ test('DEL-2 finalizers block removal, regardless of the grace period', () => {
   assert.equal(planDeletion(configMaps, object({}), {}, NOW).action, 'remove');
 });
 
-test('propagation policies become finalizers', () => {
+test('deleting with propagationPolicy Orphan or Foreground adds the matching finalizer, and Background adds none', () => {
   const finalizers = (rt: typeof jobs, options: object) => {
     const plan = planDeletion(rt, object({}), options, NOW);
     return plan.action === 'mark' ? plan.object.metadata.finalizers : plan.action;

@@ -402,7 +402,7 @@ test('each kind has its own columns and cells', () => {
     assert.deepEqual(row(resource, group, fields), want, resource);
 });
 
-test('rows contain what includeObject requests', () => {
+test('a table row contains the object, only its metadata, or neither, depending on includeObject', () => {
   const object: KubeObject = { metadata: meta };
   const rows = (includeObject: 'Metadata' | 'Object' | 'None') =>
     tableOf({ group: '', resource: 'configmaps' }, [object], { nowMs: NOW, includeObject }).rows[0]?.object;

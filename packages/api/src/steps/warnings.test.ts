@@ -91,7 +91,7 @@ test('warns about deprecated fields that have no effect', () => {
   assert.deepEqual(warnings('pods', pod, pod), [], 'updates of pods come from controllers and kubelets');
 });
 
-test('an update of a workload repeats the warnings only if it changes the spec', () => {
+test('updating a workload repeats its pod template warnings only if the generation changes', () => {
   const template = {
     spec: { containers: [container('a')], imagePullSecrets: [{ name: 's' }, { name: 's' }] },
   };

@@ -48,7 +48,7 @@ suite('certificate requests', () => {
     assert.equal(found.signatureProblem(), undefined);
   });
 
-  test('signatures of all common kinds are verified', () => {
+  test('RSA, RSA-PSS, Ed25519 and ECDSA signatures of certificate requests are verified', () => {
     const rsa = generateKeyPairSync('rsa', { modulusLength: 2048 }).privateKey;
     const ed25519 = generateKeyPairSync('ed25519').privateKey;
     const p384 = generateKeyPairSync('ec', { namedCurve: 'P-384' }).privateKey;
@@ -110,7 +110,7 @@ suite('PEM', () => {
   const block = (type: string, ...lines: string[]) =>
     [`-----BEGIN ${type}-----`, ...lines, `-----END ${type}-----`, ''].join('\n');
 
-  test('blocks are found between other text, with any line endings', () => {
+  test('PEM blocks are parsed from surrounding text, with LF or CRLF line endings', () => {
     const text = `a\n${block('A', 'AAAA')}b\r\n${block('B', 'Key: value', '', 'AA', 'AA').replaceAll('\n', '\r\n')}`;
     const found = [...pemBlocks(text)].map(({ type, hasHeaders, bytes }) => [type, hasHeaders, bytes.length]);
     assert.deepEqual(found, [
@@ -133,7 +133,7 @@ suite('PEM', () => {
     assert.deepEqual([first?.type, second], ['C', undefined]);
   });
 
-  test('text that only looks like many blocks is read in linear time', () => {
+  test('text with 60,000 unmatched PEM BEGIN or END lines is parsed in linear time', () => {
     const startMs = performance.now();
     assert.deepEqual([...pemBlocks('-----BEGIN A-----\n'.repeat(60_000))], []);
     assert.deepEqual([...pemBlocks(`${'-----BEGIN A-----\n'.repeat(60_000)}-----END B-----`)], []);

@@ -41,7 +41,7 @@ suite('admission of a pod resize', () => {
     assert.deepEqual(json.details.causes, [{ reason: 'NodeCapacity' }]);
   });
 
-  test('the node must run Linux, unless the request changes nothing', async () => {
+  test('resizing a pod on a non-Linux node is rejected, unless the resize changes nothing', async () => {
     await addNode('other', 'windows');
     await addPod('foreign', { nodeName: 'other' });
     assert.equal((await resize('foreign', { cpu: '1000m' })).code, 200);
@@ -70,7 +70,7 @@ suite('admission of a pod resize', () => {
     });
   }
 
-  test('the node must exist, but an unscheduled pod can have any size', async () => {
+  test("a resize is rejected if the pod's node does not exist, but an unscheduled pod can be resized to any size", async () => {
     await addPod('orphan', { nodeName: 'gone' });
     assert.match((await resize('orphan', { cpu: '2' })).json.message, /node "gone" not found/);
     await addPod('pending', {});

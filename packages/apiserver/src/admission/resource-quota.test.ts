@@ -72,7 +72,7 @@ test('a quota requires pods to specify the resources that it limits, and does no
   assert.equal((await api.ask(`POST ${NS}/configmaps`, { body: { metadata: { name: 'two' } } })).code, 403);
 });
 
-test('a Service that becomes a load balancer is charged for the difference', async (t) => {
+test("changing a Service's type to LoadBalancer is charged once to the services.loadbalancers quota", async (t) => {
   const api = await Harness.start();
   t.after(() => api.stop());
   await api.namespace('team');
@@ -106,7 +106,7 @@ test('an update that moves a pod into a scope is charged', async (t) => {
   assert.match((await limit('b', 60)).json.message, /exceeded quota: terminating/);
 });
 
-test("a write waits for a new or changed quota's status, but later writes skip the wait after a timeout", async (t) => {
+test('creating a pod waits for the status of a new or changed quota; after one timeout, later creates do not wait', async (t) => {
   let sleeps = 0;
   let aheadMs = 0;
   const api = await Harness.start({

@@ -66,7 +66,7 @@ suite('aggregated API servers', () => {
     );
   });
 
-  test('the body of a DELETE is forwarded as a body, not as a second request', async () => {
+  test('a DELETE body that looks like an HTTP request reaches the aggregated server as a body (no smuggling)', async () => {
     await availability('True');
     const bytes = Buffer.from(`GET ${FLOWERS} HTTP/1.1\r\nx-remote-user: admin\r\n\r\n`);
     const answer = await textOf(await api.raw(`DELETE ${FLOWERS}/none`, { bytes }));

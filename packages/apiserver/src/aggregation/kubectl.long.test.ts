@@ -42,7 +42,7 @@ suite('kubectl and the kinds of an aggregated API server', () => {
   });
 
   for (const version of versions) {
-    test(`kubectl ${version} lists, explains and reads them`, async () => {
+    test(`kubectl ${version} api-resources, explain and get work for the kinds of an aggregated API server`, async () => {
       const run = async (...args: string[]): Promise<string> => {
         const { code, stdout, stderr } = await lab.kubectl(args, { version });
         assert.equal(code, 0, `kubectl ${args.join(' ')}: ${stdout}${stderr}`);

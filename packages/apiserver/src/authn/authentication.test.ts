@@ -112,7 +112,7 @@ const TOKENS: [string, () => string | Promise<string>, number][] = [
   ['a truncated token', () => token.slice(0, -4), 401],
 ];
 for (const [title, make, code] of TOKENS) {
-  test(`S1 ${title} gets ${code}`, async () => {
+  test(`S1 bearer token authentication: ${title} gets HTTP ${code}`, async () => {
     assert.equal(await codeWith({ token: await make() }), code);
   });
 }
@@ -145,7 +145,7 @@ const CERTIFICATES: [string, object, number][] = [
   ['an empty bearer token', { headers: { authorization: 'Bearer ' } }, 401],
 ];
 for (const [title, asked, code] of CERTIFICATES) {
-  test(`S1 ${title}: ${code}`, async () => {
+  test(`S1 authentication: ${title} gets HTTP ${code}`, async () => {
     assert.equal(await codeWith(asked), code);
   });
 }

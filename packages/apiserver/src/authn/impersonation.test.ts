@@ -62,7 +62,7 @@ suite('impersonation', () => {
     );
   });
 
-  test('the legacy impersonate verb allows all requests', async () => {
+  test('the legacy impersonate verb allows unconstrained impersonation of users, groups and service accounts', async () => {
     const found = await constrained('impersonate users/jane', 'impersonate groups/a,b').of(
       access,
       as('jane', { 'impersonate-group': 'a,b' }),

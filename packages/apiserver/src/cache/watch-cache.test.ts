@@ -159,7 +159,7 @@ test('a slow watcher is closed when its buffer is full', async () => {
   store.close();
 });
 
-test('E1 a fresh read sees every write acknowledged before it, even when the watch lags', async () => {
+test('E1 a consistent read waits until a lagging watch cache has every previously acknowledged write', async () => {
   const { store, cache, pods } = await fixture();
   await cache.start();
   const freshness = new Freshness(cache);

@@ -102,7 +102,7 @@ const RULES: [string, 'list' | 'watch', string | number][] = [
   ['resourceVersion=5&resourceVersionMatch=Exact&continue=x', 'list', 422],
 ];
 for (const [query, verb, want] of RULES) {
-  test(`the options of a ${verb} with "${query}" result in ${want}`, () => {
+  test(`the ${verb} query "${query}" gives the resourceVersion semantics or error code ${want}`, () => {
     const run = () => listOptions(new URLSearchParams(query), verb).version.type;
     if (typeof want === 'string') assert.equal(run(), want);
     else assert.throws(run, (error) => isStatus(error) && error.code === want);

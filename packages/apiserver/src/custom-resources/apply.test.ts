@@ -59,7 +59,7 @@ suite('server-side apply to custom resources', () => {
   };
   const specOf = (object: KubeObject): unknown => (object as KubeObject & { spec: unknown }).spec;
 
-  test('preserved unknown fields are stored, and their ownership is tracked per field', () => {
+  test("server-side apply stores the fields under x-kubernetes-preserve-unknown-fields, and tracks each one's owner", () => {
     const one = apply(undefined, 'one', { free: { a: 1, list: [1] }, plain: true });
     const two = apply(one, 'two', { free: { b: 2 } });
     assert.deepEqual(specOf(two), { free: { a: 1, list: [1], b: 2 }, plain: true });

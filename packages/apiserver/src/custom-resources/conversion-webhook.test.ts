@@ -149,7 +149,7 @@ suite('conversion webhooks', () => {
     assert.equal((await api.ask(`DELETE ${sites('v1')}/in`)).code, 200);
   });
 
-  test('the error names a webhook that fails, returns an invalid response or drops objects', async () => {
+  test('if a conversion webhook fails, returns an invalid response or drops objects, the error says why', async () => {
     const reasons: [(review: Review) => object | string, RegExp][] = [
       [() => 'no json', /failed: .*json parse error/],
       [

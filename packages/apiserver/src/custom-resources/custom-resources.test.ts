@@ -262,7 +262,7 @@ suite('custom resources', () => {
     assert.equal((await api.ask(`GET ${TABS}?fieldSelector=spec.image%3Dx`)).code, 400);
   });
 
-  test('the kind appears in discovery and OpenAPI', async () => {
+  test("a CRD's kind appears in discovery and in the OpenAPI documents", async () => {
     const list = await api.ask('GET /apis/stable.example.com/v1');
     assert.deepEqual(
       list.json.resources.map((r: { name: string }) => r.name),
@@ -389,7 +389,7 @@ suite('custom resources', () => {
     assert.equal((await api.ask('GET /apis/stable.example.com/v1/crops')).code, 404);
   });
 
-  test('another server on the same store serves the kind as soon as it is established', async () => {
+  test('a second API server on the same etcd serves a custom resource as soon as its CRD is established', async () => {
     const other = await Harness.start({ store: api.store });
     await api.make(CRDS, definition('gadgets', 'Gadget'));
     await established('gadgets.stable.example.com');

@@ -36,7 +36,7 @@ test('an embedded object has apiVersion, kind and metadata at any depth', () => 
   deepEqual(items.required, ['kind', 'apiVersion']);
 });
 
-test('the kind and its list include their selectable fields', () => {
+test('the OpenAPI schemas of a custom kind and of its list have x-kubernetes-selectable-fields', () => {
   const fields = selectableFieldsOf({
     name: 'v1',
     served: true,

@@ -13,7 +13,7 @@ function versions(rules: readonly object[]): object[] {
   return [{ name: 'v1', served: true, storage: true, schema, subresources: { status: {} } }];
 }
 
-test('a failing rule only causes a warning if the value is unchanged, in both spec and status', async (t) => {
+test('an unchanged spec or status value that fails a new CEL rule causes a warning instead of an error', async (t) => {
   const api = await Harness.start();
   t.after(() => api.stop());
   const patch = (path: string, body: object) =>

@@ -131,7 +131,7 @@ test('custom flow schemas apply, and response headers identify the schema and pr
   assert.notEqual(other.headers['x-kubernetes-pf-flowschema-uid'], schema.metadata.uid);
 });
 
-test("a level respects its borrowing limit, and cannot borrow the exempt level's reserved seats", async (t) => {
+test("a priority level respects borrowingLimitPercent, and cannot borrow the exempt level's reserved seats", async (t) => {
   const api = await Harness.start();
   t.after(() => api.stop());
   /** Patches a priority level, then counts how many requests `global-default` can run concurrently. */

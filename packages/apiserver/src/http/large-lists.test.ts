@@ -13,7 +13,7 @@ import { RestListener } from './listener.ts';
 
 const PATH = '/api/v1/namespaces/default/configmaps';
 
-test('large lists arrive intact over both protocols, alongside small requests', async (t) => {
+test('large lists arrive intact over HTTP/1.1 and HTTP/2, alongside small requests', async (t) => {
   const ca = await createAuthority('ca', Date.now());
   const issue = (commonName: string, usage: 'client' | 'server') =>
     issueCertificate(

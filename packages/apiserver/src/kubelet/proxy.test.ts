@@ -271,7 +271,7 @@ for (const [title, path, code, message] of REFUSED) {
   });
 }
 
-test("port-forward to a component's pod is handled by the API server, which reports a missing address", async () => {
+test("port-forward to a control plane component's pod reports an error if the process has no address of its own", async () => {
   const pods = '/api/v1/namespaces/ns/pods';
   await api.make(pods, pod('member', { nodeName: 'control-plane', schedulerName: MEMBERS_SCHEDULER }));
   const url = `wss://127.0.0.1:${port}${pods}/member/portforward?ports=10259`;

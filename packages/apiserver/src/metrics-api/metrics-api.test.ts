@@ -33,7 +33,7 @@ test('kubectl top finds the metrics API in discovery, and can query nodes and po
   assert.equal(stranger.code, 403);
 });
 
-test('kubectl explain finds the kinds in a document that defines everything it refers to', async () => {
+test('the OpenAPI v3 document for metrics.k8s.io defines PodMetrics and has no dangling $ref', async () => {
   const { paths } = (await api.ask('GET /openapi/v3')).json;
   const { text, json } = await api.ask(`GET ${paths['apis/metrics.k8s.io/v1beta1'].serverRelativeURL}`);
   const { schemas } = json.components;
@@ -127,7 +127,7 @@ test("usage is reported in the metrics server's format, omitting unreachable nod
   assert.match(JSON.stringify(selected.items[0]?.metadata.annotations), /declared/);
 });
 
-test("pods that represent the lab's own processes report the usage that the lab measures", async () => {
+test('PodMetrics for a control plane pod, such as etcd, report the CPU and memory measured for its process', async () => {
   pods.push({
     metadata: { name: 'etcd-1', namespace: 'ns', uid: 'etcd', labels: { app: 'etcd' } },
     spec: { nodeName: 'control-plane', schedulerName: MEMBERS_SCHEDULER },

@@ -10,7 +10,7 @@ import { MemoryStore } from '../testing/memory-store.ts';
 
 const failed = (text: string) => [...text.matchAll(/^\[-\](\S+)/gm)].map(([, name]) => name);
 
-test('the etcd check reads from the store, and /metrics/slis has the results', async (t) => {
+test('/livez and /readyz fail while etcd is unavailable, and /metrics/slis reports the check results', async (t) => {
   const api = await Harness.start();
   t.after(() => api.stop());
   for (const path of ['healthz', 'livez', 'readyz'])
@@ -29,7 +29,7 @@ test('the etcd check reads from the store, and /metrics/slis has the results', a
   assert.equal((await api.ask('GET /livez')).code, 200);
 });
 
-test('the log check fails when lines are lost', async (t) => {
+test('the "log" check of /livez fails when log lines cannot be written', async (t) => {
   const readOnly = openSync(fileWith(''), 'r');
   const log = createLogger('test', 'error', [readOnly]);
   const api = await Harness.start({ log });

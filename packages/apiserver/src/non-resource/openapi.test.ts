@@ -69,7 +69,7 @@ test('a CRD that is deleted while the document is being built leaves no dangling
   while ((await api.ask('GET /openapi/v2')).text.includes('g0.example.com')) await setTimeout(20);
 });
 
-test('building the document for hundreds of CRDs does not block other requests', async () => {
+test('building the OpenAPI documents for hundreds of CRDs does not block the event loop', async () => {
   for (const [path, accept] of [['v3'], ['v2'], ['v2', PROTOBUF]]) {
     let response: ApiResponse | undefined;
     const took = await longestTurn(async () => {

@@ -113,7 +113,7 @@ for (const [html, want] of LINKS) {
   });
 }
 
-test('the backend decides whether to accept an upgrade', async () => {
+test("the proxy forwards a WebSocket upgrade, and returns the backend's acceptance or rejection", async () => {
   const granted = await forwardUpgrade(request(`${PREFIX}/ws`, 'GET', '', { upgrade: 'websocket' }), backend);
   assert.ok('response' in granted);
   assert.equal(granted.head.toString() + (await text(granted.socket)), 'hello');
@@ -121,7 +121,7 @@ test('the backend decides whether to accept an upgrade', async () => {
   assert.deepEqual('refused' in refused && [refused.refused.code, refused.refused.text], [403, 'no']);
 });
 
-test('names of pods and Services may have a scheme and a port', () => {
+test('a pod or Service name in a proxy path is parsed as name, name:port or scheme:name:port', () => {
   assert.deepEqual(parseTarget('web', 'pod'), { scheme: 'http', name: 'web', port: '' });
   assert.deepEqual(parseTarget('web:http', 'service'), { scheme: 'http', name: 'web', port: 'http' });
   assert.deepEqual(parseTarget('https:web:443', 'pod'), { scheme: 'https', name: 'web', port: '443' });
@@ -144,7 +144,7 @@ test('a response may have 1 MiB of headers, and larger ones give 503', async () 
   await assert.rejects(forwarded(request(`${PREFIX}/header/${2 ** 20}`)), { code: 503 });
 });
 
-test('a body is framed for every method, so the backend cannot mistake it for another request', async () => {
+test('the body of a proxied GET, DELETE or OPTIONS reaches the backend as a body, not as a second request', async () => {
   const inner = 'GET /inner HTTP/1.1\r\nHost: x\r\n\r\n';
   for (const method of ['GET', 'DELETE', 'OPTIONS']) {
     for (const headers of [{}, { 'content-length': String(inner.length) }]) {

@@ -112,7 +112,7 @@ test('node ports are allocated from the range until it is exhausted, and are rel
   assert.match((await api.ask(`POST ${PATH}`, { body: outside })).json.message, /valid ports is 30000-30009/);
 });
 
-test('a dry run allocates nothing, but reports addresses that are already allocated', async () => {
+test('a dry-run create does not allocate the cluster IP, but fails if that IP is already allocated', async () => {
   // Use an address in the static band, which is not picked at random, so that the Services above cannot have taken it.
   const clusterIP = '10.96.0.9';
   const { json } = await api.ask(`POST ${PATH}?dryRun=All`, { body: service('dry', { clusterIP }) });

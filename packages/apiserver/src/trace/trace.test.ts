@@ -80,7 +80,7 @@ suite("the API server's trace ring", () => {
     );
   });
 
-  test('a rejected request with a trace header is traced without the error message', async () => {
+  test('a rejected request with a trace header is traced with its code and reason, but not its error message', async () => {
     const body = { metadata: { name: 'bad' }, data: { 'no key': 'secret' } };
     const steps = await stepsOf(async () => {
       await api.ask(`POST ${MAPS}`, { body });
@@ -124,7 +124,7 @@ suite("the API server's trace ring", () => {
     assert.deepEqual(steps, []);
   });
 
-  test('TRACE-4 a reader needs permission for the path, and only sees steps for objects that it can list', async () => {
+  test('TRACE-4 reading /debug/traces requires permission, and only shows objects that the user can list', async () => {
     assert.equal((await api.ask('GET /debug/traces', { as: 'reader' })).code, 403);
     const grant = async (kind: string, path: string, rule: object) => {
       await api.make(`${path}s`, { metadata: { name: 'reader' }, rules: [rule] });
@@ -206,7 +206,7 @@ suite("the API server's trace ring", () => {
   });
 });
 
-test('TRACE-1 a full ring buffer drops its oldest steps, and a cursor from another buffer returns all remaining steps', () => {
+test('TRACE-1 a full trace buffer drops its oldest entries, and a cursor from another buffer returns all the rest', () => {
   const ring = new TraceRing('now');
   const step = {
     verb: 'create',

@@ -45,7 +45,7 @@ test('defaults, supported values and empty values do not cause warnings', async 
   deepEqual(await dryRun(groups, { spec: { schedulingPolicy: { basic: {} } } }), []);
 });
 
-test('there is no warning for a field that some nodes support, or for one that the server has dropped', async () => {
+test('no unimplemented-field warning is sent for a field that some nodes support, or that the server drops', async () => {
   const securityContext = { seLinuxOptions: { level: 's0' } };
   const lifecycle = { stopSignal: 'SIGINT' };
   const spec = { os: { name: 'linux' }, securityContext, containers: [{ ...containers[0], lifecycle }] };
@@ -68,7 +68,7 @@ test('a field that needs a feature gate causes a warning only while the gate is 
   deepEqual(await dryRun(PODS, { spec }, enabled), []);
 });
 
-test('fields in pod templates cause warnings, and an update warns only about what it sets', async () => {
+test('unimplemented fields in a pod template cause warnings, and an update warns only about fields that it sets', async () => {
   const path = '/apis/batch/v1/namespaces/ns/cronjobs';
   const at = 'spec.jobTemplate.spec.template.spec';
   const withPod = (spec: object) => ({ jobTemplate: { spec: { template: { spec } } } });
@@ -82,7 +82,7 @@ test('fields in pod templates cause warnings, and an update warns only about wha
   deepEqual(await patch(withPod(changed)), [`${at}.securityContext.windowsOptions`]);
 });
 
-test('fields of an ephemeral container cause warnings', async () => {
+test('unimplemented fields of an ephemeral container cause warnings', async () => {
   await api.make(PODS, { metadata: { name: 'debugged' }, spec: { containers } });
   const spec = { ephemeralContainers: [{ name: 'e', image: 'e', securityContext: windows }] };
   deepEqual(await gaps(`PATCH ${PODS}/debugged/ephemeralcontainers`, { spec }, MERGE), [
@@ -90,7 +90,7 @@ test('fields of an ephemeral container cause warnings', async () => {
   ]);
 });
 
-test('fields in maps and in other versions of a kind cause warnings', async () => {
+test('unimplemented fields in maps and in other API versions of a kind cause warnings', async () => {
   const devices = [{ name: 'gpu', attributes: { links: { ints: [1, 2] } } }];
   const spec = {
     driver: 'a.example.com',

@@ -75,7 +75,7 @@ test("a dropped field does not affect a new pod's QoS class", async (t) => {
   equal(pod.status.qosClass, 'BestEffort');
 });
 
-test('feature gates also control admission plugins, resources and options', async (t) => {
+test('the MutatingAdmissionPolicy, WatchList and HPAScaleToZero feature gates take effect', async (t) => {
   const api = await start(t, ['MutatingAdmissionPolicy=false', 'WatchList=false', 'HPAScaleToZero=true']);
   const admission = await api.ask('GET /apis/admissionregistration.k8s.io/v1');
   const names = admission.json.resources.map(({ name }: { name: string }) => name);

@@ -9,7 +9,7 @@ before(async () => {
 });
 after(() => api.stop());
 
-test('kubectl autoscale and clients of autoscaling/v1 see the autoscalers of autoscaling/v2', async () => {
+test('an HPA can be read and written through both autoscaling/v1 and autoscaling/v2', async () => {
   const [v1, v2] = ['v1', 'v2'].map(
     (version) => `/apis/autoscaling/${version}/namespaces/ns/horizontalpodautoscalers`,
   );

@@ -30,7 +30,7 @@ suite('backup files', () => {
     return path;
   }
 
-  test('restore their contents, and are readable only by their owner', async () => {
+  test('a backup file has mode 0600, and unpacking it restores its contents', async () => {
     const path = await written('whole');
     assert.equal((await stat(path)).mode & 0o777, 0o600);
     assert.deepEqual(await readHeader(path), HEADER);
@@ -40,7 +40,9 @@ suite('backup files', () => {
     assert.equal(await readFile(join(target, SNAPSHOT), 'utf8'), 'keys and values');
   });
 
-  test('preserve sparse files', { skip: process.platform !== 'linux' }, async () => {
+  test('a sparse file is still sparse after it is backed up and restored', {
+    skip: process.platform !== 'linux',
+  }, async () => {
     const disk = join(folder, 'lab/images/disk.img');
     await mkdir(join(folder, 'lab/images'), { recursive: true });
     await writeFile(disk, 'start');
@@ -52,7 +54,7 @@ suite('backup files', () => {
     assert.deepEqual([size, blocks * 512 < 1e6], [500e6, true]);
   });
 
-  test('are not left behind if writing fails', async () => {
+  test('a failed backup leaves no partial file behind', async () => {
     const scratch = await mkdtemp(join(folder, 'empty-'));
     const path = join(folder, 'half');
     // The snapshot file does not exist.
@@ -63,7 +65,7 @@ suite('backup files', () => {
     );
   });
 
-  test('are rejected with a reason if they are corrupt, of another format, or from a newer version', async () => {
+  test('a backup that is corrupt, in another format, or from a newer kubelab is rejected with a reason', async () => {
     const bytes = await readFile(await written('good'));
     const path = join(folder, 'bad');
     const stranger = pack();

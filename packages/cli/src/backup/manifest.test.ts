@@ -71,7 +71,7 @@ suite('objects as manifests for another cluster', () => {
     assert.deepEqual(portable(own, LAB), manifest('Service', { spec }, 'example.com/v1'));
   });
 
-  test("the lab's ingressClassName is removed from an Ingress, and default objects are exported only if modified", () => {
+  test('exporting removes ingressClassName: kubelab from an Ingress, and skips unmodified default objects', () => {
     const classOf = (ingressClassName: string) =>
       portable(manifest('Ingress', { spec: { ingressClassName } }, 'networking.k8s.io/v1'), LAB).spec;
     assert.deepEqual([classOf('kubelab'), classOf('nginx')], [{}, { ingressClassName: 'nginx' }]);
@@ -128,7 +128,7 @@ suite('objects as manifests for another cluster', () => {
     assert.deepEqual(withoutUnusedGateways([definition, gateway]), [definition, gateway]);
   });
 
-  test('strings stay strings in YAML 1.1 and 1.2', () => {
+  test('exported strings such as "yes" and "12:30" are parsed as strings in both YAML 1.1 and 1.2', () => {
     const data = {
       a: 'yes',
       b: '12:30',

@@ -36,7 +36,7 @@ async function cluster(phase: string, spec: object, hasPod = false): Promise<Fak
 const claimCount = async (client: FakeKubeClient) => (await client.list(PersistentVolumeClaim)).items.length;
 
 suite('removing a node with local volumes', () => {
-  test("is rejected if a volume's data is only on that node, even if the volume is unclaimed or is a hostPath", async () => {
+  test("removing a node is rejected if it has the only copy of a volume's data, even an unclaimed or hostPath volume", async () => {
     const retained = { ...ON_NODE, persistentVolumeReclaimPolicy: 'Retain' };
     for (const [client, name] of [
       [await cluster('Released', retained), 'volume pv'],
@@ -49,20 +49,20 @@ suite('removing a node with local volumes', () => {
       });
   });
 
-  test('is allowed if other nodes have the data too, or the volume is already being deleted', async () => {
+  test("removing a node is allowed if other nodes also have its volume's data, or the volume is being deleted", async () => {
     const deleted = { ...ON_NODE, persistentVolumeReclaimPolicy: 'Delete' };
     for (const client of [await cluster('Bound', on('zone', 'a')), await cluster('Released', deleted)])
       assert.deepEqual(await vacate(client, 'node-2', KEEP), []);
   });
 
-  test('deletes claims only after the drain has succeeded', async () => {
+  test('removing a node deletes the PVCs of its local volumes only after the drain has succeeded', async () => {
     const [held, free] = [await cluster('Bound', ON_NODE, true), await cluster('Bound', ON_NODE)];
     await assert.rejects(vacate(held, 'node-2', DELETE), /still on node-2.*no claim was deleted/);
     await vacate(free, 'node-2', DELETE);
     assert.deepEqual([await claimCount(held), await claimCount(free)], [1, 0]);
   });
 
-  test("does not delete a new claim that has the name of a volume's old claim", async () => {
+  test("removing a node does not delete a new PVC that has the same name as a released volume's old claim", async () => {
     const client = await cluster('Released', { ...ON_NODE, persistentVolumeReclaimPolicy: 'Retain' });
     assert.equal((await vacate(client, 'node-2', DELETE)).length, 1);
     assert.equal(await claimCount(client), 1);

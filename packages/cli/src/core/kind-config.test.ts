@@ -101,7 +101,7 @@ suite('kubeadm patches', () => {
     );
   });
 
-  test('the configurations of the kubelet and kube-proxy become flags', async () => {
+  test('KubeletConfiguration and KubeProxyConfiguration patches are converted to command-line flags', async () => {
     const { nodes, proxyMode, ipvsScheduler, notices } = await patched(
       '{kind: KubeletConfiguration, systemReserved: {cpu: 1}, evictionHard: {memory.available: 1Gi}, logging: {verbosity: 4}}',
       '{kind: KubeProxyConfiguration, mode: ipvs, ipvs: {scheduler: lc}, metricsBindAddress: 0.0.0.0}',
@@ -279,7 +279,7 @@ suite('other settings of kind files', () => {
     );
   });
 
-  test("ports and mounts that rely on the layout of kind's nodes are reported", async () => {
+  test('a mount at /var/local-path-provisioner or a mapping of containerPort 6443 causes a notice', async () => {
     const extraMounts = [{ hostPath: '/a', containerPath: '/var/local-path-provisioner/' }];
     const { notices } = await read({
       nodes: [{ extraMounts, extraPortMappings: [{ containerPort: 6443 }] }],
@@ -389,7 +389,7 @@ suite('other settings of kind files', () => {
     assert.match(notices.join('\n'), /^the mount \/var\/log is ignored: .*$/);
   });
 
-  test('notices about ports and mounts depend on the driver', async () => {
+  test("notices about extraPortMappings and extraMounts depend on the lab's driver", async () => {
     const config = await read({
       nodes: [
         {

@@ -29,7 +29,7 @@ suite('a lab from a file', () => {
     assert.equal(registries?.httpProxy, 'http://proxy:3128');
   });
 
-  test('strings stay as typed, and numbers and booleans may be quoted', () => {
+  test('YAML values such as 1.10 and 007 are kept verbatim in string fields, and numbers may be quoted', () => {
     const config = read(`
       etcd: "1"
       featureGates: {WatchList: False}
@@ -139,7 +139,7 @@ suite("kind's configuration files", () => {
     assert.equal(pathsFrom, '.');
   });
 
-  test('the default is one schedulable node', () => {
+  test('a kind configuration without nodes gives one untainted node', () => {
     const { nodes, etcd } = read('kind: Cluster');
     assert.deepEqual([nodes?.length, nodes?.[0]?.taints, etcd], [1, undefined, 1]);
   });

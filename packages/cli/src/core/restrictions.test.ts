@@ -11,7 +11,7 @@ test('a missing host feature rules out the Docker driver only if Docker nodes al
   assert.match(reasonAgainstDocker([BRIDGE_GAP, controllerGap('memory')]) ?? '', /memory cgroup controller/);
 });
 
-test('a setting that needs a missing feature is rejected with the reason', () => {
+test('a runtime or proxy mode that needs a missing host feature is rejected, and the error gives the reason', () => {
   assert.throws(() => requireFeatures([NO_CGROUPS], { runtime: 'docker' }), /docker runtime.*not writable/);
   assert.throws(() => requireFeatures([NO_TOOL], { proxyMode: 'ipvs' }), /ipvs mode.*nft is not installed/);
   assert.doesNotThrow(() =>
@@ -26,7 +26,7 @@ test('Docker is expected if DOCKER_HOST is set, or if the daemon is starting or 
   assert.match(realNodesAdvice({ mend: 'start it' }, { isRestricted: true }), /Docker.*start it.*privileged/);
 });
 
-test('the missing features recorded in a plan are replaced with those of the current machine', () => {
+test("the missing host features saved in a lab's plan are replaced with those of the current machine", () => {
   assert.deepEqual(withGaps({ gaps: [NO_TOOL] }, []), {});
   assert.deepEqual(withGaps({ gaps: [NO_TOOL] }, [NO_CGROUPS]), { gaps: [NO_CGROUPS] });
 });

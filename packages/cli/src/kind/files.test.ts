@@ -102,7 +102,7 @@ suite("a cluster in the user's kubeconfig", () => {
 });
 
 suite('--install', () => {
-  test('the wrapper can be installed twice, and behaves like kind', async () => {
+  test("--install can be run twice, and the installed kind wrapper prints its version in kind's format", async () => {
     const lines: string[] = [];
     await install(at("it's bin"), { ...SILENT, info: (line) => void lines.push(line) });
     const path = await install(at("it's bin"), SILENT);

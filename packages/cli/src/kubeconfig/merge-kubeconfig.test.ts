@@ -60,7 +60,7 @@ suite('editing the text of a kubeconfig', () => {
     assert.equal(remove(remove(both, 'kubelab-b')), THEIRS);
   });
 
-  test('JSON stays JSON', () => {
+  test('a kubeconfig in JSON format is still JSON after a lab is added and removed', () => {
     const theirs = { ...asKubectl(THEIRS), note: 'long '.repeat(40) };
     const merged = add(JSON.stringify(theirs, undefined, '\t'));
     assert.equal((JSON.parse(merged) as Kubeconfig).clusters?.length, 2);
@@ -104,7 +104,7 @@ suite("the user's kubeconfig file", () => {
   });
   afterEach(() => rm(folder, { recursive: true }));
 
-  test('is written through a symbolic link, and only backed up before the first change', async () => {
+  test('a symlinked kubeconfig is written through the link, and is backed up only before the first change', async () => {
     await writeFile(join(folder, 'real'), THEIRS);
     await symlink('real', path);
     await Promise.all([merge(), merge('b')]);
@@ -115,7 +115,7 @@ suite("the user's kubeconfig file", () => {
     assert.deepEqual(await readdir(folder), ['config', 'config.before-kubelab', 'own', 'real']);
   });
 
-  test("is not backed up if it already contains a lab's credentials", async () => {
+  test("a kubeconfig is not backed up if it already contains a lab's credentials", async () => {
     await merge();
     await merge('b');
     await removeFromKubeconfig(plan);
@@ -130,7 +130,7 @@ suite("the user's kubeconfig file", () => {
     });
   };
 
-  test('is unlocked when a signal ends the process', async () => {
+  test('the kubeconfig lock file is removed if SIGTERM kills the process during an update', async () => {
     await writeFile(path, THEIRS);
     const { signal } = changeElsewhere(
       `process.env.KUBECONFIG, (text) => process.kill(process.pid, 'SIGTERM') && text`,
@@ -139,7 +139,7 @@ suite("the user's kubeconfig file", () => {
     assert.ok(!(await readdir(folder)).includes('config.lock'));
   });
 
-  test('is printed if the target is stdout, even if that is redirected to a file', async () => {
+  test('a kubeconfig written to /dev/fd/1 goes to stdout, without truncating a file that stdout is redirected to', async () => {
     const words = `'/dev/fd/1', (text) => text + 'new'`;
     assert.equal(String(changeElsewhere(words).stdout), 'new');
     await writeFile(path, 'old ');
@@ -149,7 +149,7 @@ suite("the user's kubeconfig file", () => {
     assert.equal(await readFile(path, 'utf8'), 'old new later');
   });
 
-  test("is updated with the lab's renewed credentials only if they are for the same user", async () => {
+  test("the kubeconfig is updated with the lab's renewed credentials only if they are for the same user", async () => {
     const lab = { plan, folder: { kubeconfig: join(folder, 'own') } } as DriverLab;
     const authority = await createAuthority('ca', 0);
     const issue = async (commonName: string) => {
@@ -182,7 +182,7 @@ suite("the user's kubeconfig file", () => {
     assert.equal(await readFile(path, 'utf8'), merged.replace(oldCert, cert).replace(oldKey, key));
   });
 
-  test('is left unchanged if it is invalid or too large, and a lab that was never merged into it can still be removed', async () => {
+  test('merging into an invalid or oversized kubeconfig fails, but removing a lab ignores an invalid one', async () => {
     await writeFile(path, 'a: [');
     await assert.rejects(merge(), new RegExp(`${path}: .* at line 1`));
     await removeFromKubeconfig(plan);

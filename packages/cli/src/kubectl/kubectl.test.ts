@@ -51,7 +51,7 @@ test("the download URL contains the release and Go's names for the platform", ()
   );
 });
 
-test("crictl and Helm are archives on their publishers' sites", () => {
+test('the download URLs of crictl and Helm point to their official release archives', () => {
   assert.deepEqual(releaseOf('crictl', {}, { platform: 'linux', arch: 'x64' }), {
     version: 'v1.36.0',
     url: 'https://github.com/kubernetes-sigs/cri-tools/releases/download/v1.36.0/crictl-v1.36.0-linux-amd64.tar.gz',

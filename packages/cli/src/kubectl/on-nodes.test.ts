@@ -73,7 +73,7 @@ async function machine(t: TestContext, architecture: string, served: Readonly<Re
   return { lab, folder, bin, requests };
 }
 
-test("the release for the nodes' architecture is downloaded once, and only with consent", async (t) => {
+test("Helm is downloaded for the nodes' architecture only once, and only with the user's consent", async (t) => {
   const files = { 'linux-s390x/LICENSE': 'text', 'linux-s390x/helm': program('echo released') };
   const { lab, folder, bin, requests } = await machine(t, 's390x', { [HELM]: await archive(files) });
   await writeFile(join(bin, 'helm'), program('echo of another architecture'), { mode: 0o755 });

@@ -3,7 +3,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-test('OPS-1 operations do not print or import a command', () => {
+test('OPS-1 modules in operations/ and up/ neither write to the terminal nor import a CLI command', () => {
   const cwd = join(import.meta.dirname, '..');
   const files = globSync('{operations,up}/*.ts', { cwd, exclude: ['**/*.test.ts'] });
   const banned = /process\.std(out|err)|console\.|\/terminal\.ts'|\/commands\/(?!command\.ts)/;

@@ -48,7 +48,7 @@ test('an OTLP export succeeds only if the response body is a JSON object or empt
   }
 });
 
-test('a busy receiver is retried a few times', async (t) => {
+test('an OTLP export is retried up to three times after 429, 502 or 503', async (t) => {
   const now = { 'retry-after': '0' };
   const recovers = await startReceiver(t, [429, '', now], [503, '', now], [200]);
   assert.match(await recovers.send(), /^Sent/);

@@ -63,7 +63,7 @@ test('an engine that is starting is waited for', async (t) => {
   assert.equal((await chooseDriver(listener())).driver, 'docker');
 });
 
-test("an existing lab also waits for its container engine, and uses the engine's clock", async (t) => {
+test("for an existing lab, the Docker driver waits for a starting engine and returns the engine's SystemTime", async (t) => {
   const said = answers({ SystemTime: '2026-03-01T10:00:00.257437376+01:00' });
   onlyPrograms(t, { docker: `${STARTING}\n${dockerScript(said)}` });
   assert.equal(await new DockerDriver().wake(SILENT.info), Date.UTC(2026, 2, 1, 9, 0, 0, 257));

@@ -110,7 +110,7 @@ test('--apiserver-arg overrides the value in the configuration file, and "none" 
   ]);
 });
 
-test('invalid combinations are rejected with a reason', async () => {
+test('invalid values and combinations of --upstream, --store and component flags are rejected with a reason', async () => {
   const current = await up([]);
   const cases: [readonly string[], Given, RegExp][] = [
     [['--upstream=kubelet'], {}, /invalid argument "kubelet"/],

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { LabPlan } from '@kubelab/lab/plan';
 import { initChoice } from './init.ts';
 
-test('systemd implies the docker driver and containerd, and other choices are rejected', () => {
+test('--init systemd implies the docker driver and containerd, and other drivers and runtimes are rejected', () => {
   assert.deepEqual(initChoice(undefined, { driver: 'netns' }, undefined), { init: 'kubelab' });
   assert.deepEqual(initChoice('systemd', {}, undefined), {
     init: 'systemd',
@@ -19,7 +19,7 @@ test('systemd implies the docker driver and containerd, and other choices are re
   assert.throws(() => initChoice('runit', {}, undefined), /--init/);
 });
 
-test('an existing lab keeps its init process', () => {
+test('an existing lab keeps its --init setting, and a different value is rejected', () => {
   assert.equal(initChoice(undefined, {}, { name: 'a', init: 'systemd' } as LabPlan).init, 'systemd');
   assert.throws(
     () => initChoice('systemd', {}, { name: 'a' } as LabPlan),

@@ -18,7 +18,7 @@ const skip = (await kernelHasIpvs())
   ? 'this kernel has IPVS'
   : !(await probeNetns()).ok && 'needs the netns driver';
 
-test('a lab keeps its proxy mode and scheduler until flags change them', () => {
+test('a lab keeps its --proxy-mode and --ipvs-scheduler until those flags are given again', () => {
   const kept = { proxyMode: 'ipvs', ipvsScheduler: 'lc' };
   assert.deepEqual(proxyChoice({}, kept), kept);
   assert.deepEqual(proxyChoice({ 'ipvs-scheduler': 'sh' }, kept), { ...kept, ipvsScheduler: 'sh' });
@@ -31,7 +31,7 @@ test('a lab keeps its proxy mode and scheduler until flags change them', () => {
   );
 });
 
-test('unknown modes and schedulers are rejected, and so is a scheduler without IPVS', () => {
+test('an unknown --proxy-mode or --ipvs-scheduler is rejected, as is --ipvs-scheduler without ipvs mode', () => {
   assert.throws(() => proxyChoice({ 'proxy-mode': 'ebpf' }, undefined), /"ebpf" for "--proxy-mode"/);
   assert.throws(
     () => proxyChoice({ 'proxy-mode': 'ipvs', 'ipvs-scheduler': 'rr -p' }, undefined),

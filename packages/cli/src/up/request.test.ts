@@ -17,7 +17,7 @@ async function read(text: string) {
   return readConfigFile(join(folder, 'lab.yaml'));
 }
 
-test("relative paths are resolved from the file's folder, but from the working directory for a kind file", async () => {
+test('a relative hostPath is relative to a kubelab config file, but to the working directory for a kind config file', async () => {
   const mounts = '[{hostPath: data, containerPath: /data}]';
   const pathOf = async (text: string) => (await read(text)).nodes?.[0]?.mounts?.[0]?.hostPath;
   assert.equal(await pathOf(`nodes: [{mounts: ${mounts}}]`), join(folder, 'data'));

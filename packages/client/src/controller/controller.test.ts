@@ -71,7 +71,7 @@ test('changes to a key during its restMs delay cause a single reconcile, and oth
   await running;
 });
 
-test('a pass that throws is retried with backoff until it succeeds', async () => {
+test('a reconcile that throws is retried with backoff until it succeeds', async () => {
   let passCount = 0;
   const { clock, client, stop, run } = setUp(async () => {
     if (++passCount < 4) throw new Error('not yet');
@@ -92,7 +92,7 @@ test('a pass that throws is retried with backoff until it succeeds', async () =>
   await running;
 });
 
-test('requeueAfterMs schedules another pass, and a terminal error does not', async () => {
+test('requeueAfterMs schedules another reconcile, and a terminal error does not', async () => {
   let passCount = 0;
   const { clock, client, stop, run } = setUp(async () => {
     passCount++;
@@ -131,7 +131,7 @@ test('WQ-2 different keys are processed concurrently, but the same key never is'
   await ended;
 });
 
-test('a broken invariant stops the controller instead of being retried', async () => {
+test('an AssertionError in reconcile stops the controller instead of being retried', async () => {
   const { clock, client, run } = setUp(async () => {
     throw new AssertionError('X-1');
   });

@@ -40,7 +40,7 @@ test('WQ-2 calling done for a key that is not being processed throws', () => {
   assert.throws(() => queue.done('a'), /WQ-2/);
 });
 
-test('WQ-3 the earliest of several delayed adds wins, and an immediate add replaces them', async () => {
+test('WQ-3 repeated addAfter calls queue a key once, after the shortest delay, and add cancels a pending delay', async () => {
   const { clock, queue } = setUp();
   queue.addAfter('a', 1000);
   queue.addAfter('a', 100);

@@ -7,7 +7,7 @@ function judge(correlator: EventCorrelator, name: string) {
   return correlator.judge({ about, type: 'Normal', reason: 'Started', message: 'started', nowMs: 0 });
 }
 
-test('EVT-4 the least recently used objects are evicted when there are more than a thousand', () => {
+test('EVT-4 the event correlator evicts its least recently used entry when it tracks more than 1,024 objects', () => {
   const correlator = new EventCorrelator();
   const raise = (name: string) => {
     const verdict = judge(correlator, name);

@@ -30,7 +30,7 @@ test('shareParts deduplicates equal values in two objects without changing their
   }
 });
 
-test('equal parts are shared even if other parts are deeply nested', () => {
+test('shareParts still deduplicates equal values if another field is nested 20,000 levels deep', () => {
   const podNamed = (name: string) =>
     JSON.parse(
       `{"spec":{"name":"${name}","ports":[80],"deep":${'['.repeat(20_000)}${']'.repeat(20_000)}}}`,

@@ -245,7 +245,7 @@ function onSlowMachine(server: FakeKubeClient, clock: FakeClock, machine: { requ
   return Object.create(server, { get: slow('get'), create: slow('create'), update: slow('update') });
 }
 
-test('LE-4 on a slow machine the lease survives a 6 s stall, and shortens again when the machine recovers', async () => {
+test('LE-4 on a slow machine the lease duration grows, so the leader survives a 6 s stall, and later shrinks again', async () => {
   const { clock, server, story, run, lease } = setUp();
   const machine = { requestMs: 300 };
   const a = run('a', onSlowMachine(server, clock, machine));

@@ -5,7 +5,7 @@ import { FakeClock } from '@kubelab/component-base/testing';
 import { FakeKubeClient } from '../testing/index.ts';
 import { leaderElectionFlags, whileLeading } from './while-leading.ts';
 
-test('only one of two instances runs, and the other takes over when the first stops', async () => {
+test('whileLeading runs the work in only one of two instances, and the other takes over when the first stops', async () => {
   const clock = new FakeClock();
   const lease = {
     client: new FakeKubeClient({ clock }),

@@ -82,7 +82,7 @@ test('health checks are public, and metrics require authorization by the API ser
   assert.match(slis.text, /^kubernetes_healthcheck\{name="ping",type="healthz"\} 1$/m);
 });
 
-test('token and access reviews use their own configured clients', async (t) => {
+test('TokenReviews are sent with tokenClient and SubjectAccessReviews with accessClient, if those are set', async (t) => {
   const answering = (status: object) =>
     Object.assign(new FakeKubeClient(), { raw: <R>() => Promise.resolve({ status } as R) });
   const port = await freePort();

@@ -126,7 +126,7 @@ for (const [name, verb, scripts, asked, outcome] of cases) {
   });
 }
 
-test('CLIENT-3 a read of an unavailable aggregated API fails at once, and watches stay open', async () => {
+test('CLIENT-3 a 503 from an aggregated API fails the read without a retry, and does not close open watches', async () => {
   const { call, asked, servers } = setUp({ a: [unavailable], b: [ok] });
   const watches = servers.pick().server.lost.signal;
   assert.ok(isStatus(await call('get'), 'ServiceUnavailable'));
@@ -134,7 +134,7 @@ test('CLIENT-3 a read of an unavailable aggregated API fails at once, and watche
   assert.equal(watches.aborted, false);
 });
 
-test('does not return to a failed server while the current one works', async () => {
+test('after a failover, the client keeps using the working server instead of returning to the failed one', async () => {
   const { clock, call, asked } = setUp({ a: [refused, ok], b: [ok] });
   for (let i = 0; i < 3; i++) {
     assert.equal(await call('get'), 200);
@@ -143,7 +143,7 @@ test('does not return to a failed server while the current one works', async () 
   assert.deepEqual(asked, ['a', 'b', 'b', 'b']);
 });
 
-test('retries with backoff and gives up at its deadline', async () => {
+test('if all servers refuse connections, a call is retried with backoff and fails at its deadline', async () => {
   const { clock, call, asked } = setUp({ a: [refused], b: [refused] });
   const result = call('get');
   await clock.advance(10_000);

@@ -19,7 +19,7 @@ test('losing a server ends all its watches and is recorded as a single failure',
   assert.equal(servers.pick().waitMs, 0);
 });
 
-test('if all servers are in backoff, the one that is due first is chosen', () => {
+test('if all servers are in backoff, the one whose backoff ends first is chosen', () => {
   const servers = new Servers(['a', 'b'], new FakeClock(), seededRandom(1));
   for (let i = 0; i < 3; i++) {
     const { server } = servers.pick();

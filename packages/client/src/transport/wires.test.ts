@@ -176,7 +176,7 @@ for (const [name, open] of [
     });
     const last = () => wire.seen.at(-1);
 
-    test('a get returns the object, and a rejection throws ApiError', async () => {
+    test('get returns the object, and throws a NotFound ApiError if it does not exist', async () => {
       const map = await client.get(ConfigMap, { name: 'a', namespace: 'ns' });
       assert.equal(map.data?.['x'], 'ß');
       assert.equal(last()?.path, '/api/v1/namespaces/ns/configmaps/a');
@@ -186,7 +186,7 @@ for (const [name, open] of [
       );
     });
 
-    test('a list sends its selectors, and its items have a kind', async () => {
+    test('list sends the label selector, and sets apiVersion and kind on the returned items', async () => {
       const list = await client.list(ConfigMap, { labelSelector: 'a in (b,c)', limit: 5 });
       assert.deepEqual(list.items, [{ metadata: { name: 'ä' }, apiVersion: 'v1', kind: 'ConfigMap' }]);
       assert.equal(new URLSearchParams(last()?.query).get('labelSelector'), 'a in (b,c)');
@@ -290,7 +290,7 @@ for (const [name, open] of [
       await Promise.all([first.stop(), second.stop()]);
     });
 
-    test('a closed client reconnects, unless the close was final', async () => {
+    test('a client can still make requests after close(), but not after close({ isFinal: true })', async () => {
       const server = await open();
       const own = createClient({ servers: [server.url], userAgent: 'tester/1' }, deps);
       own.close();
@@ -314,7 +314,7 @@ for (const [name, open] of [
       await second.stop();
     });
 
-    test('when a call detects a hanging server, its watches end and the read moves to the other server', async () => {
+    test('when a GET finds a server hanging, it is retried on another server and watches on the hung one fail', async () => {
       const [first, second] = [await open(), await open()];
       const pair = createClient({ servers: [first.url, second.url], userAgent: 'tester/1' }, deps);
       const watching = (async () => {

@@ -31,7 +31,7 @@ for (const [setting, message] of refused) {
   });
 }
 
-test('gates that have an effect are documented', () => {
+test('feature-gates.md lists every gate that changes behaviour, with its default', () => {
   const page = readFileSync(new URL('../../../../docs/reference/feature-gates.md', import.meta.url), 'utf8');
   const told = [...page.matchAll(/^\| `(\w+)` \| (on|off) \|/gm)].map(([, name, state]) => [name, state]);
   const switching = Object.entries(KNOWN_FEATURES).filter(([, { switches }]) => switches !== undefined);

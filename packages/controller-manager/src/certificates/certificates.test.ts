@@ -26,7 +26,7 @@ const request = async (name: string, signer: string, wanted: object, usage: stri
   };
 };
 
-test('valid kubelet requests are approved and signed, others wait for manual approval, and old requests are deleted', async (t) => {
+test('valid kubelet CSRs are approved and signed, other CSRs wait for manual approval, and old CSRs are deleted', async (t) => {
   const client = await request('client', 'kube-apiserver-client-kubelet', {}, 'client auth');
   const serving = { dnsNames: ['n1'], ipAddresses: ['10.0.0.9'] };
   const own = await request('serving', 'kubelet-serving', serving, 'server auth');

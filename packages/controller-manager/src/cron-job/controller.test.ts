@@ -38,7 +38,7 @@ test('CRJ-1 exactly one Job starts at each scheduled time, named after that minu
   assert.match(status?.active?.[0]?.resourceVersion ?? '', /^\d+$/);
 });
 
-test('CRJ-1 a finished Job is kept until the status records its times, so that it does not run again', async (t) => {
+test("CRJ-1 a finished Job is not deleted until the CronJob's status records it, so that it does not run twice", async (t) => {
   const harness = await start({ schedule: '@hourly', successfulJobsHistoryLimit: 0 });
   t.after(harness.stop);
   const { client, pass } = harness;
@@ -189,7 +189,7 @@ const cases: [
   ],
 ];
 for (const [name, spec, last, now, want] of cases) {
-  test(`finds the due time of a schedule: ${name}`, () => {
+  test(`computes the scheduled time for which a Job is due: ${name}`, () => {
     const metadata = {
       name: 'tick',
       namespace: 'default',

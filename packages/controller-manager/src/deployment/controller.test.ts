@@ -165,7 +165,7 @@ test('a stalled rollout is reported after its progress deadline, even if no watc
   assert.match(progressing?.message ?? '', /^ReplicaSet "web-\w+" has timed out progressing\.$/);
 });
 
-test('a revision beyond the safe integer range is incremented exactly', async (t) => {
+test('a revision annotation above Number.MAX_SAFE_INTEGER is incremented without losing precision', async (t) => {
   const harness = await start();
   t.after(harness.stop);
   const { client, quiet } = harness;

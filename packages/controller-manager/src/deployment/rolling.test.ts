@@ -60,7 +60,7 @@ test('the new ReplicaSet scales up as far as maxSurge allows', () => {
   assert.equal(newSetReplicas(deployment, 0, 0), 10);
 });
 
-test('scaling a Deployment whose template has no ReplicaSet yet grows the newest set first', () => {
+test("if no ReplicaSet matches the Deployment's template yet, scaling up adds replicas to the newest one first", () => {
   const setOf = (name: string, hour: number) =>
     draftOf({
       metadata: {

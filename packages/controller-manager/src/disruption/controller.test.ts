@@ -36,7 +36,7 @@ test('a PDB with a percentage or maxUnavailable allows no disruptions of bare po
   assert.equal(events[0]?.reason, 'UnmanagedPods');
 });
 
-test("PDB-2 evictions are blocked unless the owner's scale subresource gives the expected pod count", async (t) => {
+test("PDB-2 expected pods come from the owner's scale subresource; an unknown owner kind allows no disruptions", async (t) => {
   const scaled = { apiVersion: 'apps/v1', kind: 'Deployment' };
   const { client, stop } = await start((fake) => {
     const get = fake.get.bind(fake);

@@ -51,7 +51,7 @@ test('manually created Endpoints are mirrored to a slice, which is updated and d
   assert.deepEqual(addresses(client), []);
 });
 
-test('EPM-1 Endpoints are not mirrored if the Service has a selector or their writer manages its own slices', async (t) => {
+test('EPM-1 Endpoints with a skip-mirror or managed-by label, or whose Service has a selector, are not mirrored', async (t) => {
   for (const [selector, labels] of [
     [{ app: 'web' }, {}],
     [undefined, { 'endpoints.kubernetes.io/managed-by': 'cluster-dns-controller' }],

@@ -276,7 +276,7 @@ test('EPS-1 EPS-2 slices track random pod churn, hold at most 100 endpoints each
   );
 });
 
-test('DNS-1 kube-dns lists the InternalIPs of Ready nodes, and only those', async (t) => {
+test('DNS-1 the kube-dns EndpointSlice lists only the InternalIPs of Ready nodes', async (t) => {
   const node = (name: string, address: string, status: string): NewObject<Node> => ({
     metadata: { name },
     spec: {},

@@ -153,7 +153,7 @@ test('K3 dependents are deleted without a GET request, unless they have changed 
   );
 });
 
-test('K3 an owner of a kind that is not served counts as alive', async (t) => {
+test("K3 a dependent is not deleted if the API server does not serve its owner's kind", async (t) => {
   const { client, pass, stop } = await start({
     b: [{ ...ref('x'), apiVersion: 'example.com/v1', kind: 'Thing' }],
   });
@@ -229,7 +229,7 @@ test('Foreground deletes the dependents first, and does not wait for those witho
   assert.deepEqual(names(harness.client), []);
 });
 
-test('two objects that own each other do not deadlock', async (t) => {
+test('foreground deletion of two objects that own each other deletes both instead of deadlocking', async (t) => {
   const harness = await start({ a: [ref('b')], b: [ref('a')] });
   t.after(harness.stop);
   await remove(harness, 'a', 'Foreground');

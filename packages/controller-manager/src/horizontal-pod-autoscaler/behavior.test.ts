@@ -36,7 +36,7 @@ test('without spec.behavior, one scale-up is limited to twice the current replic
   }
 });
 
-test('without a behavior, the highest recommendation in the stabilization window is used', () => {
+test('without spec.behavior, scale-down uses the highest recommendation in the stabilization window', () => {
   const bounds = { min: 1, max: 100, current: 50 };
   const cases = [
     { minutesAgo: [2, 1], replicas: [4, 5], want: [5, 'ScaleDownStabilized'] },
@@ -97,7 +97,7 @@ test('a scaling policy counts both the scale-ups and the scale-downs within its 
   }
 });
 
-test('with a behavior, each direction can have a stabilization window', () => {
+test('with spec.behavior, stabilizationWindowSeconds delays both scaling up and scaling down', () => {
   const recommendations = [
     { atMs: NOW - 2 * MINUTE_MS, replicas: 60 },
     { atMs: NOW - MINUTE_MS, replicas: 140 },

@@ -138,7 +138,7 @@ async function start(spec: Partial<HorizontalPodAutoscalerSpec> = {}, replicas =
   });
 }
 
-test('scales up as fast as the rules allow, and scales down after five minutes of lower load', async (t) => {
+test('an HPA scales up at once on high CPU load, and scales down only after five minutes of lower load', async (t) => {
   const web = await start();
   t.after(web.stop);
   web.load = 100;
@@ -179,7 +179,7 @@ test('HPA-1 scaling respects maxReplicas and the rate of a policy', async (t) =>
   assert.deepEqual([many.replicas(), many.condition('ScalingLimited')], [3, 'ScaleUpLimit']);
 });
 
-test('HPA-2 without metrics nothing is scaled, and the reason is reported', async (t) => {
+test('HPA-2 without metrics, an HPA does not scale and reports FailedGetResourceMetric', async (t) => {
   const web = await start();
   t.after(web.stop);
   await web.pass(PERIOD_MS);

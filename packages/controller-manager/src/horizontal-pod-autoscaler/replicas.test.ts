@@ -55,7 +55,7 @@ function viewOf(cases: readonly PodCase[], limits: Partial<PodView> = {}): PodVi
 const of = (...cpu: readonly (number | undefined)[]): PodCase[] =>
   cpu.map((value) => (value === undefined ? {} : { cpu: value }));
 
-test('unready pods and missing metrics dampen scaling by utilization', () => {
+test('replicas for a CPU utilization target are computed conservatively if pods are unready or lack metrics', () => {
   const cases: readonly (readonly [string, readonly PodCase[], number, number])[] = [
     ['above the target', of(300, 500, 700), 30, 5],
     ['below the target', of(100, 300, 500, 250, 250), 50, 3],

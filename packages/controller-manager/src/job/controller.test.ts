@@ -62,7 +62,7 @@ test('a Job runs at most spec.parallelism pods at a time, and is Complete once s
   assert(harness.client.objects(Pod).every(({ metadata }) => (metadata.finalizers ?? []).length === 0));
 });
 
-test('JOB-1 a finished pod is counted only after its finalizer is removed, and Complete waits for the counters', async (t) => {
+test('JOB-1 a finished pod goes through uncountedTerminatedPods before it is counted and the Job becomes Complete', async (t) => {
   const seen: string[] = [];
   const harness = await start({ completions: 1, parallelism: 1 });
   t.after(harness.stop);
@@ -123,7 +123,7 @@ test('an Indexed Job can be scaled down and up, and drops indexes that are out o
   assert.deepEqual(running(harness).map(indexOf), [0, 1, 2]);
 });
 
-test('a Job that another controller manages is left alone', async (t) => {
+test('a Job whose spec.managedBy names another controller gets no pods and no status', async (t) => {
   const harness = await start({ managedBy: 'example.com/queue' });
   t.after(harness.stop);
   assert.deepEqual([running(harness).length, status(harness)], [0, undefined]);
@@ -285,7 +285,7 @@ async function suspend(harness: Harness, isSuspended: boolean): Promise<void> {
   await harness.quiet();
 }
 
-test('pods deleted after the Job has succeeded affect no index, whatever their final phase', async (t) => {
+test('pods that terminate after the success policy is met do not change completedIndexes or failedIndexes', async (t) => {
   const successPolicy = { rules: [{ succeededIndexes: '0' }] };
   const harness = await startWithSlowPods({ parallelism: 3, successPolicy });
   t.after(harness.stop);
@@ -298,7 +298,7 @@ test('pods deleted after the Job has succeeded affect no index, whatever their f
   assert.deepEqual([completedIndexes, failedIndexes, succeeded, failed], ['0', '', 1, undefined]);
 });
 
-test('after the Job has failed, neither its deleted pods nor a suspension change the result', async (t) => {
+test('once a Job has the FailureTarget condition, deleting its pods or suspending it does not change failedIndexes', async (t) => {
   const harness = await startWithSlowPods({ maxFailedIndexes: 0 });
   t.after(harness.stop);
   await finish(harness, running(harness)[0], 'Failed');

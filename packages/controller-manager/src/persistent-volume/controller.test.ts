@@ -131,7 +131,7 @@ test('PV-2 when its claim is deleted, a volume is released, deleted or made avai
   assert.equal(harness.client.find(Node, 'node-1')?.metadata.annotations?.[REMOVE_FOLDERS], `shared/${made}`);
 });
 
-test('the standard class waits for the first pod and provisions an expandable volume on its node', async (t) => {
+test('the "standard" StorageClass provisions an expandable volume on the first consumer\'s node, and not before', async (t) => {
   const wanted = claim({ storageClassName: 'standard' });
   const harness = await start((client) => void client.seed(PersistentVolumeClaim, wanted));
   t.after(harness.stop);
@@ -154,7 +154,7 @@ test('the standard class waits for the first pod and provisions an expandable vo
   assert.equal(grown?.status?.capacity?.storage, '3Gi');
 });
 
-test('EXPAND-1 requesting less than the current capacity has no effect', async (t) => {
+test('EXPAND-1 a volume does not shrink when its claim requests less than its capacity', async (t) => {
   const harness = await start((client) => {
     client.seed(PersistentVolume, volume('large'));
     client.seed(PersistentVolumeClaim, claim());
@@ -233,7 +233,7 @@ test('a claim with a data source or a selector gets a ProvisioningFailed event i
   }
 });
 
-test('with an external binder, volumes are provisioned for annotated claims, but not bound', async (t) => {
+test('with --bind-volumes=false, claims with the storage-provisioner annotation get a volume but stay Pending', async (t) => {
   const asked = claim({ storageClassName: 'shared' }, 'asked');
   const annotations = { 'volume.kubernetes.io/storage-provisioner': 'shared.storage.kubelab.dev' };
   const { client, stop } = await startHarness(

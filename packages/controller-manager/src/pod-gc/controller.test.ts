@@ -24,7 +24,7 @@ const pod = (name: string, nodeName?: string, more: object = {}) => ({
   spec: nodeName === undefined ? podSpec : { ...podSpec, nodeName },
 });
 
-test('pods of a deleted node are marked as failed with a DisruptionTarget condition, and deleted after the quarantine', async (t) => {
+test('pods on a missing node are marked Failed with DisruptionTarget and deleted after --orphaned-pod-quarantine', async (t) => {
   const { client, pass, stop } = await start((fake) => {
     fake.seed(Node, { metadata: { name: 'node-1' }, spec: {} });
     fake.seed(Pod, pod('p1', 'node-1'), pod('p2', 'gone'));
@@ -40,7 +40,7 @@ test('pods of a deleted node are marked as failed with a DisruptionTarget condit
   assert.equal(getCondition(said.status?.conditions, 'DisruptionTarget')?.reason, 'DeletionByPodGC');
 });
 
-test("pods that represent the lab's processes are kept, although their Node does not exist", async (t) => {
+test('pods with schedulerName kubelab-members are not garbage collected, although their Node does not exist', async (t) => {
   const { client, pass, stop } = await start((fake) => {
     const { spec, ...member } = pod('p1', 'control-plane');
     fake.seed(Pod, { ...member, spec: { ...spec, schedulerName: 'kubelab-members' } });

@@ -130,7 +130,7 @@ test('a ready pod becomes available after minReadySeconds, even if no watch even
   assert.equal(status()?.availableReplicas, 1);
 });
 
-test('scaling down deletes pods by rank, and a ReplicationController behaves like a ReplicaSet', async (t) => {
+test('scaling down a ReplicationController deletes unready pods before ready ones', async (t) => {
   const { client, clock, quiet, stop } = await startHarness((deps) => [replicationController(deps)], {
     prepare: (fake) =>
       void fake.seed(ReplicationController, {

@@ -50,7 +50,7 @@ const running = (
   };
 };
 
-test('the least useful pods are deleted first', () => {
+test('scale-down deletes pods in order of phase, readiness, deletion cost, time ready and restart count', () => {
   const cases: readonly (readonly [string, CachedPod, CachedPod])[] = [
     ['pending before running', running('b', { phase: 'Pending' }), running('a')],
     ['not ready before ready', running('b', { isReady: false }), running('a')],

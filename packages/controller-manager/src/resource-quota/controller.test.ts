@@ -60,7 +60,7 @@ test('a new quota is recounted shortly after its first count, to include pods wh
   assert.deepEqual(used(), { pods: '1' });
 });
 
-test('usage is released when an update shrinks an object or moves it out of a scope', async (t) => {
+test("quota usage drops when an update lowers an object's requests or moves it out of the quota's scope", async (t) => {
   const signal = new AbortController();
   const { client, pass, stop } = await startHarness((deps) => [resourceQuotaController(deps, signal.signal)]);
   t.after(() => {

@@ -84,7 +84,7 @@ test("LBA-2 an address outside the lab's current network is replaced", async (t)
   assert.deepEqual(address('stays'), ['172.19.255.201']);
 });
 
-test('an address range must be two addresses in ascending order', () => {
+test('a load balancer IP range is rejected unless it has the form first-last, in ascending order', () => {
   assert.equal(new AddressRange('10.0.0.255-10.0.1.1').firstFree(new Set(['10.0.0.255'])), '10.0.1.0');
   for (const wrong of ['10.0.0.0/24', '10.0.0.9-10.0.0.1', 'x']) assert.throws(() => new AddressRange(wrong));
 });

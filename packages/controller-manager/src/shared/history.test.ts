@@ -26,7 +26,7 @@ test('a collision count of 0 gives the same hash as no collision count', () => {
   assert.notEqual(hashOf({ a: 1 }, 1), hashOf({ a: 1 }));
 });
 
-test('the current revision is renumbered if a stale cache gave it the same number as the previous one', () => {
+test('the current ControllerRevision is renumbered if a stale cache gave it the same number as the previous one', () => {
   const stored = { namespace: 'x', uid: '1', creationTimestamp: '', resourceVersion: '' };
   const of = (image: string) => ({
     owner: {

@@ -15,7 +15,7 @@ function start(count: number) {
   return { running, begun, result };
 }
 
-test('each success increases the concurrency by one, up to a limit', async () => {
+test('slow start allows one more concurrent call after each success, up to 64', async () => {
   const { running, begun, result } = start(300);
   const sizes: number[] = [];
   while (running.length > 0) {
@@ -29,7 +29,7 @@ test('each success increases the concurrency by one, up to a limit', async () =>
   assert.deepEqual(await start(0).result, { succeeded: 0 });
 });
 
-test('no call starts after a failure, and calls in flight are still counted', async () => {
+test('slow start makes no new calls after a failure, but counts in-flight calls that succeed', async () => {
   const { running, begun, result } = start(10);
   const error = new Error('quota');
   running[0]?.resolve();

@@ -13,7 +13,7 @@ const database: Story = (run) => run.put('other', 'Database/db');
 const withTls: Story = (run) => database(run).put('operator', 'Secret/db-tls', run.ownedBy('Database/db'));
 const withBoth: Story = (run) => withTls(run).put('operator', 'Secret/db-tls-internal');
 
-test('reports objects that are missing, left behind or stuck', () => {
+test('objects that are missing, not cleaned up or stuck in Terminating, unlike in the baseline, are reported', () => {
   const removed: Story = (run) => withTls(run).delete('operator', 'Secret/db-tls');
   const stuck: Story = (run) =>
     withTls(run).put('other', 'Secret/db-tls', { metadata: { deletionTimestamp: 'now' } });
@@ -39,7 +39,7 @@ test('objects with generated names are compared by their count per owner and kin
   }
 });
 
-test('an object that was recreated is reported although the final state is the same', () => {
+test('an object that is created more often than in the baseline is reported, even if the final state is the same', () => {
   const again: Story = (run) =>
     withTls(run)
       .delete('operator', 'Secret/db-tls')
@@ -49,7 +49,7 @@ test('an object that was recreated is reported although the final state is the s
   ]);
 });
 
-test("recreating a deleted owner's child is not reported if the child is then garbage collected", () => {
+test("a dependent that is recreated after its owner's deletion is not reported if it is then garbage collected", () => {
   const deleted: Story = (run) =>
     withTls(run).delete('other', 'Database/db').delete('other', 'Secret/db-tls');
   const late: Story = (run) =>
@@ -107,7 +107,7 @@ test('conditions are compared by status, and a missing condition is reported onl
   ]);
 });
 
-test('a difference in a list names the item', () => {
+test('the message for a list field that differs from the baseline names the extra or missing item', () => {
   const withFinalizers =
     (...finalizers: string[]): Story =>
     (run) =>
@@ -130,7 +130,7 @@ test('an owner reference to a deleted object is reported, even if a new object h
   );
 });
 
-test("a Secret's values are not shown", () => {
+test('a Secret that differs from the baseline is reported without revealing its values', () => {
   const secret =
     (key: string): Story =>
     (run) =>
@@ -193,7 +193,7 @@ test('if the workload did not finish, updates that the operator combined into on
   );
 });
 
-test('runs without faults that end with different objects are reported as inconsistent', () => {
+test('baseline runs (without faults) that end with different objects are reported as inconsistent', () => {
   assert.deepEqual(disagreements(baselineOf(withBoth)), []);
   assert.deepEqual(
     disagreements(baselineOf((run) => (run.seed === 'bbbbb' ? withTls(run) : withBoth(run)))),

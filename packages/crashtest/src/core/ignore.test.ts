@@ -41,7 +41,7 @@ test('an ignored kind name matches once the kind is installed, and still matches
   assert.deepEqual(results, [false, true, true]);
 });
 
-test('patterns that match nothing are reported', () => {
+test('--ignore patterns that match no object or field are reported as unused', () => {
   const object = {
     kind: 'NetworkPolicy',
     metadata: { name: 'a' },

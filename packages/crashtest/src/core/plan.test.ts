@@ -19,7 +19,7 @@ const planOf = (reads: Read[], own = story) => planTrials(baselineOf(own, { read
 const typesOf = (reads: Read[], own = story) =>
   [...new Set(planOf(reads, own).faults.map(({ type }) => type))].sort();
 
-test("a crash is planned after each write that changes more than a timestamp, and each workload step's top-ranked crash is first", () => {
+test('a crash is planned after every write except timestamp-only updates, in order of priority', () => {
   const { faults } = planOf([]);
   assert.deepEqual(faults.filter(({ type }) => type === 'crash').map(faultText), [
     'Killed after creating Secret db-tls.',
@@ -33,7 +33,7 @@ test("a crash is planned after each write that changes more than a timestamp, an
   );
 });
 
-test('only applicable faults are planned, and the notes list the others', () => {
+test("fault types that do not apply to how the operator reads objects are skipped, and listed in the plan's notes", () => {
   assert.deepEqual(
     typesOf(['watch databases', 'watch secrets', 'cached-list databases']),
     [...FAULT_TYPES].sort(),
@@ -66,7 +66,7 @@ test("a planned downtime spans an object's creation and deletion, so that the op
   assert.ok(texts.includes('Was down during the creation of Database db and the deletion of Database db.'));
 });
 
-test('crashes after the same write to many objects do not push other crashes to the end of the plan', () => {
+test('crash points for 20 similar Secret writes do not push the crash after a Service write to the end of the plan', () => {
   const many: Story = (run) => {
     for (let index = 0; index < 20; index++) run.put('operator', `Secret/s-${index}`);
     return run.put('operator', 'Service/web').put('operator', 'Pod/web');

@@ -77,7 +77,7 @@ suite('the board', () => {
     assert.equal(selects(undefined, undefined), false);
   });
 
-  test('the cluster is summarized in a sentence', () => {
+  test('summarize describes node readiness in its headline and pod counts in its detail line', () => {
     const node = (name: string, status = 'True') => ({
       metadata: { name },
       status: { conditions: [{ type: 'Ready', status }] },

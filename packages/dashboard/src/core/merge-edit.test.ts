@@ -25,7 +25,7 @@ const edited = (from: string, to: string, text = BASE) => {
 };
 
 suite('merging an edit with concurrent writes', () => {
-  test("a controller's concurrent change is merged in, and the edit is kept", () => {
+  test("mergeEdit keeps both the user's edit and a controller's concurrent status change", () => {
     const theirs = edited(
       '"False"',
       '"True"',
@@ -53,7 +53,7 @@ suite('merging an edit with concurrent writes', () => {
     assert.match(mergeEdit({ ...edit, prefer: 'theirs' })?.text ?? '', /replicas: 9/);
   });
 
-  test('both sides may change a field to the same value', () => {
+  test('mergeEdit reports no conflict if the user and the server changed a field to the same value', () => {
     const same = edited('web:1', 'web:2');
     assert.deepEqual(mergeEdit({ base: BASE, mine: same, theirs: same })?.conflicts, []);
   });
@@ -90,7 +90,7 @@ suite('merging an edit with concurrent writes', () => {
     );
   });
 
-  test('labels with dots and fields that were empty are merged too', () => {
+  test('mergeEdit handles label keys that contain dots, and fields that were null in the original', () => {
     const base = 'metadata:\n  labels:\n  name: a\n';
     const theirs = 'metadata:\n  labels:\n    app.kubernetes.io/name: a\n  name: a\n';
     const merged = mergeEdit({ base, mine: `${base}data: {}\n`, theirs });

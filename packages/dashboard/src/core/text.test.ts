@@ -76,7 +76,7 @@ suite('viewing the past', () => {
     return undefined;
   };
 
-  test('the revision at a given time is found in a few reads', () => {
+  test('the search for the etcd revision at a given time needs only a few reads', () => {
     for (const timeMs of [timeAt(3990), timeAt(3000), timeAt(2001) + 10, timeAt(1500), timeAt(40)]) {
       const found = search(timeMs, 1);
       assert.ok(found, String(timeMs));
@@ -92,7 +92,7 @@ suite('viewing the past', () => {
     assert.equal(search(0, 3500)?.revision, 3500);
   });
 
-  test('the diff of two moments lists added, removed and changed objects, and ignores bookkeeping fields', () => {
+  test('changesBetween lists added, removed and changed objects, and ignores changes to resourceVersion', () => {
     const object = (uid: string, resourceVersion: string, replicas = 1) => ({
       metadata: { name: uid, uid, resourceVersion },
       spec: { replicas, list: [1] },

@@ -9,7 +9,7 @@ const other = visitSecret('the private key of another lab');
 const iv = new Uint8Array(12);
 
 suite('dashboard access', () => {
-  test('DASH-1 a key is valid only for its own lab, and until it expires', () => {
+  test('DASH-1 a dashboard login key is rejected if it is expired, forged or from another lab', () => {
     const key = makeKey(secret, 1000);
     assert.equal(checkKey(secret, key, 2000), 'valid');
     assert.equal(checkKey(secret, key, 1001 + KEY_VALID_MS), 'expired');
@@ -19,7 +19,7 @@ suite('dashboard access', () => {
       assert.equal(checkKey(secret, forged, 2000), 'wrong');
   });
 
-  test('DASH-1 a cookie is valid only for its own lab and lifetime, and does not reveal the token', () => {
+  test('DASH-1 a session cookie hides the token, and is rejected if it is expired, modified or from another lab', () => {
     const cookie = sealVisitor(secret, { untilMs: 5000, token: 'abc' }, iv);
     assert.deepEqual(openVisitor(secret, cookie, 4999), { untilMs: 5000, token: 'abc' });
     assert.equal(openVisitor(secret, cookie, 5000), undefined);

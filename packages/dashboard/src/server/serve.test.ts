@@ -104,7 +104,7 @@ suite('the dashboard server', () => {
     return cookie.split(';')[0] ?? '';
   }
 
-  test('DASH-1 without a key, the API, the control service and the session are inaccessible', async () => {
+  test('DASH-1 without a valid session cookie, /k8s, /control, /session and /demo return 401', async () => {
     for (const path of ['/k8s/api/v1/pods', '/control/v1/lab', '/session', '/demo']) {
       const response = await fetch(`${base}${path}`, { headers: { cookie: 'kubelab-80=abc' } });
       assert.equal(response.status, 401, path);
@@ -174,7 +174,7 @@ suite('the dashboard server', () => {
     }
   });
 
-  test("DASH-5 only the administrator can use a lesson's terminal, and the tutor needs a key", async (t) => {
+  test("DASH-5 only the administrator can open a lesson's terminal, and the tutor's WebSocket requires a login key", async (t) => {
     const connect = async (path: string, headers: Record<string, string>) => {
       const socket = new WebSocket(`${base}${path}`, { headers });
       t.after(() => socket.terminate());
@@ -206,7 +206,7 @@ suite('the dashboard server', () => {
     );
   });
 
-  test('a plain page is served while the UI is being built', async () => {
+  test('GET / returns 503 with a "Building the dashboard" page while the UI is being built', async () => {
     const response = await fetch(base);
     assert.equal(response.status, 503);
     assert.match(await response.text(), /Building the dashboard/);

@@ -9,7 +9,7 @@ const response = (answers: Answer[], more: Partial<Packet> = {}) =>
   encode({ type: 'response', id: 1, questions: [{ type: 'A', name: 'example.org' }], answers, ...more });
 const address = (ttl: number): Answer => ({ type: 'A', name: 'example.org', ttl, data: '192.0.2.1' });
 
-test('an answer is cached for the TTL of its records, and each client gets its own ID and letter case back', () => {
+test("a DNS answer is cached for its TTL, and is returned with each query's own ID and letter case", () => {
   const cache = new AnswerCache();
   cache.set('k', response([address(20), address(8)]), 0, 30);
   const kept = cache.get('k', query('Example.ORG', 77), 5000);

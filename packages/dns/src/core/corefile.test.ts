@@ -42,7 +42,7 @@ test('an empty or truncated Corefile is parsed without errors', () => {
   assert.deepEqual(serversFor(parseCorefile('.:53 {\r\n  forward . 192.0.2.1'), 'a.b'), ['192.0.2.1']);
 });
 
-test('the parser reports unsupported options, the log plugin and overrides of built-in behaviour', () => {
+test('parseCorefile reports unsupported plugins and options, and settings that the built-in DNS server ignores', () => {
   const usual = COREFILE.replace('rewrite name a b', '');
   const notices = (from: string, to: string) =>
     parseCorefile(usual.replace(from, to), 'cluster.local').notices;

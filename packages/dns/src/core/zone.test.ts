@@ -150,7 +150,7 @@ suite('cluster zone', () => {
     test(`${title}: ${name} ${type}`, () => assert.deepEqual(ask(name, type), want));
   }
 
-  test('reverse names are parsed into addresses', () => {
+  test('reverseName converts in-addr.arpa and ip6.arpa names to IP addresses', () => {
     assert.equal(reverseName('7.0.96.10.in-addr.arpa.'), '10.96.0.7');
     const digits = '8.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.6.9.0.0.0.0.0.0.0.0.d.f';
     assert.equal(reverseName(`${digits}.ip6.arpa`), 'fd00:0:96::8');

@@ -106,7 +106,7 @@ describe('identifying the caller', () => {
     token = (await world.gate.authenticate({ name: 'u', password: 'u' })).token ?? '';
   });
 
-  test('accepts a token under any of its metadata names', async () => {
+  test('reads the token from the "token" or "authorization" gRPC metadata, with or without "Bearer"', async () => {
     const { revision } = world.gate.store;
     for (const headers of [{ token }, { authorization: token }, { authorization: `Bearer ${token}` }])
       assert.deepEqual(await world.gate.identify(call(headers)), { username: 'u', authRevision: revision });
@@ -136,7 +136,7 @@ describe('identifying the caller', () => {
     await assert.rejects(world.gate.identify(call({ token: third })), /invalid auth token/);
   });
 
-  test("waits to apply a token's log entry if another member issued the token", async () => {
+  test("accepts a token issued by another member after waiting for the token's log entry to be applied", async () => {
     const index = world.applied + 1;
     world.behind.push(() => world.log({ authenticate: { name: 'u', tokenPrefix: 'elsewhere' } }));
     const who = await world.gate.identify(call({ token: `elsewhere.${index}` }));
@@ -151,7 +151,7 @@ describe('identifying the caller', () => {
     assert.equal(await world.gate.identify(call({}, 'u')), undefined);
   });
 
-  test('distinguishes root, ordinary users and anonymous callers', async () => {
+  test('requireRoot admits only root, and requireUser rejects anonymous callers', async () => {
     const root = (await world.gate.authenticate({ name: 'root', password: 'root' })).token ?? '';
     await world.gate.requireRoot(call({ token: root }));
     await world.gate.requireUser(call({ token }));
@@ -174,7 +174,7 @@ describe('password login', () => {
       });
   });
 
-  test("uses etcd's separate error message for a user without a password", async () => {
+  test('rejects a login as a noPassword user with etcd\'s "password was given for no password user" error', async () => {
     const world = new World();
     world.log({ userAdd: { name: 'cn', options: { noPassword: true } } });
     await assert.rejects(world.gate.authenticate({ name: 'cn', password: 'x' }), {

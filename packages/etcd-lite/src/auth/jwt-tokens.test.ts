@@ -115,7 +115,7 @@ describe('--auth-token', () => {
   for (const [flag, message] of wrong)
     test(`${flag} is rejected`, () => assert.throws(() => provider(flag), { name: 'UsageError', message }));
 
-  test('an empty value disables tokens', () => {
+  test('with an empty value, issuing a token fails with "authentication failed"', () => {
     assert.throws(() => provider('').issue('u', 1, ''), {
       message: 'etcdserver: authentication failed, invalid user ID or password',
     });

@@ -16,7 +16,7 @@ describe('passwords', () => {
     assert.equal(await passwords.matches('Secret', bytesOf(one)), false);
   });
 
-  test('match hashes of both variants from other bcrypt implementations', async () => {
+  test('match $2a$ and $2b$ hashes from other bcrypt implementations', async () => {
     const hash = '$2a$06$m0CrhHm10qJ3lXRY.5zDGO3rS2KdeeWLuGmsfGlMfOxih58VYVfxe';
     assert.equal(await passwords.matches('a', bytesOf(hash)), true);
     assert.equal(await passwords.matches('a', bytesOf(hash.replace('2a', '2b'))), true);
@@ -60,7 +60,7 @@ describe('passwords', () => {
     busy.stop();
   });
 
-  test('rejects pending requests when it is stopped', async () => {
+  test('a pending hash request fails with "server stopped" when the hasher is stopped', async () => {
     const ending = new BcryptPasswords({ clock: realClock, cost: 12 });
     const hashing = assert.rejects(ending.hash('x'), { message: 'etcdserver: server stopped' });
     ending.stop();

@@ -54,7 +54,7 @@ describe('the state machine', () => {
     assert.deepEqual(keys(machine), ['free']);
   });
 
-  test('a full store accepts only deletions and compactions until the alarm is disarmed', () => {
+  test('a NOSPACE alarm blocks puts and lease grants until it is disarmed, but allows deletions and compactions', () => {
     const machine = new StateMachine();
     apply(machine, put('a'));
     const alarm = { action: AlarmAction.ACTIVATE, memberID: 1, alarm: AlarmType.NOSPACE };
@@ -69,7 +69,7 @@ describe('the state machine', () => {
     assert.equal(reason(put('b')), undefined);
   });
 
-  test('a corrupt store rejects all requests', () => {
+  test('requests are rejected while a CORRUPT alarm is active', () => {
     const machine = new StateMachine();
     apply(machine, { alarm: { action: AlarmAction.ACTIVATE, memberID: 1, alarm: AlarmType.CORRUPT } });
     assert.equal(apply(machine, { deleteRange: { key: b('a') } })?.error?.reason, 'corrupt');

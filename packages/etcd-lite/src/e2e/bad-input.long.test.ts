@@ -160,7 +160,7 @@ for (const [name, program] of [
       await cluster.stop();
     });
 
-    test('fail immediately, while other calls are served from local state if possible', async () => {
+    test('fail with UNAVAILABLE "no leader", while a serializable read without the hasleader metadata succeeds', async () => {
       await eventually('the loss is noticed', async () => {
         const outcome = await raw.outcome('KV', 'Range', { key: b('k') }, hasleader);
         return outcome === 'UNAVAILABLE etcdserver: no leader';

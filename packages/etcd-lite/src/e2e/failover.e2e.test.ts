@@ -168,7 +168,7 @@ describe('failover in a cluster of three processes', () => {
   }
 });
 
-test("the leader admits a member that starts late, and the cluster then survives the leader's death", async (t) => {
+test('a member that is paused at startup joins once it resumes, and writes then survive kill -9 of the leader', async (t) => {
   const cluster = await ProcessCluster.start(3);
   t.after(() => cluster.stop());
   cluster.signal('etcd-3', 'SIGSTOP');

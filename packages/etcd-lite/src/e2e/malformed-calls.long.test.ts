@@ -104,7 +104,7 @@ for (const target of targets) {
       });
     }
 
-    test('the connection survives malformed calls, and the store survives garbage', async () => {
+    test('the server still answers on an existing connection after malformed calls and garbage bytes on its port', async () => {
       const { hostname, port } = new URL(store.endpoints[0] ?? '');
       for (const bytes of [
         Buffer.alloc(10_000, 0xff),

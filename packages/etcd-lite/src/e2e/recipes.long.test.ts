@@ -80,7 +80,7 @@ for (const target of targets) {
       assert.match(textOf(own.key), /^own\/[0-9a-f]+$/);
     });
 
-    test('a caller that stops waiting is removed from the queue', async () => {
+    test("cancelling a waiting Lock call deletes its key from the lock's queue", async () => {
       await lock('q', await lease(0xc1));
       const id = await lease(0xc2);
       const leaving = new AbortController();
@@ -134,7 +134,7 @@ for (const target of targets) {
       observed.cancel();
     });
 
-    test('a leader can change its value by calling Campaign again', async () => {
+    test('an election leader can change its proclaimed value by calling Campaign again', async () => {
       const id = await lease(0xe1);
       await campaign('v', id, 'one');
       const { leader } = await campaign('v', id, 'two');

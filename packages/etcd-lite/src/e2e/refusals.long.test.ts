@@ -217,7 +217,7 @@ describe("errors have the same codes and messages as etcd's", { skip }, () => {
     });
   });
 
-  test('none of the rejected requests wrote anything', async () => {
+  test('after all the rejected requests, etcd and etcd-lite still contain the same keys', async () => {
     const [theirs, mine] = await both.outcomes((client) => client.range({ key: b('\0'), rangeEnd: b('\0') }));
     assert.deepEqual(mine, theirs);
   });

@@ -149,7 +149,7 @@ describe('tools for snapshots', { skip }, () => {
     }
   });
 
-  test('a member that was not restored with the others cannot join them', async () => {
+  test('a member that was not restored from the snapshot like its peers exits with "cluster ID mismatch"', async () => {
     const file = join(folder, 'mixed.db');
     const source = await ProcessCluster.start(1);
     try {

@@ -131,7 +131,7 @@ suite('certificates', { concurrency: false }, () => {
     await writeFile(member.path('ca.crt'), member.authority.cert);
   });
 
-  test('a client certificate is rejected if its host name is not allowed', async () => {
+  test('a client is rejected if it has no certificate, or one whose host name is not allowed', async () => {
     const elsewhere = await member.issue('client', ['elsewhere.example']);
     await assert.rejects(ask(url, { ca: member.authority.cert, ...elsewhere }));
     await assert.rejects(ask(url, { ca: member.authority.cert }), 'none at all');

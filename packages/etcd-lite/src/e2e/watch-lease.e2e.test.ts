@@ -139,7 +139,7 @@ for (const target of targets) {
       assert.deepEqual(told(fromKey.events), ['put zzz=1']);
     });
 
-    test('an empty range is rejected', async () => {
+    test('a watch whose range end is before its start key is rejected', async () => {
       const seen = await watch({ key: b('b'), rangeEnd: b('a') });
       await eventually('refused', () => seen.end !== null);
     });

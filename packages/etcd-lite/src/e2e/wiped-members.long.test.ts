@@ -72,7 +72,7 @@ describe('members that lost their data', { skip: !isInstalled('etcdctl') && 'no 
     for (const name of NAMES) await ledger.requireAll(name);
   });
 
-  test("a member whose first start is later than the others' retains the ID derived from its flags", async () => {
+  test('an initial member that first starts after the cluster has formed keeps the member ID derived from its flags', async () => {
     cluster = await GrowingCluster.create([process.execPath, MAIN]);
     await cluster.plan(...NAMES);
     cluster.start('m1', NAMES);
@@ -85,7 +85,7 @@ describe('members that lost their data', { skip: !isInstalled('etcdctl') && 'no 
     assert.equal((await cluster.etcdctl('m1', 'member', 'list')).match(/started.*false/g)?.length, 3);
   });
 
-  test('CONF-8 members that joined later ignore a founding member that is wiped and bootstraps again', async () => {
+  test('CONF-8 if the first member is wiped and bootstraps again, it exits and the other members keep serving', async () => {
     cluster = await GrowingCluster.create([process.execPath, MAIN], '--strict-reconfig-check=false');
     await cluster.plan(...NAMES);
     cluster.start('m1');

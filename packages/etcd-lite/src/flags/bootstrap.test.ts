@@ -13,7 +13,7 @@ function check(advertised: string, cluster: string): Promise<void> {
 }
 
 suite('bootstrapping a cluster from flags', () => {
-  test('identifies a member by its advertised URLs, or by host names that resolve to them', async () => {
+  test('a member is matched to its --initial-cluster entry by its advertised peer URLs, resolving host names', async () => {
     await check('http://10.0.0.1:1', 'm1=http://10.0.0.1:1,m2=http://10.0.0.2:1');
     await check('http://10.0.0.1:2,http://10.0.0.1:1', 'm1=http://10.0.0.1:1,m1=http://10.0.0.1:2');
     await check('http://m1.example:1', 'm1=http://10.0.0.1:1');

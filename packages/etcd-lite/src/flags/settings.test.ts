@@ -181,7 +181,7 @@ peer-transport-security:
   allowed-cn: [etcd]
 `;
 
-  test('a configuration file replaces flags and variables', async () => {
+  test('with --config-file, command-line flags and ETCD_* environment variables are ignored', async () => {
     const { flags, notices } = await read({
       argv: ['--config-file=/etc/etcd.yaml', '--name=m1'],
       env: { ETCD_SNAPSHOT_COUNT: '7' },

@@ -7,7 +7,7 @@ import { CallCounts, counted } from './call-counts.ts';
 import { counter, histogram } from './metrics/family.ts';
 
 suite('call metrics', () => {
-  test('calls are counted by status, and their results pass through unchanged', async () => {
+  test('gRPC call metrics count calls by status code, without changing their results', async () => {
     const clock = new FakeClock();
     const counts = new CallCounts('unary', true);
     const answers = [() => 1, () => Promise.resolve(2), () => Promise.reject(new EtcdError('noLeader'))];

@@ -107,7 +107,7 @@ suite('health over HTTP', () => {
   for (const [title, state, url, status, body] of cases)
     test(`${title}: ${url}`, async () => assert.deepEqual(await get(state, url), [status, body]));
 
-  test('health check successes and failures are counted', async () => {
+  test('metrics count the successes and failures of /health and of the individual /readyz checks', async () => {
     const counts = new HealthCounts();
     const member = { ...well, ...noQuorum };
     await healthHandler(member, counts)(request('/health'));

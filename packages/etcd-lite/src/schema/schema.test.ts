@@ -173,7 +173,7 @@ describe("etcd's database", () => {
     assert.throws(() => store.range({ start: 'a', end: undefined }, 1004), /compacted/);
   });
 
-  test('import finishes a pending compaction, and restores the revision from an empty placeholder record', async () => {
+  test('import finishes a scheduled compaction, and takes the current revision from a last record with an empty value', async () => {
     const state = newState();
     for (let i = 0; i < 10; i++) put(state, 'a', `v${i}`);
     const content = await contentOf(await write(exported(state)));

@@ -99,7 +99,7 @@ describe("64-bit integers outside JavaScript's safe range", () => {
   after(() => member.stop());
 
   for (const n of EXTREMES) {
-    test(`${n} gets a response or an error, and does not crash the member`, async () => {
+    test(`requests that contain ${n} get a response or a gRPC error, and do not crash the member`, async () => {
       for (const [service, rpc, request] of requestsWith(n)) {
         const method = must(etcdServices[service][rpc]);
         const handler = must(handlers.get(method.path));

@@ -44,7 +44,7 @@ test("a call passes the common guards, then its route's guards, and then reaches
   ]);
 });
 
-test('synchronous guards do not delay the handler', () => {
+test('an RPC handler runs synchronously if all the guards on its route are synchronous', () => {
   const { handlers } = served((guard) => unary(() => 'now', guard('one')));
   assert.equal(unaryOf(handlers)('', call), 'now');
 });

@@ -41,7 +41,7 @@ class World {
 }
 
 suite('automatic compaction', () => {
-  test('stopping during a compaction leaves no pending timer', async () => {
+  test('stopping auto-compaction while it is compacting leaves no pending timer', async () => {
     const world = new World({ mode: 'periodic', retentionMs: 10 * MINUTE_MS });
     world.onCompact = () => world.compaction.stop();
     await world.minutes(30);

@@ -64,7 +64,7 @@ suite('comparing members', () => {
     });
   }
 
-  test("a member does not start serving if its data differs from the others'", async () => {
+  test('the initial corruption check fails if a peer has a different hash for the same revision', async () => {
     await new World({ b: SOUND, c: behind }).check.initial();
     await new World({ b: { ...SOUND, hash: 8, compactRevision: 9 } }).check.initial();
     await assert.rejects(
@@ -73,7 +73,7 @@ suite('comparing members', () => {
     );
   });
 
-  test('the leader checks periodically, and followers never check', async () => {
+  test('the periodic corruption check runs only on the leader, and raises an alarm on a hash mismatch', async () => {
     const world = new World({ b: { ...SOUND, hash: 8 } });
     world.isLeader = false;
     world.check.every(1000);

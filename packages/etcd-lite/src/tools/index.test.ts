@@ -17,7 +17,7 @@ suite('tools', () => {
     assert.deepEqual(seen, [['--fast', 'x']]);
   });
 
-  test('no tool is run if there are no arguments or the first one is a flag, so that a member starts instead', async () => {
+  test('runTool returns false if there are no arguments or the first is a flag, so that the server starts instead', async () => {
     assert.equal(await runTool([], {}), false);
     assert.equal(await runTool(['--name', 'mend'], { mend: { summary: '', run: () => done } }), false);
   });

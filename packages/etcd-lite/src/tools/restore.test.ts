@@ -66,7 +66,7 @@ describe('restore', () => {
     );
   });
 
-  test('CONF-8 restoring a member again creates a new incarnation, which the other members can detect', async () => {
+  test('CONF-8 each restore of the same snapshot gives the member a different incarnation ID', async () => {
     const random = seededRandom(3);
     const incarnations = await Promise.all(
       [1, 2].map(async () => {

@@ -73,7 +73,7 @@ function bag(status: What = STATUS) {
 }
 
 describe('message batching', () => {
-  test('a single entry is sent immediately to a quorum, and batched for the remaining followers', async () => {
+  test('a single entry is sent at once to the followers needed for a quorum, and batched for the others', async () => {
     const { batcher, clock, sent } = bag();
     batcher.send([append('b', 9), append('c', 9)]);
     batcher.send([append('b', 10), append('c', 10)]);
@@ -93,7 +93,7 @@ describe('message batching', () => {
     assert.equal(sent.length, 2);
   });
 
-  test('a held commit message is dropped when the next append carries the commit index', async () => {
+  test('a delayed commit message is dropped if the next append carries the commit index', async () => {
     const { batcher, clock, sent } = bag();
     batcher.send([commit('b', 8), commit('c', 8)]);
     batcher.send([append('b', 9), append('c', 9)]);
@@ -118,7 +118,7 @@ describe('message batching', () => {
     assert.deepEqual(sent, ['append b 9', 'heartbeat b, append c 9, heartbeat c']);
   });
 
-  test("a follower's proposal flushes its pending messages, and disables batching to it for one second", async () => {
+  test('a proposal from a follower flushes the messages queued for it, and disables batching to it for one second', async () => {
     const { batcher, clock, sent } = bag();
     batcher.send([append('b', 9), append('c', 9)]);
     batcher.received([propose('c')]);
@@ -130,7 +130,7 @@ describe('message batching', () => {
     assert.equal(sent.at(-1), 'append b 11');
   });
 
-  test('nothing is held for a second after a leader change', async () => {
+  test('messages are sent without delay for one second after a member becomes leader', async () => {
     const { batcher, clock, sent } = bag();
     batcher.leads();
     batcher.send([append('b', 9), append('c', 9), commit('b', 8)]);

@@ -134,7 +134,7 @@ describe('connecting to a member', () => {
   });
 });
 
-test("only valid URLs are accepted from a caller's address header", async (t) => {
+test("invalid URLs in a connecting peer's address header are ignored, and at most 16 URLs are accepted", async (t) => {
   const met: (readonly string[])[] = [];
   const { url } = await listener(t, { onMet: (_raftId, urls) => met.push(urls) });
   const many = Array.from({ length: 100 }, (_, i) => `http://127.0.0.1:${1 + i}`);
@@ -145,7 +145,7 @@ test("only valid URLs are accepted from a caller's address header", async (t) =>
   assert.ok((met[0]?.length ?? 0) <= 16);
 });
 
-test('messages on a dropped stream are ignored', async (t) => {
+test('messages still in flight on a peer stream are discarded once the receiver has dropped that stream', async (t) => {
   const { url, heard, streams, forget } = await listener(t);
   const peers = speaker(t, url);
   await streams(1);

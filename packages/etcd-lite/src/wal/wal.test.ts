@@ -75,7 +75,7 @@ describe('the write-ahead log', () => {
     );
   });
 
-  test('a snapshot record restarts the log', async () => {
+  test('entries written before a snapshot record are discarded when the log is reopened', async () => {
     const disk = await written([entry(1), entry(2)]);
     const { wal } = await open(disk);
     await wal.append({ snapshot: { index: 50, term: 3, conf: null } });
@@ -143,7 +143,7 @@ describe('the write-ahead log', () => {
     }
   });
 
-  test('WAL-3 if a crash loses the first record in a new segment, the commit index of that record is lost too', async () => {
+  test('WAL-3 if a crash loses the first record in a new segment, the previous commit index and entries are restored', async () => {
     const disk = await written([entry(1), entry(2)]);
     const { wal } = await open(disk);
     await wal.append({ hardState: { term: 1, vote: 'b', commit: 1 } });
@@ -235,7 +235,7 @@ describe('the write-ahead log', () => {
   });
 });
 
-test('with skipsSync, records are still written', async () => {
+test('with skipsSync, an append writes its record without calling fsync', async () => {
   const disk = new MemoryDisk();
   const { wal } = await Wal.open({
     disk,

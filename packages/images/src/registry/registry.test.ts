@@ -64,7 +64,7 @@ suite("the lab's registry", () => {
     assert.equal((await call('/v2/..%2f/manifests/x')).status, 400);
   });
 
-  test('stores signatures under their own tags, and never replaces or deletes an image by digest', async () => {
+  test('signatures are stored under sha256-<digest> tags, and an image cannot be overwritten or deleted by digest', async () => {
     const [digest, at] = [digestOf('image'), '/v2/team/tags/signed'];
     const tag = digest.replace(':', '-');
     await call(`${at}/manifests/1`, 'PUT', 'image');

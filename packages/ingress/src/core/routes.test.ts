@@ -157,7 +157,7 @@ const nginx = (annotations: Record<string, string>) => ({
   ),
 });
 
-test('a rewrite turns all paths of its host into regular expressions', () => {
+test('rewrite-target on one Ingress makes all paths of the same host match as regular expressions', () => {
   const app = ingress(
     'app',
     'x',
@@ -221,7 +221,7 @@ suite('unsupported settings', () => {
     assert.equal(judge({ 'server-snippet': 'deny all;' }), 'host');
   });
 
-  test('other unsupported settings are reported, and the Ingress is served', () => {
+  test('an Ingress is still served if its unsupported annotations do not affect access control', () => {
     const names =
       'app-root server-alias from-to-www-redirect ssl-passthrough satisfy mirror-target upstream-hash-by x-forwarded-prefix unheard-of';
     const cases = [

@@ -57,7 +57,7 @@ function reached({ stages }: Stopwatch): string[] {
 }
 
 suite('the fault stopwatch', () => {
-  test('WATCH-1 the stopwatch records a time for every stage of a node failure', () => {
+  test('WATCH-1 the stopwatch times each stage of recovery from a node failure, such as NotReady and eviction', () => {
     let watch = startStopwatch(fault, before, 1000);
     const see = (ms: number, state: Partial<ClusterState>) => {
       watch = advance(watch, { ...before, ...state }, ms);
@@ -84,7 +84,7 @@ suite('the fault stopwatch', () => {
     assert.equal(reached(watch).length, 8);
   });
 
-  test('no stage is reached while heartbeats continue, and a no-op advance() returns the same object', () => {
+  test('the stopwatch records no failure stage while a node sends heartbeats; a no-op advance() returns its input', () => {
     const watch = startStopwatch(fault, before, 0);
     const later = advance(watch, { ...before, heartbeat: { renewTime: 't1', leaseSeconds: 4 } }, 1900);
     assert.deepEqual(
@@ -95,7 +95,7 @@ suite('the fault stopwatch', () => {
     assert.equal(advance(seen, before, 200), seen);
   });
 
-  test('the rescheduling stages are skipped if the dead node has only DaemonSet and StatefulSet pods', () => {
+  test('the stopwatch skips eviction and rescheduling if the dead node has only DaemonSet and StatefulSet pods', () => {
     const state = { ...before, pods: [daemon, pod('db-0', 'node-2', 'Running', 'StatefulSet')], slices: [] };
     const watch = advance(
       startStopwatch(fault, state, 0),
@@ -123,7 +123,7 @@ suite('the fault stopwatch', () => {
   });
 });
 
-test('timing starts when the fault was injected, unless that was too long ago', () => {
+test('the stopwatch is backdated to the time of the fault injection, unless that was too long ago', () => {
   const noted = { member: 'node-2', atMs: 10_000 };
   assert.equal(faultAgeMs('node-2', noted, 10_600), 600);
   assert.deepEqual([faultAgeMs('node-1', noted, 10_600), faultAgeMs('node-2', noted, 70_000)], [0, 0]);

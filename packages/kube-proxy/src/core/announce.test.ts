@@ -11,7 +11,7 @@ const node = (name: string, ready = true) =>
 const addresses = Array.from({ length: 40 }, (_, i) => ({ address: `10.89.1.${200 + i}` }));
 
 suite('load balancer addresses', () => {
-  test("ANNOUNCE-1 exactly one Ready node announces an address, and a node failure moves only that node's addresses", () => {
+  test("ANNOUNCE-1 one Ready node announces each load balancer IP, and a node failure moves only that node's IPs", () => {
     const names = ['a', 'b', 'c'];
     const owners = (nodes: readonly Node[]) =>
       new Map(names.flatMap((name) => announcedBy(name, addresses, nodes).map((address) => [address, name])));

@@ -43,7 +43,7 @@ suite('network policies', () => {
     assert.deepEqual(elements(rules, 'egress-pods'), []);
   });
 
-  test('POLICY-2 every peer is allowed on every port, ipBlock exceptions apply, and named ports are resolved', () => {
+  test('POLICY-2 a rule allows each listed peer on each listed port, including ipBlock.except and named ports', () => {
     const rules = compile(
       policy({
         podSelector: {},

@@ -185,7 +185,7 @@ suite('Service ports and their targets', () => {
     assert.match(chainOf('10.96.0.7'), /^svc-/);
   });
 
-  test('an external address is treated like the node port, not like the ClusterIP', () => {
+  test('externalTrafficPolicy Local applies to externalIPs: traffic is dropped if there is no local endpoint', () => {
     const spec = { externalTrafficPolicy: 'Local', externalIPs: ['192.0.2.7'] };
     const ports = servicePorts(
       [service('web', spec)],

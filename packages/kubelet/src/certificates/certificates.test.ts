@@ -21,12 +21,12 @@ suite('kubelet certificates', async () => {
     await rm(folder, { recursive: true, force: true });
   });
 
-  test('are renewed between 70 and 90 percent of their lifetime', () => {
+  test('kubelet certificates are renewed after 70 to 90 percent of their lifetime', () => {
     assert.equal(renewalMs(0, 1000, 0), 700);
     assert.equal(renewalMs(1000, 2000, 1), 1900);
   });
 
-  test('are requested, stored with their key, and renewed before they expire', async () => {
+  test('kubelet certificates are requested with a CSR, stored with their key, and renewed before they expire', async () => {
     const client = new FakeKubeClient({ clock: realClock });
     const authority = await createAuthority('ca', Date.now());
     const path = join(folder, 'client.pem');

@@ -23,7 +23,7 @@ const podIn = (namespace: string): PodObject => ({
   },
 });
 
-test("only the built-in container's image is replaced with the placeholder, and its probe is preserved", () => {
+test("withPlaceholder swaps the built-in CoreDNS container's image for pause, and keeps its probe and sidecar", () => {
   assert.deepEqual(withPlaceholder(podIn('kube-system'), 'pause').spec.containers, [
     sidecar,
     {

@@ -15,7 +15,7 @@ test("a node's capabilities are read from its bounding set", () => {
   assert.equal(boundingSet(''), undefined);
 });
 
-test('a capability that the node lacks is not added, regardless of case or CAP_ prefix, and unknown names are passed on', () => {
+test('capabilities.add omits capabilities that the node lacks, however they are spelled, but keeps unknown names', () => {
   assert.deepEqual(fit(['IPC_LOCK', 'cap_sys_time', 'SYS_MODULE', 'MISSPELLED'], ['ALL']), {
     add: ['IPC_LOCK', 'MISSPELLED'],
     drop: ['ALL'],
@@ -25,7 +25,7 @@ test('a capability that the node lacks is not added, regardless of case or CAP_ 
   assert.deepEqual(fit(['SYS_PTRACE']), { add: ['SYS_PTRACE'], drop: [], withheld: [], isNamed: false });
 });
 
-test('the drop list omits capabilities that the node lacks, unless runtimes add them by default', () => {
+test('capabilities.drop omits capabilities that the node lacks, unless runtimes grant them by default', () => {
   assert.deepEqual(fit([], ['SYS_TIME', 'NET_RAW']).drop, ['NET_RAW']);
   const request = { capabilitiesAdd: [], capabilitiesDrop: ['NET_RAW'], privileged: false };
   assert.deepEqual(fitCapabilities(request, []).lists.capabilitiesDrop, ['NET_RAW']);

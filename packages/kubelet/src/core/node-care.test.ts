@@ -160,7 +160,7 @@ describe('garbage collection', () => {
       ({ id }) => id,
     );
 
-  test('above the high threshold, only as many images as necessary are removed, least recently used first', () => {
+  test('above the high threshold, image GC removes only as many images as needed, least recently used first', () => {
     const images = [
       image('used', 0, { isUsed: true }),
       image('pinned', 0, { isPinned: true }),
@@ -175,7 +175,7 @@ describe('garbage collection', () => {
     assert.deepEqual(ids(images, 90, { maxAgeMs: 9_850 }), ['a']);
   });
 
-  test("dead containers beyond the limit are removed, and each container's latest run is removed last", () => {
+  test("container GC removes dead containers over the limit, older instances before each container's latest", () => {
     const run = (name: string, attempt: number, finishedAtMs: number): ContainerRecord => ({
       id: `${name}${attempt}`,
       pod: { name: 'p', namespace: 'd', uid: 'u' },

@@ -208,7 +208,7 @@ test('the previous run is reported as lastState, with its message', () => {
   assert.ok(container?.state?.running !== undefined);
 });
 
-test('a run that only exists in the previous status is still reported as lastState', () => {
+test('lastState is taken from the previous pod status if the runtime no longer lists the exited container', () => {
   const previous: PodStatus = status({ runtime: withRuns(run('a', 'exited', { exitCode: 255 })) });
   const container = status({ previous, runtime: withRuns(run('a', 'running', { attempt: 1 })) })
     .containerStatuses?.[0];

@@ -15,7 +15,7 @@ const own = {
 const resources = { requests: { cpu: '500m', memory: '300Mi' }, limits: { cpu: '1', memory: '400Mi' } };
 const pod = { metadata: {}, spec: { resources, containers: [plain, own] } } as unknown as PodObject;
 
-test('containers inherit pod-level limits, and their OOM scores include a share of the unassigned pod-level memory request', () => {
+test('containers inherit pod-level limits, and oom_score_adj includes a share of the pod-level memory request', () => {
   assert.deepEqual(
     [plain, own].map((container) => containerResources(pod, container, node)),
     [

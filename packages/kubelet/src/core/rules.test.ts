@@ -51,7 +51,7 @@ const fields = {
   allocatable: { cpuMillis: 4000, memoryBytes: 4 * 2 ** 30 },
 };
 
-test('expand handles known names, unknown names and escapes', () => {
+test('$(VAR) expansion substitutes defined variables, leaves undefined ones unchanged, and treats $$ as an escape', () => {
   const lookup = (name: string) => ({ A: '1', B: '2' })[name];
   const cases: [string, string][] = [
     ['$(A)-$(B)', '1-2'],
@@ -207,7 +207,7 @@ test('the first restart is immediate, then the backoff doubles from 10 s to 5 mi
   assert.deepEqual([10_000, 80_000, 300_000].map(goDuration), ['10s', '1m20s', '5m0s']);
 });
 
-test('container names encode the pod and attempt, and the hash depends on the image but not on args', () => {
+test('container names encode the pod and attempt; the container hash changes with the image but not with args', () => {
   const identity = { name: 'web-0', namespace: 'default', uid: 'u-1' };
   const name = containerName(identity, 'web', 3);
   assert.equal(name, 'k8s_web_web-0_default_u-1_3');
@@ -380,7 +380,7 @@ describe('admission on the node', () => {
   const asks = (cpu: string) => pod({ containers: [{ name: 'web', resources: { requests: { cpu } } }] });
   const allocatable = { cpu: 1000, memory: 2 ** 30, pods: 2 };
 
-  test('checks resources and the number of pods', () => {
+  test('kubelet admission rejects a pod that exceeds allocatable CPU or pod count, or has a hostPort conflict', () => {
     assert.equal(admit(asks('600m'), self, [asks('400m')], allocatable), undefined);
     assert.equal(admit(asks('601m'), self, [asks('400m')], allocatable)?.reason, 'OutOfcpu');
     assert.equal(admit(asks('1m'), self, [pod(), pod()], allocatable)?.reason, 'OutOfpods');
@@ -399,7 +399,7 @@ describe('admission on the node', () => {
     assert.equal(refused(onPort(81), onPort(80)), undefined);
   });
 
-  test('checks the node selector and required affinity', () => {
+  test('kubelet admission rejects a pod whose nodeSelector, required node affinity or OS does not match the node', () => {
     const affinity = (operator: string, ...values: string[]): PodObject =>
       pod({
         affinity: {
@@ -464,7 +464,7 @@ test('derives the registry, tag, archive name, pull policy and credentials from 
 });
 
 describe('the node', () => {
-  test('configured capacity overrides the machine’s', () => {
+  test('configured node capacity overrides the capacity detected on the machine', () => {
     assert.deepEqual(parseCapacity(['cpu=2', 'example.com/gpu=1'], { cpu: '8', pods: '110' }), {
       cpu: '2',
       pods: '110',
@@ -522,7 +522,7 @@ describe('the node', () => {
     assert.deepEqual([all, left], [{ memory: '4Gi' }, { memory: '3996Mi' }], 'as the API server stores them');
   });
 
-  test("each other node gets a route, and only the kubelet's own routes are removed", () => {
+  test("the kubelet adds a route to each other node's pod CIDR, and removes its own stale routes", () => {
     const nodes = [
       node('node-1', '192.0.2.1', '10.244.1.0/24'),
       node('node-2', '192.0.2.2', '10.244.2.0/24'),
@@ -568,7 +568,7 @@ describe('the node', () => {
     );
   });
 
-  test('a dual-stack node has a route and a table for each family', () => {
+  test('a dual-stack node has pod CIDR routes and nftables rules for both IPv4 and IPv6', () => {
     const spec = { podCIDR: '10.244.2.0/24', podCIDRs: ['10.244.2.0/24', 'fd00:244:2::/64'] };
     const addresses = ['192.0.2.2', 'fd00::2'].map((address) => ({ type: 'InternalIP', address }));
     const other = { metadata: { name: 'node-2' }, spec, status: { addresses } } as unknown as NodeObject;

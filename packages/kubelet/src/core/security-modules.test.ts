@@ -10,7 +10,7 @@ function pod(spec: Partial<PodObject['spec']>): PodObject {
 
 const ALL = { appArmor: true, seLinux: true, userNamespaces: true };
 
-test('a container does not start if its requested confinement is unavailable', () => {
+test('a container does not start if it requests a user namespace or AppArmor profile that the node cannot provide', () => {
   const problem = (spec: Partial<PodObject['spec']>, features = NO_FEATURES) =>
     securityModuleProblem(pod(spec), { name: 'c' }, features);
   assert.match(problem({ hostUsers: false }) ?? '', /does not support user namespaces/);
@@ -21,7 +21,7 @@ test('a container does not start if its requested confinement is unavailable', (
   assert.equal(problem({}), undefined);
 });
 
-test('the container’s profile and labels override the pod’s', () => {
+test("a container's AppArmor profile overrides the pod's, and it inherits the pod's SELinux options", () => {
   const shared = { appArmorProfile: { type: 'Unconfined' }, seLinuxOptions: { level: 's0:c1,c2' } };
   const own = { appArmorProfile: { type: 'Localhost', localhostProfile: 'web' } };
   const options = securityModuleOptions(

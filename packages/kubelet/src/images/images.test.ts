@@ -169,7 +169,7 @@ test('a failed pull backs off for 10 s and then 20 s, and reports the backoff', 
   assert.ok(events.includes('Normal BackOff') && events.includes('Warning Failed'));
 });
 
-test('a failed pull asks for a resync after 1 s to report ImagePullBackOff, and for another when the backoff ends', async () => {
+test('a failed pull is rechecked after 1 s to report ImagePullBackOff, and again when the backoff ends', async () => {
   const { ensure } = setUp();
   await assert.rejects(ensure('a', 'IfNotPresent'), { reason: 'ErrImagePull', retryAfterMs: 1_000 });
   await assert.rejects(ensure('a', 'IfNotPresent'), { reason: 'ImagePullBackOff', retryAfterMs: 10_000 });
@@ -181,7 +181,7 @@ test('IMAGE-1 concurrent requests for an image share one fetch', async () => {
   assert.deepEqual(runtime.done, ['load a']);
 });
 
-test('a folder source finds archives by file name', async (context) => {
+test("folderSource finds an image's tar archive by a file name derived from the image name", async (context) => {
   const folder = await mkdtemp(join(tmpdir(), 'kubelet-images-'));
   context.after(() => rm(folder, { recursive: true, force: true }));
   await writeFile(join(folder, 'quay.io_a_b_1.tar'), 'x');

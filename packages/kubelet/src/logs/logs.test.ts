@@ -85,7 +85,7 @@ test('detects pods that mount the log folder, a parent or a subfolder', () => {
   );
 });
 
-test('logs are copied while a pod reads them, linked by name, and deleted with their pod', async () => {
+test('container logs are copied to the pod log folder only while a pod mounts it, and deleted with their pod', async () => {
   const podDir = join(folder, 'pods');
   const runtime = new (class extends HollowRuntime {
     override async logs(_id: string, _options: unknown, out: { readonly stdout: NodeJS.WritableStream }) {
@@ -146,7 +146,7 @@ test('LOG-1 a restarted kubelet removes no logs before it has listed its pods', 
   assert.deepEqual(await readdir(podDir), []);
 });
 
-test('long link names are truncated, and a failed link does not stop rotation', async () => {
+test('log symlink names are truncated to 255 characters, and a failed symlink does not stop log rotation', async () => {
   const long = {
     ...record,
     id: 'c'.repeat(64),

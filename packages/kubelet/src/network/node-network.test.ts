@@ -13,7 +13,7 @@ function node(name: string, ip: string, podCIDR: string): NodeObject {
   };
 }
 
-test("NET-1 only marked routes and the kubelet's own table are managed, and correct entries are left alone", async () => {
+test('NET-1 the kubelet changes only its own routes and nftables table, and does not rewrite correct entries', async () => {
   const clock = new FakeClock();
   const commands: string[] = [];
   let reads = 0;

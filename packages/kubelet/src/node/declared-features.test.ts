@@ -4,7 +4,7 @@ import { Node } from '@kubelab/api';
 import { eventually } from '@kubelab/component-base/testing';
 import { startTestKubelet } from '../testing/test-kubelet.ts';
 
-test('a node declares the features that the scheduler and admission look for, in sorted order', async (t) => {
+test("the Node's status.declaredFeatures lists the kubelet's features in sorted order", async (t) => {
   const kubelet = await startTestKubelet();
   t.after(() => kubelet.stop());
   const status = () => kubelet.client.objects(Node)[0]?.status;

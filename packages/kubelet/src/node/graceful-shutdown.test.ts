@@ -10,7 +10,7 @@ function pod(name: string, priority: number, terminationGracePeriodSeconds = 30)
   return { metadata, spec: { priority, terminationGracePeriodSeconds, containers: [{ name: 'c' }] } };
 }
 
-test('critical pods terminate last, and no pod gets more than the remaining time', async () => {
+test('on graceful node shutdown, critical pods terminate last, and grace periods are capped at the time left', async () => {
   let alive = [pod('critical', 2_000_001_000), pod('web', 0), pod('quick', 0, 1)];
   const ended: string[] = [];
   const evict = ({ metadata: { name } }: PodObject, _why: object, graceSeconds: number) => {

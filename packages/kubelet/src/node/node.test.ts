@@ -77,7 +77,7 @@ test('a hung API request delays one lease renewal, but the lease is not lost', a
   await end();
 });
 
-test('the renewal timeout grows when responses are slow', async () => {
+test('the timeout for renewing the node Lease grows when the API server responds slowly', async () => {
   const { clock, client, lease, end } = startLease();
   await clock.advance(500);
   const given: (number | undefined)[] = [];

@@ -25,7 +25,7 @@ class FlakyRuntime extends HollowRuntime {
   }
 }
 
-test('runtime outages and recoveries are reported once each, and a hang counts as an outage', async () => {
+test('PLEG reports each container runtime outage and recovery once, and treats a hang as an outage', async () => {
   const clock = new FakeClock();
   const runtime = new FlakyRuntime({ clock, podCidr: () => undefined });
   const told: string[] = [];

@@ -30,7 +30,7 @@ function annotated(pod: NewObject<Pod>, annotations: Record<string, string>): Ne
   return { ...pod, metadata: { ...pod.metadata, annotations } };
 }
 
-test('hollow containers that are expected to exit take their run time and exit code from annotations', async () => {
+test('the run-seconds and exit-code annotations control how a hollow container exits', async () => {
   kubelet = await startTestKubelet();
   const init = [{ name: 'prepare', image: 'i' }];
   await runPod(testPod('served', { initContainers: init }));
@@ -207,7 +207,7 @@ test('a running init container is resized', async () => {
   assert.deepEqual(podNamed('p')?.status?.allocatedResources, { memory: '64Mi' });
 });
 
-test("resizing the pod-level memory limit or the container's memory request restarts the container without back-off", async () => {
+test('with resizePolicy RestartContainer, pod-level and container memory resizes restart it without back-off', async () => {
   kubelet = await startTestKubelet();
   const resizePolicy = [{ resourceName: 'memory', restartPolicy: 'RestartContainer' }];
   await runPod(testPod('p', { resources: memory('32Mi', '64Mi') }, { resizePolicy }));
@@ -258,7 +258,7 @@ test('container events identify the container in involvedObject.fieldPath', asyn
   assert.deepEqual(startedParts(), ['spec.initContainers{prepare}', 'spec.containers{web}']);
 });
 
-test('a new annotation appears in the files of a running pod at once', async () => {
+test("a new annotation appears immediately in a running pod's downward API volume", async () => {
   kubelet = await startTestKubelet();
   const fieldRef = { fieldPath: "metadata.annotations['example.com/ready']" };
   const volume = { name: 'info', downwardAPI: { items: [{ path: 'ready', fieldRef }] } };

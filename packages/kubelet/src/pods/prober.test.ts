@@ -98,7 +98,7 @@ test('the readiness probe runs immediately after the startup probe succeeds', as
   assert.equal(changeCount(), 2);
 });
 
-test('a result only changes after the threshold of consecutive probes', async () => {
+test("a probe's result changes only after failureThreshold or successThreshold consecutive results", async () => {
   const { clock, runtime, prober, events } = setUp({
     livenessProbe: command('live', { failureThreshold: 3 }),
     readinessProbe: command('ready', { failureThreshold: 1, successThreshold: 2 }),

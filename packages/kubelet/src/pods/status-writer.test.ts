@@ -59,7 +59,7 @@ test('retries stop when the pod is deleted', async () => {
   await writer.flush(pod.metadata.uid);
 });
 
-test("STATUS-4 the status is rewritten if others change the kubelet's conditions, but not for a stale cache", async () => {
+test('STATUS-4 the kubelet restores a Ready condition overwritten by others, only once even with a stale cache', async () => {
   const { client, pod, writer, status } = setUp();
   const ready = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] };
   writer.set(pod, ready);
@@ -103,7 +103,7 @@ test('STATUS-5 a condition that another client has changed or removed is not rev
   assert.deepEqual(status()?.conditions, [READY, withdrawn]);
 });
 
-test('a kubelet eviction overwrites the reason of an existing disruption condition without an extra request', async () => {
+test("a kubelet eviction sets an existing DisruptionTarget's reason to TerminationByKubelet with no extra request", async () => {
   const { client, writer, status } = setUp();
   client.mutate(Pod, 'default/p', (object) => {
     object.status = { conditions: [DISRUPTION] };
@@ -119,7 +119,7 @@ test('a kubelet eviction overwrites the reason of an existing disruption conditi
   assert.deepEqual([status()?.conditions, requests], [[evicted], 2]);
 });
 
-test('STATUS-3 another pod with the same name does not get the status', async () => {
+test("STATUS-3 a deleted pod's status is not written to a new pod with the same name", async () => {
   const { client, pod, writer, status } = setUp();
   client.removeNow(Pod, 'default/p');
   client.seed(Pod, { metadata: { name: 'p', namespace: 'default' }, spec: { containers: [] } });

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { FakeClock } from '@kubelab/component-base/testing';
 import { Waker } from './waker.ts';
 
-test('the earliest wake-up wins, and a failure delays retries with backoff', async () => {
+test('Waker fires at the earliest requested time, and backs off exponentially after failures', async () => {
   const clock = new FakeClock();
   const kicks: number[] = [];
   const waker = new Waker(clock, () => kicks.push(clock.monotonic()));

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { treeOf } from './processes.ts';
 
-test("a command and its descendants are found by the runtime's pid", () => {
+test('treeOf finds a process and its descendants by the PID that the container runtime sees', () => {
   const processes = [
     { pid: 500, parentPid: 400, namespacePids: [500, 50, 1] },
     { pid: 510, parentPid: 400, namespacePids: [510, 51, 9] },

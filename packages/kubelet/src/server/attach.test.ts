@@ -112,7 +112,7 @@ test('a client that attaches after the whole log was read gets only the output t
   assert.equal(await attachedOutput(runtime, attacher), 'more\n');
 });
 
-test('later clients, and clients of long-running containers, only get new output', async () => {
+test('attaching to a container that started long ago streams only new output, without replaying its log', async () => {
   const runtime = new TalkingRuntime();
   runtime.say('old\n');
   runtime.live = ['new\n'];

@@ -206,7 +206,7 @@ describe('the kubelet’s port', () => {
     assert.equal((await get('/logs/?query=../tls', apiServer)).code, 400);
   });
 
-  test('AUTH-1 only the API server and the users that it authorizes are allowed', async () => {
+  test('AUTH-1 the kubelet API admits the API server and authorized users, and returns 401 or 403 to others', async () => {
     const cases: [string, number, KeyPair | undefined, string | undefined][] = [
       ['the API server', 200, apiServer, undefined],
       ['nobody', 401, undefined, undefined],
@@ -309,7 +309,7 @@ describe('the kubelet’s port', () => {
     return frames;
   }
 
-  test('a command may be a script of 100 kB', async () => {
+  test("the kubelet's exec endpoint accepts a 100 kB command in the URL", async () => {
     const script = 'x'.repeat(100_000);
     const frames = await exec(
       `/exec/default/web/app?command=${script}&command=0&input=1&output=1`,

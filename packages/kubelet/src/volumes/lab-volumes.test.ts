@@ -9,7 +9,7 @@ import { LabVolumes } from './lab-volumes.ts';
 const node = { driver: 'node.storage.kubelab.dev', volumeHandle: 'pvc-1a' };
 const shared = { driver: 'shared.storage.kubelab.dev', volumeHandle: 'pvc-2b' };
 
-test('a folder is created once, keeps its contents, and is removed on request', async (t) => {
+test("a lab volume's folder is created on first use, keeps its contents when reused, and is deleted by remove()", async (t) => {
   const root = await mkdtemp(join(tmpdir(), 'lab-volumes-'));
   t.after(() => rm(root, { recursive: true }));
   const volumes = new LabVolumes({ nodeDir: join(root, 'node'), sharedDir: join(root, 'shared') });
@@ -25,7 +25,7 @@ test('a folder is created once, keeps its contents, and is removed on request', 
   assert.deepEqual([existsSync(folder), existsSync(other)], [false, false]);
 });
 
-test('LABVOL-1 a handle that escapes its folder is rejected, and removes nothing', async (t) => {
+test('LABVOL-1 a volumeHandle that uses ".." to escape the volumes folder is neither set up nor deleted', async (t) => {
   const root = await mkdtemp(join(tmpdir(), 'lab-volumes-'));
   t.after(() => rm(root, { recursive: true }));
   const volumes = new LabVolumes({ nodeDir: join(root, 'node') });

@@ -25,7 +25,7 @@ const payload = (files: Record<string, string>): Payload =>
   new Map(Object.entries(files).map(([path, text]) => [path, { content: Buffer.from(text), mode: 0o640 }]));
 
 describe('atomic writer', () => {
-  test('readers see either the old or the new files, because one symlink is swapped', async () => {
+  test('volume files are updated atomically by swapping the ..data symlink', async () => {
     const volume = join(folder, 'atomic');
     assert.equal(writeAtomically(volume, payload({ a: '1', 'dir/b': '2', gone: 'x' })), true);
     assert.equal(await readFile(join(volume, 'dir/b'), 'utf8'), '2');
@@ -77,7 +77,7 @@ describe('hostPath', () => {
     assert.equal(await guard.resolve(join(folder, 'owner')), join(folder, 'owner')); // a name that only shares the prefix
   });
 
-  test('paths are checked or created according to their type', async () => {
+  test('a hostPath is validated or created according to its type, such as File or DirectoryOrCreate', async () => {
     const guard = hostPathGuard([]);
     const file = join(folder, 'file');
     const made = join(folder, 'made/deep');
@@ -91,7 +91,7 @@ describe('hostPath', () => {
     await assert.rejects(setUp(file, 'Socket'), /socket file/);
   });
 
-  test('contains() handles names that start with dots', () => {
+  test('contains() treats /a/..b as inside /a, but not /a/../b', () => {
     assert.equal(contains('/a', '/a/..b'), true);
     assert.equal(contains('/a', '/a/../b'), false);
     assert.equal(contains('/a/b', '/a/bc'), false);
@@ -219,7 +219,7 @@ describe('a pod’s volumes', () => {
     assert.equal(await readFile(join(paths.get('c') ?? '', 'a'), 'utf8'), 'two');
   });
 
-  test("a read is retried if the API server has not seen the pod's binding yet", async () => {
+  test('reading a volume\'s ConfigMap is retried after a 403 "no relationship found" from the node authorizer', async () => {
     client.seed(ConfigMap, { metadata: { name: 'c', namespace: 'default' }, data: { a: 'one' } });
     let refusals = 2;
     client.intercept(({ verb }) =>
@@ -307,7 +307,7 @@ describe('a pod’s volumes', () => {
     }
   });
 
-  test("a claim's local volume gets the pod’s group, and a read-only claim is mounted read-only", async () => {
+  test("a local PersistentVolume gets the pod's fsGroup, and a readOnly claim is mounted read-only", async () => {
     const disk = join(folder, 'disk');
     await mkdir(disk);
     await writeFile(join(disk, 'old'), '', { mode: 0o600 });

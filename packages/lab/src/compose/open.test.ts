@@ -41,7 +41,7 @@ function project(name: string, { family, isRunning = true, day = 10 }: Made = {}
   }));
 }
 
-test('the plan contains the container names and published ports of the Compose project', () => {
+test("a lab plan built from a Compose project has the project's container names and published ports", () => {
   const plan = planOfContainers(project('shop'));
   assert.ok(plan);
   assert.equal(plan.compose?.containers['node-2'], 'shop-node-2-1');
@@ -55,7 +55,7 @@ test('the plan uses the IP family of the Compose project', () => {
     assert.equal(planOfContainers(project('shop', { family }))?.ipFamily ?? 'ipv4', family);
 });
 
-test('prefers a running project, and otherwise the newest one', () => {
+test('of several Compose projects, a running one is chosen, or else the newest', () => {
   const chosen = (...projects: ServiceContainer[][]) => planOfContainers(projects.flat())?.compose?.project;
   const stopped = project('new', { isRunning: false, day: 20 });
   assert.equal(chosen(stopped, project('old')), 'old');

@@ -15,7 +15,7 @@ function allocator(): Allocator {
 }
 
 suite('the control plane as pods', () => {
-  test('spreads the members over dedicated nodes, which are tainted against ordinary pods', () => {
+  test('control plane components are spread over dedicated nodes with the control-plane NoSchedule taint', () => {
     const plan = planLab(request, allocator());
     const names = (node: string) => hostedBy(plan, node).map(({ name }) => name);
     assert.deepEqual(names('node-1'), ['etcd-1', 'apiserver-1', 'controller-manager-1', 'scheduler-1']);
@@ -36,7 +36,7 @@ suite('the control plane as pods', () => {
     assert.equal(findMember(grown, 'apiserver-2')?.host, 'controlplane');
   });
 
-  test('a lab that grows keeps its control-plane nodes', () => {
+  test('when a lab is scaled up, an added API server runs on the existing control-plane node', () => {
     const plan = planLab({ ...request, etcd: 1, apiservers: 1 }, allocator());
     const grown = extendPlan(plan, { ...request, etcd: 1, apiservers: 2, nodes: 3 }, allocator());
     assert.equal(workerCount(grown), 3);

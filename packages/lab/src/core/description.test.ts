@@ -20,12 +20,12 @@ suite('the description of a lab', () => {
     );
   });
 
-  test('lets components that share a process be stopped individually, but not those that share a container', () => {
+  test('a component can be stopped individually if it shares a process, but not if it shares a container', () => {
     assert.equal(memberOf(testPlan({ light: true }), 'etcd-1').canStopAlone, true);
     assert.equal(memberOf(testPlan({ light: true, driver: 'docker' }), 'etcd-1').canStopAlone, false);
   });
 
-  test('has a built-in CNI plugin unless nodes are hollow or the user installs one', () => {
+  test('a lab has a built-in CNI plugin unless its nodes are hollow or the user installs their own', () => {
     const plans = [testPlan(), testPlan({ driver: 'hollow' }), testPlan({ cni: 'none' })];
     assert.deepEqual(
       plans.map((plan) => describeLab(plan).hasBuiltInCni),
@@ -33,7 +33,7 @@ suite('the description of a lab', () => {
     );
   });
 
-  test('can rebuild etcd only if it is etcd-lite and does not run in pods', () => {
+  test('canRebuildEtcd is true only if the lab runs etcd-lite outside static pods', () => {
     const requests = [
       {},
       { controlPlanePods: true },
@@ -46,7 +46,7 @@ suite('the description of a lab', () => {
     );
   });
 
-  test('explains why a capability is missing', () => {
+  test('requireCapability explains why a lab does not support a feature such as saves, backups or traces', () => {
     const upstream = testPlan({ parts: { upstream: { apiserver: '/bin/kube-apiserver' } } });
     assert.throws(() => requireCapability(upstream, 'canBeSaved'), /stores them in protobuf/);
     assert.throws(() => requireCapability(upstream, 'canBeBackedUp'), /uses external ones/);

@@ -27,7 +27,7 @@ suite('a node that joins', () => {
       assert.equal(parseToken(text), undefined, text);
   });
 
-  test('gets the first free name and the last free address', () => {
+  test('a joining node is assigned the first free joined-N name and the highest free node IP address', () => {
     assert.equal(freeNodeName(new Set(['node-1', 'joined-1', 'joined-3'])), 'joined-2');
     const taken = new Set(['10.89.7.101', '10.89.7.200']);
     assert.deepEqual(freeNodeAddress('10.89.7.0/24', taken), { address: '10.89.7.199', index: 99 });
@@ -35,7 +35,7 @@ suite('a node that joins', () => {
     assert.equal(freeNodeAddress('10.89.7.0/24', all), undefined);
   });
 
-  test('ignores invalid links to other machines', () => {
+  test('parseLinks ignores entries with an invalid VNI, an invalid machine address or malformed JSON', () => {
     const link = { address: '10.89.7.200', machine: '192.0.2.7', vni: 77 };
     const others = [{ ...link, vni: 0 }, { ...link, vni: 2 ** 24 }, { ...link, machine: '-V' }, null, 7];
     const texts = [link, ...others].map((each) => JSON.stringify(each));
@@ -44,7 +44,7 @@ suite('a node that joins', () => {
     assert.deepEqual(parseLinks(undefined), []);
   });
 
-  test("starts with the lab's API, image server and node size, and with a token instead of certificates", () => {
+  test("a joining node starts with the lab's API server, image server and node capacity, and a bootstrap kubeconfig", () => {
     const node = { name: 'joined-1', folderName: 'here', driver: 'netns' } as const;
     const plan = planJoined(joined, node, { address: '10.89.7.200', index: 100, kubeletPort: 10_250 });
     const [member] = plan.members;

@@ -12,7 +12,7 @@ const flagsOf = (plan: LabPlan, name: string, flag: string) =>
     .command.filter((word) => word.startsWith(`--${flag}=`))
     .map((word) => word.slice(`--${flag}=`.length));
 
-test('with several etcd members and API servers, no component depends on a single one', () => {
+test('in an HA control plane, no component is pinned to a single etcd member or API server', () => {
   const plan = testPlan({ controlPlanePods: true, etcd: 3, apiservers: 2 });
   assert.equal(flagsOf(plan, 'apiserver-2', 'etcd-servers')[0]?.split(',').length, 3);
   assert.equal(kubeadmServer(plan), 'https://10.89.7.31:6443');
@@ -50,7 +50,7 @@ test("control plane pods use Killercoda's smaller CPU requests in labs for lesso
   assert.deepEqual(requests({ ...plan, members }, 'controlplane'), small);
 });
 
-test('a stored lab keeps its layout when it is extended', () => {
+test('a lab from an earlier version is not switched to the kubeadm layout when nodes are added', () => {
   const request = { ...SMALL_LAB, controlPlanePods: true };
   const { layout, ...earlier } = testPlan(request);
   assert.equal(layout, 'kubeadm');

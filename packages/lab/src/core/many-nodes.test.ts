@@ -56,7 +56,7 @@ suite('many nodes', () => {
     assert.deepEqual(clocksOfLab({ ...hollow(1000), timings: 'kubernetes' }), clocksOf('kubernetes'));
   });
 
-  test('a range such as node-2..5 expands to both endpoints and the existing members between them', () => {
+  test('a range such as node-2..5 expands to its first and last names and the existing nodes between them', () => {
     const plan = { members: hollow(5).members.filter(({ name }) => name !== 'node-3') };
     for (const word of ['node-2..5', 'node-5..2', 'node-2..node-5'])
       assert.deepEqual(namesOf(plan, word), ['node-2', 'node-4', 'node-5']);

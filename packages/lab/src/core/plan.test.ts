@@ -107,7 +107,7 @@ suite('lab plan', () => {
     assert.deepEqual(extendPlan(more, { ...request, nodes: 1 }, allocator()), more);
   });
 
-  test("with the docker driver, members use each other's names and the host uses published ports", () => {
+  test('with the docker driver, components reach each other by host name, and the host uses published ports', () => {
     const plan = planLab({ ...request, driver: 'docker' }, allocator());
     assert.equal(inside(member(plan, 'etcd-2'), 'client'), 'etcd-2:2379');
     assert.match(fromHost(plan, member(plan, 'etcd-2'), 'client'), /^127\.0\.0\.1:4\d{4}$/);
@@ -125,7 +125,7 @@ suite('lab plan', () => {
     );
   });
 
-  test('etcd accepts the transaction of a Service that claims every node port', () => {
+  test("etcd's --max-txn-ops is large enough for a Service that allocates every NodePort", () => {
     const plan = planLab(request, allocator());
     const words = memberCommand(plan, member(plan, 'etcd-1'), { config: '/c', data: '/d' });
     // One transaction writes a key for each node port, plus the Service, a quota, and two keys for each of its IP addresses.

@@ -24,7 +24,7 @@ const withRegistryAt = (port: number): Allocator => ({
 });
 const namesOf = (plan: LabPlan) => registryForward(membersOf(plan, 'images')[0])?.split('=')[0];
 
-test('nodes of a restored lab reach its registry on all of its former ports', () => {
+test('a restored lab whose registry moves to a new port keeps the old ports as registry aliases', () => {
   const moved = relocatePlan(planLab(request, withRegistryAt(5000)), 'copy', withRegistryAt(6000));
   assert.equal(namesOf(moved), '127.0.0.1:6000,127.0.0.1:5000');
   assert.equal(namesOf(relocatePlan(moved, 'again', withRegistryAt(5000))), '127.0.0.1:5000,127.0.0.1:6000');

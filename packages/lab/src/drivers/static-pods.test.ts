@@ -176,7 +176,7 @@ test("admin certificates have kubeadm's groups, and serving certificates include
     assert.equal(new X509Certificate(await read(file)).checkHost('node-1'), 'node-1', file);
 });
 
-test('renewed certificates reach the node, and an edited kubeconfig is kept', async (t) => {
+test('starting a component copies renewed certificates to its node, but does not overwrite an edited kubeconfig', async (t) => {
   const { lab, path, read, startAll } = await labOf(t, KUBEADM);
   await ensurePki(lab);
   await startAll();

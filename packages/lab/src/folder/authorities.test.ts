@@ -25,7 +25,7 @@ suite("the machine's certificate authorities", () => {
     assert.throws(() => read(key), /ca\.crt contains no certificate/);
   });
 
-  test('leaves out public CAs', () => {
+  test('privateAuthorities omits the public CAs bundled with Node.js, and removes duplicates', () => {
     const found = privateAuthorities(`${getCACertificates('bundled').join('\n')}\n${cert}${cert}`);
     assert.deepEqual(found, [...privateAuthorities(), cert].toSorted());
   });

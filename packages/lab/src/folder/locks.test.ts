@@ -31,7 +31,7 @@ test('a removal waits while another process holds the lock, and continues when t
   assert.deepEqual(awaited, [other.pid]);
 });
 
-test('LOCK-1 only one concurrent command creates the lab, and it can remove the lab without deadlocking', async () => {
+test('LOCK-1 only one concurrent command creates a lab, and it can take the removal lock without deadlocking', async () => {
   const folder = { name: 'x', path: `/labs/${randomUUID()}` };
   let exists = false;
   const create = async () => {
@@ -52,7 +52,7 @@ test('LOCK-1 only one concurrent command creates the lab, and it can remove the 
   ]);
 });
 
-test('LOCK-1 a creation waits for a removal', async () => {
+test('LOCK-1 creating a lab waits until a removal of the same lab has finished', async () => {
   const folder = { name: 'x', path: `/labs/${randomUUID()}` };
   const told = Promise.withResolvers<string>();
   const [creation] = await withRemovalLock(

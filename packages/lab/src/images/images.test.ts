@@ -70,7 +70,7 @@ suite('images', () => {
     ['docker.io/library/busybox:latest', 'docker.io/library/busybox:latest'],
   ];
   for (const [given, want] of cases) {
-    test(`${given} means ${want}`, () => assert.equal(normalizeImage(given), want));
+    test(`the image name ${given} is normalized to ${want}`, () => assert.equal(normalizeImage(given), want));
   }
 
   test('finds an archive by every form of its name, and returns the image id', async () => {

@@ -47,7 +47,7 @@ function setUp() {
 }
 
 suite('ProcessManager', () => {
-  test('KEEP-1 restarts a process that exits after 1, 2, 4 … at most 30 seconds', async () => {
+  test('KEEP-1 a process that keeps exiting is restarted with a backoff that doubles from 1 s up to 30 s', async () => {
     const { clock, live, manager } = setUp();
     manager.start('a', spec);
     const delays = [];

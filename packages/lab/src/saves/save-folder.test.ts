@@ -92,7 +92,7 @@ test('rejects names that look like paths, flags or markup, and limits the number
   await folder.write({ ...facts(''), name: 'before-reset', isUndo: true }, noFiles);
 });
 
-test('RESET-3 the lock is granted when its holder releases it, or immediately if the holder is dead', async (t) => {
+test("RESET-3 the saves folder's lock is acquired once its holder releases it, or at once if the holder has exited", async (t) => {
   const { path } = await newFolder(t);
   await writeFile(join(path, '.lock'), `${spawnSync('true').pid} ${hostname()}`);
   const first = await takeTurn(path, () => assert.fail('it waits for a dead process'));

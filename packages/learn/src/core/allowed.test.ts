@@ -7,7 +7,7 @@ fc.configureGlobal({ seed: 28 });
 
 const allowed = (line: string) => allowedCommand(line.split(' '), 'learn').join(' ');
 
-test("a lesson's commands get the --name of its lab", () => {
+test("--name is added to a lesson's kubelab commands so that they target the lesson's lab", () => {
   assert.equal(allowed('kill node01 -w'), 'kill --name=learn --watch=true node01');
   assert.equal(allowed('why pod/web -n shop --name learn'), 'why --name=learn --namespace=shop pod/web');
   assert.equal(

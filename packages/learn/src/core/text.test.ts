@@ -99,7 +99,7 @@ test('terminal output wraps prose but not commands, and formats lists and tables
   );
 });
 
-test('terminal output includes a short linked excerpt, but only the path of a long one', () => {
+test('in the terminal, a link to source code shows a short excerpt inline, but only the path for a long one', () => {
   const shown = (text: string) =>
     terminalText(
       [{ tag: 'p', children: [{ tag: 'a', children: ['a.ts'], source: { path: 'a.ts', text } }] }],
@@ -161,7 +161,7 @@ test('">" is removed as a prompt, but kept as a redirection', () => {
   for (const code of ['> log\nls', 'ls \\\n> log']) assert.deepEqual(commands(code), [code]);
 });
 
-test('in a step without marked code, every shell block is run and every manifest applied', () => {
+test('in a lesson step without {{exec}} markers, commandsIn returns all shell blocks and applies all manifests', () => {
   const blocks = [
     '```bash\nfirst\n```\n```\nits output\n```',
     '```yaml\n# A note\nkind: Namespace\n```\n```yaml\nreplicas: 2\n```',
@@ -175,7 +175,7 @@ test('in a step without marked code, every shell block is run and every manifest
   assert.deepEqual(commandsIn(parseMarkdown(blocks), 'finish'), ['third']);
 });
 
-test('all shell blocks of a solution are run, even if only one is marked', () => {
+test("commandsIn returns every shell block of a lesson's solution, even if only one is marked {{exec}}", () => {
   const solution = '```bash\nwork\n```\n```\nits output\n```\n```bash\nlook\n```{{exec}}';
   assert.deepEqual(
     commandsIn(parseMarkdown(`<details><summary>Solution</summary>\n${solution}\n</details>`)),
@@ -231,7 +231,7 @@ test('images are also found in variables such as IMAGE, and in "set image"', () 
   assert.deepEqual(needsOf(code.join('\n'), '').images, ['shop:1', 'shop:2', 'shop:3']);
 });
 
-test("downloads and Killercoda's addresses count as requirements, but links and in-cluster servers do not", () => {
+test('needsOf reports download hosts and Killercoda node IPs, but not URLs in text or in-cluster addresses', () => {
   const code = [
     'kubectl apply --server-side -n a -f https://one.example/all.yaml',
     'curl -fsSL \\\n  "https://two.example/get.sh" | sh',

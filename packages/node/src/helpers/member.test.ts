@@ -7,7 +7,7 @@ import { createInterface } from 'node:readline';
 import { test } from 'node:test';
 import { serveObjects } from '@kubelab/client/testing';
 
-test('DNS runs and logs under its own name while kube-proxy and the ingress fail to start', async (t) => {
+test('the node\'s DNS server starts and logs as "dns" even if kube-proxy and the ingress controller fail to start', async (t) => {
   const services = [{ metadata: { name: 'web', namespace: 'default' }, spec: { clusterIP: '10.96.0.71' } }];
   const kubeconfig = await serveObjects(t, { services });
   const dns = [

@@ -97,7 +97,7 @@ test('a restore undoes edits, deletions and additions, and leaves mounts from th
   assert.match(read('calls'), /pkill/);
 });
 
-test('a restore keeps newer default files, and does not start units that were inactive when saved', {
+test('restoring a node keeps newer default config files, and does not start systemd units that were inactive', {
   skip,
 }, async (t) => {
   const { at, write, read, machine, install } = await fakeNode(t);

@@ -12,7 +12,7 @@ describe('the end of a prefix', () => {
   for (const [name, prefix, want] of cases)
     test(name, () => assert.deepEqual([...prefixEnd(Uint8Array.from(prefix))], want));
 
-  test('does not modify the prefix, even if it is a Buffer', () => {
+  test('prefixEnd does not modify its argument, even if it is a Buffer', () => {
     const prefix = Buffer.from('ab');
     prefixEnd(prefix);
     assert.equal(prefix.toString(), 'ab');

@@ -74,7 +74,7 @@ describe('the first frames of a connection', () => {
     }
   });
 
-  test('the SETTINGS acknowledgement may arrive late, and the input one byte at a time', () => {
+  test('the HTTP/2 handshake is parsed even if it arrives byte by byte and the SETTINGS ACK follows HEADERS', () => {
     const frames = new FirstFrames();
     const headers = goHeaders(huffman(URL_SENT), true);
     for (const byte of SETTINGS.subarray(0, -1)) assert.equal(frames.next(Buffer.of(byte)).kind, 'wait');
@@ -87,7 +87,7 @@ describe('the first frames of a connection', () => {
     );
   });
 
-  test('other :authority values are not changed', () => {
+  test('an :authority that is not a URL is passed on unchanged', () => {
     for (const name of ['127.0.0.1:2379', 'https:1', 'http:', 'h', '']) {
       const frames = new FirstFrames();
       const headers = goHeaders(huffman(name), true);
@@ -109,7 +109,7 @@ describe('the first frames of a connection', () => {
     assert.deepEqual(read(frames.next(ping)), Buffer.concat([SETTINGS, ping]));
   });
 
-  test('after the timeout, a silent client is accepted if it acknowledged the SETTINGS frame, and rejected otherwise', () => {
+  test('at the handshake timeout, a client that sent no request is accepted only if it acknowledged SETTINGS', () => {
     const frames = new FirstFrames();
     frames.next(SETTINGS);
     assert.deepEqual(frames.end(), { kind: 'refuse' });

@@ -45,7 +45,7 @@ describe('a gRPC server keeps serving', () => {
     return received;
   }
 
-  test('after garbage input, and after a client that sends nothing', async () => {
+  test('the server disconnects clients that send garbage or nothing, and keeps serving', async () => {
     await hangsUpOn(Buffer.from('hello, is this telnet?\r\n'));
     await hangsUpOn(Buffer.alloc(100_000, 0xff));
     await hangsUpOn(PREFACE, Buffer.alloc(1000, 0xff));
@@ -155,7 +155,7 @@ describe('a gRPC server keeps serving', () => {
     await assertLives();
   });
 
-  test('with bounded memory for a client that requests a lot and reads nothing', async () => {
+  test('the server holds back calls from a client that reads no responses, so that memory use stays bounded', async () => {
     events.length = 0;
     const session = await connectRaw(`http://127.0.0.1:${port}`, { settings: { initialWindowSize: 0 } });
     const calls = Array.from({ length: 200 }, () =>
@@ -172,7 +172,7 @@ describe('a gRPC server keeps serving', () => {
     session.destroy();
   });
 
-  test('with a message that arrives in tiny frames', async () => {
+  test('the server handles a request message that arrives in one-byte frames', async () => {
     const session = http2.connect(`http://127.0.0.1:${port}`);
     const body = frameOf(Buffer.concat([Buffer.from([10, 0xd0, 0x0f]), Buffer.alloc(2000, 'x')]));
     const answer = await rawCall(session, {

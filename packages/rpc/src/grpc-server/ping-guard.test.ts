@@ -18,7 +18,7 @@ test('sending a message resets the count of early pings', () => {
   }
 });
 
-test('a client without active calls may ping only rarely', () => {
+test('a client without active calls is flagged for too many pings even if it respects the minimum interval', () => {
   const guard = new PingGuard(5000);
   assert.deepEqual(
     [0, 10_000, 20_000, 30_000].map((ms) => guard.pinged(ms, false)),

@@ -158,7 +158,7 @@ describe('a gRPC server', () => {
     assert.deepEqual(events, ['keep-alive ended']);
   });
 
-  test('waits for a slow client and sends it everything', async () => {
+  test('a server stream applies backpressure to a slow client, and still delivers all data', async () => {
     events.length = 0;
     const channel = new Channel(`http://127.0.0.1:${port}`);
     const stream = channel.serverStream<{ blob: Uint8Array }>(services.maintenance, 'Snapshot', {});

@@ -96,7 +96,7 @@ test('pings keep an idle stream open, and are not delivered as messages', async 
   assert.ok(roundTripsMs.every((ms) => ms >= 0 && ms < 5000));
 });
 
-test('a client that stops sending is disconnected', async (t) => {
+test('the server disconnects a client that sends neither messages nor pings within the timeout', async (t) => {
   const { url, ended, sockets } = await listener(t, 50);
   speaker(t, url, 60_000);
   await eventually('the end', () => ended.length === 1);

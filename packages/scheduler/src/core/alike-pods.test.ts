@@ -29,7 +29,7 @@ const CHANGES: readonly PodOptions[] = [
   ...[{}, ...affinityTo('a'), ...affinityTo('b')].map((affinity) => ({ spec: { affinity } })),
 ];
 
-test('a profile that caches results gives the same verdicts and scores as one that does not', () => {
+test('a scheduler profile gives the same filter results and scores with and without result caching', () => {
   for (let seed = 1; seed <= 10; seed++) {
     const random = seededRandom(seed);
     const pick = <T>(from: readonly T[]) => from[random.int(from.length)] as T;

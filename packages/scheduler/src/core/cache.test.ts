@@ -33,7 +33,7 @@ test('SCHED-3 an assumed pod reserves its resources until it is confirmed or for
   assert.equal(cpu('a'), 0);
 });
 
-test('SCHED-3 a binding that was reported as failed is kept if the watch shows that it succeeded', () => {
+test('SCHED-3 forgetting an assumed pod does not free its resources if the watch has already shown it as bound', () => {
   const { cache, cpu } = setUp();
   cache.assume(pod('p', { cpu: '1' }), 'a');
   cache.setPod(bound('p', 'a'));

@@ -27,7 +27,7 @@ const AFFINITIES = [
   },
 ];
 
-test('cached domain counts equal a full recount after random changes', () => {
+test('cached pod counts per topology domain equal a full recount after random changes', () => {
   const random = seededRandom(1);
   const pick = <T>(from: readonly T[]) => from[random.int(from.length)] as T;
   const cache = new SchedulerCache();

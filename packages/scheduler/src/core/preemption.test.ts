@@ -105,7 +105,7 @@ for (const [name, incoming, nodes, want] of cases) {
   test(name, () => assert.equal(plan(incoming, nodes), want));
 }
 
-test('a victim may be chosen for its anti-affinity rather than for its resources', () => {
+test('preemption evicts a pod whose anti-affinity blocks the preemptor, even if resources are sufficient', () => {
   const requiredDuringSchedulingIgnoredDuringExecution = [
     { topologyKey: 'kubernetes.io/hostname', labelSelector: { matchLabels: { app: 'vip' } } },
   ];

@@ -81,7 +81,7 @@ test('SCHQ-2 an event requeues a pod only if a plugin that rejected the pod has 
   assert.equal(queue.moveOn('NodeTaint', 5000), 1);
 });
 
-test('a pod woken during its backoff is tried as soon as the active queue is empty', () => {
+test('a pod requeued by an event during its backoff is popped as soon as the active queue is empty', () => {
   const { queue, add, pop, reject } = setUp();
   add('a');
   reject(0, 'Fit');
@@ -105,7 +105,7 @@ test('after an error the backoff is enforced, and doubles up to its limit', () =
   assert.equal(pop(nowMs).attemptCount, 7);
 });
 
-test('SCHQ-3 after five minutes a pod is tried without an event', () => {
+test('SCHQ-3 an unschedulable pod is retried after five minutes, even without a cluster event', () => {
   const { queue, add, pop, reject } = setUp();
   add('a');
   reject(1000, 'Fit');

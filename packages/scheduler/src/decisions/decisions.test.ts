@@ -19,7 +19,7 @@ suite('scheduler decisions', () => {
     assert.equal(log.get('default/p2')?.timeMs, 2);
   });
 
-  test("the chosen node's score is kept even if more nodes fit than the table shows", () => {
+  test('a scheduling decision records at most 50 scored nodes, and always includes the chosen node', () => {
     const scores = Array.from({ length: 80 }, (_, index) => index);
     const nodes = scores.map((index) => ({ name: `node-${index}` }) as NodeInfo);
     const comparison = { refused: new Map(), nodes, rules: [{ plugin: 'Any', scores }] };
@@ -30,7 +30,7 @@ suite('scheduler decisions', () => {
     }
   });
 
-  test('answered() replaces each "ask-" entry with an "answer-" entry, and returns undefined if there are none', () => {
+  test('answered() replaces each "ask-" key with an "answer-" key that holds the pod\'s scheduling explanation', () => {
     const table = { pod: 'default/web', time: '', nodes: [], advice: [] } satisfies PlacementTable;
     const explain = (key: string) => (key === 'default/web' ? table : undefined);
     assert.equal(answered({ 'answer-a': 'null', note: 'x' }, explain), undefined);

@@ -38,7 +38,7 @@ describe('NodeUnschedulable', () => {
       assert.deepEqual(run(nodeUnschedulable, pod('p', { spec: { tolerations } }), [[cordoned]]), want),
     );
   }
-  test('accepts nodes that are not cordoned', () =>
+  test('NodeUnschedulable accepts nodes that are not cordoned', () =>
     assert.deepEqual(run(nodeUnschedulable, pod('p'), [[node('n')]]), {}));
 });
 
@@ -509,7 +509,7 @@ describe('VolumeBinding', () => {
       assert.deepEqual(run(volumeBinding, incoming, nodes, objects), want);
     });
   }
-  test('the filter is skipped for pods without claims', () =>
+  test('the VolumeBinding filter is skipped for pods without PVCs', () =>
     assert.deepEqual(run(volumeBinding, pod('p'), nodes), {}));
 });
 

@@ -41,7 +41,7 @@ describe('NodeResourcesFit', () => {
   test('MostAllocated prefers the fuller node', () => {
     assert.deepEqual(run(mostAllocatedOf(), pod('p', { cpu: '1', memory: '1Gi' }), nodes), [25, 75]);
   });
-  test('pods without resource requests are scored with default requests', () => {
+  test('LeastAllocated counts default requests for existing pods that have no resource requests', () => {
     const crowd = Array.from({ length: 10 }, (_, i) => pod(`q${i}`));
     const [crowded = 0, empty = 0] =
       run(leastAllocated, pod('p'), [[node('a'), ...crowd], [node('b')]]) ?? [];
@@ -94,12 +94,12 @@ describe('PodTopologySpread', () => {
   const labels = { app: 'web' };
   const web = (name: string) => pod(name, { labels });
   const ownerSelector = () => labelSetMatcher(labels);
-  test('by default the pods of a Service spread across hosts, even without zones', () => {
+  test("default topology spread constraints spread a Service's pods across nodes that have no zone label", () => {
     const nodes: Placed[] = [[node('a'), web('1'), web('2')], [node('b'), web('3')], [node('c')]];
     const [a = 0, b = 0, c = 0] = run(podTopologySpreadScore, web('p'), nodes, { ownerSelector }) ?? [];
     assert.ok(a < b && b < c, `${a} ${b} ${c}`);
   });
-  test('by default pods also spread across zones', () => {
+  test('default topology spread constraints spread pods across zones as well as nodes', () => {
     const zoned = (name: string, zone: string, ...pods: PodInfo[]): Placed => [
       node(name, { labels: { 'topology.kubernetes.io/zone': zone } }),
       ...pods,
@@ -108,7 +108,7 @@ describe('PodTopologySpread', () => {
     const [a = 0, b = 0, c = 0] = run(podTopologySpreadScore, web('p'), nodes, { ownerSelector }) ?? [];
     assert.ok(a < b && b < c, `${a} ${b} ${c}`);
   });
-  test('a pod without an owner or Service gets no score', () => {
+  test('PodTopologySpread skips scoring for a pod that has no constraints, owner or Service', () => {
     assert.equal(run(podTopologySpreadScore, web('p'), [[node('a')]]), undefined);
   });
   test('a ScheduleAnyway constraint replaces the defaults, and nodes without its topologyKey score lowest', () => {
@@ -150,18 +150,18 @@ describe('InterPodAffinity', () => {
     },
   });
   const nodes: Placed[] = [[node('a'), pod('db', { labels: { app: 'db' } })], [node('b')]];
-  test('prefers nodes near pods that match the preferred affinity', () =>
+  test('InterPodAffinity scores a node higher if it runs a pod that matches the preferred podAffinity', () =>
     assert.deepEqual(run(interPodAffinityScore, pod('p', preferred('podAffinity', 'db')), nodes), [100, 0]));
-  test('avoids nodes near pods that match the preferred anti-affinity', () =>
+  test('InterPodAffinity scores a node lower if it runs a pod that matches the preferred podAntiAffinity', () =>
     assert.deepEqual(
       run(interPodAffinityScore, pod('p', preferred('podAntiAffinity', 'db')), nodes),
       [0, 100],
     ));
-  test('takes the preferences of existing pods into account', () => {
+  test("InterPodAffinity scores a node lower if an existing pod's preferred podAntiAffinity matches the new pod", () => {
     const lonely: Placed[] = [[node('a'), pod('q', preferred('podAntiAffinity', 'web'))], [node('b')]];
     assert.deepEqual(run(interPodAffinityScore, pod('p', { labels: { app: 'web' } }), lonely), [0, 100]);
   });
-  test('gives no score if no pod has preferences', () =>
+  test('InterPodAffinity skips scoring if no pod has preferred affinity or anti-affinity terms', () =>
     assert.equal(run(interPodAffinityScore, pod('p'), nodes), undefined));
 });
 

@@ -78,7 +78,7 @@ test('an extender filters nodes and adds its scores', async (t) => {
   assert.deepEqual(extender.asked, ['/x/filter p', '/x/prioritize p']);
 });
 
-test('an unreachable extender that is ignorable blocks no pods, whether or not they request its resource', async (t) => {
+test('if an ignorable extender is unreachable, pods are still scheduled, even those that request its resource', async (t) => {
   const { client, nodeOf, stop } = await startScheduler({
     urlPrefix: 'http://127.0.0.1:1/nobody',
     filterVerb: 'filter',

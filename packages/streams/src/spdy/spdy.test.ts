@@ -98,7 +98,7 @@ test('SPDY-2 an unread stream blocks its writer, but not the other streams', asy
   assert.equal((await buffer(held[0] ?? new Duplex())).length, bytes.length);
 });
 
-test('data that arrived completely can still be read after the connection closes', async (t) => {
+test('a fully received stream can still be read after its SPDY connection closes', async (t) => {
   const client = await connections(t, (stream) => stream.end('x'.repeat(30_000)));
   const stream = client.open({});
   stream.end();

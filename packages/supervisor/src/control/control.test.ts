@@ -38,7 +38,7 @@ suite('control service', () => {
     assert.deepEqual(done, []);
   });
 
-  test('CTRL-1 accepts only known operations on members of this lab', async () => {
+  test('CTRL-1 the control API rejects unknown components (409), unknown operations (404) and wrong methods (405)', async () => {
     assert.equal(await ask(DASHBOARD_USER, 'GET', '/v1/lab'), 200);
     assert.equal(await ask(DASHBOARD_USER, 'POST', '/v1/members/node-1/kill'), 200);
     assert.equal(await ask(DASHBOARD_USER, 'POST', '/v1/members/other/kill'), 409);

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { realClock } from '@kubelab/component-base';
 import { MemberMeter, usageOfPods } from './member-usage.ts';
 
-test("reports a member's usage under its pod's name, and skips a process that has exited", async () => {
+test("reports a component's CPU and memory usage under its pod's name, and skips a process that has exited", async () => {
   const meter = new MemberMeter(realClock);
   const etcd = { name: 'etcd-2', kind: 'etcd', index: 2, address: undefined } as const;
   const ended = 2 ** 30;

@@ -15,7 +15,7 @@ function chosen(query: string, component?: string): string[] {
   return LOG.map((line) => chooser.choose(line)).filter((line) => line !== undefined);
 }
 
-test("selects the lines of one process from a node's log", () => {
+test("a node's log can be filtered to the lines of one component, such as the kubelet", () => {
   assert.deepEqual(chosen(''), LOG);
   assert.deepEqual(chosen('', 'dns'), [LOG[2]]);
   assert.deepEqual(chosen('', 'kubelet'), [LOG[0], LOG[3], LOG[4]]);

@@ -75,7 +75,7 @@ suite('pods that represent members', () => {
     assert.ok(!isSamePod(changed, wanted.pod));
   });
 
-  test('MEMBERS-1 the status follows the process: running, paused, killed and restarted', () => {
+  test("MEMBERS-1 a mirror pod's status reflects whether its process is running, paused, killed or restarted", () => {
     const wanted = podsOf('netns').find(({ member }) => member.kind === 'scheduler');
     assert.ok(wanted);
     let nowMs = Date.UTC(2026, 0, 1);
@@ -103,7 +103,7 @@ suite('pods that represent members', () => {
     assert.equal(status?.containerStatuses?.[0]?.lastState?.terminated?.exitCode, 1);
   });
 
-  test('a component that was already down when first observed has no terminated state', () => {
+  test('the mirror pod of a component that was never seen running is waiting with reason Stopped, not terminated', () => {
     const [wanted] = podsOf('netns');
     assert.ok(wanted);
     const status = memberPodStatus(wanted, undefined, undefined, 0);

@@ -57,7 +57,7 @@ async function ticksPass(own: { ticks: number }): Promise<void> {
 }
 
 suite('members that share a process', () => {
-  test('SHARE-1 cutting off a component closes its connections and refuses new ones', async (t) => {
+  test('SHARE-1 cutting one component in a shared process off the network closes its connections and refuses new ones', async (t) => {
     const { host, a, b } = await twoMembers(t);
     const [toA, toB] = [a.open(), b.open()];
     assert.deepEqual([await toA.echo(), await toB.echo()], [true, true]);
@@ -70,7 +70,7 @@ suite('members that share a process', () => {
     assert.equal(await a.open().echo(), true);
   });
 
-  test('SHARE-1 a pause suspends the timers and responses of one member until it is resumed', async (t) => {
+  test('SHARE-1 pausing one component in a shared process suspends only its timers and responses, until it resumes', async (t) => {
     const { a, b } = await twoMembers(t);
     a.running.pause();
     const { ticks } = a.own;
@@ -83,7 +83,7 @@ suite('members that share a process', () => {
     await ticksPass(a.own);
   });
 
-  test('SHARE-2 a killed member sends and logs nothing, and leaves no timers or open ports', async (t) => {
+  test('SHARE-2 a killed component in a shared process stops logging, and leaves no timers or open ports', async (t) => {
     const { a, b } = await twoMembers(t);
     a.running.signal('SIGKILL');
     assert.equal(await a.running.ended, 'SIGKILL');
@@ -95,7 +95,7 @@ suite('members that share a process', () => {
     successor.close();
   });
 
-  test('a fatal error stops only its own member, and a requested stop is graceful', async (t) => {
+  test('in a shared process, a fatal error stops only that component (exit 1), and SIGTERM stops one cleanly (exit 0)', async (t) => {
     const { a, b } = await twoMembers(t);
     a.own.context.fatal('lost the lease');
     assert.equal(await a.running.ended, 'exit 1');
@@ -107,7 +107,7 @@ suite('members that share a process', () => {
   });
 });
 
-test('members wait for etcd and the API server to start, and can be killed while waiting', async () => {
+test('components in a shared process wait for etcd and the API server to start, and can be killed while waiting', async () => {
   const begun: string[] = [];
   const store = Promise.withResolvers<void>();
   const host = new MemberHost(new FakeClock(), (name, argv) => {

@@ -34,7 +34,7 @@ type Case = readonly [what: string, change: Fields, ...wanted: readonly RegExp[]
 
 function table(plural: string, base: Fields, cases: readonly Case[], write: Write = {}): void {
   for (const [what, change, ...wanted] of cases)
-    test(`${plural}: ${what}`, () => {
+    test(`validation of ${plural}: ${what}`, () => {
       const found = problems(plural, { ...base, ...change }, write);
       assert.equal(found.length, wanted.length, found.join('\n'));
       for (const [index, expected] of wanted.entries()) assert.match(found[index] ?? '', expected);

@@ -142,7 +142,7 @@ suite('webhook requests and responses', () => {
     });
   });
 
-  test('reviews for a deletecollection request have no object name', async () => {
+  test('an AdmissionReview for a deletecollection request has oldObject but no request.name', async () => {
     await create({ name: 'one-of-many', labels: { many: 'true' } });
     await having('validating', [webhook('v')], allow, async () => {
       await api.ask(`DELETE ${CONFIG_MAPS}?labelSelector=many`);
@@ -151,7 +151,7 @@ suite('webhook requests and responses', () => {
     });
   });
 
-  test("webhooks receive a connection's options before it is opened", async () => {
+  test('validating webhooks can deny pod proxy and exec requests, and receive the options of the CONNECT', async () => {
     await api.make('/api/v1/namespaces/shop/pods', {
       metadata: { name: 'connected' },
       spec: { containers: [{ name: 'c', image: 'i' }] },
@@ -202,7 +202,7 @@ suite('webhook requests and responses', () => {
     );
   });
 
-  test('a webhook may close a keep-alive connection', async () => {
+  test('requests are still admitted if a webhook closes a reused keep-alive connection', async () => {
     const used = new Set<unknown>();
     const respond: Respond =
       ({ request }) =>
@@ -311,7 +311,7 @@ suite('webhook requests and responses', () => {
     );
   });
 
-  test('the index in a failed-open annotation counts only the validating webhooks that were called', async () => {
+  test('the index in the failed-open audit annotation does not count validating webhooks that were skipped', async () => {
     const elsewhere = { objectSelector: { matchLabels: { no: 'match' } } };
     const broken = webhook('broken', { failurePolicy: 'Ignore' });
     await having(

@@ -287,7 +287,7 @@ suite('admission webhooks', () => {
     });
   });
 
-  test('invalid webhook configurations are rejected, and webhooks are never called for them', async () => {
+  test('an invalid webhook configuration gets 422, and a webhook cannot block the deletion of its own configuration', async () => {
     const wrong = {
       name: 'short',
       clientConfig: {},

@@ -87,7 +87,7 @@ for (const type of ['aescbc', 'aesgcm', 'secretbox']) {
   });
 }
 
-test('keys that are added at run time make values readable, and are used for new writes', async (t) => {
+test('adding an encryption key at run time makes its Secrets readable, and new writes use the first key', async (t) => {
   const memory = new MemoryStore();
   const owner = await serverWith(memory, [keyed('aesgcm', ['one', 'a'])]);
   await owner.make(SECRETS, { metadata: { name: 's' }, data: { a: 'Yg==' } });

@@ -116,7 +116,7 @@ suite('the kms provider', () => {
     return Buffer.from(kvs[0]?.value ?? []).toString('latin1');
   };
 
-  test('only the plugin can decrypt the keys, and it is called once for all values', async () => {
+  test('KMS-encrypted Secrets are readable by other API servers, which call the plugin to decrypt the keys', async () => {
     const memory = new MemoryStore();
     const first = await serverWith(memory);
     for (const name of ['a', 'b', 'c'])
@@ -165,7 +165,7 @@ suite('the kms provider', () => {
     await stop();
   });
 
-  test("an invalid file is rejected with the field's path", () => {
+  test("an invalid kms provider in an EncryptionConfiguration is rejected with the field's path", () => {
     for (const [kms, why] of [
       [{ name: 'a', endpoint: 'unix:///a' }, /kms\.apiVersion: unsupported value "v1"/],
       [{ apiVersion: 'v2', name: 'a:b', endpoint: 'unix:///a' }, /kms\.name/],

@@ -129,7 +129,7 @@ test('webhook certificates are issued in place of cert-manager or a Job, unless 
   assert.deepEqual(await provide({}, object('v1', 'Secret', 'serving')), []);
 });
 
-test('mount points are created in the new root or in a volume, and never on the host', {
+test("mount points for volumes are created in the sandbox's root or in an outer volume, never on the host", {
   skip: process.platform !== 'linux',
 }, (t) => {
   const folder = scratch(t);
@@ -162,7 +162,7 @@ test('mount points are created in the new root or in a volume, and never on the 
   );
 });
 
-test('for a program under /tmp, its whole top-level folder stays visible, but not /tmp itself', () => {
+test('if PATH includes /tmp/venv/bin, the sandbox exposes /tmp/venv but not all of /tmp', () => {
   const paths = neededPaths({ words: ['python'], env: { PATH: '/tmp/venv/bin:/usr/bin' } });
   assert.ok(paths.includes('/tmp/venv') && !paths.includes('/tmp'), paths.join(' '));
 });

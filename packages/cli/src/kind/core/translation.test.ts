@@ -27,7 +27,7 @@ suite("kind's command line", () => {
       );
   });
 
-  test('a value is never mistaken for a command or a flag', () => {
+  test('a flag value or argument such as "cluster" or "-q" is not parsed as a command or a flag', () => {
     assert.deepEqual(call('-v 3 --name cluster create cluster --config - --wait 1m30s --image -q').flags, {
       verbosity: 3,
       name: 'cluster',

@@ -63,7 +63,7 @@ test('a cluster without the default CNI plugin has no kindnet', () => {
   assert.deepEqual(names(planned({ cni: 'none' })), ['kube-proxy']);
 });
 
-test("a kind cluster has kubelab's extra features only on request, or if an earlier kubelab version created it", () => {
+test('a kind cluster has add-ons such as ingress only with KUBELAB_KIND_EXTRAS, or if an older kubelab created it', () => {
   const kind = ['--kind-addons=true', '--pod-bound-helpers=true'];
   const extras = ['--gateway-api=true', '--load-balancer-range'];
   assert.deepEqual(flagsOf(planned()), ['--built-in-metrics-api=false', '--ingress=false', ...kind]);

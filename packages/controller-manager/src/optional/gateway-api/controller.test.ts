@@ -50,7 +50,7 @@ test('GWAPI-1 the CRDs are installed once, when the cluster has a Ready node', a
   assert.deepEqual(names(), []);
 });
 
-test('GWAPI-1 a cluster with an older set of Gateway API CRDs gets only the CRDs that were added since', async (t) => {
+test('GWAPI-1 if an earlier kubelab installed the Gateway API CRDs, only the kinds added since then are installed', async (t) => {
   const harness = await startHarness((deps) => [gatewayApiInstaller(deps)], {
     prepare: (client) => {
       const annotations = { 'gateway.kubelab.dev/definitions-installed': 'true' };

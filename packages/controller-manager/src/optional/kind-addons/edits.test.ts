@@ -11,14 +11,14 @@ const template = (
   spec: { containers: [{ name: 'coredns', image: 'a', ...fields }] },
 });
 
-test('changes to the image or arguments of a built-in container are reported by field', () => {
+test('editing the image or args of the built-in coredns container is reported as having no effect', () => {
   assert.match(
     ignoredTemplateEdit(template({}), template({ image: 'b', args: ['-x'] })) ?? '',
     /^The change to image, args of container coredns has no effect/,
   );
 });
 
-test('edits that take effect are not reported', () => {
+test('no "has no effect" warning is given for a rollout restart, a probe change or a container that is not built in', () => {
   const restarted = { [BUILT_IN_CONTAINER]: 'coredns', 'kubectl.kubernetes.io/restartedAt': 'now' };
   for (const after of [
     template({}, restarted),
@@ -28,7 +28,7 @@ test('edits that take effect are not reported', () => {
     assert.equal(ignoredTemplateEdit(template({}), after), undefined);
 });
 
-test("edits to kubeadm's ConfigMaps are reported as ignored, but edits to the Corefile only if the nodes are hollow", () => {
+test('edits to the kube-proxy and kubeadm ConfigMaps are reported as ignored; Corefile edits only with hollow nodes', () => {
   const map = (name: string, text: string) =>
     ({ metadata: { name }, data: { text } }) as unknown as ConfigMap;
   const reported = (text: string, isHollow: boolean) =>

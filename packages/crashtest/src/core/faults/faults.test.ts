@@ -20,7 +20,7 @@ function planned(type: string, reads: Read[]): string[] {
   return faults.flatMap((fault) => (fault.type === type ? [faultText(fault)] : [])).sort();
 }
 
-test('a slow list is planned for each watched kind that has objects, both during and after the workload', () => {
+test('a slow-list fault is planned for each watched kind that has objects, both during and after the workload', () => {
   assert.deepEqual(
     planned('slow-list', ['watch databases', 'watch secrets', 'watch services', 'list pods']),
     [
@@ -33,7 +33,7 @@ test('a slow list is planned for each watched kind that has objects, both during
   assert.deepEqual(planned('slow-list', ['watch databases']), []);
 });
 
-test("a delayed write is planned only if a workload step or another client's write could overtake it", () => {
+test('a late-write fault is planned only for a write that the workload or another client could overtake', () => {
   assert.deepEqual(planned('late-write', []), ['Was delayed while creating Secret db-tls.']);
 });
 

@@ -145,7 +145,7 @@ describe('the auth store', () => {
     assert.deepEqual(store.user('cn')?.passwordHash, NONE);
   });
 
-  test('lists are sorted bytewise', () => {
+  test('user names are listed in UTF-8 byte order', () => {
     const store = new AuthStore();
     for (const name of ['b', '\u{10000}', 'a', '\uffee']) store.addUser(name, HASH, false);
     assert.deepEqual(store.userNames(), ['a', 'b', '\uffee', '\u{10000}']);
@@ -173,7 +173,7 @@ describe('the auth store', () => {
     ]);
   });
 
-  test('CKPT-1 is restored from its stored form', () => {
+  test('CKPT-1 keeps its users, roles and auth revision when it is serialized and restored', () => {
     const store = enabled();
     store.grantPermission('r', permission('k', 'z'));
     store.addUser('cn', NONE, true);

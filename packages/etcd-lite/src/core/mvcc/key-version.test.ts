@@ -23,7 +23,7 @@ const keyValue = fc.record({
   lease: fc.oneof(count, fc.bigInt(2n ** 53n, 2n ** 63n - 1n), fc.integer({ max: -1 })),
 });
 
-test('a version is stored as protobuf and can be read back', () => {
+test('a KeyVersion is stored as a protobuf KeyValue and decodes to the same fields', () => {
   const slabs = new Slabs();
   fc.assert(
     fc.property(keyValue, (generated) => {

@@ -152,7 +152,7 @@ describe('the versioned store', () => {
     assert.equal(step.value.length, 150_000);
   });
 
-  test('compaction frees the space of unreadable versions', () => {
+  test('compaction frees the space of overwritten and deleted key versions', () => {
     const store = new MvccStore();
     for (let i = 0; i < 100; i++) put(store, 'a', 'x'.repeat(100));
     const gone = put(store, 'b', 'y'.repeat(100));
@@ -166,7 +166,7 @@ describe('the versioned store', () => {
     assert.ok(gone > 0);
   });
 
-  test('a sweep is postponed while the store is being iterated', () => {
+  test('cleanup after a compaction is postponed while the store is being iterated', () => {
     const store = new MvccStore();
     put(store, 'a', '1');
     put(store, 'a', '2');

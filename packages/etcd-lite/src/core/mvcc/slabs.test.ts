@@ -40,7 +40,7 @@ class Block implements Tenant {
   }
 }
 
-test('compacting the slabs frees the nearly empty ones without changing live data', () => {
+test('defragmenting the slab allocator frees nearly empty slabs without changing live data', () => {
   const slabs = new Slabs();
   const random = seededRandom(1);
   const blocks = Array.from({ length: 5000 }, (_, i) => new Block(slabs, 100 + random.int(1000), i % 256));
@@ -58,7 +58,7 @@ test('compacting the slabs frees the nearly empty ones without changing live dat
   assert.ok(held < 2 * live + 512 * 1024, `${held} bytes for ${live}`);
 });
 
-test('a store returns the same data before, during and after a sweep', () => {
+test('a range read returns the same data before, during and after the cleanup that follows a compaction', () => {
   const store = new MvccStore();
   const random = seededRandom(2);
   for (let i = 0; i < 3000; i++) {

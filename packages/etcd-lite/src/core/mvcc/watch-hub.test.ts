@@ -136,7 +136,7 @@ describe('watching', () => {
     assert.deepEqual(client.seen, ['5:a:0']);
   });
 
-  test('after a snapshot restore, watchers resume where they were', () => {
+  test('after a snapshot restore, watchers continue from their next revision without missing or repeating events', () => {
     const world = new World();
     const client = new Client();
     const late = new Client();

@@ -44,7 +44,7 @@ suite('the gateway', () => {
     assert.match(await textOf(response), /received message larger than max \(308 vs\. 200\)/);
   });
 
-  test('metadata and the token are read from headers', async () => {
+  test('gRPC metadata is read from Grpc-Metadata-* headers, and the auth token from the Authorization header', async () => {
     const seen: (string | undefined)[] = [];
     const ask = serving('KV', 'Range', {
       kind: 'unary',
@@ -75,7 +75,7 @@ suite('the gateway', () => {
     );
   });
 
-  test('an error before the first response becomes the HTTP response', async () => {
+  test('a stream that fails before its first message returns the error as the HTTP status and body', async () => {
     const ask = keepAlive(() => Promise.reject(new RpcError(StatusCode.UNAUTHENTICATED, 'no')));
     const response = await ask('/v3/lease/keepalive', { body: ['{"ID":1}'] });
     assert.equal(response.status, 401);

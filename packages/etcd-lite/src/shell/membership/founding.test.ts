@@ -16,7 +16,7 @@ describe('the founding record', () => {
     assert.deepEqual({ vote: undefined, ...(await readFounding(disk, '/data/member')) }, founding);
   });
 
-  test('is read from files of the first release, in which the incarnation is called "life"', async () => {
+  test('stores the incarnation under the JSON key "life", for compatibility with the first release', async () => {
     const disk = new MemoryDisk();
     await writeFounding(disk, '/data/member', { ...founding, incarnation: 'first' });
     const text = Buffer.from(must(disk.files.get(path))).toString();

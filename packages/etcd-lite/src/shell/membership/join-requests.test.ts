@@ -113,7 +113,7 @@ describe('the leader handling a join request from a member without data', () => 
     assert.equal((await leader({ members }).joins.join(request('c'))).raftId, 'n');
   });
 
-  test('admits the second voter without waiting for a commit, because no quorum is possible until it joins', async () => {
+  test('admits the second voter without confirming leadership, because there is no quorum until that voter joins', async () => {
     const members = new ReplicatedMembers([memberRecord('a', started), memberRecord('b')]);
     const { joins, asked } = leader({ members, committedTerm: 4 });
     assert.equal((await joins.join(request('b'))).raftId, 'b');

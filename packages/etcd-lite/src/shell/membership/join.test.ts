@@ -60,7 +60,7 @@ function world(answers: Answers) {
 }
 
 describe('a first start with --initial-cluster-state=new', () => {
-  test('CONF-7 in a new three-member cluster, waits for one other empty member but not for both', async () => {
+  test('CONF-7 bootstraps a three-member cluster as soon as one other member without data responds', async () => {
     let isThere = false;
     const { clock, options, asked } = world({
       b: () => {

@@ -34,7 +34,7 @@ test('leadership is transferred to the longest-connected voter, even if another 
   assert.equal(transferee({ a: {}, b: {}, c: { match: 91 } }, { b: 1000, c: 2000 }), 'b');
 });
 
-test('a lagging voter is chosen only if there is no other candidate', () => {
+test('leadership is transferred to a lagging voter only if there is no other candidate', () => {
   assert.equal(transferee({ a: {}, b: { state: 'snapshot', match: 0 }, c: {} }, { b: 1000, c: 2000 }), 'c');
   assert.equal(
     transferee({ a: {}, b: { state: 'probe' }, c: { isRecentlyActive: false } }, { b: 1000 }),

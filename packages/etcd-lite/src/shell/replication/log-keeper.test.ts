@@ -92,7 +92,7 @@ class World {
 }
 
 describe('log retention', () => {
-  test('keeps almost nothing in memory without followers, and a few MiB with followers', () => {
+  test('keeps under 1 MiB of Raft log entries in memory without followers, and a few MiB with followers', () => {
     const alone = new World(['a'], 1e9);
     alone.apply(50_000);
     assert.ok(alone.keptKiB <= 512 + 128, `${alone.keptKiB} KiB`);

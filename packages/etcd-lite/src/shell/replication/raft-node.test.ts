@@ -130,7 +130,7 @@ describe('the Raft driver', () => {
     await world.node.stop();
   });
 
-  test('a follower writes and acknowledges before it applies, and a leader applies first', async () => {
+  test('a follower persists and acknowledges new entries before applying committed ones; a leader applies first', async () => {
     const [follower, leader] = [new World(), new World()];
     for (const world of [follower, leader]) {
       await world.give(ready({ entries: [entry(1)] }));
@@ -196,7 +196,7 @@ describe('the Raft driver', () => {
     await world.node.stop();
   });
 
-  test('a message that violates an invariant stops the node, and the rest of the round is discarded', async () => {
+  test('a message that violates a Raft invariant stops the node, and no further messages are sent', async () => {
     const world = new World();
     world.step = ({ from }) => {
       world.waiting.push(ready({ messages: [message(from)] }));
@@ -218,7 +218,7 @@ describe('the Raft driver', () => {
     await world.node.stop();
   });
 
-  test('the first request is handled immediately, and further ones wait for the end of the event loop iteration', async () => {
+  test('the first wake() processes a Ready at once, and later calls wait for the end of the event loop iteration', async () => {
     const world = new World();
     const micro = (): Promise<void> => Promise.resolve();
     world.waiting.push(ready({ entries: [entry(1)] }));
@@ -239,7 +239,7 @@ describe('the Raft driver', () => {
     await world.node.stop();
   });
 
-  test('work that arrives just as the loop finishes is still handled', async () => {
+  test('a Ready that arrives just as the processing loop goes idle is still processed', async () => {
     const world = new World();
     await world.give(ready({ entries: [entry(1)] }));
     world.writes.shift()?.();

@@ -87,7 +87,7 @@ suite('connections through Gateways', () => {
     await ingress.stop();
   });
 
-  test('a TCP port forwards its clients to a backend', async () => {
+  test('a TCP listener proxies connections to its backend', async () => {
     const echo = await listening(createServer((socket) => socket.pipe(socket)));
     const port = await freePort();
     const routes = [{ hostname: '', backends: to(portOf(echo)) }];
@@ -100,7 +100,7 @@ suite('connections through Gateways', () => {
     });
   });
 
-  test('UDP replies come from the backend that received the datagram', async () => {
+  test('a UDP listener forwards datagrams to its backend, and relays the replies to the client', async () => {
     const echo = createSocket('udp4');
     echo.on('message', (data, from) => echo.send(data, from.port, from.address));
     echo.bind(0, '127.0.0.1');

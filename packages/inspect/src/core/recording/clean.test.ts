@@ -69,7 +69,7 @@ suite('cleaning', () => {
     'text that is nested very deeply': `${'['.repeat(20_000)}"${VALUE}"${']'.repeat(20_000)}`,
   };
   for (const [what, value] of Object.entries(cases))
-    test(`REC-1 ${what} is removed`, () => {
+    test(`REC-1 ${what} is redacted from a recording`, () => {
       const text = JSON.stringify(new Cleaner([]).clean(value));
       assert.ok(text.includes(LEFT_OUT) && !text.includes(VALUE) && !text.includes(base64(VALUE)), text);
     });
@@ -174,7 +174,7 @@ suite('cleaning', () => {
     );
   });
 
-  test('REC-1 a value that contains ANSI escape sequences is redacted, and other colours are preserved', () => {
+  test('REC-1 a secret split by ANSI escape sequences is redacted, and the other colours in the line are preserved', () => {
     const cleaner = knowing(VALUE);
     for (const code of [
       '\x1b[01;31m\x1b[K',
@@ -188,7 +188,7 @@ suite('cleaning', () => {
     }
   });
 
-  test('REC-1 a hex dump of a value is removed with its text column, and other dumps are kept', () => {
+  test('REC-1 a hex dump of a secret is redacted, including its ASCII column, and other hex dumps are unchanged', () => {
     const dumps = [
       // Sample output of `xxd`, `hexdump -C`, `hexdump` and `od -tx1`.
       [
@@ -225,7 +225,7 @@ suite('cleaning', () => {
     }
   });
 
-  test('data that is not secret is unchanged', () => {
+  test('redaction leaves non-secret data unchanged, such as certificates, digests and references to Secrets', () => {
     const pod = {
       metadata: { name: 'postgresql', ...applied({ a: 1 }) },
       spec: {
@@ -257,7 +257,7 @@ suite('cleaning', () => {
     assert.deepEqual(new Cleaner([]).clean(secret({ a: 'eA==' })), secret({ a: LEFT_OUT }));
   });
 
-  test('cleaning handles arbitrary JSON and long texts that resemble secrets', () => {
+  test('redaction does not throw or hang on arbitrary JSON or on long texts that resemble secrets', () => {
     fc.assert(
       fc.property(
         fc.jsonValue(),

@@ -131,7 +131,7 @@ suite('a recording', () => {
     assert.throws(() => decodeRecording('{"version":2}'), /has format 2, and this kubelab reads format 1/);
   });
 
-  test("a member's state reflects the faults injected up to that time", () => {
+  test("during replay, a node's state reflects the faults injected up to the requested time", () => {
     const faults = (['cut', 'kill', 'start'] as const).map((operation, atMs) => ({
       atMs,
       operation,

@@ -96,7 +96,7 @@ test('the rendered trace shows who did what and when, and user-provided text can
   assert.match(renderTrace(trace, true), /commits Raft index 17 .* \[packages\/etcd-lite\//);
 });
 
-test("TREE-1 concurrent changes get separate traces; a controller's earlier write is a last-resort parent", () => {
+test('TREE-1 concurrent changes get separate traces, and a write with several causes appears in each of them', () => {
   const steps = [
     write(10, 'create', 'deployment/web'),
     write(11, 'create', 'deployment/other', { atMs: 1100 }),
@@ -159,7 +159,7 @@ test('a change that is no longer in the history is reported as missing, not repl
   assert.match(known.notes.join(), /Some later writes of these objects are missing/);
 });
 
-test("causes are inferred from the object, owner or watch for an operator's writes, but not for a user's", () => {
+test("a trace infers what caused an operator's write from the object, owner or watch, but not a user's write", () => {
   const operator = { user: 'system:serviceaccount:ops:sites', agent: 'manager' };
   const sent = (revision: number) =>
     write(revision, 'watch', 'site/one', {
@@ -199,7 +199,7 @@ test("causes are inferred from the object, owner or watch for an operator's writ
   );
 });
 
-test("a metadata or status update is an object's last change only if made by a user, not an operator", () => {
+test("a trace can start at a user's metadata update, but not at an operator's metadata or status update", () => {
   const kopf = { agent: 'kopf' };
   const steps = [
     write(10, 'create', 'thing/z'),
@@ -220,7 +220,7 @@ test("a metadata or status update is an object's last change only if made by a u
   }
 });
 
-test('a write by a reset counts as the last change, and is labelled as a reset', () => {
+test("if a lab reset wrote or deleted an object last, the object's trace names the reset", () => {
   const steps = [write(10, 'create', 'deployment/web', { generation: 1 })];
   const data = { steps, missing: [], cursor: '', resets: [{ atMs: 5000, revisions: [20, 30] as const }] };
   const at = (resourceVersion?: string) =>
@@ -246,7 +246,7 @@ test('a chain of thousands of writes restarts at the left margin instead of bein
   assert.ok(lines.every((line) => line.length < 20));
 });
 
-test('overlapping responses are merged without duplicates', () => {
+test('joinTraces merges overlapping trace responses without duplicating steps', () => {
   const [a, b, c] = [
     write(1, 'create', 'pod/a'),
     write(2, 'report', 'service/b', { revision: undefined }),
@@ -259,7 +259,7 @@ test('overlapping responses are merged without duplicates', () => {
   assert.deepEqual(joined, { steps: [a, b, c], missing: [], cursor: '2' });
 });
 
-test('every source file that a step refers to exists, and every controller is mapped to its own file', () => {
+test('every source file that a trace links to exists, and every controller is mapped to its own file', () => {
   for (const file of Object.values(STEP_FILES)) assert.ok(existsSync(join(ROOT, file)), file);
   const textOf = (file: string) => readFileSync(join(ROOT, file), 'utf8');
   for (const [name, file] of CONTROLLER_FILES)
@@ -274,7 +274,7 @@ test('every source file that a step refers to exists, and every controller is ma
   );
 });
 
-test('marking a pod for deletion and deleting it form one step, with the reactions to both writes', () => {
+test("a trace merges setting a pod's deletionTimestamp and deleting the pod, and shows the effects of both", () => {
   const steps = [
     write(10, 'update', 'pod/a', { change: 'mark', atMs: 1100 }),
     write(11, 'create', 'pod/b', by('replicaset', 10)),

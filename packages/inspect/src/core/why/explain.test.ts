@@ -185,7 +185,7 @@ suite('why a pod does not run', () => {
     await answers('shrunk', /^$/);
   });
 
-  test('a CronJob that has missed a start is reported as a problem even without an event, until its deadline is changed', () => {
+  test("a CronJob's missed start is reported even without an event, until startingDeadlineSeconds is changed", () => {
     const at = (time: string, spec: object, editedAt = '00:00:00') => {
       const day = (clock: string) => `2026-01-01T${clock}Z`;
       const metadata = { name: 'x', uid: 'x', resourceVersion: '1', creationTimestamp: day('00:00:00') };
@@ -250,7 +250,7 @@ suite('why a pod does not run', () => {
     );
   });
 
-  test('a pod that is being deleted waits for its node, its containers or a finalizer', async () => {
+  test('kubelab why reports whether a Terminating pod is waiting for its node, its containers or a finalizer', async () => {
     const pod = await run('leaving');
     const facts = factsOf('leaving');
     const leaving = (metadata: object, conditions: PodCondition[] = []): Facts<Pod> => ({

@@ -149,7 +149,7 @@ suite('NetworkPolicies', () => {
   const from = (peer: object) => ({ ingress: [{ from: [peer] }] });
   const to = (port: object) => ({ ingress: [{ ports: [port] }] });
 
-  test('a Service and its Ingress are checked against the rules for the target port', async () => {
+  test('kubelab why checks a Service and its Ingress against the NetworkPolicy rules for the targetPort', async () => {
     for (const [spec, ...wanted] of [
       [{}, BLOCKED, BLOCKED],
       [{ ingress: [{}] }, 'healthy', 'healthy'],
@@ -202,7 +202,7 @@ suite('elapsed time', () => {
     ]);
   };
 
-  test('an init container must exit, unless it is a sidecar', async () => {
+  test('kubelab why says that a running init container must exit, unless it is a sidecar', async () => {
     assert.match(await initializing(5), /^starting: .*running for 5s, and must exit/);
     assert.match(await initializing(420), /^init: .*running for 7m, and must exit.*\nNext: Read/);
     assert.doesNotMatch(await initializing(420, { restartPolicy: 'Always' }), /must exit/);
@@ -241,7 +241,7 @@ suite('elapsed time', () => {
   });
 });
 
-test('kubelab why explains why a workload has created no pods for a Service, PDB or claim', async () => {
+test('kubelab why traces a Service, PDB or PVC without pods to a Deployment that is failing or scaled to 0', async () => {
   const selector = { matchLabels: labels };
   const template = {
     metadata: { labels },
@@ -268,7 +268,7 @@ test('kubelab why explains why a workload has created no pods for a Service, PDB
   }
 });
 
-test('WHY-1 an object is not healthy if it depends on something that was not examined', async () => {
+test('WHY-1 kubelab why does not report an object as healthy if it could not check one of its dependencies', async () => {
   const external = service({ type: 'ExternalName', externalName: 'example.com' });
   assert.match(await ask([...ingress, external]), /^unknown: Ingress web depends on .* DNS alias/);
   assert.equal(await outcomeOf([service({ selector: undefined }), slice]), 'unknown');

@@ -50,7 +50,7 @@ test('Warning events are reported until the object is Ready, and an outdated obs
   assert.equal(await ask({ observedGeneration: 2 }), 'unknown');
 });
 
-test('WHY-1 an arbitrary status is never reported as healthy', async () => {
+test('WHY-1 kubelab why reports an object with a missing or malformed status as unknown, not healthy', async () => {
   for (const status of [
     undefined,
     null,

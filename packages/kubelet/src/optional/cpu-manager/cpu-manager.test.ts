@@ -101,7 +101,7 @@ test('a pod gets exclusive CPUs, and running containers are moved off them', asy
   await assert.rejects(start(), /doesn't match with CPUs in state "0-7"/);
 });
 
-test('invalid flags are rejected', async () => {
+test('the kubelet fails to start with an invalid CPU manager policy, policy option or --reserved-cpus', async () => {
   const cases: [RegExp, Partial<KubeletFlags>][] = [
     [/"exclusive" must be one of none, static/, { 'cpu-manager-policy': 'exclusive' }],
     [/unknown CPU Manager Policy option: "fast"/, { 'cpu-manager-policy-options': ['fast=true'] }],

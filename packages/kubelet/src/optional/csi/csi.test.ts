@@ -144,7 +144,7 @@ suite('CSI', () => {
     assert.deepEqual(await readdir(join(folder, 'data/disk')), ['file']);
   });
 
-  test('CSI-1 a kubelet unmounts the volumes of an unknown pod by using their stored records', async () => {
+  test("CSI-1 a restarted kubelet unpublishes and unstages an orphaned pod's volumes using its records on disk", async () => {
     await volumes.setUp(pod('c'), request());
     const start = driver.calls.length;
     const next = new CsiVolumes({

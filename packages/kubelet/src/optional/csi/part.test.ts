@@ -10,7 +10,7 @@ import { startFolderDriver } from './testing/folder-driver.ts';
 
 const DRIVER = 'folders.example.org';
 
-test("a kubelet mounts a pod's claim with a driver that has registered", async (t) => {
+test("the kubelet mounts a pod's PVC through a registered CSI driver", async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'csi-'));
   const place = { name: DRIVER, kubeletDir: folder, dataDir: join(folder, 'data') };
   const driver = await startFolderDriver({ ...place, nodeId: NODE_NAME, mounts: false });

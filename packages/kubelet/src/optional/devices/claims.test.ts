@@ -186,7 +186,7 @@ suite('claims for devices', () => {
     assert.deepEqual([...(await manager.podUids())], []);
   });
 
-  test('a driver is reachable only while its socket accepts connections', async () => {
+  test('a DRA driver counts as reachable only if its socket accepts connections', async () => {
     assert.equal(await drivers.get(DRIVER)?.isReachable(), true);
     const killed = await connectDraDriver(DRIVER, join(folder, 'state'), ['v1.DRAPlugin'], health);
     assert.equal(await killed.isReachable(), false);

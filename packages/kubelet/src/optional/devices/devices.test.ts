@@ -104,7 +104,7 @@ suite('device manager', () => {
     await isCounted(2, 0);
   });
 
-  test("the plugin's preferred devices are used, and it is notified of each container start", async () => {
+  test("the device plugin's preferred devices are allocated, and PreStartContainer is called before each start", async () => {
     await startPlugin(['a', 'b', 'c'], () => ['c']);
     const pod = podOf('one', [container('c', 1)]);
     assert.deepEqual(await donglesOf(pod, 'c'), [['DONGLES', 'c']]);

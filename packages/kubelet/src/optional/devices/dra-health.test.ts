@@ -5,7 +5,7 @@ import { FakeClock } from '@kubelab/component-base/testing';
 import type { Channel } from '@kubelab/rpc/client';
 import { DraHealth } from './dra-health.ts';
 
-test("a health report is valid for the driver's timeout, or 30 s by default", async () => {
+test('a DRA device health report expires after healthCheckTimeoutSeconds, or 30 s by default', async () => {
   const clock = new FakeClock();
   const stream = new EventEmitter();
   const channel = { serverStream: () => stream } as unknown as Channel;

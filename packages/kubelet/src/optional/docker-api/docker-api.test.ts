@@ -153,7 +153,7 @@ suite('the Docker API for containerd', () => {
     assert.deepEqual(['me/*', 'me/app', 'me/app:2', '*'].map(fits), [true, true, false, false]);
   });
 
-  test('a user is found by name or number, with its groups', () => {
+  test('userOf resolves a user name or UID to its UID, GID and supplementary groups from /etc/passwd and /etc/group', () => {
     const passwd = 'root:x:0:0::/root:/bin/sh\npostgres:x:70:71::/:/bin/sh\n';
     const group = 'staff:x:50:postgres,me\npostgres:x:71:\n';
     assert.deepEqual(userOf('postgres', passwd, group), { uid: 70, gid: 71, additionalGids: [50] });

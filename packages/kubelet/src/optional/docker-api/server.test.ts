@@ -60,7 +60,7 @@ suite('the Docker API server', () => {
     );
   });
 
-  test('a hijacked stream starts after the request body', async () => {
+  test('after an exec connection is upgraded, the request body is not treated as stream input', async () => {
     const answer = await upgrade('/v1.44/exec/1/start', '{"Greeting":"hello "}', 'input');
     assert.match(answer, /^HTTP\/1\.1 101 /);
     assert.match(answer, /\r\n\r\nhello input$/);

@@ -41,14 +41,14 @@ test('MEM-1 memory is allocated from as few NUMA nodes as possible, and groups o
   assert.deepEqual(wide.hints(request('b', 20)), [[{ nodes: 3, isPreferred: false }]]);
 });
 
-test('reserved memory is specified per NUMA node', () => {
+test('parseReservedMemory parses quantities per NUMA node, and rejects an entry without a node number', () => {
   assert.throws(() => parseReservedMemory('memory=1Gi'), /is not node:type=quantity/);
   const reserved = parseReservedMemory('0:memory=1Gi,hugepages-2Mi=64Mi;1:memory=512Mi');
   assert.deepEqual(reserved.get(0), { memory: 2 ** 30, 'hugepages-2Mi': 2 ** 26 });
   assert.deepEqual(reserved.get(1), { memory: 2 ** 29 });
 });
 
-test("the Static policy saves a Guaranteed pod's memory assignment, and other policies reject that state", async (t) => {
+test("the Static policy checkpoints a Guaranteed pod's memory, and a restart with policy None then fails", async (t) => {
   const rootDir = await mkdtemp(join(tmpdir(), 'kubelet-memory-'));
   t.after(() => rm(rootDir, { recursive: true }));
   const { client, stop } = await startTestKubelet({ rootDir, flags: { 'memory-manager-policy': 'Static' } });

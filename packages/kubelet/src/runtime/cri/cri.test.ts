@@ -175,7 +175,7 @@ describe('logs on disk', () => {
     return text();
   };
 
-  test('partial lines are joined, and tail and since count whole lines', async () => {
+  test('partial CRI log lines are joined, and the tail and since options apply to the joined lines', async () => {
     const path = join(folder, '0.log');
     await writeFile(
       path,

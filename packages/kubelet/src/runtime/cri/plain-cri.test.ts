@@ -86,7 +86,7 @@ test('serveArchive waits for its port, serves an image archive as a registry, an
   assert.deepEqual(await readdir(scratch.path), []);
 });
 
-test('a loaded image takes precedence over a pulled one until the next pull, and its internal alias cannot be pulled', async () => {
+test('a locally loaded image is used until the same name is pulled, and its internal alias cannot be pulled', async () => {
   const stored = new Set(['web:1', aliasOf('web:1')]);
   const callImages = async (rpc: string, { image: { image: id } }: { image: { image: string } }) => {
     if (rpc === 'RemoveImage') stored.delete(id);
@@ -121,7 +121,7 @@ test("port-forward passes data and the runtime's error on to the kubelet's clien
   await assert.rejects(text(await forwardPort(kubelet, 81)), new PortForwardError('connection refused'));
 });
 
-test("port-forward keeps the runtime's error if the streams are reset after it, as Go's servers do", async (t) => {
+test("port-forward reports the runtime's error message even if the runtime then resets the SPDY streams", async (t) => {
   const server = createServer().on('upgrade', (_request, socket: Socket, head) => {
     t.after(() => socket.destroy());
     socket.write('HTTP/1.1 101 Switching Protocols\r\nconnection: Upgrade\r\nupgrade: SPDY/3.1\r\n\r\n');

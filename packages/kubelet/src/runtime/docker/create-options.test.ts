@@ -40,7 +40,7 @@ test('a seccomp profile is passed as text, and containers can access their volum
   assert.deepEqual(own, ['no-new-privileges', 'seccomp={}', 'label=disable']);
 });
 
-test("the kubelet's log limits replace the engine's", () => {
+test("the kubelet's container log size and file limits are passed to Docker as max-size and max-file", () => {
   const limits = (flags = {}) =>
     containerOptions('s', config({ type: 'unconfined' }), 'n', logLimits(flags)).HostConfig?.LogConfig;
   assert.deepEqual(limits()?.Config, { 'max-size': '10m', 'max-file': '3' });

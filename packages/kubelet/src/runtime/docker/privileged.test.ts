@@ -11,7 +11,7 @@ test('if the node lacks some capabilities, privileged containers get all the ava
   assert.deepEqual(limitedCapabilities(status('0000000000200001'), 40), ['CHOWN', 'SYS_ADMIN']);
 });
 
-test("a privileged container's other options are kept", () => {
+test("replacing Privileged with explicit capabilities preserves the container's other HostConfig options", () => {
   const options = { Image: 'a', HostConfig: { Privileged: true, NetworkMode: 'host', SecurityOpt: ['x=y'] } };
   assert.equal(withPrivileges(options, undefined), options);
   assert.deepEqual(withPrivileges(options, { Privileged: false, CapAdd: ['SYS_ADMIN'] }).HostConfig, {

@@ -92,7 +92,7 @@ suite('containers of a lab', () => {
     assert.ok(!spec('node-1').words.includes('--privileged'));
   });
 
-  test("a light lab's control plane is one container, without the engine's socket or duplicate ports", () => {
+  test('a light lab runs its control plane in one container, with unique ports and no Docker socket mount', () => {
     const light = planLab({ ...request, light: true }, allocator);
     const shared = light.members.filter(({ process }) => process !== undefined);
     const { hash, words } = spec('etcd-1', {}, light);
@@ -202,7 +202,7 @@ suite('errors from the engine', () => {
     });
   }
 
-  test('reports an engine that hangs', () => {
+  test('a docker command that times out is reported with advice to restart the engine', () => {
     const error = explain(['ps'], new CommandError(['docker', 'ps'], null, '', true));
     assert.match(error.message, /did not respond to "docker ps" within 60 s: restart it/);
   });

@@ -43,7 +43,7 @@ test('when a node container is recreated, only the folders with restored etcd da
   assert.ok(!existsSync(aside));
 });
 
-test('the saved etcd folders are not lost if a later copy fails or the new container never starts', async (t) => {
+test('etcd data copied out of an old node container survives a later failed copy or a replacement that never starts', async (t) => {
   const { aside, copied } = await engine(t);
   await setEtcdFoldersAside('old', aside);
   await assert.rejects(setEtcdFoldersAside('full', aside), /no space left/);

@@ -38,7 +38,7 @@ test('the host reaches pods and Services through a node, never through its defau
   );
 });
 
-test('the routes use the same node while it is up, and then fail over to another one', () => {
+test('host routes keep their gateway node while it is up, and fail over to another node when it goes down', () => {
   const nodes = membersOf(
     planLab({ name: 'lab', driver: 'netns', timings: 'lab', ...size, nodes: 3 }, allocate),
     'node',

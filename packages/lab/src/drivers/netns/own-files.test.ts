@@ -30,7 +30,7 @@ function onMachine(script: string): string {
 }
 
 suite('the files of a node in namespaces', { skip }, () => {
-  test("start as a copy of the host's, and changes stay in the node, on every file system", () => {
+  test("a node's files start as a copy of the host's, and its changes are invisible to the host and other nodes", () => {
     const seen = onMachine(`
       node a 'echo a | tee -a old >> "my, home/old"; stat -c %a "my, home"'
       node b 'rm old; cat "my, home/old"'
@@ -39,12 +39,12 @@ suite('the files of a node in namespaces', { skip }, () => {
     assert.equal(seen, '1777\nmachine\nmachine a machine a\nmachine machine\n');
   });
 
-  test('can be shared with the host through mounts, and a missing host folder is created', () => {
+  test('a node can write to host folders through mounts, and a missing host folder is created', () => {
     const write = 'echo one > /run/kubelab/mounts/0/f; echo two > /run/kubelab/mounts/1/f';
     assert.equal(onMachine(`node a '${write}'; cat given/f new/f`), 'one\ntwo\n');
   });
 
-  test("are kept in memory if the lab's folder does not support overlays", () => {
+  test("a node's file changes are stored in memory if the lab's folder does not support overlayfs", () => {
     const seen = onMachine(`
       mkdir l u w box && mount -t overlay -o lowerdir=l,upperdir=u,workdir=w overlay box
       home=box node a 'echo a > old; cat old' 2>&1 | tail -n 2
@@ -68,14 +68,14 @@ suite('the files of a node in a lab for lessons', { skip }, () => {
     export markers KUBELAB_ALLOWED=$PWD/code top=$PWD
   `;
 
-  test("include only the host's programs and the allowlisted paths", () => {
+  test("with an allowlist, a node sees only the host's programs and the allowlisted paths", () => {
     const seen = onMachine(`${MARKERS}
       node a 'ls -d $markers /etc/shadow "$top/old" "$top/my, home" 2>/dev/null; grep marker /etc/passwd
         cat "$top/code/file" "$top/code/inner/file"; id -un; echo x | awk 1; ls /run/kubelab/allowlist'`);
     assert.equal(seen, 'code/file\ncode/inner/file\nroot\nx\n/run/kubelab/allowlist\n');
   });
 
-  test('persist changes within the node, without affecting the host', () => {
+  test("with an allowlist, a node's file changes persist across its runs and do not affect the host", () => {
     const paths = '/kubelab-test /etc/kubelab-test /usr/local/bin/kubelab-test';
     const seen = onMachine(`${MARKERS}
       node a 'echo a | tee ${paths} >> "$top/code/file"'

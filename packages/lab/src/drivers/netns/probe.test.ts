@@ -4,14 +4,14 @@ import { test } from 'node:test';
 import { CommandError } from '../../run.ts';
 import { abandonedTrials, isRestriction } from './probe.ts';
 
-test('a permission error counts as a restriction, but a timeout or a full disk does not', () => {
+test('isRestriction is true for "Operation not permitted", but not for a timeout or a full disk', () => {
   assert.equal(isRestriction(new CommandError(['ip'], 2, 'Operation not permitted')), true);
   assert.equal(isRestriction(new CommandError(['ip'], null, '', true)), false);
   assert.equal(isRestriction(new CommandError(['sh'], 1, 'mkdir: No space left on device')), false);
   assert.equal(isRestriction(undefined), false);
 });
 
-test('a probe node counts as abandoned only if its process has exited', () => {
+test('a temporary node that tests netns support counts as abandoned only if the process that created it has exited', () => {
   const nameOf = (pid: number) => `kubelab.probe-${pid}-0123abcd`;
   const ended = nameOf(spawnSync('true').pid);
   assert.deepEqual([...abandonedTrials([ended, `.${ended}`, nameOf(process.pid), 'kubelab-lab'])], [ended]);

@@ -134,7 +134,7 @@ test('restores an encrypted value byte for byte, but cannot save encrypted pods'
   );
 });
 
-test('any difference from the save requires an undo save, except status changes of built-in kinds and Lease renewals', () => {
+test("a reset needs an undo save if anything has changed, except built-in kinds' status, Events and Lease renewals", () => {
   const loses = (key: string, then: object | string | undefined, now: object | string | undefined) =>
     losesWork(
       objects(then === undefined ? {} : { [key]: then }),
@@ -155,7 +155,7 @@ test('any difference from the save requires an undo save, except status changes 
   assert.ok(loses(MAP, 'k8s:enc:one', 'k8s:enc:two'));
 });
 
-test('sets a deletion timestamp only on objects with finalizers, and only once', () => {
+test('a reset sets deletionTimestamp only on objects that have finalizers and are not already Terminating', () => {
   const marked = (more: object) =>
     deletionMark(MAP, { value: valueOf({ metadata: { ...metadata, ...more } }) }, 'now').map(
       ({ value = '' }) => objectOf({ value })?.metadata,

@@ -29,7 +29,7 @@ suite('CertificateSigningRequest spec', () => {
     assert.match(of({ expirationSeconds: 599 }), /may not specify a duration less than 600 seconds/);
   });
 
-  test('a signer name with several invalid labels is reported once', () => {
+  test('a signerName with several invalid DNS labels causes only one validation error', () => {
     assert.equal(of({ signerName: 'A.B/c' }).split('\n').length, 1);
   });
 });
@@ -80,7 +80,7 @@ suite('CertificateSigningRequest status', async () => {
     );
   });
 
-  test('errors that the stored object already has are tolerated', () => {
+  test('a status update is accepted if its only validation errors were already in the stored CSR', () => {
     const stored = { conditions: is('Approved', 'Denied', 'Approved'), certificate: base64('a') };
     assert.equal(of('status', { ...stored, conditions: [...stored.conditions, ...is('Mine')] }, stored), '');
   });

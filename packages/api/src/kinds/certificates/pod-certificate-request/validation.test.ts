@@ -124,7 +124,7 @@ suite('PodCertificateRequest status', async () => {
     return messages(found).replaceAll(/"-----BEGIN[^"]*"/g, '…');
   };
 
-  test('a request has only one outcome, which is final', () => {
+  test('a PodCertificateRequest can have only one of Issued, Denied and Failed, and its status is then immutable', () => {
     assert.equal(of(issued), '');
     assert.equal(of({ conditions: [condition('Denied')] }), '');
     assert.match(
@@ -153,7 +153,7 @@ suite('PodCertificateRequest status', async () => {
     assert.match(of({ certificateChain: chain }), /status is immutable unless transitioning to "Issued"/);
   });
 
-  test('the chain must begin with a certificate for the requested key', async () => {
+  test('status.certificateChain must be valid PEM and begin with a certificate for the requested public key', async () => {
     const chainOf = (certificateChain: string) => of({ ...issued, certificateChain });
     const at = 'status.certificateChain: Invalid value: ';
     assert.equal(chainOf(''), `${at}"": issued certificate chain must contain at least one certificate`);

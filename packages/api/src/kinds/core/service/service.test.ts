@@ -108,7 +108,7 @@ test('an invalid external IP causes only one error', () => {
   );
 });
 
-test('stored invalid endpoints are accepted until they change', () => {
+test('an EndpointSlice that is stored with invalid endpoints can be updated if the endpoints do not change', () => {
   const old = slice({ hints: { forZones: names(9) } });
   assert.equal(problems(SLICES, { ...old, ports: [{ name: 'web', port: 80 }] }, old), '');
   assert.match(problems(SLICES, slice({ hints: { forZones: names(10) } }), old), /Too many: 10/);

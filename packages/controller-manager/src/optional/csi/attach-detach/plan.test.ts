@@ -54,13 +54,13 @@ suite('attaching volumes', () => {
     assert.deepEqual(plan(shared), [['pv'], [], []]);
   });
 
-  test("drivers that need no attachment and the lab's directory volumes are skipped", () => {
+  test("no VolumeAttachment is created for drivers with attachRequired: false or for kubelab's node-local volumes", () => {
     const driver = () => ({ metadata: { name: DRIVER }, spec: { attachRequired: false } }) as CSIDriver;
     assert.deepEqual(plan({ driver }), [[], [], []]);
     assert.deepEqual(plan({ volumesOf: () => [volume('node.storage.kubelab.dev')] }), [[], [], []]);
   });
 
-  test("a pod's volumes stay attached until the pod is removed, or its node is out of service or unreachable for too long", () => {
+  test("a terminating pod's volumes stay attached, unless its node is out of service or unreachable for too long", () => {
     const node = (ready: string, taints: object[] = []) =>
       ({ spec: { taints }, status: { conditions: [{ type: 'Ready', status: ready }] } }) as unknown as Node;
     const leaving = pod({ deletionTimestamp: new Date(0).toISOString() });

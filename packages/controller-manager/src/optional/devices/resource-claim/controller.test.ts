@@ -44,7 +44,7 @@ const devices = { requests: [{ name: 'r', exactly: { deviceClassName: 'gpu' } }]
 const FINALIZER = 'resource.kubernetes.io/delete-protection';
 const allocated = { allocation: { devices: { results: [] } } };
 
-test('a deleted claim is recreated, and a truncated name keeps part of both the pod name and the claim name', async (t) => {
+test("a pod's deleted ResourceClaim is recreated, and long generated claim names are truncated in both parts", async (t) => {
   const { client, quiet, stop } = await startHarness((deps) => [resourceClaimController(deps)], {
     prepare: (fake) => {
       fake.seed(ResourceClaimTemplate, {

@@ -89,7 +89,7 @@ test('DTE-2 tolerationSeconds count from when the taint was added, and removing 
   assert.deepEqual(names(), ['other']);
 });
 
-test('a rule taints the devices that it selects', async (t) => {
+test('a DeviceTaintRule evicts only the pods that use the devices it selects', async (t) => {
   const { client, names, quiet, stop } = await start();
   t.after(stop);
   await client.create(DeviceTaintRule, {

@@ -130,7 +130,7 @@ suite('Gateway routes', () => {
     assert.equal(ask(plan, facts('else.org', '/'), 8080), undefined);
   });
 
-  test('GATEWAY-1 the order of the input does not matter', () => {
+  test('GATEWAY-1 the same route wins among equal matches, whatever the order in which the routes are listed', () => {
     const routes = ['a', 'b', 'c', 'd'].map((name) => route(name, [to(name)]));
     fc.assert(
       fc.property(fc.shuffledSubarray(routes, { minLength: 4 }), (shuffled) => {
@@ -207,7 +207,7 @@ suite('listeners', () => {
     return { status, found: reasons(status?.listeners?.[0]?.conditions) };
   };
 
-  test('an invalid listener reports the reason', () => {
+  test('an invalid listener gets a status condition with the reason, such as PortUnavailable or HostnameConflict', () => {
     const https: Listener = { name: 'https', port: 443, protocol: 'HTTPS' };
     const cases: readonly (readonly [Listener[], Record<string, string>])[] = [
       [[http], { Accepted: 'True Accepted', Programmed: 'True Programmed', Conflicted: 'False NoConflicts' }],
@@ -273,7 +273,7 @@ suite('listeners', () => {
 });
 
 suite('route rules', () => {
-  test('the host names of a listener and a route are intersected', () => {
+  test("intersect returns the more specific of a listener's and a route's host names, or nothing if they are disjoint", () => {
     const cases: readonly (readonly [string, string, string | undefined])[] = [
       ['', 'a.org', 'a.org'],
       ['*.a.org', 'x.a.org', 'x.a.org'],
@@ -299,7 +299,7 @@ suite('route rules', () => {
     assert.equal(pickBackend([backend('none', 0)], 0.5), undefined);
   });
 
-  test('prefix replacement works on whole path elements', () => {
+  test('ReplacePrefixMatch replaces whole path segments, without doubling or dropping slashes', () => {
     const match = { type: 'prefix', path: '/foo' } as const;
     const cases: readonly (readonly [string, string, string])[] = [
       ['/xyz', '/foo/bar', '/xyz/bar'],

@@ -91,7 +91,7 @@ suite('other route kinds', () => {
     assert.deepEqual(ask('/shop.Cartridge/Add'), [undefined, undefined]);
   });
 
-  test('connections are routed by port, and TLS connections by SNI', () => {
+  test('TCPRoute and UDPRoute are selected by port, and TLSRoute by SNI', () => {
     const stream = (kind: 'TLSRoute' | 'TCPRoute' | 'UDPRoute', name: string, hostnames?: string[]) => ({
       kind,
       route: {
@@ -145,7 +145,7 @@ suite('BackendTLSPolicy', () => {
   const reasons = (plan: GatewayPlan) =>
     plan.policyStatus.get('default/secure')?.[0]?.conditions.map(({ reason }) => reason);
 
-  test("the backend's certificate is verified against the policy's CA certificates", () => {
+  test('a BackendTLSPolicy sets the host name and CA certificates that the backend is verified against', () => {
     const caCertificateRefs = [{ group: '', kind: 'ConfigMap', name: 'ca' }];
     const configMap = () => ({ data: { 'ca.crt': pem } }) as unknown as ConfigMap;
     const plan = compile({ routes, configMap, tlsPolicies: [policy({ caCertificateRefs })] });
@@ -153,7 +153,7 @@ suite('BackendTLSPolicy', () => {
     assert.deepEqual(reasons(plan), ['Accepted', 'ResolvedRefs']);
   });
 
-  test('an invalid policy blocks traffic to the backend, and its status reports the reason', () => {
+  test('a BackendTLSPolicy with a missing CA ConfigMap blocks the backend and reports NoValidCACertificate', () => {
     const caCertificateRefs = [{ group: '', kind: 'ConfigMap', name: 'missing' }];
     const plan = compile({ routes, tlsPolicies: [policy({ caCertificateRefs })] });
     assert.deepEqual(upstreamOf(plan)?.targets, []);

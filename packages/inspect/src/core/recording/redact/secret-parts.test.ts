@@ -42,13 +42,13 @@ for (const [what, [value, printed]] of Object.entries(CASES))
     assert.equal(knowing(value).cleanLog(`got ${printed} here`), `got ${LEFT_OUT} here`);
   });
 
-test('ordinary words in a value are kept', () => {
+test('ordinary words in a log line are not redacted just because they also occur in a Secret value', () => {
   const value = 'url: postgres://db.production.svc:5432/warehouse\nresolveTimeout: 2020-01-01T10:00:00Z\n';
   const text = 'production warehouse on 5432 has a resolveTimeout since 2020-01-01T10:30:00Z';
   assert.equal(knowing(value).clean(text), text);
 });
 
-test('a certificate is kept intact, although its private key contains the same public key', () => {
+test('a certificate is not redacted, although its private key contains the same public key', () => {
   const [certificate = ''] = rootCertificates;
   const key = `-----BEGIN PRIVATE KEY-----\n${certificate.split('\n')[6]}\n-----END PRIVATE KEY-----\n`;
   assert.notEqual(knowing(key).clean(certificate), certificate);

@@ -119,7 +119,7 @@ describe('exclusive CPUs', () => {
     assert.equal(formatCpuSet(create({ strictReservation: true }).shared), '1-3,5-7');
   });
 
-  test('a restarted kubelet restores its assignments if they fit the node', () => {
+  test('a restarted kubelet restores its CPU assignments, and rejects saved state that does not match the node', () => {
     const before = create();
     before.assign(request('a', 2));
     const state = JSON.parse(JSON.stringify(before.state));
@@ -144,7 +144,7 @@ describe('exclusive CPUs', () => {
   });
 });
 
-test('hints list the NUMA nodes with enough CPUs, and prefer the smallest sets', () => {
+test('CPU topology hints list the sets of NUMA nodes with enough free CPUs, and prefer the smallest', () => {
   const two = machine(4, 2);
   const hints = (free: string, count: number, reusable = '') =>
     cpuHints(two, { free: parseCpuSet(free), reusable: parseCpuSet(reusable), count }).map(

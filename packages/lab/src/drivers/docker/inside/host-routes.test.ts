@@ -10,7 +10,7 @@ const member = (name: string, last: number, state = 'running') => ({
 });
 
 suite('host routes to a lab of containers', () => {
-  test('use the same node while it is running, and then fail over to another one', () => {
+  test('host routes keep their gateway node while it is running, and fail over to another node when it exits', () => {
     const nodes = [member('lb-1', 2), member('node-2', 4), member('node-1', 3)];
     assert.equal(chooseNode(nodes, '')?.member, 'node-1');
     assert.equal(chooseNode(nodes, '172.18.0.4')?.member, 'node-2');

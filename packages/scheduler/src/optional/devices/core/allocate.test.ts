@@ -262,7 +262,7 @@ describe('allocation on one node', () => {
     test(name, () => assert.deepEqual(choose(world), gives));
 });
 
-test('requested capacity is rounded up by the request policy, and other capacities use their defaults', () => {
+test('requested device capacity is rounded up per requestPolicy, and unrequested capacities use their defaults', () => {
   const policy = { default: '1Gi', validRange: { min: '1Gi', step: '2Gi' } };
   const capacity = {
     memory: { value: '16Gi', requestPolicy: policy },
@@ -295,7 +295,7 @@ test('pools are tried in name order, regardless of the order of their slices', (
   assert.deepEqual(choose({ slices: slices.toReversed(), claims }), [['r=d0']]);
 });
 
-test('the allocation selects the nodes that can use all devices, and includes the class and claim configuration', () => {
+test("a claim's allocation has a nodeSelector that fits all its devices, and the DeviceClass and claim config", () => {
   const opaque = (parameters: Record<string, unknown>) => ({ opaque: { driver: DRIVER, parameters } });
   const [found] = allocate({
     slices: [{ allNodes: true, devices: plain('d0') }, { devices: plain('d1') }],
