@@ -97,14 +97,27 @@ suite(`a lab created by ${RELEASED}`, { skip: await unavailable(), timeout: 3_00
   let stopEngine = () => Promise.resolve();
   const run = async (command: string, args: readonly string[], env: Record<string, string> = {}) =>
     must(`${command} ${args.join(' ')}`, await execute(command, args, { env, timeoutMs: BUILD_MS }));
+  const pins: string[] = [];
+
+  /**
+   * Each version's image build deletes the other version's base image, and a recreated base image invalidates the whole build cache. The
+   * engine keeps an image that a container uses, so this creates a container for each base image without starting it.
+   */
+  async function pinBaseImages(): Promise<void> {
+    const images = await run('docker', ['images', '--quiet', 'kubelab-base']);
+    for (const image of images.split('\n').filter(Boolean))
+      pins.push((await run('docker', ['create', image, 'true'])).trim());
+  }
 
   before(async () => {
     stopEngine = await startEngine();
+    await pinBaseImages();
     mkdirSync(old);
     await run('sh', ['-ec', 'git -C "$1" archive "$2" | tar -x -C "$3"', 'sh', ROOT, RELEASED, old]);
     await writeTestImage(archive, busybox ?? '');
   });
   after(async () => {
+    if (pins.length > 0) await execute('docker', ['rm', ...pins]);
     await stopEngine();
     await rm(folder, { recursive: true, force: true });
   });
@@ -123,6 +136,7 @@ suite(`a lab created by ${RELEASED}`, { skip: await unavailable(), timeout: 3_00
         '--etcd=1',
         '--apiservers=1',
       );
+      await pinBaseImages();
       await released('load', archive);
       const check = await fill(kubectlOf(lab.kubeconfig));
       await released('stop');
