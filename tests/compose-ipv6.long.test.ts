@@ -29,11 +29,21 @@ const CASES = [
   { overlay: 'docker-compose.mtu.yml', policy: 'SingleStack', addresses: [/^10\./], mtu: '1380' },
 ];
 
+let isBuilt = false;
+/** Builds the image once. Each case starts a new engine, which only has the image if the engines share `KUBELAB_TEST_IMAGES`. */
+async function buildImage(env: Record<string, string>): Promise<void> {
+  if (isBuilt && (await execute('docker', ['image', 'inspect', 'kubelab:latest'])).code === 0) return;
+  const script = join(ROOT, 'images/build.ts');
+  must(script, await execute(process.execPath, [script], { env, timeoutMs: 900_000 }));
+  isBuilt = true;
+}
+
 for (const { overlay, policy, addresses, mtu } of CASES) {
   suite(`docker-compose.yml with ${overlay}`, { skip, timeout: 1_800_000 }, () => {
     const folder = mkdtempSync(join(tmpdir(), 'kubelab-compose-'));
     let stopEngine = () => Promise.resolve();
     let env: Record<string, string> = {};
+    let hasPassed = false;
     const run = async (command: string, args: readonly string[], input = '') =>
       must(`${command} ${args.join(' ')}`, await execute(command, args, { env, input, timeoutMs: 900_000 }));
     const files = [BASE, overlay].flatMap((file) => ['-f', join(folder, file)]);
@@ -48,16 +58,18 @@ for (const { overlay, policy, addresses, mtu } of CASES) {
       for (const name of ports) env[`KUBELAB_${name}`] = String(await freePort());
       const socket = process.env.DOCKER_HOST?.replace('unix://', '');
       if (socket !== undefined) env.DOCKER_SOCKET = socket;
-      await run(process.execPath, [join(ROOT, 'images/build.ts')]);
+      await buildImage(env);
       for (const file of [BASE, overlay]) copyFileSync(join(ROOT, file), join(folder, file));
       await writeTestImage(join(folder, 'web.tar'), busybox ?? '');
       await run('docker', ['load', '--input', join(folder, 'web.tar')]);
     });
     after(async () => {
-      const kept = folderForLogs(PROJECT);
-      await writeFile(join(kept, 'compose.log'), await compose('logs').catch(String));
-      const there = [`--chdir=${folder}`, `KUBELAB_HOME=${join(folder, 'home')}`];
-      await execute('env', [...there, join(ROOT, 'kubelab'), 'record', join(kept, 'run.html')]);
+      if (!hasPassed) {
+        const kept = folderForLogs(PROJECT);
+        await writeFile(join(kept, 'compose.log'), await compose('logs').catch(String));
+        const there = [`--chdir=${folder}`, `KUBELAB_HOME=${join(folder, 'home')}`];
+        await execute('env', [...there, join(ROOT, 'kubelab'), 'record', join(kept, 'run.html')]);
+      }
       await compose('down', '-v').catch(() => undefined);
       await execute('docker', ['rmi', TEST_IMAGE]);
       await stopEngine();
@@ -70,7 +82,7 @@ for (const { overlay, policy, addresses, mtu } of CASES) {
         'three nodes are Ready',
         async () => (await kubectl(['get', 'nodes']).catch(() => '')).split(' Ready ').length === 4,
         300_000,
-        500,
+        1000,
       );
       const serve = 'trap "exit 0" TERM; httpd -f -p "[::]:8080" -h /www & wait';
       const container = { name: 'web', image: TEST_IMAGE, command: ['sh', '-c', serve] };
@@ -112,6 +124,7 @@ for (const { overlay, policy, addresses, mtu } of CASES) {
           60_000,
         );
       }
+      hasPassed = true;
     });
   });
 }

@@ -1,40 +1,13 @@
 import assert from 'node:assert/strict';
 import { after, before, suite, test } from 'node:test';
-import { stripVTControlCharacters } from 'node:util';
-import { eventually } from '@kubelab/component-base/testing';
 import { ensureImage } from '../packages/lab/src/drivers/docker/image.ts';
-import { visitPage } from './support/control.ts';
 import { reserveEngine, startEngine } from './support/engine.ts';
-import { must, ownName, TestLab } from './support/lab.ts';
+import { must, ownName } from './support/lab.ts';
+import { checkLightLab, WAIT_MS } from './support/light-containers.ts';
 import { TestUser, userUnavailable } from './support/user.ts';
 
-/** Light labs with real nodes. `kubelab demo` only returns after a request has passed through its Ingress, frontend and counter. */
-const WAIT_MS = 400_000;
+/** Tests light labs of a non-root user who has access to the machine's Docker engine. */
 const noEngine = await reserveEngine();
-
-async function checkLightLab(driver: string, kubelab: (line: string) => Promise<string>): Promise<void> {
-  assert.match(await kubelab(`up --light --driver ${driver} --nodes 2`), /is ready/);
-  assert.match(await kubelab('demo'), /The demo is running/);
-  const { members } = await (await visitPage((await kubelab('open')).trim())).read();
-  assert.deepEqual(members.flatMap(({ name, isLeader }) => (isLeader ? [name] : [])).toSorted(), [
-    'controller-manager-1',
-    'scheduler-1',
-  ]);
-
-  await kubelab('kill node-1');
-  const isLeft = async () => /node-1 +Unknown/.test(stripVTControlCharacters(await kubelab('status')));
-  await eventually('the killed node is silent', isLeft, 120_000, 2000);
-  assert.match(await kubelab('demo'), /The demo is running: the frontend on node-2, the counter on node-2/);
-}
-
-test('a light lab with the netns driver runs containers, and recovers from a killed node', {
-  skip: process.getuid?.() === 0 ? noEngine : 'needs root for network namespaces',
-  timeout: 900_000,
-}, async (t) => {
-  const lab = new TestLab('lightns');
-  t.after(() => lab.remove());
-  await checkLightLab('netns', (line) => lab.ok(line.split(' '), { timeoutMs: WAIT_MS }));
-});
 
 suite('a user who is not root, at a terminal', {
   skip: noEngine || (await userUnavailable()),

@@ -47,7 +47,7 @@ suite('nodes with systemd', { skip: await reserveEngine(), timeout: 1_500_000 },
       `why says ${pattern}`,
       async () => assert.match(await lab.ok(['why', 'node/node-2']), pattern) ?? true,
       90_000,
-      500,
+      1000,
     );
   const sleeper = () => ssh('node-2', 'pgrep --exact --full "sleep 3600"');
 
