@@ -1,4 +1,4 @@
-/** Lists how each shell command in the manual is tested: `commands.long.test.ts` runs it verbatim, or another test covers it. */
+/** Lists how each shell command in the manual is tested: a long test in this folder runs it verbatim, or another test covers it. */
 
 /** A "play" is a sequence of commands from one page of the manual that is run as one script. */
 export interface Play {
@@ -120,7 +120,7 @@ export const PLAYS: readonly Play[] = [
     lab: { own: 'hollow' },
     from: /--upstream apiserver/,
     until: /--apiserver-arg/,
-    before: 'PATH=$PWD/.cache/upstream/bin:$PATH; ./kubelab up --nodes 1',
+    before: 'PATH=$PWD/.cache/upstream/bin:$PATH; ./kubelab up --nodes 1 --etcd 1 --apiservers 1',
   },
   { page: 'docs/operating-the-store.md', lab: 'none', until: /^export ETCDCTL_API/ },
   {
