@@ -1,44 +1,16 @@
 import assert from 'node:assert/strict';
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, suite } from 'node:test';
 import { eventually } from '@kubelab/component-base/testing';
 import { isRunning } from '../packages/learn/src/records.ts';
 import { findBrowser, launchBrowser, openPage } from './support/browser.ts';
 import { must, ROOT, TestLab } from './support/lab.ts';
-import { lessonsUnavailable } from './support/lessons.ts';
-import { longTest, prerequisite, test } from './support/story.ts';
+import { lessonsUnavailable, writeScenario } from './support/lessons.ts';
+import { prerequisite, test } from './support/story.ts';
 
 const WAIT_MS = 120_000;
 const browserPath = findBrowser();
-
-/** A typical third-party scenario: its solution is in its text, and its checks print nothing. */
-function writeScenario(
-  lab: TestLab,
-  name: string,
-  files: Readonly<Record<string, string>>,
-  imageid?: string,
-): string {
-  const folder = join(lab.home, 'my scenarios', name);
-  mkdirSync(join(folder, 'assets'), { recursive: true });
-  const details = {
-    intro: { background: 'background.sh', foreground: 'foreground.sh' },
-    steps: [{ title: 'A ConfigMap', text: 'step.md', verify: 'verify.sh' }],
-    assets: { host01: [{ file: 'colour', target: '~/' }] },
-  };
-  const all = {
-    'index.json': JSON.stringify({ title: 'Foreign', details, backend: { imageid } }),
-    'assets/colour': 'blue',
-    'background.sh': 'touch /tmp/finished',
-    'foreground.sh': 'until [ -f /tmp/finished ]; do sleep 0.1; done\r\nexport NAME=settings; echo prepared',
-    'step.md':
-      'Make it.\n<details><summary>Solution</summary>\n\n```\nk create cm $NAME --from-file colour\n```{{exec}}\n</details>',
-    'verify.sh': '[ "$(kubectl get configmap settings -o json | jq -r .data.colour)" = blue ]',
-    ...files,
-  };
-  for (const [file, text] of Object.entries(all)) writeFileSync(join(folder, file), text);
-  return folder;
-}
 
 suite('lessons in a lab with containers', { skip: await lessonsUnavailable(), timeout: 840_000 }, () => {
   const lab = new TestLab('learn');
@@ -147,21 +119,6 @@ suite('lessons in a lab with containers', { skip: await lessonsUnavailable(), ti
     assert.match(await ok('check'), /^Done/);
     assert.match(must('status', await inside('kubelab status')), /scheduler-1 +down/);
   });
-
-  longTest(
-    'a lesson\'s shell works with the API server down, and "learn again" resets the cluster, files and processes',
-    async () => {
-      const leave = `mkdir /${lab.name}; touch /tmp/left; (sleep 987 >/dev/null 2>&1 &); echo hi | ssh node01 'cat; hostname'`;
-      const broken = await inside(`${leave}; kubelab kill apiserver-1; kubelab status | grep apiserver`);
-      assert.match(must('the faults', broken), /^hi\nnode01\napiserver-1 killed\n +apiserver-1 +down/);
-      assert.ok(!existsSync(`/${lab.name}`));
-      await ok('again');
-      const left = await inside(
-        `ls -d /${lab.name} /tmp/left; grep -l '98[7]' /proc/*/cmdline; k get cm -o name; cat colour`,
-      );
-      assert.equal(left.stdout, 'configmap/kube-root-ca.crt\nblue');
-    },
-  );
 
   test('a lesson can be completed in the dashboard', {
     skip: browserPath === undefined && 'no Chromium on PATH',
