@@ -9,7 +9,7 @@ import { execute, ROOT } from '../support/lab.ts';
 import { UPSTREAM_DIR, withoutUpstream } from '../support/upstream.ts';
 import { awaitOutput, crashtest, create, operator, scratch, withoutKubectl } from './support.ts';
 
-const CREATE = `${create({ backups: '1' })} && ${awaitOutput('get configmap db -o jsonpath={.data.ready}')}`;
+const CREATE = `${create({ backups: '1' })} && kubectl wait configmap/db --for=jsonpath={.data.ready}=1 --timeout=5m`;
 const DELETE = `${CREATE} && kubectl delete configmap db`;
 
 const moment = (action: string, resource: string, object: string, fields = '') => ({
@@ -71,6 +71,9 @@ const CASES = [
   ],
 ] as const;
 
+/** These faults reveal their bug only if the timing is right, which a busy machine can prevent, so their replays get a second attempt. */
+const TIMING_DEPENDENT: readonly string[] = ['lag', 'old-view', 'slow-list', 'late-write'];
+
 async function replay(t: TestContext, [bug, workload, fault]: (typeof CASES)[number], ...words: string[]) {
   const folder = await scratch(t);
   const file = {
@@ -82,7 +85,8 @@ async function replay(t: TestContext, [bug, workload, fault]: (typeof CASES)[num
     options: { settle: 2000 },
   };
   await writeFile(join(folder, 'replay.json'), JSON.stringify(file));
-  return crashtest(folder, '--replay', join(folder, 'replay.json'), '--attempts=2', ...words);
+  const attempts = TIMING_DEPENDENT.includes(fault.type) ? 2 : 1;
+  return crashtest(folder, '--replay', join(folder, 'replay.json'), `--attempts=${attempts}`, ...words);
 }
 
 /** Waits until the child's stderr matches `pattern`. */
@@ -126,7 +130,8 @@ suite('crashtest', { concurrency: 3, skip: withoutKubectl }, () => {
     assert.match(stdout, /On real Kubernetes: confirmed\./);
   });
 
-  for (const each of CASES)
+  // The first case shares its replay with the test of --invariant.
+  for (const each of CASES.slice(1))
     test(`${each[2].type} reveals the bug "${each[0]}"`, async (t) => {
       const { code, stdout, stderr } = await replay(t, each);
       assert.equal(code, 1, stdout + stderr);
@@ -173,9 +178,11 @@ suite('crashtest', { concurrency: 3, skip: withoutKubectl }, () => {
     assert.deepEqual([found.code, fixed.code], [1, 0]);
   });
 
-  test('--invariant reports the change that violates it, and an invalid expression is rejected', async (t) => {
+  test('lost-response reveals its bug, --invariant reports the violating change, and an invalid expression is rejected', async (t) => {
     const atMostOne = 'size(objects.ServiceAccount.filter(a, has(a.metadata.generateName))) <= 1';
-    const { stdout, stderr } = await replay(t, CASES[0], '--invariant', atMostOne);
+    const { code, stdout, stderr } = await replay(t, CASES[0], '--invariant', atMostOne);
+    assert.equal(code, 1, stdout + stderr);
+    assert.match(stdout, CASES[0][3]);
     assert.match(
       stdout,
       /was false after the creation of ServiceAccount \* of ConfigMap db \(2nd time\)/,
