@@ -1,5 +1,7 @@
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { must } from '@kubelab/component-base';
@@ -111,8 +113,13 @@ export async function startLab(options: LabOptions = {}): Promise<Lab> {
 }
 
 export async function untilReady(lab: Pick<Lab, 'kubectl'>, server: { readonly url: string }): Promise<void> {
-  const isReady = async () =>
-    (await lab.kubectl(['get', '--raw', '/readyz', '--server', server.url])).stdout === 'ok';
+  const { hostname, port } = new URL(server.url);
+  const isReady = async () => {
+    // Check the port first, because each kubectl call takes CPU from the server that is starting.
+    const socket = connect(Number(port), hostname);
+    await once(socket, 'connect').finally(() => socket.destroy());
+    return (await lab.kubectl(['get', '--raw', '/readyz', '--server', server.url])).stdout === 'ok';
+  };
   await eventually('the API server is ready', isReady, 30_000, 200);
 }
 

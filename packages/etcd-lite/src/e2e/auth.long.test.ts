@@ -142,7 +142,7 @@ for (const target of targets) {
     let store: TestStore;
     let client: RawClient;
     before(async () => {
-      store = await target.start();
+      store = await target.start(['--bcrypt-cost=4']);
       client = new RawClient(store.endpoints[0] ?? '');
       await makeUsers(client);
       for (const ID of [100, 101]) await client.call('Lease', 'LeaseGrant', { ID, TTL: 600 });

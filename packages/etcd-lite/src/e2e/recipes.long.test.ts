@@ -25,7 +25,7 @@ for (const target of targets) {
     let client: RawClient;
     let channel: Channel;
     before(async () => {
-      store = await target.start();
+      store = await target.start(['--bcrypt-cost=4']);
       client = new RawClient(store.endpoints[0] ?? '');
       channel = new Channel(store.endpoints[0] ?? '');
     });

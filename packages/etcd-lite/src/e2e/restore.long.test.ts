@@ -22,23 +22,29 @@ const skip = !isInstalled('etcd') || !isInstalled('etcdctl') ? 'no etcd here' : 
 
 describe('tools for snapshots', { skip }, () => {
   let folder: string;
+  /** A snapshot of an etcd-lite store, which the tests only read, and the contents and revision of that store. */
+  let saved: { readonly file: string; readonly contents: object; readonly revision: number };
   before(async () => {
     folder = await mkdtemp(join(tmpdir(), 'etcd-restore-'));
+    const file = join(folder, 'saved.db');
+    const source = await ProcessCluster.start(1);
+    const client = source.client();
+    try {
+      const endpoint = must(source.endpoints[0]);
+      await answering(source);
+      await fill(client);
+      const { revision } = (await client.range({ key: Buffer.from('k1') })).header;
+      await etcdctl(endpoint, 'snapshot', 'save', file);
+      saved = { file, contents: await contents(client, endpoint), revision };
+    } finally {
+      client.close();
+      await source.stop();
+    }
   });
   after(() => rm(folder, { recursive: true, force: true }));
 
   test('etcdctl and etcd-lite report the same snapshot status, and both reject a modified file', async () => {
-    const source = await ProcessCluster.start(1);
-    const file = join(folder, 'status.db');
-    try {
-      await answering(source);
-      const client = source.client();
-      await fill(client);
-      client.close();
-      await etcdctl(must(source.endpoints[0]), 'snapshot', 'save', file);
-    } finally {
-      await source.stop();
-    }
+    const { file } = saved;
     const theirs = JSON.parse(
       await output(['etcdctl'], ['snapshot', 'status', file, '-w', 'json']),
     ) as Record<string, number>;
@@ -84,15 +90,7 @@ describe('tools for snapshots', { skip }, () => {
     test(`a cluster of ${size} starts from the directories that "${tool} snapshot restore" has written`, {
       skip: isInstalled(tool) ? false : 'etcd 3.4 has no etcdutl',
     }, async () => {
-      const source = await ProcessCluster.startWith(1, { program: PROGRAMS['etcd-lite'].serve });
-      const client = source.client();
-      const snapshot = join(folder, `${tool}-${size}.db`);
       await using cleanup = new AsyncDisposableStack();
-      cleanup.defer(() => source.stop());
-      cleanup.defer(() => client.close());
-      await answering(source);
-      await fill(client);
-      await etcdctl(must(source.endpoints[0]), 'snapshot', 'save', snapshot);
       const restored = await ProcessCluster.startWith(size, {
         program: PROGRAMS['etcd-lite'].serve,
         async prepare(given) {
@@ -100,7 +98,7 @@ describe('tools for snapshots', { skip }, () => {
           const wanted = size === 1 ? /^--data-dir/ : /^--(data-dir|name|initial-)/;
           await output(
             [tool, 'snapshot', 'restore'],
-            [snapshot, ...given.filter((flag) => wanted.test(flag))],
+            [saved.file, ...given.filter((flag) => wanted.test(flag))],
           );
         },
       });
@@ -108,10 +106,7 @@ describe('tools for snapshots', { skip }, () => {
       cleanup.defer(() => restored.stop());
       cleanup.defer(() => ours.close());
       await answering(restored);
-      assert.deepEqual(
-        await contents(ours, must(restored.endpoints[0])),
-        await contents(client, must(source.endpoints[0])),
-      );
+      assert.deepEqual(await contents(ours, must(restored.endpoints[0])), saved.contents);
     });
 
   test('an etcd data directory is detected, and the command in the error message converts it', async () => {
@@ -178,19 +173,7 @@ describe('tools for snapshots', { skip }, () => {
   });
 
   test('bumping the revision forces watchers of older revisions to relist', async () => {
-    const file = join(folder, 'bump.db');
-    const source = await ProcessCluster.start(1);
-    const client = source.client();
-    let revision: number;
-    try {
-      await answering(source);
-      await fill(client);
-      ({ revision } = (await client.range({ key: Buffer.from('k1') })).header);
-      await etcdctl(must(source.endpoints[0]), 'snapshot', 'save', file);
-    } finally {
-      client.close();
-      await source.stop();
-    }
+    const { file, revision } = saved;
     const flags = ['--bump-revision=1000000', '--mark-compacted'];
     const restored = await startRestored('etcd-lite', file, { flags });
     const ours = restored.client();

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { startRealEtcd, startStore, type TestStore } from '@kubelab/rpc/testing';
+import { startStore, type TestStore } from '@kubelab/rpc/testing';
 import { MAIN } from './processes.ts';
 
 /** A store with etcd's API: a real etcd or etcd-lite. The same tests must pass with both. */
@@ -7,12 +7,16 @@ export interface Target {
   readonly name: string;
   /** The reason to skip it, for example that it is not installed. */
   readonly skip: string | false;
-  start(): Promise<TestStore>;
+  start(flags?: readonly string[]): Promise<TestStore>;
 }
 
 export const targets: readonly Target[] = [
-  { name: 'etcd', skip: isInstalled('etcd') ? false : 'no etcd on this machine', start: startRealEtcd },
-  { name: 'etcd-lite', skip: false, start: () => startStore(process.execPath, [MAIN]) },
+  {
+    name: 'etcd',
+    skip: isInstalled('etcd') ? false : 'no etcd on this machine',
+    start: (flags = []) => startStore('etcd', flags),
+  },
+  { name: 'etcd-lite', skip: false, start: (flags = []) => startStore(process.execPath, [MAIN, ...flags]) },
 ];
 
 /** Whether the installed etcd is 3.4, as on Debian 12. etcd-lite follows later releases, where some messages differ. */
