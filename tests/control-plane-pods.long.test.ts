@@ -33,7 +33,7 @@ suite('control-plane nodes', { skip: unavailable(), timeout: 900_000 }, () => {
       `${name} is written`,
       async () => (await lab.kubectl(['create', 'configmap', name])).code === 0,
       60_000,
-      500,
+      2000,
     );
 
   test('control plane nodes have the control-plane role and NoSchedule taint, and run the control plane pods', async () => {
@@ -56,9 +56,9 @@ suite('control-plane nodes', { skip: unavailable(), timeout: 900_000 }, () => {
     for (const name of ['etcd-1', 'apiserver-1'])
       assert.notEqual(members.find((member) => member.name === name)?.state, 'running', name);
     await write('while-one-is-gone');
-    await eventually('the node is NotReady', async () => !(await isReady('node-1')), 60_000, 500);
+    await eventually('the node is NotReady', async () => !(await isReady('node-1')), 60_000, 2000);
     await lab.ok(['start', 'node-1'], { timeoutMs: 200_000 });
-    await eventually('the node is back', () => isReady('node-1'), 120_000, 500);
+    await eventually('the node is back', () => isReady('node-1'), 120_000, 2000);
     await eventually(
       'its members are back',
       async () =>
@@ -66,7 +66,7 @@ suite('control-plane nodes', { skip: unavailable(), timeout: 900_000 }, () => {
           ({ name, state }) => !['etcd-1', 'apiserver-1'].includes(name) || state === 'running',
         ),
       120_000,
-      500,
+      2000,
     );
   });
 

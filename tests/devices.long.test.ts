@@ -60,8 +60,7 @@ suite('a dynamic resource allocation driver', { skip: unavailable(), timeout: 60
   });
 
   test('a device taint evicts the pod, and the next pod gets the device once the taint is removed', async () => {
-    const few = ['--etcd', '1', '--apiservers', '1', '--nodes', '1'];
-    await lab.ok(['up', '--driver', 'netns', '--yes', ...few], { timeoutMs: 240_000 });
+    await lab.ok(['up', '--light', '--timings', 'lab', '--driver', 'netns', '--yes'], { timeoutMs: 240_000 });
     const archive = join(lab.home, 'web.tar');
     await writeTestImage(archive, busybox ?? '');
     await lab.ok(['load', archive]);

@@ -309,13 +309,13 @@ spec:
         return (await alive('app=crowd')).filter(isReady).length === 30;
       },
       60_000,
-      250,
+      1000,
     );
     seconds(t, 'thirty pods Ready', startMs);
     const events = await lab.json<EventList>(['get', 'events', '-A']);
     assert.ok(!events.items.some(({ reason }) => reason === 'NodeNotReady'));
     await lab.kubectlOk(['delete', 'deployment', 'crowd']);
-    await eventually('they are gone', async () => (await pods('app=crowd')).length === 0, 60_000, 250);
+    await eventually('they are gone', async () => (await pods('app=crowd')).length === 0, 60_000, 2000);
   });
 
   test('kubectl watches pods, follows a log and opens a terminal', async () => {
@@ -444,6 +444,7 @@ spec:
       'status says that etcd has no leader',
       async () => (await lab.ok(['status'])).includes('The API is not responding: etcd has no leader'),
       60_000,
+      2000,
     );
     await lab.ok(['start', 'etcd-1', 'etcd-2']);
     await eventually('the API answers', async () => (await lab.kubectl(['get', 'nodes'])).code === 0, 60_000);

@@ -5,7 +5,7 @@ import { after, before, suite, test } from 'node:test';
 import { eventually } from '@kubelab/component-base/testing';
 import { installedKubectls, TestLab } from './support/lab.ts';
 import type { Pod } from './support/objects.ts';
-import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
+import { findBusybox, pushTestImage, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
 
 /** Kills a node's processes while they are busy. Afterwards there must be no duplicates and no leftovers. */
 const kubectl = [...installedKubectls(['1.30', '1.31', '1.32', '1.33']).values()].at(-1);
@@ -41,6 +41,8 @@ for (const { runtime, engineWords } of RUNTIMES) {
     lab.kubectlPath = kubectl ?? '';
     const COUNT = 12;
     const LONG_MS = 240_000;
+    /** The interval for waiting on a lasting state. Each check starts a process, which takes CPU from the node. */
+    const POLL_MS = 2000;
 
     /** Sends `SIGKILL` to the first process of the node whose command line contains these words. */
     const kill = (words: string) =>
@@ -74,7 +76,7 @@ for (const { runtime, engineWords } of RUNTIMES) {
           return ready.length === count;
         },
         LONG_MS,
-        500,
+        POLL_MS,
       );
     /** Asserts that each pod has exactly one sandbox container and one application container. */
     const assertNothingTwice = (deployment: string, count: number) =>
@@ -85,22 +87,11 @@ for (const { runtime, engineWords } of RUNTIMES) {
           return names.length === 2 * count && new Set(names).size === names.length;
         },
         LONG_MS,
-        500,
+        POLL_MS,
       );
 
     before(async () => {
-      const how = [
-        '--driver',
-        'netns',
-        '--runtime',
-        runtime,
-        '--etcd',
-        '1',
-        '--apiservers',
-        '1',
-        '--nodes',
-        '1',
-      ];
+      const how = ['--light', '--timings', 'lab', '--driver', 'netns', '--runtime', runtime];
       await lab.ok(['up', ...how], { timeoutMs: 400_000 });
       const archive = join(lab.home, 'web.tar');
       await writeTestImage(archive, busybox ?? '');
@@ -134,28 +125,23 @@ for (const { runtime, engineWords } of RUNTIMES) {
         'nothing of them is left',
         async () => (await pods('busy')).length === 0,
         LONG_MS,
-        500,
+        POLL_MS,
       );
       assert.deepEqual(await containers('busy'), []);
       assert.deepEqual(await containers('steady'), steady);
     });
 
     test('after the kubelet or container runtime is killed during a pull, the image is stored once and its pods run', async () => {
-      const engine = (...words: string[]) =>
-        lab.ok(['docker', 'node-1', '--', ...words], { timeoutMs: LONG_MS });
       const { plan } = JSON.parse(await readFile(join(lab.folder, 'lab.json'), 'utf8')) as SavedLab;
       const port = plan.members.find(({ kind }) => kind === 'images')?.published['registry'];
+      assert.ok(port !== undefined, 'the lab has no registry');
       for (const [name, victim] of [
         ['kubelet', '--pod-manifest-path='],
         ['engine', engineWords],
       ] as const) {
         const image = `localhost:${port}/${name}:1`;
-        const archive = join(lab.home, 'big.tar');
         // Make the image large enough that its pull can be interrupted.
-        await writeTestImage(archive, busybox ?? '', { name: image, fillBytes: 200 * 1024 * 1024 });
-        await engine('load', '--input', archive);
-        await engine('push', image);
-        await engine('rmi', image);
+        await pushTestImage(port, name, busybox ?? '', 200 * 1024 * 1024);
         const steady = await containers('steady');
         await lab.kubectlOk(['create', 'deployment', name, `--image=${image}`, '--replicas=2']);
         const isPulling = async () =>
@@ -164,7 +150,9 @@ for (const { runtime, engineWords } of RUNTIMES) {
         await kill(victim);
         await readyPods(name, 2);
         await assertNothingTwice(name, 2);
-        const held = await engine('images', '--quiet', image);
+        const held = await lab.ok(['docker', 'node-1', '--', 'images', '--quiet', image], {
+          timeoutMs: LONG_MS,
+        });
         assert.equal(held.trim().split('\n').length, 1);
         if (name === 'kubelet') assert.deepEqual(await containers('steady'), steady);
         await lab.kubectlOk(['delete', 'deployment', name]);
@@ -182,7 +170,7 @@ for (const { runtime, engineWords } of RUNTIMES) {
         'another container runs in its place',
         async () => !(await containers('steady')).includes(first),
         LONG_MS,
-        500,
+        POLL_MS,
       );
       await readyPods('steady', 2);
       await assertNothingTwice('steady', 2);
@@ -194,7 +182,7 @@ for (const { runtime, engineWords } of RUNTIMES) {
         'the engine answers again',
         async () => (await lab.kubelab(['docker', 'node-1', '--', 'ps'])).code === 0,
         LONG_MS,
-        500,
+        POLL_MS,
       );
       await readyPods('steady', 2);
       await assertNothingTwice('steady', 2);

@@ -60,7 +60,8 @@ spec:
 ---`;
 const AS_DEVICE = 'volumeDevices: [{name: v, devicePath: /dev/disk}]';
 
-suite('volumes in use', { skip: unavailable() }, () => {
+// The tests run concurrently, because each waits for the kubelet's volume refresh, which happens once a minute.
+suite('volumes in use', { skip: unavailable(), concurrency: 2 }, () => {
   const lab = new TestLab('storage');
   lab.kubectlPath = kubectl ?? 'kubectl';
   after(() => lab.remove());
@@ -75,9 +76,7 @@ suite('volumes in use', { skip: unavailable() }, () => {
     Number(await lab.kubectlOk(['exec', name, '--', 'blockdev', '--getsize64', '/dev/disk']));
 
   before(async () => {
-    await lab.ok(['up', '--driver', 'netns', '--nodes', '1', '--etcd', '1', '--apiservers', '1'], {
-      timeoutMs: 240_000,
-    });
+    await lab.ok(['up', '--light', '--timings', 'lab', '--driver', 'netns'], { timeoutMs: 240_000 });
     const archive = join(lab.home, 'web.tar');
     await writeTestImage(archive, busybox ?? '');
     await lab.ok(['load', archive], { timeoutMs: 300_000 });
@@ -93,7 +92,7 @@ suite('volumes in use', { skip: unavailable() }, () => {
       'the device has grown',
       async () => (await sizeIn('raw')) === 16 * 1024 ** 2,
       WAIT_MS,
-      1000,
+      5000,
     );
   });
 
@@ -133,15 +132,10 @@ spec: {attachRequired: false}`);
       assert.ok((await sizeIn('device')) > 0);
       // Do what the driver's resizer would do after it has expanded the disk.
       await lab.kubectlOk(['patch', 'pv', 'files', '-p', '{"spec":{"capacity":{"storage":"2Gi"}}}']);
-      await eventually(
-        'the claim has its new size',
-        async () => {
-          const path = 'jsonpath={.status.capacity.storage}';
-          return (await lab.kubectlOk(['get', 'pvc', 'files', '-o', path])) === '2Gi';
-        },
-        WAIT_MS,
-        1000,
-      );
+      const hasNewSize = '--for=jsonpath={.status.capacity.storage}=2Gi';
+      await lab.kubectlOk(['wait', hasNewSize, 'pvc/files', `--timeout=${WAIT_MS}ms`], {
+        timeoutMs: WAIT_MS + 10_000,
+      });
       await eventually(
         'the kubelet reports the new size',
         async () => {

@@ -416,19 +416,22 @@ spec:
   metrics: [{type: Resource, resource: {name: cpu, target: {type: Utilization, averageUtilization: 50}}}]`);
     await rollout('busy');
     const address = await addressOf('busy');
-    const replicas = async () =>
-      (await lab.json<{ spec: { replicas: number } }>(['get', 'deployment', 'busy'])).spec.replicas;
+    const scalesTo = (count: number, timeoutMs: number) =>
+      lab.kubectlOk(
+        ['wait', `--for=jsonpath={.spec.replicas}=${count}`, 'deployment/busy', `--timeout=${timeoutMs}ms`],
+        { timeoutMs: timeoutMs + 10_000 },
+      );
     const loading = new AbortController();
     const clients = Array.from({ length: 3 }, async () => {
       while (!loading.signal.aborted) await visit(address).catch(() => undefined);
     });
     try {
-      await eventually('three pods share the load', async () => (await replicas()) === 3, 180_000, 1000);
+      await scalesTo(3, 180_000);
     } finally {
       loading.abort();
       await Promise.all(clients);
     }
-    await eventually('one pod is left', async () => (await replicas()) === 1, 240_000, 1000);
+    await scalesTo(1, 240_000);
   });
 
   test('a NetworkPolicy admits one client and blocks the other', async () => {

@@ -6,6 +6,8 @@ kubelab=$1 how=$2 name=$3
 cd "$HOME" || exit
 exec 2>&1
 lab() { verb=$1; shift; "$kubelab" "$verb" --name "$name" "$@"; }
+# Usage: get SECONDS PORT
+get() { timeout "$1" busybox wget -Y off -qO- "http://$address:$2/" 2>/dev/null; }
 
 echo '== start'
 if [ "$how" = kind ]; then
@@ -75,16 +77,16 @@ echo '== quota'
 kubectl exec web -- cat /sys/fs/cgroup/cpu/cpu.cfs_quota_us
 echo '== host port'
 address=$(kubectl get pod web -o jsonpath='{.status.hostIP}')
-node -e "fetch('http://$address:8081').then((answer) => answer.text()).then(console.log, () => console.log('refused'))"
+get 30 8081 || echo refused
 echo '== warnings'
 kubectl get events --field-selector type=Warning -o jsonpath='{range .items[*]}{.reason}: {.message}{"\n"}{end}'
 
 echo '== pause'
 node=$(kubectl get pod web -o jsonpath='{.spec.nodeName}')
 address=$(kubectl get pod web -o jsonpath='{.status.podIP}')
-ask() { node -e "fetch('http://$address:8080', {signal: AbortSignal.timeout($1)}).then(() => 'answers', () => 'silent').then(console.log)"; }
-lab pause "$node" >pause.log && ask 500
-lab resume "$node" >pause.log && ask 10000
+ask() { if get "$1" 8080 >/dev/null; then echo answers; else echo silent; fi; }
+lab pause "$node" >pause.log && ask 1
+lab resume "$node" >pause.log && ask 10
 
 echo '== delete'
 kubectl delete pod web --timeout=60s

@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { buffer } from 'node:stream/consumers';
+import { gzipSync } from 'node:zlib';
 import { pack } from 'tar-stream';
 
 /**
@@ -54,6 +55,38 @@ export async function writeTestImage(
   );
   archive.finalize();
   await writeFile(path, await buffer(archive));
+}
+
+/** Uploads a test image as `<repository>:1` to the registry that a lab publishes on this port, without an engine. */
+export async function pushTestImage(
+  port: number,
+  repository: string,
+  busybox: string,
+  fillBytes: number,
+): Promise<void> {
+  const send = async (method: string, path: string, type: string, body: Buffer<ArrayBuffer>) => {
+    const url = `http://127.0.0.1:${port}/v2/${repository}/${path}`;
+    // Do not reuse connections, because the registry may close an idle one while this process is hashing a large layer.
+    const response = await fetch(url, {
+      method,
+      headers: { 'content-type': type, connection: 'close' },
+      body,
+    });
+    const text = await response.text();
+    if (!response.ok) throw new Error(`${method} ${url}: ${response.status} ${text}`);
+  };
+  const upload = async (mediaType: string, bytes: Buffer<ArrayBuffer>) => {
+    const digest = `sha256:${sha256(bytes)}`;
+    await send('POST', `blobs/uploads/?digest=${digest}`, 'application/octet-stream', bytes);
+    return { mediaType, digest, size: bytes.length };
+  };
+  const layer = await layerOf(busybox, fillBytes);
+  const config = await upload('application/vnd.oci.image.config.v1+json', Buffer.from(configOf(layer)));
+  // Level 0 skips compression, which would not make random bytes any smaller.
+  const layers = [await upload('application/vnd.oci.image.layer.v1.tar+gzip', gzipSync(layer, { level: 0 }))];
+  const mediaType = 'application/vnd.oci.image.manifest.v1+json';
+  const manifest = JSON.stringify({ schemaVersion: 2, mediaType, config, layers });
+  await send('PUT', 'manifests/1', mediaType, Buffer.from(manifest));
 }
 
 export function configOf(layer: Buffer): string {
