@@ -1,9 +1,13 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
+import { Namespace, ServiceAccount } from '@kubelab/api';
+import { createClient, loadKubeconfig } from '@kubelab/client';
+import { realClock, realRandom, silentLogger } from '@kubelab/component-base';
+import { eventually } from '@kubelab/component-base/testing';
 import { installedKubectls, TestLab } from './support/lab.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
-import { canRepeat, repeatSession, sessionsOf } from './support/transcript.ts';
+import { canRepeat, repeatInNamespace, sessionsOf } from './support/transcript.ts';
 
 /** Replays the terminal sessions in `tests/kubectl`, which use every kubectl command, with the oldest and newest installed versions. */
 const versions = [...installedKubectls(['1.27', '1.28', '1.29', '1.30', '1.31', '1.32', '1.33'])];
@@ -18,18 +22,36 @@ function unavailable(): string | false {
   return false;
 }
 
-const FILES = [
-  'every-day.txt',
-  'create-and-read.txt',
-  'change.txt',
-  'apply-and-delete.txt',
-  'access-and-settings.txt',
-  'containers.txt',
-];
+/** Creates and deletes the namespace through the API, which costs much less than starting kubectl. */
+async function withNamespace(lab: TestLab, name: string, run: () => Promise<void>): Promise<void> {
+  const config = await loadKubeconfig(lab.kubeconfig, { userAgent: 'test' });
+  const client = createClient(config, { clock: realClock, random: realRandom, log: silentLogger });
+  try {
+    await client.create(Namespace, { metadata: { name }, spec: {} });
+    // Pods are rejected until their service account exists.
+    const account = { namespace: name, name: 'default' };
+    await eventually('the service account exists', () => client.get(ServiceAccount, account), 60_000);
+    await run();
+    await client.delete(Namespace, { name });
+  } finally {
+    client.close();
+  }
+}
 
-suite('every kubectl command', { skip: unavailable(), timeout: 1_800_000 }, () => {
+/** Declares a test for each session in these files and each kubectl, within a suite whose lab is up. */
+function testSessions(lab: TestLab, files: readonly string[]): void {
+  let count = 0;
+  for (const session of files.flatMap(sessionsOf))
+    for (const [version, kubectl] of kubectls) {
+      if (!canRepeat(session, version)) continue;
+      const namespace = `session-${++count}`;
+      test(`kubectl ${version}: ${session.title}`, () =>
+        withNamespace(lab, namespace, () => repeatInNamespace(lab, session, { kubectl, namespace })));
+    }
+}
+
+suite('kubectl commands with real containers', { skip: unavailable(), timeout: 1_800_000 }, () => {
   const lab = new TestLab('kubectl');
-  lab.kubectlPath = versions.at(-1)?.[1] ?? 'kubectl';
 
   before(async () => {
     const few = ['--etcd', '1', '--apiservers', '1', '--nodes', '1'];
@@ -37,17 +59,22 @@ suite('every kubectl command', { skip: unavailable(), timeout: 1_800_000 }, () =
     const archive = join(lab.home, 'web.tar');
     await writeTestImage(archive, busybox ?? '');
     await lab.ok(['load', archive]);
-    for (const name of ['web:1', 'web:2']) await lab.ok(['docker', 'node-1', '--', 'tag', TEST_IMAGE, name]);
+    await lab.ok(['docker', 'node-1', '--', 'tag', TEST_IMAGE, 'web:1']);
   });
   after(() => lab.remove());
 
-  let count = 0;
-  for (const file of FILES)
-    for (const session of sessionsOf(file))
-      for (const [version, kubectl] of kubectls) {
-        if (!canRepeat(session, version)) continue;
-        const namespace = `session-${++count}`;
-        test(`kubectl ${version}: ${session.title}`, () =>
-          repeatSession(lab, session, { kubectl, namespace }));
-      }
+  testSessions(lab, ['every-day.txt', 'create-and-read.txt', 'access-and-settings.txt', 'containers.txt']);
+});
+
+// These sessions create many pods, but only look at API objects, so a hollow node is enough.
+suite('kubectl commands that change objects', {
+  skip: kubectls.size === 0 && 'no kubectl is installed',
+  timeout: 900_000,
+}, () => {
+  const lab = new TestLab('kubectl-light');
+
+  before(() => lab.ok(['up', '--light']));
+  after(() => lab.remove());
+
+  testSessions(lab, ['change.txt', 'apply-and-delete.txt']);
 });

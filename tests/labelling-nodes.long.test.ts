@@ -12,7 +12,7 @@ test('kubelab up retries if the API server rejects its request to label a Ready 
 }, async (t) => {
   const lab = new HollowLab('labels');
   t.after(() => lab.remove());
-  await lab.up(1);
+  await lab.up(1, ['--light', '--timings=lab']);
   const head = { apiVersion: 'admissionregistration.k8s.io/v1', metadata: { name: 'no-workers' } };
   const rule = { apiGroups: [''], apiVersions: ['v1'], operations: ['UPDATE'], resources: ['nodes'] };
   await lab.client.raw('create', `${ADMISSION}/validatingadmissionpolicies`, {

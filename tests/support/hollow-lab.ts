@@ -12,8 +12,8 @@ const WAIT_MS = 60_000;
 export class HollowLab extends TestLab {
   #client: KubeClient | undefined;
 
-  async up(nodes: number): Promise<void> {
-    await this.ok(['up', '--driver=hollow', `--nodes=${nodes}`, '--etcd=1', '--apiservers=1']);
+  async up(nodes: number, flags: readonly string[] = []): Promise<void> {
+    await this.ok(['up', '--driver=hollow', `--nodes=${nodes}`, '--etcd=1', '--apiservers=1', ...flags]);
     const config = await loadKubeconfig(this.kubeconfig, { userAgent: 'test' });
     this.#client ??= createClient(config, { clock: realClock, random: realRandom, log: silentLogger });
   }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { copyFile, mkdir, symlink } from 'node:fs/promises';
+import { copyFile, mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { eventually } from '@kubelab/component-base/testing';
 import { execute, must, ROOT, type TestLab } from './lab.ts';
@@ -62,12 +62,34 @@ function parseStep(text: string): Step {
   return { command, isRepeated, expected: firstOutput < 0 ? [] : rest.slice(firstOutput) };
 }
 
+interface Place {
+  readonly kubectl: string;
+  readonly namespace: string;
+}
+
 /** Replays a session with this kubectl, in a new namespace and a folder of the same name. */
-export async function repeatSession(
-  lab: TestLab,
-  session: Session,
-  { kubectl, namespace }: { readonly kubectl: string; readonly namespace: string },
-): Promise<void> {
+export async function repeatSession(lab: TestLab, session: Session, place: Place): Promise<void> {
+  const { namespace } = place;
+  const env = await prepareFolder(lab, place);
+  const begin = `kubectl create namespace ${namespace} && kubectl config set-context --current --namespace=${namespace}`;
+  must(begin, await execute('sh', ['-c', begin], { env }));
+  await runSteps(session, env);
+  await lab.kubectlOk(['delete', 'namespace', namespace, '--wait=false']);
+}
+
+/** Like `repeatSession`, but the namespace must exist, and kubectl only runs for the session's own commands. */
+export async function repeatInNamespace(lab: TestLab, session: Session, place: Place): Promise<void> {
+  const env = await prepareFolder(lab, place);
+  const config = JSON.parse(await readFile(env.KUBECONFIG, 'utf8')) as {
+    contexts: { context: { namespace?: string } }[];
+  };
+  for (const { context } of config.contexts) context.namespace = place.namespace;
+  await writeFile(env.KUBECONFIG, JSON.stringify(config));
+  await runSteps(session, env);
+}
+
+/** Creates a session's folder, and returns the environment for its commands. */
+async function prepareFolder(lab: TestLab, { kubectl, namespace }: Place) {
   const folder = join(lab.home, namespace);
   await mkdir(join(folder, 'bin'), { recursive: true });
   await symlink(kubectl, join(folder, 'bin/kubectl'));
@@ -79,10 +101,7 @@ export async function repeatSession(
     PATH: `${join(folder, 'bin')}:${process.env['PATH']}`,
   };
   await copyFile(lab.kubeconfig, env.KUBECONFIG);
-  const begin = `kubectl create namespace ${namespace} && kubectl config set-context --current --namespace=${namespace}`;
-  must(begin, await execute('sh', ['-c', begin], { env }));
-  await runSteps(session, env);
-  await lab.kubectlOk(['delete', 'namespace', namespace, '--wait=false']);
+  return env;
 }
 
 async function runSteps(session: Session, env: Readonly<Record<string, string>>): Promise<void> {
