@@ -37,7 +37,7 @@ export function runsAlone(file: string): boolean {
 
 /** Whether a file keeps one core busy on purpose, which leaves room for only one other job. */
 export function occupiesCore(file: string): boolean {
-  return read(file).includes('starvedLab(');
+  return read(file).includes('starvedLabs(');
 }
 
 /** Reports whether a test file reserves the machine's only Docker engine. */
