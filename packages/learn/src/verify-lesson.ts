@@ -13,7 +13,8 @@ const WAITS = { backgroundMs: 120_000, afterFailureMs: 30_000 };
 const SCRIPT_SECONDS = 180;
 /** The time limit for a code block. Some commands, such as `kubectl get -w`, run until they are interrupted. */
 const BLOCK_SECONDS = 60;
-const POLL_MS = 500;
+/** The interval doubles after each failed check, because a check runs kubectl several times and so takes CPU from the lab. */
+const POLL_MS = { min: 500, max: 2000 };
 
 export interface Finding {
   /** A note is only informational. */
@@ -74,9 +75,13 @@ async function* verifyPage(
     yield { verdict: 'FAILED', text: 'the step has no solution: neither a script, nor code in its text' };
     return false;
   }
-  for (const untilMs = performance.now() + waitMs; ; await delay(POLL_MS)) {
+  const untilMs = performance.now() + waitMs;
+  for (let pollMs = POLL_MS.min; ; pollMs = Math.min(2 * pollMs, POLL_MS.max)) {
     const { isDone, found } = await askCheck(machine, lesson, verify);
-    if (!isDone && performance.now() < untilMs) continue;
+    if (!isDone && performance.now() < untilMs) {
+      await delay(pollMs);
+      continue;
+    }
     yield {
       verdict: isDone ? 'ok' : 'FAILED',
       text: `${isDone ? 'green' : 'still red'} after the solution: ${found}`,
