@@ -5,7 +5,7 @@ import { type Damage, OF_MEMBERS, OF_OBJECTS, OF_THE_API } from './support/damag
 import { SavedLab, WAIT_MS } from './support/saved-lab.ts';
 
 const SEED = Number(process.env.SEED ?? 1);
-const ROUNDS = Number(process.env.ROUNDS ?? 100);
+const ROUNDS = Number(process.env.ROUNDS ?? 30);
 
 test(`a reset restores the saved objects after each of ${ROUNDS} rounds of random damage`, {
   timeout: 1_800_000,
@@ -18,8 +18,15 @@ test(`a reset restores the saved objects after each of ${ROUNDS} rounds of rando
   const saved = await lab.contents();
   const random = seededRandom(SEED);
   const pick = <T>(things: readonly T[]) => things[random.int(things.length)] as T;
+  const used = new Set<string>();
+  /** Picks random damages, but repeats none until all of its group have been used. */
   const some = (damages: Record<string, Damage>, counts: readonly number[]) =>
-    Array.from({ length: pick(counts) }, () => pick(Object.entries(damages)));
+    Array.from({ length: pick(counts) }, () => {
+      const unused = Object.entries(damages).filter(([name]) => !used.has(name));
+      const picked = pick(unused.length > 0 ? unused : Object.entries(damages));
+      used.add(picked[0]);
+      return picked;
+    });
   let renewalCount = 0;
   for (let round = 1; round <= ROUNDS; round++) {
     const damages = [
@@ -36,5 +43,8 @@ test(`a reset restores the saved objects after each of ${ROUNDS} rounds of rando
     if (stderr.includes('rebuilding etcd')) renewalCount++;
     await lab.assertContents(saved, what);
   }
-  t.diagnostic(`etcd was rebuilt in ${renewalCount} rounds`);
+  const all = Object.keys({ ...OF_OBJECTS, ...OF_THE_API, ...OF_MEMBERS });
+  t.diagnostic(
+    `${used.size} of ${all.length} kinds of damage were used; etcd was rebuilt in ${renewalCount} rounds`,
+  );
 });
