@@ -28,7 +28,11 @@ export function followCutFile(path: string | undefined, log: Logger): void {
 const REFUSE_ALL: SocketGuard = { mayConnect: () => false, accept: (socket) => void socket.destroy() };
 
 export function tellCut(log: Logger, isCut: boolean): void {
-  log.warn(isCut ? 'cut off from the other members by request' : 'reconnected to the other members');
+  log.warn(
+    isCut
+      ? 'simulating a network partition: disconnected from the other members'
+      : 'reconnected to the other members',
+  );
 }
 
 function openConnections(): Socket[] {

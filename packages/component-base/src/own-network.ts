@@ -7,8 +7,9 @@ export const OWN_NETWORK = 'KUBELAB_OWN_NETWORK';
 type Interfaces = ReturnType<typeof networkInterfaces>;
 
 /**
- * Returns the interfaces from which a component chooses its address, and its IPv4 addresses on the container engine's other networks. The
- * engine numbers a container's interfaces in a different order at each start, so `eth0` may be on any of the container's networks.
+ * Returns the interfaces on the lab's network (`own`), from which a component chooses its address. Also returns the container's IPv4
+ * addresses on other networks (`otherAddresses`). Interfaces are matched by subnet, because the container engine numbers them in a
+ * different order at each start, so `eth0` may be on any network.
  */
 export function ownInterfaces(
   all: Interfaces = networkInterfaces(),

@@ -37,7 +37,7 @@ test('rules in the deprecated ReleasedRules format replace the default create, u
   assert.ok(fieldNamesOf(things).has('spec.colour'));
 });
 
-test('a resource without its own rules uses those of the built-in kind', () => {
+test('a built-in resource that omits the rules field has the same patch behavior and OpenAPI schema', () => {
   const pods = must(server.findResource('', 'v1', 'pods'));
   const { rules: _rules, ...rest } = pods;
   const bare = rest as server.ServedResource;

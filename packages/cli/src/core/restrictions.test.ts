@@ -19,7 +19,7 @@ test('a runtime or proxy mode that needs a missing host feature is rejected, and
   );
 });
 
-test('Docker is expected if DOCKER_HOST is set, or if the daemon is starting or denies access', () => {
+test('kubelab assumes that the user wants Docker if DOCKER_HOST is set, or if the daemon is starting or denies access', () => {
   assert.equal(expectsDocker({ state: 'stopped' }, 'tcp://docker.test:2375'), true);
   for (const state of ['waking', 'denied'] as const) assert.equal(expectsDocker({ state }, undefined), true);
   for (const state of ['absent', 'stopped'] as const) assert.equal(expectsDocker({ state }, ''), false);

@@ -195,7 +195,7 @@ function requireSameStore(current: LabPlan, isEtcd: boolean, store: OutsideStore
   if (isUpstream(current, 'etcd') !== isEtcd)
     throw new UsageError(
       `the etcd of lab "${current.name}" is ${isEtcd ? "kubelab's" : 'etcd'}, and the other implementation cannot read its files`,
-      `${isEtcd ? 'remove etcd from' : 'keep etcd in'} "--upstream", or use ${hint}`,
+      `${isEtcd ? 'remove "etcd" from' : 'include "etcd" in'} the --upstream list, or use ${hint}`,
     );
   if (store !== undefined && current.store === undefined)
     throw new UsageError(`lab "${current.name}" already has its own etcd`, hint);

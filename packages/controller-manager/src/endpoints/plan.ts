@@ -50,7 +50,8 @@ export function planSubsets(service: CachedService, pods: readonly CachedPod[]):
 }
 
 /**
- * Resolves the Service's ports for a pod. Returns undefined if the pod has none of them, unless the Service is headless and has no ports.
+ * Resolves the Service's ports for a pod. Returns undefined if the pod has none of them. For a headless Service without ports, returns an
+ * empty list instead.
  */
 function endpointPorts(service: CachedService, pod: CachedPod): EndpointPort[] | undefined {
   const ports = resolvePorts(service, pod);

@@ -168,7 +168,7 @@ function spread(candidates: readonly Candidate<Fault>[], steps: Plan['steps']): 
   });
 }
 
-/** A step in a baseline run. `reads` holds the operator's reads from all baseline runs. */
+/** Identifies one step of a baseline run (a run without faults). `reads` lists what the operator read in any of the baseline runs. */
 interface Place {
   readonly outcome: Outcome;
   readonly step: Step;

@@ -45,7 +45,7 @@ describe('signed tokens', () => {
     ['HS256', 'priv-key=@secret'],
   ] as const;
   for (const [algorithm, keys] of kinds)
-    test(`${algorithm}: carry the user and the auth revision until they expire`, async () => {
+    test(`${algorithm} tokens contain the user and the auth revision, and are valid until they expire`, async () => {
       const tokens = provider(`jwt,${keys},sign-method=${algorithm},ttl=10s`);
       const token = await tokens.issue('u', 7, '');
       assert.deepEqual(await tokens.identify(token, 9), { username: 'u', authRevision: 7 });

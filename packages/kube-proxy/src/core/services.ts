@@ -71,7 +71,10 @@ interface Known extends Place {
   readonly ports: readonly ServicePort[];
 }
 
-/** Results of the last call, because usually only one of many Services has changed. Objects in caches are never modified. */
+/**
+ * Caches the computed ports of each Service, because usually only one Service changes between syncs. Comparing objects by identity is safe,
+ * because objects in informer caches are never modified.
+ */
 const known = { IPv4: new WeakMap<object, Known>(), IPv6: new WeakMap<object, Known>() } as const;
 
 function knownPorts(

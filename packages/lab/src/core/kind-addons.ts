@@ -1,4 +1,4 @@
-/** The add-ons of a cluster that `kubelab kind` creates. Other labs have no such list, and always run all built-in components. Pure. */
+/** Defines the add-ons for clusters created by `kubelab kind`. Labs created by `kubelab up` always run all built-in components. Pure. */
 
 /** kind's workloads in `kube-system`. While a pod of one of these workloads is on a node, the node runs kubelab's equivalent component. */
 export const KIND_WORKLOADS = ['coredns', 'kube-proxy', 'kindnet'] as const;

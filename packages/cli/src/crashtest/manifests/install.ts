@@ -115,7 +115,7 @@ export class Installation {
     const why = runsPods
       ? 'the API server cannot reach the operator with this --driver'
       : "another Deployment serves it and this lab's pods run no programs";
-    warn(`the webhook or API of ${nameOf(object)} is off, because ${why}.`);
+    warn(`disabled the webhook or aggregated API that ${nameOf(object)} registers, because ${why}.`);
     return isDefinition(object)
       ? [{ ...object, spec: { ...(object as Deployment).spec, conversion: undefined } } as KubeObject]
       : [];

@@ -24,8 +24,8 @@ export const lag: FaultType<{ readonly type: 'lag'; readonly at: Moment }> = {
       }
       if (isStart || injection.phase !== 'active' || !injection.writtenResources.has(watch.resource))
         return 'deliver';
-      // Operators often compare one cache with another, for example a cached child with the child's name in its owner's status. Events of
-      // the other resources that the operator writes are therefore delivered one at a time, so that it sees every intermediate state.
+      // Operators often compare two caches, for example to check that a child named in its owner's status exists. For the other resources
+      // that the operator writes, deliver events one at a time so that the operator sees every intermediate state.
       await injection.delayEvent(SLOW_EVENT_MS);
       return 'deliver-one';
     },

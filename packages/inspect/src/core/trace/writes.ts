@@ -138,7 +138,8 @@ export class Writes {
 
   /** TREE-1: only writes without a trace header are linked by inference, and their lines are marked. */
   #infer(): void {
-    // A client that creates an object's dependents or reacts to it counts as its controller. Other writers of a dependent are unrelated.
+    // A client counts as an object's controller if it reacts to the object or creates one of its dependents. Updating a dependent is not
+    // enough to make a client the owner's controller.
     const controllers = new Set<string>();
     const watchers = new Set(
       [...this.#sent.values()].flat().map((step) => `${writerOf(step)} ${this.at(step.sent)?.uid}`),

@@ -44,7 +44,7 @@ const devices = { requests: [{ name: 'r', exactly: { deviceClassName: 'gpu' } }]
 const FINALIZER = 'resource.kubernetes.io/delete-protection';
 const allocated = { allocation: { devices: { results: [] } } };
 
-test("a pod's deleted ResourceClaim is recreated, and long generated claim names are truncated in both parts", async (t) => {
+test("a pod's deleted ResourceClaim is recreated, and long pod and claim names are truncated in generated names", async (t) => {
   const { client, quiet, stop } = await startHarness((deps) => [resourceClaimController(deps)], {
     prepare: (fake) => {
       fake.seed(ResourceClaimTemplate, {
