@@ -8,8 +8,8 @@ import { baseImage } from './base.ts';
 import { buildImage } from './docker-build.ts';
 
 /**
- * Builds kubelab's container image from an installed package, which has neither sources nor a lock file. The files that npm installed are
- * copied into the image. In the package, this script runs as `dist/build-image.js NAME`.
+ * Builds kubelab's container image from an installed npm package. Such a package has no sources or lock file, so the installed files are
+ * copied into the image. The package ships this script as `dist/build-image.js`, which takes the image name as its argument.
  */
 const ROOT = resolve(import.meta.dirname, '..');
 const [image = 'kubelab:latest'] = process.argv.slice(2);

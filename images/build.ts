@@ -9,8 +9,8 @@ import { buildImage } from './docker-build.ts';
 import { writeMachineSettings } from './npm-settings.ts';
 
 /**
- * `npm run images`: builds the members' image with this machine's proxies, certificate authorities and npm registry. If the engine cannot
- * pull the Node.js image, a base image is built locally and recorded in `.env` for Compose.
+ * `npm run images` builds the container image for kubelab's components. It uses this machine's proxies, certificate authorities and npm
+ * registry. If the container engine cannot pull the Node.js image, a base image is built locally and recorded in `.env` for Compose.
  */
 const ROOT = resolve(import.meta.dirname, '..');
 const ENV_FILE = join(ROOT, '.env');
@@ -34,7 +34,10 @@ try {
   process.exitCode = 1;
 }
 
-/** A `NODE_BASE` that the user has set in the shell or in `.env` takes precedence. Only kubelab's own line in `.env` is changed. */
+/**
+ * Returns the base image, preferring a `NODE_BASE` that the user set in the shell or in `.env`. Otherwise picks one and updates kubelab's
+ * own line in `.env`, leaving other lines unchanged.
+ */
 async function chooseBase(): Promise<string> {
   const text = await readFile(ENV_FILE, 'utf8').catch(() => '');
   const lines = text.split('\n').filter((line) => !OWN_BASE_LINE.test(line));

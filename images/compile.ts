@@ -8,8 +8,8 @@ import { PageBuild } from '../packages/dashboard/src/server/page-build.ts';
 export const IMAGE_BUNDLES = join(BUNDLES, 'image');
 
 /**
- * Builds the parts of the image that need a bundler: the dashboard and the members' bundles. It runs on the host for `npm run images`, and
- * otherwise in a stage of the Docker build. Returns a message for each part that failed.
+ * Builds the dashboard and the components' JavaScript bundles for the image. Returns a message for each of the two that failed.
+ * `npm run images` runs this on the host; other builds run it in a Docker build stage.
  */
 export async function compile(): Promise<string[]> {
   const page = await new PageBuild().finished();

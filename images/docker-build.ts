@@ -51,7 +51,8 @@ export function buildCommand(
   const variables = Object.entries(proxyVariables(proxies)).flatMap(([name, value]) =>
     [name, name.toLowerCase()].map((each) => [each, isInVm ? seenFromVm(value) : value] as const),
   );
-  // If the engine runs in a virtual machine, the host network is the VM's network, so it does not reach this machine's loopback.
+  // Use the host network to reach a proxy or registry on loopback. That does not work if the engine runs in a VM, where the host network is
+  // the VM's.
   const needsMachine = !isInVm && [proxies.httpProxy, proxies.httpsProxy, ...npmUrls].some(isLoopbackUrl);
   const words = [
     'build',

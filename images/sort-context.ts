@@ -7,8 +7,8 @@ import { sourcesHash as pageHash, STAMP_FILE } from '../packages/dashboard/src/s
 import { IMAGE_BUNDLES, stagedName } from './compile.ts';
 
 /**
- * The first step of the image build, before any package is installed: `node images/sort-context.ts FOLDER`. It fixes up the context in
- * place, and writes the inputs of later stages to `manifests`, `machine` and `steps` in that folder.
+ * Prepares the Docker build context: `node images/sort-context.ts FOLDER`. This is the first build step, so no package is installed yet. It
+ * fixes up the context in place, and writes the inputs of later stages to `manifests`, `machine` and `steps` under FOLDER.
  */
 const ROOT = resolve(import.meta.dirname, '..');
 const PAGE = join(ROOT, 'packages/dashboard/dist');
@@ -39,7 +39,7 @@ await mkdir(join(target, 'steps'));
 for (const [folder] of [...isCurrent].filter(([, current]) => !current)) {
   await rm(folder, { recursive: true, force: true });
   await mkdir(folder, { recursive: true });
-  // A base image that already includes the dependencies has no npm, so skip compiling. The components then run from source, and the lab has
-  // no dashboard.
+  // Request the compile step, but not if the base image already includes the dependencies, because such an image has no npm. Without that
+  // step, the components run from source and the lab has no dashboard.
   if (!existsSync(join(ROOT, 'node_modules'))) await writeFile(join(target, 'steps/compile'), '');
 }

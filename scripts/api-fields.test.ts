@@ -83,7 +83,7 @@ function wordsOf(place: string): ReadonlySet<string> {
 test('every API field is listed either as unimplemented (GAPS) or under the component that implements it', () => {
   const missing = settable.filter(({ type, name, id, isSpec }) => {
     if (isSpec || places.has(id)) return false;
-    // If a field has only two possible values and one is listed as a known gap, the other is the default and needs no implementation.
+    // Skip a two-valued field if one value is listed as a known gap. The other value is then the default, which needs no implementation.
     const hasTwoValues =
       definitionOf(type).fields.get(name)?.type === 'boolean' || valuesOf(type, name).length === 2;
     return !gapsOf(type, name).some((gap) => isTotal(gap) || hasTwoValues);
@@ -146,7 +146,7 @@ test("no field is listed as unimplemented in GAPS if a component's code already 
   const components = COMPONENTS.map(wordsOf);
   const fieldCount = (name: string) => settable.filter((field) => field.name === name).length;
   const stale = GAPS.filter((gap) => isTotal(gap) && gap.event === undefined).flatMap(({ types, fields }) =>
-    // To avoid false matches, only check multi-word names that no other type uses.
+    // To avoid false matches in the word search, only check camelCase field names that no other type uses.
     fields.filter(
       (name) =>
         /[A-Z]/.test(name) && fieldCount(name) === types.length && components.some((code) => code.has(name)),

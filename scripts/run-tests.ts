@@ -106,8 +106,8 @@ async function runLane(lane: Lane, busy?: Promise<void>): Promise<void> {
 }
 
 /**
- * The smoke test mostly waits, so it runs alongside the rest. Its lab starts during `npm run check`, which has no timeouts and so is not
- * affected by the extra load.
+ * Runs `npm run check`, the unit tests and the smoke test. The smoke test mostly waits, so it runs in parallel with the others. Its lab
+ * starts during `npm run check`, which has no timeouts that the extra load could trigger.
  */
 async function runDefault(): Promise<void> {
   const smoke = runInParallel('smoke', 1, [filesOf('smoke', [])]);

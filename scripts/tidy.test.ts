@@ -231,7 +231,8 @@ suite('tidy', () => {
       );
       const own = everything.filter(({ path }) => path.startsWith(`${pkg}/`));
       for (const id of ids) {
-        // Search all files except `.test.ts` files, because an invariant that spans several members can only be asserted in a test checker.
+        // Look for the invariant's ID in every file except `.test.ts` files. Test helpers count, because only a test checker can assert an
+        // invariant that spans several members.
         const isAsserted = new RegExp(`\\b${id}\\b`);
         if (!own.some(({ path, text }) => !path.endsWith('.test.ts') && isAsserted.test(text)))
           wrong.push(`${pkg}: ${id} is not in the code`);
@@ -245,8 +246,8 @@ suite('tidy', () => {
   });
 
   test('the code checks a feature gate if and only if the gate is documented as having an effect', () => {
-    // A gate counts as used if it appears in an `enabled()` call, in a `feature` field, as a table key in a file that uses the `Feature`
-    // type, or as a key in a kind's `gatedFields`.
+    // Collect the feature gates that the code uses. A gate can appear in an `enabled()` call, in a `feature` field, or as a key in a kind's
+    // `gatedFields`. In a file that uses the `Feature` type, table keys count too.
     const asked = sources
       .filter(({ pkg }) => pkg !== 'component-base')
       .flatMap(({ text }) => [

@@ -30,7 +30,10 @@ const CASES = [
 ];
 
 let isBuilt = false;
-/** Builds the image once. Each case starts a new engine, which only has the image if the engines share `KUBELAB_TEST_IMAGES`. */
+/**
+ * Builds the image unless this file has already built it and the engine has it. Each case starts a new engine, and the engines only share
+ * images if `KUBELAB_TEST_IMAGES` is set.
+ */
 async function buildImage(env: Record<string, string>): Promise<void> {
   if (isBuilt && (await execute('docker', ['image', 'inspect', 'kubelab:latest'])).code === 0) return;
   const script = join(ROOT, 'images/build.ts');

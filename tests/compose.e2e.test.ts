@@ -86,8 +86,8 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
     return run(command, [...args, '-p', PROJECT, '-f', join(folder, 'docker-compose.yml'), ...words]);
   };
   /**
-   * Runs `kubelab` in the project's folder, with a KUBELAB_HOME that contains no lab, and without the environment variables that were
-   * passed to Compose.
+   * Runs `kubelab` in the Compose project's folder. Its KUBELAB_HOME contains no lab, and it does not get the environment variables that
+   * Compose got.
    */
   const tryKubelab = (...words: string[]) =>
     execute(

@@ -136,7 +136,7 @@ suite('the dashboard', {
     const annotations = { note: markup.repeat(20) };
     const map = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'hostile', annotations }, data };
     await lab.kubectlOk(['create', '-f', '-'], { input: JSON.stringify(map) });
-    // The pods of this Deployment cannot be scheduled, so the board shows their full names.
+    // Create a Deployment whose pod cannot be scheduled, because the dashboard shows the full names of such pods.
     const long = `a-workload-${'with-a-long-name-'.repeat(3)}x`;
     await lab.kubectlOk(['create', 'deployment', long, '--image=web:1', '--replicas=0']);
     await lab.kubectlOk(['set', 'resources', `deployment/${long}`, '--requests=cpu=64']);

@@ -208,8 +208,8 @@ suite('a lab of containers', { skip: await unavailable(), timeout: 1_200_000 }, 
     await readyPods(4);
   });
 
-  // Do not run this directly after the test that kills the controller manager, because a new leader waits until it has seen the nodes'
-  // heartbeats itself.
+  // Do not run this directly after the test that kills the controller manager. A new leader waits to observe the nodes' heartbeats itself
+  // before it marks a node NotReady.
   longTest(
     'a node that is cut off becomes NotReady, and stays cut off across a restart until it is reconnected',
     async () => {

@@ -40,8 +40,8 @@ const assetsFor = async (...words: string[]) =>
 const plain = await assetsFor();
 
 /**
- * Starts a webhook that denies all requests at `/refuse`, and redirects other paths as Go's server does. Returns the webhook configuration
- * that envtest would write.
+ * Starts a webhook server, and returns the configuration that envtest would write for it. The server denies every request at `/refuse`. It
+ * redirects other paths, as Go's HTTP server does.
  */
 async function refusingWebhook(t: TestContext) {
   const { cert, key } = await servingCertificate();
@@ -130,7 +130,8 @@ suite('kubelab envtest', { concurrency: true, timeout: 240_000 }, () => {
     const token = { token: status.token };
     await assert.rejects(one.clientWith(token).list(Pod), refusedAs('Forbidden'));
     await assert.rejects(other.clientWith(token).list(Pod), refusedAs('Unauthorized'));
-    // As in Kubernetes, the "view" ClusterRole is empty without the aggregation controller, and the metrics API is not served.
+    // Check that the "view" ClusterRole grants nothing, because no aggregation controller runs, and that the metrics API is not served.
+    // Both match Kubernetes.
     await one.admin.raw('create', '/apis/rbac.authorization.k8s.io/v1/clusterrolebindings', {
       metadata: { name: 'reader' },
       roleRef: { kind: 'ClusterRole', name: 'view' },

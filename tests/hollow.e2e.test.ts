@@ -200,7 +200,8 @@ suite(isThorough ? 'a light lab with several nodes' : 'a hollow lab', { timeout:
       t.after(() => operator.stop());
       await operator.start();
       await operator.survivesEachApiServer();
-      // Until the operator's watch reconnects, it may see a change through a list request, which traces do not cover.
+      // Retry until the write is traced. Before its watch reconnects, the operator may see the change through a list request, which traces
+      // do not cover.
       let count = 0;
       const isTraced = async () => {
         await operator.reconciles(`traced ${++count}`);

@@ -17,7 +17,8 @@ function runPod(name: string, image: string, node: string): string {
 }
 
 /**
- * Checks that the pod `here` can reach the Service `all` by name only while CoreDNS has pods, and a new Service only while kube-proxy runs.
+ * Checks that the add-ons control the features that they stand for. Reaching a Service by name requires CoreDNS pods, and reaching a new
+ * Service requires kube-proxy.
  */
 async function checkAddons(caller: KindCaller, control: string, lab: string): Promise<void> {
   const system = (line: string) => caller.output(`k() { kubectl -n kube-system "$@"; }; ${line}`);

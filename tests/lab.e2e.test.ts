@@ -286,7 +286,8 @@ spec:
     const { stdout } = await execute('ip', ['netns', 'pids', `kubelab-${lab.name}-node-1`]);
     const kubelet = stdout.split('\n').find((pid) => /kubelet(\/src\/main\.ts|\.js)/.test(commandOf(pid)));
     process.kill(Number(kubelet), 'SIGKILL');
-    // The node stays Ready for some seconds without a kubelet, so only its Lease shows that a new one is running.
+    // Watch the node's Lease to detect the new kubelet. The Ready condition does not help, because it stays true for some seconds without a
+    // kubelet.
     const renewedAt = () =>
       lab.kubectlOk(['get', 'lease/node-1', '--namespace=kube-node-lease', '-o=jsonpath={.spec.renewTime}']);
     for (let renewals = 0; renewals < 3; renewals++) {

@@ -45,7 +45,7 @@ suite('traffic into a cluster', { skip: unavailable(), timeout: 400_000 }, () =>
   const quietly = (ask: Promise<string>) => ask.catch(() => undefined);
 
   prerequisite('a LoadBalancer Service is reachable from the host', async () => {
-    // If several labs use the same Service subnet, the host reaches only the first one.
+    // Give this lab its own Service subnet. If several labs share one, the host can only reach the first lab.
     const config = join(lab.home, 'lab.yaml');
     await writeFile(config, `network: {serviceSubnet: 10.97.${await ownNumber()}.0/24}`);
     await lab.ok(
@@ -163,7 +163,8 @@ suite('traffic into a cluster', { skip: unavailable(), timeout: 400_000 }, () =>
     const answers = () => quietly(fetchFrom(spec.clusterIP, 80));
     assert.equal(await eventually('the ClusterIP answers', answers), '200 kubelab');
     await lab.ok(['kill', 'node-1']);
-    // The dead node's rules are still in the kernel and point to the old pod, so replace the pod.
+    // Replace the pod, so that the request cannot succeed through the dead node. That node's rules are still in the kernel, and point to
+    // the old pod.
     await lab.kubectlOk(['rollout', 'restart', 'deployment/web']);
     await lab.kubectlOk(['rollout', 'status', 'deployment/web', '--timeout=90s']);
     assert.equal(await eventually('it answers through node-2', answers, 60_000), '200 kubelab');

@@ -41,7 +41,10 @@ for (const { runtime, engineWords } of RUNTIMES) {
     lab.kubectlPath = kubectl ?? '';
     const COUNT = 12;
     const LONG_MS = 240_000;
-    /** The interval for waiting on a lasting state. Each check starts a process, which takes CPU from the node. */
+    /**
+     * The polling interval for states that persist once reached. It is long because each poll starts a process, which takes CPU from the
+     * node.
+     */
     const POLL_MS = 2000;
 
     /** Sends `SIGKILL` to the first process of the node whose command line contains these words. */

@@ -38,7 +38,10 @@ suite('a recording', { timeout: 900_000 }, () => {
   const areReady = async () =>
     (await client.get(Deployment, { namespace: 'default', name: 'web' })).status?.readyReplicas === 4;
 
-  /** Creates objects with secret values. They are labelled `planted`, because their recorded versions differ from the originals. */
+  /**
+   * Creates objects that contain secret values. Their recorded versions differ from the originals, so the label `planted` excludes their
+   * contents from the comparison.
+   */
   async function plantSecrets(): Promise<void> {
     const labels = { planted: 'yes' };
     for (const password of planted.slice(0, 2)) {

@@ -19,7 +19,7 @@ test(`a reset restores the saved objects after each of ${ROUNDS} rounds of rando
   const random = seededRandom(SEED);
   const pick = <T>(things: readonly T[]) => things[random.int(things.length)] as T;
   const used = new Set<string>();
-  /** Picks random damages, but repeats none until all of its group have been used. */
+  /** Picks random damages from a group. None is repeated until every damage in the group has been used. */
   const some = (damages: Record<string, Damage>, counts: readonly number[]) =>
     Array.from({ length: pick(counts) }, () => {
       const unused = Object.entries(damages).filter(([name]) => !used.has(name));

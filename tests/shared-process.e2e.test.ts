@@ -18,7 +18,7 @@ test('when one of six nodes in a process is killed, one paused and one cut off, 
   );
   assert.equal(new Set(nodes.slice(1).map(({ pid }) => pid)).size, 1);
 
-  // Once another node has renewed its Lease again, any renewals that were in flight have arrived.
+  // Wait for a healthy node to renew its Lease. By then, any in-flight renewals from the other nodes have arrived.
   await lab.renews('node-4');
   const silent = ['node-1', 'node-2', 'node-3'];
   const renewTimes = () => Promise.all(silent.map((name) => lab.renewTime(name)));

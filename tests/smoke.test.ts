@@ -274,7 +274,8 @@ suite('a lab with kubectl and the dashboard', { skip: unavailable(), timeout: 60
       await page.getByText(answer).waitFor();
     }
     assert.match(await lab.ok(['saves']), /^by-page /m);
-    // Leave a gap of four seconds after the save, because the time bar moves in whole seconds and derives times from the nodes' Leases.
+    // Wait until four seconds after the save. The dashboard's time bar needs this gap, because it moves in whole seconds and estimates
+    // times from the nodes' Leases.
     await delay(Math.max(0, savedMs + 4000 - Date.now()));
     await lab.kubectlOk(['delete', 'deployment/web']);
     await page.click('text=Live');

@@ -131,7 +131,7 @@ const STEPS: Readonly<Record<string, () => Promise<unknown>>> = {
   stop: () => typed('lab stop scheduler-1', /stopped/),
   start: () => typed('lab start scheduler-1', /started/),
   async cut() {
-    // Both the dashboard and the CLI write marker files when they disconnect a member, so use the dashboard first and then the CLI.
+    // Test disconnecting a member from the dashboard first, and then from the CLI, because both write marker files for it.
     await checkControl(seen.page, 'scheduler-1');
     await typed('lab cut node-1 && lab status', /node-1.*cut off/);
   },

@@ -173,7 +173,10 @@ suite('a reset loses nothing', { timeout: 900_000, skip: process.platform !== 'l
     await assertState('clicked');
   });
 
-  /** Runs a reset, and kills it when it starts this program with matching arguments, or when a condition holds. */
+  /**
+   * Runs `kubelab reset` and kills it partway. `at` sets the moment: either a program and argument pattern that the reset runs, or a
+   * condition to wait for.
+   */
   const killReset = async (save: string, at: readonly [string, string] | (() => Promise<boolean>)) => {
     const bin = join(lab.home, 'bin');
     await rm(bin, { recursive: true, force: true });

@@ -100,8 +100,9 @@ suite(`a lab created by ${RELEASED}`, { skip: await unavailable(), timeout: 3_00
   const pins: string[] = [];
 
   /**
-   * Each version's image build deletes the other version's base image, and a recreated base image invalidates the whole build cache. The
-   * engine keeps an image that a container uses, so this creates a container for each base image without starting it.
+   * Protects the base images from deletion by creating a stopped container for each, because the engine keeps images that are in use.
+   * Otherwise each version's build would delete the other version's base image, and recreating that image invalidates the whole build
+   * cache.
    */
   async function pinBaseImages(): Promise<void> {
     const images = await run('docker', ['images', '--quiet', 'kubelab-base']);

@@ -48,7 +48,10 @@ export async function settledCpuMs(plane: Plane, parts: readonly Part[]): Promis
   return usedMs;
 }
 
-/** Returns the components' total RSS in MB. PSS would favour kubelab, whose components share the Node.js binary with the benchmark. */
+/**
+ * Returns the components' total RSS in MB. PSS would favour kubelab, because it would charge part of the shared Node.js binary to the
+ * benchmark process.
+ */
 export async function megabytes(plane: Plane, parts: readonly Part[]): Promise<number> {
   return sum(await Promise.all(plane.pidsOf(parts).map(rssMegabytes)));
 }

@@ -41,7 +41,7 @@ export const api: Measure = {
   },
 };
 
-/** Sends one request at a time, because this measures the cost of a request and not throughput. */
+/** Measures the server's CPU time for each kind of request. Requests are sent one at a time, because throughput is not being measured. */
 export async function requestRows(client: KubeClient, pid: number): Promise<Row[]> {
   for (const name of [NAMESPACE, WARM]) await client.create(Namespace, { metadata: { name }, spec: {} });
   const create = (i: number, namespace = NAMESPACE) => client.create(Pod, pod(namespace, `p-${i}`));

@@ -16,16 +16,25 @@ const REST_S = Number(process.env['BENCH_REST_SECONDS'] ?? 10);
 const FIRST_PODS = 1400;
 const PODS_AT_ONCE = 200;
 const WAIT_MS = 120_000;
-/** Events and old revisions are retained on purpose. A short retention time keeps them from looking like a leak. */
+/**
+ * Events and old etcd revisions are kept for this many seconds. The time is short, so that the retained data does not look like a memory
+ * leak.
+ */
 const KEPT_S = 3;
-/** etcd keeps up to 12 MiB of recent entries in memory until the next checkpoint, so checkpoints are made more frequent too. */
+/**
+ * The number of log entries between etcd checkpoints. It is low, because etcd keeps up to 12 MiB of entries in memory until the next
+ * checkpoint.
+ */
 const KEPT_ENTRIES = 200;
 /** Memory changes of this size are noise, because V8 constantly compiles and discards code. */
 const NOISE_MB = 2;
 
 type Heaps = ReadonlyMap<string, number>;
 
-/** Measures the memory of a hollow lab's processes before and after many pods are created and deleted, and after an idle period. */
+/**
+ * Measures the memory of each process in a lab with simulated (hollow) nodes. Samples are taken before and after many pods are created and
+ * deleted, and again after an idle period.
+ */
 export const growth: Measure = {
   name: 'growth',
   summary: `memory growth of each process over ${PODS} pods (BENCH_PODS) and ${REST_S} s idle (BENCH_REST_SECONDS)`,

@@ -20,7 +20,8 @@ export const light: Measure = {
   name: 'light',
   summary: `startup time of a light lab compared with etcd and kube-apiserver, and the cost of ${SIDE_BY_SIDE} idle labs`,
   async run(context) {
-    // Starting the first lab bundles the sources and fills the compile cache. That lab settles while the other labs start.
+    // The first start is not timed, because it bundles the sources and fills the compile cache. This lab becomes idle while the others
+    // start.
     const first = await up(context, 'first');
     const [ours, theirs]: [number[], number[]] = [[], []];
     for (let round = 1; round <= ROUNDS; round++) {
@@ -38,7 +39,7 @@ export const light: Measure = {
     ];
     if (theirs.length > 0)
       rows.push({ what: 'ours ÷ theirs', unit: '×', value: median(ours) / median(theirs), atMost: 0.33 });
-    // Labs share the pages of the Node.js binary, so measure one lab before the others start.
+    // Measure one lab's memory before starting more labs. They share the Node.js binary's pages, which would lower each lab's PSS.
     const alone = await megabytesOf(await pidsOf(first));
     rows.push({ what: 'all processes of one lab, PSS', unit: 'MB', value: alone, atMost: 150 });
     return [...rows, ...(await sideBySide(context))];

@@ -13,15 +13,16 @@ import { startPods } from './runtimes.ts';
 
 const PODS = 100;
 const FIGURE = 1.15;
-/** Deferred work, such as sending events, counts too, so the measurement continues until the node has been nearly idle for a second. */
+/** A measurement ends only after the node has been nearly idle for a second. This includes deferred work, such as sending events. */
 const QUIET = { ms: 1_000, cpuMs: 40, tries: 10 };
 
 /**
  * Compares the CPU time of two ways to start a burst of pods: through the node's kubelet, and by sending CRI requests directly to
  * containerd. Both create the same sandboxes and containers with the same concurrency.
  *
- * CPU time is read from the node's cgroup, so it includes processes that have exited. Both sides include the shims, runc, the network
- * plugin and the containers. Only the first includes the kubelet, its child processes, kube-proxy, DNS and the ingress controller.
+ * CPU time is read from the node's cgroup, so it includes processes that have exited. Both results include the shims, runc, the network
+ * plugin and the containers. The result for the kubelet also includes the kubelet itself, its child processes, kube-proxy, DNS and the
+ * ingress controller.
  */
 export const podCpu: Measure = {
   name: 'pod-cpu',
@@ -36,7 +37,7 @@ export const podCpu: Measure = {
     const bench = await startLab(context, driver, ['--runtime', 'containerd', ...SMALL_LAB]);
     const image = await loadImage(bench);
     const pods = await PodWatch.start(context, bench.client);
-    // This pod keeps running. It is the template for the copies, and keeps one-time set-up costs out of the measurement.
+    // Start one pod and leave it running as the template that `PodCopier` copies. This also keeps one-time setup out of the measurement.
     await startPods(bench.client, pods, ['pattern'], image);
     const processes = await processesOf(bench);
     const copier = await PodCopier.of(processes.containerd, 'pattern');

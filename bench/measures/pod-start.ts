@@ -13,8 +13,8 @@ const FIGURE = 1.5;
 const NODE = 'node-1';
 
 /**
- * Measures the time from a pod's binding event to its Running event. The baseline is the time that the node's engine takes to create and
- * start the same two containers (pause and app, with the same mounts and limits). Pods and baseline runs alternate, one at a time.
+ * Measures the time from a pod's binding event to its Running event. As a baseline, it also creates and starts the pod's pause and app
+ * containers directly in the node's container engine, with the same mounts and limits. The two measurements alternate and never overlap.
  */
 export const podStart: Measure = {
   name: 'pod-start',

@@ -82,7 +82,7 @@ export async function startPods(
   return { tookMs: (await followed) - startMs, running: count() };
 }
 
-/** Connections can break under load, so this retries unless the pod already exists. */
+/** Creates a pod, and retries on errors because connections can break under load. Stops retrying if the pod already exists. */
 async function createPod(client: KubeClient, name: string, image: string): Promise<void> {
   const pod = {
     metadata: { name, namespace: 'default', labels: { app: 'bench' } },

@@ -44,7 +44,10 @@ export async function startLab(
 
 export const SELECTOR = 'app=bench';
 
-/** Loads the pods' image, which is a real image if the driver runs containers. Resolves with its name once every node has it. */
+/**
+ * Loads the test image onto every node and returns its name. Nothing is loaded if the driver only simulates containers, or if BusyBox is
+ * missing.
+ */
 export async function loadImage({ lab, driver }: BenchLab): Promise<string> {
   const busybox = findBusybox();
   if (driver === 'hollow' || busybox === undefined) return TEST_IMAGE;

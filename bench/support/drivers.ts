@@ -19,7 +19,8 @@ export function bestDriver(drivers: ReadonlyMap<DriverName, string | undefined>)
 }
 
 /**
- * Returns a working driver that runs real containers, or undefined if there is none or if this machine has no busybox for the test image.
+ * Returns a working driver that runs real containers. Returns undefined if there is none, or if BusyBox, which the test image needs, is
+ * missing.
  */
 export function realDriver(drivers: ReadonlyMap<DriverName, string | undefined>): DriverName | undefined {
   if (findBusybox() === undefined) return undefined;

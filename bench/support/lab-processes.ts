@@ -23,9 +23,11 @@ export async function labProcesses(lab: TestLab): Promise<LabProcess[]> {
 }
 
 /**
- * Names a process after its entry file: `packages/kubelet/src/main.ts` and the bundle `members/current/kubelet.js` are the kubelet, and
- * `packages/node/src/main.ts` is the node's init process. The processes that hold a node's namespaces (`unshare`, `sh`) also count as
- * kubelab's, because their arguments include the init process's entry file. All other processes belong to the engine.
+ * Names a process after the entry file in its arguments. For example, `packages/kubelet/src/main.ts` and the bundle
+ * `members/current/kubelet.js` both mean the kubelet. `packages/node/src/main.ts` is the node's init process.
+ *
+ * The `unshare` and `sh` processes that hold a node's namespaces have that file in their arguments too, so they count as kubelab's. A
+ * process without an entry file belongs to the container engine.
  */
 function nameOf({ words }: ProcessEntry): Pick<LabProcess, 'component' | 'isOurs'> {
   const program = basename(words[0] ?? '');

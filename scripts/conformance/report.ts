@@ -25,8 +25,8 @@ function unescape(text: string): string {
 }
 
 /**
- * Merges the reports of a run. Each report lists all cases, so cases that its filter excluded (skipped without a reason) are ignored. A
- * failed case stays failed even if a rerun passes.
+ * Merges the JUnit reports of one run. Each report also lists the cases that its filter excluded, as skipped without a reason. Those
+ * entries are ignored. A failed case stays failed even if a rerun passes.
  */
 export function mergeReports(reports: readonly string[]): CaseResult[] {
   const cases = new Map<string, CaseResult>();

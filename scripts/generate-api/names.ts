@@ -1,6 +1,6 @@
 /**
- * Assigns each definition a short name, such as `Pod` for `io.k8s.api.core.v1.Pod`. If several reachable definitions have the same short
- * name, one keeps it: stable kinds take priority, then the groups core, meta and rbac in that order. The others are prefixed with their
+ * Assigns each definition a short name, such as `Pod` for `io.k8s.api.core.v1.Pod`. If several definitions would get the same short name,
+ * only one keeps it. Stable kinds take priority, followed by the groups core, meta and rbac. The other definitions are prefixed with their
  * group and version (`DiscoveryV1EndpointPort`).
  */
 export function shortNames(definitions: readonly string[], kinds: ReadonlySet<string>): Map<string, string> {

@@ -8,10 +8,11 @@ import type { Swagger } from './swagger.ts';
 export type ProtobufFields = Readonly<Record<string, Readonly<Record<string, readonly (string | number)[]>>>>;
 
 /**
- * `generated/protobuf.json`: message → field number → [JSON name, type, label?]. `type` is a protobuf scalar
- * or a message of this table; label is "repeated", or "map" (keys are always strings). An empty JSON name
- * means that the member is inlined: its fields belong to the parent, as Go embeds them. The name `[]` means
- * that the message is nothing but this list (`ExtraValue`).
+ * The format of `generated/protobuf.json`: message → field number → [JSON name, type, label?]. `type` is a protobuf scalar or another
+ * message in this table. `label` is "repeated" or "map" (map keys are always strings).
+ *
+ * Two JSON names are special. An empty name marks an embedded Go struct, whose fields are inlined into the parent. `[]` marks a message
+ * that is just this list in JSON (`ExtraValue`).
  */
 export type ProtobufTable = Record<
   string,
@@ -67,9 +68,9 @@ export function protobufTable(
 }
 
 /**
- * Returns the JSON name of a protobuf field. It is usually the same, but can differ in case or special characters (`uID`, `Webhooks`,
- * `$ref`), and some message fields are inlined (`volumeSource`). Returns undefined for a scalar field that was renamed in or removed from
- * the OpenAPI schema.
+ * Returns the JSON name of a protobuf field. The two names usually match, but can differ in case or special characters (`uID`, `Webhooks`,
+ * `$ref`). Returns an empty string for an inlined message (`volumeSource`). Returns undefined if the field was renamed or removed in the
+ * OpenAPI schema.
  */
 function jsonName(
   field: string,

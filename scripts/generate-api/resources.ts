@@ -25,8 +25,8 @@ export interface Subresource {
   version: string;
   kind: string;
   /**
-   * Absent for the options kinds of connect subresources (`PodExecOptions`): they are query parameters, not
-   * bodies.
+   * Absent for the options kinds of connect subresources, such as `PodExecOptions`. Those options are sent as query parameters, so there is
+   * no request body.
    */
   schema?: string;
   verbs: string[];

@@ -2,8 +2,8 @@ import { ZERO_IS_A_VALUE } from './zero-values.ts';
 import { type Definition, type Property, refTarget, type Swagger } from './swagger.ts';
 
 /**
- * One field in `generated/schema.json`. A scalar is a plain string (`"string"`, `"int32"`), which keeps the table small; a leading `*`
- * (like Go's pointers) means that zero differs from absence. All other fields are objects.
+ * One field in `generated/schema.json`. To keep the table small, a scalar field is just its type name (`"string"`, `"int32"`). A leading
+ * `*`, as in a Go pointer, means that the zero value differs from an unset field. Other fields are objects.
  */
 export type FieldRow = string | FieldObject;
 

@@ -40,8 +40,8 @@ export async function bundle(target: string, options: BundleOptions): Promise<vo
         : !OWN.test(id) && !id.startsWith('.') && !id.startsWith('entry:') && !isAbsolute(id),
     plugins: [entryFiles(options), places(target), tablesAsFiles, builtinsOnDemand],
     treeshake: TREESHAKE,
-    // Without this option, an entry that other modules import is moved to a shared chunk, where it cannot detect that it is the main
-    // module.
+    // Keep each entry's code in its entry file. Otherwise, an entry that other modules import moves to a shared chunk, where it cannot
+    // detect that it is the main module.
     preserveEntrySignatures: 'allow-extension',
     onLog: (level, log) => {
       if (level === 'warn') throw new Error(log.message);

@@ -5,8 +5,8 @@ import { BUNDLES } from '../../packages/lab/src/main-file.ts';
 import { bundle } from './bundle.ts';
 
 /**
- * Bundles the sources for the members of this checkout's labs: `node scripts/package/members.ts HASH`. A running member continues to load
- * parts of the bundle from which it was started, so older bundles are kept for a while. New members use the current one.
+ * Bundles the sources that lab members run from this checkout: `node scripts/package/members.ts HASH`. New members use the current bundle.
+ * Older bundles are kept for a while, because a running member still loads chunks from the bundle that it started from.
  */
 const KEPT_MS = 30 * 24 * 3_600_000;
 const [name = sourcesHash()] = process.argv.slice(2);

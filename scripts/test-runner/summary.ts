@@ -1,6 +1,6 @@
 const SLOWEST_FILES_SHOWN = 10;
 
-/** Reasons for which a test is skipped even on a machine that has every tool. */
+/** Matches expected skip reasons, which apply even on a machine that has every tool installed. */
 const EXPECTED_SKIP =
   /^(newer than etcd 3\.5|etcd 3\.4 |the engine refuses to remove|this version of Kubernetes does not serve)/;
 /** These variables name programs that CI does not install. */

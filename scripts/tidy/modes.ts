@@ -4,8 +4,8 @@ import type { SourceFile } from './source-files.ts';
 const LAB_PACKAGES = ['lab', 'supervisor', 'node', 'images', 'cli', 'learn', 'dashboard'];
 
 /**
- * The files that may check a lab's mode: the drivers, and the code that turns flags and configuration files into a plan and its
- * description.
+ * The files that may branch on a lab's driver or mode. These are the drivers themselves, and the code that builds the lab's plan and
+ * description from flags and configuration files.
  */
 const RESOLVERS = [
   /^packages\/lab\/src\/core\/(description|planning|shared-processes|upstream|control-plane-pods)\.ts$/,

@@ -2,7 +2,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 export interface SourceFile {
-  /** The folder in `packages/`, or else the folder at the top of the repository. */
+  /** The name of the file's package. For a file outside `packages/`, the name of its top-level folder. */
   readonly pkg: string;
   /** Path relative to the repository. */
   readonly path: string;

@@ -70,8 +70,8 @@ const ONLY_RUNS_MEMBER =
   /^export (async )?function main\(argv[^{]*\{ (return|await) runComponent\(\w+, argv\); \} if \(import\.meta\.main\)[^;]*;$/;
 
 /**
- * Finds files that call `runComponent` and also contain other code. A line is exempt if the comment above it explains why it affects the
- * whole process.
+ * Finds entry files that do more than call `runComponent`. An extra line is allowed if the comment above it explains why the line affects
+ * the whole process.
  */
 export function mainsThatDoMore(files: readonly SourceFile[]): string[] {
   return files
@@ -88,8 +88,8 @@ export function mainsThatDoMore(files: readonly SourceFile[]): string[] {
 }
 
 /**
- * Finds module-level `let` variables whose comment does not explain why the state is global to the process or page. Such state is shared by
- * all members in a process.
+ * Finds module-level `let` variables that lack a comment explaining why the state is global. The comment must contain "process" or "page".
+ * Module-level state is shared by all members in a process.
  */
 export function unexplainedModuleState(files: readonly SourceFile[]): string[] {
   return files

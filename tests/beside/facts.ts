@@ -1,4 +1,4 @@
-/** Flattens a cluster's responses into facts that can be compared between two clusters: one value for each path. */
+/** Flattens a cluster's responses into "facts", so that two clusters can be compared. A fact is a field path and its value. */
 export type Facts = ReadonlyMap<string, string>;
 
 export interface Difference {

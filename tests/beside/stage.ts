@@ -216,7 +216,7 @@ function answerFacts({ code, warnings, body }: Answer, withObject: boolean): Fac
   return factsOf({ code, warnings, reason: body.reason, ...named });
 }
 
-/** The fields that distinguish objects whose names differ only in a random suffix. */
+/** The fields used to sort objects whose names differ only in a random suffix, so that both clusters list them in the same order. */
 const TELLING =
   /revision$|\.image$|^status\.phase$|completion-index$|deletionTimestamp$|ownerReferences\.0\.name$|labels\.app$|^spec\.nodeName$/;
 

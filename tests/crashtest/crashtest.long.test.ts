@@ -130,7 +130,7 @@ suite('crashtest', { concurrency: 3, skip: withoutKubectl }, () => {
     assert.match(stdout, /On real Kubernetes: confirmed\./);
   });
 
-  // The first case shares its replay with the test of --invariant.
+  // Skip the first case, because the test of --invariant already replays it.
   for (const each of CASES.slice(1))
     test(`${each[2].type} reveals the bug "${each[0]}"`, async (t) => {
       const { code, stdout, stderr } = await replay(t, each);

@@ -32,7 +32,8 @@ const WORKLOADS = {
   DaemonSet: ['apps/v1', serving, UPDATE],
   ReplicaSet: ['apps/v1', { ...serving, replicas: 2 }, [status('readyReplicas', 2), ...SCALE_DOWN]],
   Job: ['batch/v1', job, ['wait $it --for=condition=Complete']],
-  // A missed start is caught up immediately, so the workload does not have to wait for the schedule.
+  // Setting an old `lastScheduleTime` creates a missed start. The controller runs that Job immediately, so the test need not wait for the
+  // schedule.
   CronJob: [
     'batch/v1',
     { schedule: '@yearly', suspend: true, successfulJobsHistoryLimit: 0, jobTemplate: { spec: job } },

@@ -1,6 +1,6 @@
 /**
- * An operator for the tests of `crashtest --manifests` that only works in the pod of install.yaml: it ignores kubeconfigs, listens on
- * fixed ports, and uses fixed paths. It copies the data of the ConfigMap `db` to a Secret.
+ * An operator for the tests of `crashtest --manifests`. It copies the data of the ConfigMap `db` to a Secret. It only works inside the pod
+ * from install.yaml, because it ignores kubeconfigs and uses fixed ports and paths.
  */
 import assert from 'node:assert/strict';
 import { lookup } from 'node:dns/promises';
@@ -46,7 +46,7 @@ assert.throws(() => writeFileSync('/kubelab-test.conf', ''), { code: 'EROFS' });
 writeFileSync('/tmp/kubelab-test-ready', '', { flag: 'wx' });
 writeFileSync('/etc/kubelab-test/state', '');
 
-// When the operator writes data to its own Secret, the data appears in its volume.
+// The operator's own Secret is mounted at /own, so the file appears once the operator has written the Secret.
 const isFirstStart = !existsSync('/own/key');
 if (isFirstStart)
   await api('PUT', 'ops/secrets/own', { metadata: { name: 'own' }, stringData: { key: 'x' } }).catch(() =>

@@ -10,7 +10,7 @@ import { playsUnavailable, scriptOf, titleOf, Workspace } from './workspace.ts';
 
 const skip = playsUnavailable() || (await reserveEngine());
 
-/** The manual shows the default ports. This replaces them with the ports that the lab actually got. */
+/** Replaces the manual's default ports in `script` with the ports that the lab actually uses. */
 async function withPortsOf({ folder }: Workspace, script: string): Promise<string> {
   const path = join(folder, 'up.log');
   if (!existsSync(path)) return script;

@@ -6,7 +6,7 @@ import { ROOT } from '../support/lab.ts';
 import { PLAYS } from './plays.ts';
 import { playsUnavailable, scriptOf, titleOf, Workspace } from './workspace.ts';
 
-// The netns driver needs Docker's programs, but no running engine, so these tests do not reserve it.
+// These tests do not reserve the machine's Docker engine. The netns driver needs Docker's binaries, but no running engine.
 const skip = playsUnavailable() || (await engineUnavailable());
 
 suite('manual pages that create their own labs', { skip }, () => {

@@ -18,7 +18,8 @@ export interface Play {
 }
 
 /**
- * Matches commands that run until they are interrupted. Each runs in the background until the next such command or the end of the script.
+ * Matches commands that run until they are interrupted, such as servers. Each runs in the background, and is stopped when the next one
+ * starts or the script ends.
  */
 export const SERVERS = /^(prometheus |node packages|etcd --|\.\/kubelab etcd-lite --)/;
 

@@ -33,7 +33,8 @@ export class Cluster {
 
   async kubectl(words: readonly string[], input = ''): Promise<string> {
     const env = { KUBECONFIG: this.#kubeconfig, KUBECACHEDIR: join(this.#guest.folder, 'kube-cache') };
-    // kubectl's TLS handshake times out after ten seconds of host time. No request has been sent by then, so retrying is safe.
+    // Retry after a TLS handshake timeout, which kubectl reports after ten seconds of host time. This is safe, because no request has been
+    // sent yet.
     const outcome = await soon('the API is reached', async () => {
       const tried = await execute('kubectl', words, { env, input, timeoutMs: PATIENCE_MS });
       return tried.code !== 0 && tried.stderr.includes('TLS handshake timeout') ? undefined : tried;

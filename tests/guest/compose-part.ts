@@ -10,8 +10,8 @@ import { step } from './steps.ts';
 import { USER } from './system-disk.ts';
 
 /**
- * With the timings in docker-compose.yml, a component is considered dead after three seconds, and an emulated component is often
- * unresponsive for that long.
+ * Longer timings for the emulated guest. With those in docker-compose.yml, a component counts as dead after three seconds, and emulated
+ * components often stall for that long.
  */
 const PATIENT: Readonly<Record<string, string>> = {
   '--heartbeat-interval': '1000',

@@ -3,7 +3,10 @@ import { type Architecture, ARM64_CPU } from './architecture.ts';
 import { cached, installDebian } from './cache.ts';
 import type { System } from './system-disk.ts';
 
-/** Every machine uses the same QEMU, because Debian 12's is much slower. It is unpacked with its libraries, not installed. */
+/**
+ * The Debian release that QEMU is taken from on every host, because Debian 12's QEMU is much slower. QEMU and its libraries are unpacked,
+ * not installed.
+ */
 const SUITE = 'trixie';
 
 /** The guest's disks, in the same order as in its `/etc/fstab`. */
@@ -71,7 +74,8 @@ export async function emulatorCommand(
   const clock = ['-icount', 'shift=0'];
   const devices = ['-nodefaults', '-display', 'none', '-serial', 'stdio', '-device', 'virtio-rng-pci'];
   const boot = ['-kernel', kernel, '-initrd', initrd, '-append', kernelWords.join(' ')];
-  // Use `cache=unsafe`, so that QEMU does not wait for the host's disk. Writes in the host's page cache survive when QEMU is killed.
+  // Use `cache=unsafe`, so that QEMU does not wait for the host's disk. Killing QEMU loses no writes, because they stay in the host's page
+  // cache.
   const disks = machine.disks.flatMap((disk) => ['-drive', `file=${disk},format=raw,if=virtio,cache=unsafe`]);
   const network = ['-nic', `user,model=virtio-net-pci,restrict=on,hostfwd=tcp:127.0.0.1:${sshPort}-:22`];
   const qemu = join(tree, 'usr/bin', machine.program);

@@ -39,8 +39,8 @@ export const NODE_PREFIX = `${HOME}/local`;
 const LEFT_OUT = new Set(['.git', '.env', 'lab', 'labs', 'dist']);
 
 /**
- * Creates the disk for the user's home directory. The guest has no network and a slow CPU, so the checkout includes its dependencies,
- * bundles and dashboard, and the node image is built on the host.
+ * Creates the disk for the user's home directory. The guest has no network and a slow CPU, so everything is prepared on the host: the
+ * checkout's dependencies, the bundles, the dashboard and the node image.
  */
 export async function makeHomeDisk(
   disk: string,
@@ -57,7 +57,7 @@ export async function makeHomeDisk(
   await (architecture === 'arm64' ? addArm64Files(at) : addNativeFiles(at));
   const owner = `${USER.id}:${USER.id}`;
   await host('chown', '--recursive', '--no-dereference', owner, tree);
-  // With this marker file, even the first command starts from the bundles. Starting from the sources would take minutes.
+  // Write the marker file that makes even the first `kubelab` command use the bundles. Starting from the sources would take minutes.
   if (architecture === 'arm64')
     await writeFile(at(`${CHECKOUT}/.cache/members/current/checked`), `${CHECKOUT}\n`);
   await makeDisk(tree, disk, `root_owner=${owner}`);

@@ -107,7 +107,10 @@ export function checkPods(lab: GuestLab): void {
   });
 }
 
-/** The firewall stays on, so both cases are tested: enabling it while a lab runs, and starting a lab while it is enabled. */
+/**
+ * Tests that the lab survives a firewall and a power failure. The firewall stays enabled, so the restart also tests starting a lab behind
+ * it.
+ */
 export function checkFirewallAndPlug(lab: GuestLab): void {
   const { guest, cluster, login } = lab;
 
@@ -117,7 +120,7 @@ export function checkFirewallAndPlug(lab: GuestLab): void {
   });
 
   step('after a power failure, the lab starts with its objects, files and images', async () => {
-    // The guest's earlier changes are now on disk. Later ones survive only if the lab syncs them itself.
+    // Flush the guest's earlier writes to disk. Later writes survive the power failure only if the lab syncs them itself.
     await guest.ok('root', 'sync');
     const keeper = await onlyPod(lab, 'keeper');
     await cluster.exec(keeper, 'echo kept | dd of=/data/file conv=fsync');

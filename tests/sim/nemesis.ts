@@ -19,7 +19,7 @@ export interface NemesisWorld {
   readonly onHidden: (node: SimNode) => void;
 }
 
-/** A crash is this many times more likely during a write that starts at the very end of a sector. */
+/** Multiplies the crash rate for writes that start in the last few bytes of a disk sector. */
 const SPLIT_FACTOR = 30;
 
 /** A machine with a full disk crashes after this delay. The delay is short, because crashes during an election reveal the most bugs. */
@@ -72,7 +72,7 @@ export class Nemesis {
       onFault(node, `bit flipped in ${path}`);
     }
     onCrashed(node);
-    // A member that failed to join would immediately be rejected again, so its restart is delayed.
+    // Delay the restart of a machine without data. It has failed to join, and an immediate retry would be rejected again.
     if (this.#isOver) return operator.startAfter(node, node.hasData ? 0 : 300);
     operator.startAfter(node, 10 + random.int(random.float() < 0.2 ? 1500 : 300));
   }

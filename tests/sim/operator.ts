@@ -20,8 +20,8 @@ const RETRY_MS = 200;
 const VOTERS_MIN = 2;
 
 /**
- * Simulates a careful operator who adds, promotes, removes and replaces members: one change at a time, and only if the members that have
- * their data still form a quorum afterwards.
+ * Simulates a careful administrator who adds, promotes, removes and replaces etcd members. It makes one change at a time, and only if the
+ * members with intact data will still form a quorum.
  */
 export class Operator {
   readonly #world: OperatorWorld;
@@ -52,7 +52,8 @@ export class Operator {
 
   /** Whether the cluster can afford to lose this machine's data: the other members with intact data must still form a quorum. */
   canLose(machine: SimNode): boolean {
-    // Wait until all members agree. If only this machine knew that a change was complete, that knowledge would be lost with its data.
+    // Require that all members agree on the member list. Otherwise this machine might be the only one that knows that a membership change
+    // is complete.
     if (this.#isBusy() || !this.#isAgreed()) return false;
     const { whole, voters } = this.#voters();
     const left = whole.filter((node) => node !== machine);
@@ -80,8 +81,8 @@ export class Operator {
   /** Gives a machine an empty disk and restarts it, either with its original flags or with flags to join. */
   wipe(machine: SimNode): void {
     machine.wipe();
-    // If the cluster began with a single member, that member must restart with the join flags, because its original flags do not list the
-    // members that were added later.
+    // Sometimes use the join flags. Always use them if the original flags are outdated: after an address change, or if the cluster began
+    // with a single member, whose flags list no others.
     if (this.#world.isAlone || this.#hasMoved || this.#world.random.float() < 0.5)
       this.#joinRequests(machine);
     this.#rejoin(machine);
@@ -134,15 +135,16 @@ export class Operator {
   }
 
   /**
-   * Moves a machine to a new address. Both addresses work until the change is rejected, or until it is accepted and the machine restarts.
-   * If the outcome stays unknown, the machine keeps both addresses.
+   * Moves a machine to a new peer address. Both addresses work while the change is pending. If it is accepted, the machine restarts with
+   * only the new address. If it is rejected, only the old one remains. If the outcome stays unknown, the machine keeps both.
    */
   move(restart: (node: SimNode) => void): void {
     const { random, onAct } = this.#world;
     const { whole, voters } = this.#voters();
     const machine = whole[random.int(whole.length)];
     const chosen = this.members().find(({ raftId }) => raftId === machine?.id);
-    // A machine without data contacts the addresses in its flags, so no move is allowed while such a machine is starting.
+    // Only move if every voter has its data. A machine without data joins through the addresses in its flags, which a move would make
+    // outdated.
     if (machine === undefined || chosen === undefined || this.#isBusy() || whole.length < voters.length)
       return;
     const before = machine.urls;

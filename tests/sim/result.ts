@@ -17,7 +17,10 @@ export interface SimulationResult {
   readonly watchEventCount: number;
   readonly leaderCount: number;
   readonly keysSearched: number;
-  /** True if a crash left the cluster unrecoverable, because only a machine that the operator had retired still knew the member list. */
+  /**
+   * True if a crash left the cluster unrecoverable. This happens when the only machine that still knows the member list has been retired,
+   * and so may not restart with its data.
+   */
   readonly isLost: boolean;
 }
 

@@ -24,7 +24,7 @@ export const FAULTS = [
 ] as const;
 export type Fault = (typeof FAULTS)[number];
 
-/** A plain run has no membership changes and only simple requests, so that the remaining faults happen more often. */
+/** The faults of a "plain" run. Such a run has no membership changes and only simple requests, so these faults occur more often. */
 const PLAIN_FAULTS: ReadonlySet<Fault> = new Set(FAULTS.slice(0, FAULTS.indexOf('stop')));
 
 export interface Settings extends NodeSettings {

@@ -20,7 +20,10 @@ import { SimNetwork } from './world/sim-network.ts';
 import { SimNode } from './world/sim-node.ts';
 import { type Happening, Timeline } from './world/timeline.ts';
 
-/** Time limit after healing: long enough for elections, reading disks, expiring leases and snapshots. */
+/**
+ * How many election timeouts the cluster has to recover after the faults stop. This allows for elections, disk reads, lease expiry and
+ * snapshots.
+ */
 const HEALING_ELECTIONS_MAX = 20;
 const RESTART_MS = 500;
 const EVENTS_AFTER_MAX = 60_000;

@@ -53,7 +53,7 @@ export async function startEngine(): Promise<() => Promise<void>> {
     await rm(folder, { recursive: true, force: true });
     if (!hadBridge) await execute('ip', ['link', 'delete', 'docker0']).catch(() => undefined);
     await restoreFirewall(firewall);
-    // Restore the IP forwarding setting only if no lab of a concurrent test run still needs forwarding.
+    // Restore the IP forwarding setting, unless a lab from a concurrent test run still needs forwarding.
     if ((await otherClaims('')).every(({ subnet }) => subnet === 0)) writeFileSync(IP_FORWARD, forward);
   };
   try {

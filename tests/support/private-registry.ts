@@ -25,7 +25,7 @@ export interface PrivateServer {
 
 export async function startPrivateServer(address: string): Promise<PrivateServer> {
   const authority = await createAuthority('a company', Date.now());
-  // Behind a proxy, npm expects the name `localhost` in the certificate of a server that has only an IP address.
+  // Add `localhost` to the certificate. When npm connects to an IP address through a proxy, it expects that name.
   const request = {
     commonName: 'server',
     ipAddresses: [address],

@@ -1,6 +1,6 @@
 /**
- * Test helpers for a file whose tests share one lab. If a test is run alone or is a `longTest`, the prerequisites that are declared before
- * it run first. If a prerequisite fails, the later tests fail immediately.
+ * Test helpers for a file whose tests share one lab. Each test first runs any earlier `prerequisite` that has not run yet. This matters
+ * when a test is run alone or is a `longTest`. If a prerequisite fails, the later tests fail immediately.
  */
 import type { TestContext, TestOptions } from 'node:test';
 import * as lanes from '@kubelab/component-base/testing';

@@ -28,7 +28,7 @@ export class TestUser {
     const modules = [join(ROOT, 'node_modules'), join(this.checkout, 'node_modules')];
     must('cp', await execute('sh', ['-c', 'cp -alT "$0" "$1" || cp -aT "$0" "$1"', ...modules]));
     if (!IS_ROOT) return;
-    // Hard-linked files keep their owner, because the original checkout shares them.
+    // Do not change the owner of hard-linked files, because the original checkout shares them.
     const unshared = ['(', '-type', 'd', '-o', '-links', '1', ')'];
     must(
       'chown',
@@ -76,7 +76,8 @@ export class TestUser {
       [...env, ...(IS_ROOT ? ['setpriv', ...ids] : []), ...terminal],
       options,
     );
-    // `script` sends an EOF character when its input ends. A raw terminal passes it on, and the container's terminal echoes it.
+    // Strip echoed EOF characters. `script` sends one when its input ends, the raw terminal passes it on, and the container's terminal
+    // echoes it.
     return { ...outcome, stdout: outcome.stdout.replaceAll(/\r+\n/g, '\n').replaceAll(/\^[@D]/g, '') };
   }
 

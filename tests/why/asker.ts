@@ -18,7 +18,10 @@ import { execute, must as succeeded, type TestLab } from '../support/lab.ts';
 
 const WAIT_MS = 120_000;
 
-/** A step is an object to create, a shell command, or a `why` query with a pattern that its answer must match before the test continues. */
+/**
+ * One step of a test case: an object to create, a shell command, or a `why` query. For a query, the test waits until the answer matches the
+ * pattern.
+ */
 export type Step = object | string | readonly [question: string, answer: RegExp];
 
 export interface Case {
@@ -28,7 +31,7 @@ export interface Case {
   readonly answer: RegExp;
   /** The steps that fix the problem. The default is `SUGGESTED`, which runs the first command that the answer suggests. */
   readonly fix?: readonly Step[];
-  /** `healthy` by default. */
+  /** The expected result of `why` after the fix. The default is `healthy`. */
   readonly after?: 'unknown' | 'gone' | RegExp;
 }
 

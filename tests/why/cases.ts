@@ -831,7 +831,8 @@ export const CLUSTER_CASES: Record<string, Case> = {
 };
 
 /**
- * A webhook that is configured by URL has no Service to examine, so only the InstanceDeletionFailed condition reveals that it is failing.
+ * A case with a failing conversion webhook. The webhook is configured by URL, so `why` has no Service to examine. Only the
+ * InstanceDeletionFailed condition reveals the failure.
  */
 export const failingConversion = (url: string): Case => ({
   given: [

@@ -219,8 +219,8 @@ export const errors = {
   },
 
   /**
-   * Returns a 410 error for an expired resourceVersion or continue token. If `inconsistentContinue` is set, the client receives it in
-   * `metadata.continue` and can continue with an inconsistent list.
+   * Returns a 410 error for an expired resourceVersion or continue token. `inconsistentContinue` is an optional new token, sent in
+   * `metadata.continue`. It lets the client finish the list, but not from a consistent snapshot.
    */
   expired(message: string, inconsistentContinue?: string): ApiError {
     const error = failure(410, 'Expired', message);

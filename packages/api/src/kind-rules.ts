@@ -50,8 +50,8 @@ export interface KindRules<T extends KubeObject = KubeObject> {
   /** Metadata fields that a write to `status` cannot change or take ownership of. */
   readonly statusIgnores?: readonly ClientMetadata[];
   /**
-   * For each subresource, a function that copies from `old` the fields that the subresource may not change. For `status`, the function runs
-   * in addition to the common rule.
+   * For each subresource, a function that undoes the changes it does not allow, by copying those fields from `old`. For `status`, the
+   * function runs in addition to the logic that all kinds share.
    */
   readonly subresources?: Readonly<Record<string, Method<[object: T, old: T], void>>>;
 
@@ -99,7 +99,7 @@ export interface ValidationOptions {
   ) => { readonly invalid: string } | { readonly forbidden: string } | undefined;
   /** The server's current time, used to check that a certificate was issued recently. */
   readonly nowMs?: number;
-  /** Receives the errors that are tolerated because the update does not change the invalid value. */
+  /** Receives validation errors that are only warnings, because the invalid value was already stored and the update does not change it. */
   readonly warn?: (text: string) => void;
 }
 
@@ -129,7 +129,7 @@ export interface DeletionRules<T extends KubeObject = KubeObject> {
   gracePeriod?(object: T, askedSeconds: number | undefined): number;
   /**
    * Marks the object as terminating, for kinds whose contents must be deleted first. The first DELETE only stores the marked object. Later
-   * ones follow the common rules.
+   * DELETE requests are handled as for any other kind.
    */
   mark?(object: T, deletionTimestamp: string, options: DeletionOptions): KubeObject;
   /** Whether something other than `metadata.finalizers` blocks the object's removal. */
@@ -170,7 +170,10 @@ export interface QuotaRules<T extends KubeObject = KubeObject> {
   /** Whether `usage` can return an amount for this quota resource name. */
   concerns?(name: string): boolean;
   isInScope?(object: DeepReadonly<T>, scope: DeepReadonly<ScopedResourceSelectorRequirement>): boolean;
-  /** Returns an error message if the object omits amounts that a quota on these resource names requires. */
+  /**
+   * Checks that the object specifies the amounts that a quota requires. `names` are the quota's resource names. Returns an error message if
+   * any amount is missing.
+   */
   demand?(object: DeepReadonly<T>, names: readonly string[]): string | undefined;
 }
 

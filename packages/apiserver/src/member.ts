@@ -32,7 +32,7 @@ export const apiserver: ComponentOptions<typeof FLAGS> = {
   },
 };
 
-/** Components that run inside the server's process, with exclusive use of its gRPC port on loopback. */
+/** Components that run inside the API server's process. Only they use the server's gRPC port, which listens on loopback. */
 export interface Guests {
   readonly tls: TlsFiles;
   /** The server is not ready until this has resolved. */

@@ -1,8 +1,8 @@
 import type { FlagSpec, FlagSpecs } from '@kubelab/component-base';
 
 /**
- * kube-apiserver flags that have no effect here. They are recognized so that existing manifests and scripts work: a value that matches this
- * server's behaviour is accepted, and any other is rejected with a reason.
+ * A group of kube-apiserver flags that have no effect here. They are recognized so that existing manifests and scripts work. A value is
+ * accepted if it matches this server's behaviour. Any other value is rejected, with `why` as the reason.
  */
 interface Group {
   readonly why: string;

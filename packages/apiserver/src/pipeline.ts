@@ -289,8 +289,8 @@ export class Pipeline {
 const UNKNOWN_USER: User = { name: '', groups: [] };
 
 /**
- * Logs the ResponseComplete audit stage. For a watch, a log or an upgraded connection, logs ResponseStarted first, and ResponseComplete
- * when the client disconnects.
+ * Logs the request's final audit stages. An ordinary response logs ResponseComplete immediately. A watch, log stream or upgraded connection
+ * logs ResponseStarted now, and ResponseComplete when the client disconnects.
  */
 function finishRecord(
   record: AuditRecord | undefined,

@@ -179,7 +179,10 @@ function createParts(flags: ApiServerFlags, deps: Required<ApiServerDeps>, relea
 
 type Parts = ReturnType<typeof createParts>;
 
-/** Records the `deps` objects whose store `create` has wrapped. With an unwrapped store, a server would ignore its encryption flags. */
+/**
+ * The `deps` objects whose store has gone through `wrapStore` in `create`. This is tracked because a server with an unwrapped store would
+ * ignore its encryption flags.
+ */
 const wrapped = new WeakSet<ApiServerDeps>();
 
 /** An API server that does not listen on any port. Listeners and tests send their requests to `pipeline`. */

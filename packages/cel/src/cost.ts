@@ -5,7 +5,7 @@ import { type CelType, DYN, isOptional } from './types.ts';
 
 /**
  * The cost of each step in cel-go's units (one unit is about 50 ns in cel-go). The runtime cost and the estimated cost use the same
- * formulas: the first with the actual sizes of values, and the second with the maximum sizes that the schema allows.
+ * formulas. The runtime cost uses the actual sizes of values. The estimate uses the maximum sizes that the schema allows.
  */
 
 export const COST = { name: 1, list: 10, map: 30, struct: 40 } as const;
@@ -227,9 +227,10 @@ function estimateFold(node: ComprehensionNode, locals: Locals): Estimate {
 }
 
 /**
- * Reports whether a list or map is computed rather than read from a variable's field. Upstream looks up item sizes by their path from
- * `self`. A computed value has an empty path, so its items are assumed to be as large as `self`, whose size is zero if it is an object.
- * Published CRDs rely on this.
+ * Reports whether a list or map is computed rather than read from a variable's field.
+ *
+ * This affects the cost estimate, because upstream looks up item sizes by their path from `self`. A computed value has an empty path, so
+ * upstream assumes that its items are as large as `self`. If `self` is an object, that size is zero. Published CRDs rely on this behaviour.
  */
 function isComputed(range: Expression): boolean {
   if (range.kind === 'call') return range.name !== '_[_]';

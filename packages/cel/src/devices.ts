@@ -69,8 +69,8 @@ const EXPRESSIONS_MAX = 1_000;
 export class DeviceSelectors {
   readonly #programs = new Map<string, Program | Error>();
   /**
-   * Caches each device's CEL value. The driver is stored too, because informers deduplicate equal objects, so several drivers can share one
-   * device object.
+   * Caches each device's CEL value together with its driver. The driver is needed because informers deduplicate equal objects, so several
+   * drivers can share one device object.
    */
   readonly #values = new WeakMap<object, { readonly driver: string; readonly value: CelValue }>();
 

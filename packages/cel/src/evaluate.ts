@@ -33,7 +33,7 @@ export type Step = (run: Run) => CelValue;
 export class Run {
   readonly #variables: Readonly<Record<string, CelValue | (() => CelValue)>>;
   readonly #costMax: number;
-  /** Variables of comprehensions by index. An error is stored here until its value is needed. */
+  /** The values of comprehension variables, by index. An error is stored like a value, and is only thrown when the variable is used. */
   readonly locals: (CelValue | EvaluationError)[] = [];
   cost = 0;
 

@@ -17,8 +17,8 @@ import {
 } from './values.ts';
 
 /**
- * Converts a JSON value for use in an expression, according to its type. Objects are only converted as far as the expression reads them, so
- * a large object costs nothing until then. If the type is unknown, whole numbers become ints.
+ * Converts a JSON value to a CEL value of the given type. An object's fields are converted lazily, when the expression reads them, so
+ * unread parts of a large object cost nothing. If the type is unknown, whole numbers become ints.
  */
 export function fromJson(json: unknown, type: CelType = DYN): CelValue {
   if (json === null || json === undefined) return null;

@@ -4,9 +4,9 @@ import { appendFile, chmod, realpath, rename, rm, stat, writeFile } from 'node:f
 import { resolve } from 'node:path';
 
 /**
- * Writes a private file at a path that the user has chosen. A regular file is replaced atomically, and links to it are kept.
- * Anything that a rename would destroy or cannot replace, such as a device, a pipe or a bind mount, is written in place.
- * `prepare` can change the owner and mode of the new file before it replaces the old one.
+ * Writes a file with mode 0600 to a path that the user has chosen. A regular file is replaced atomically, and symlinks to it are preserved.
+ * Devices, pipes and bind mounts are written in place, because a rename would destroy them or fail. `prepare` can change the new file's
+ * owner and mode before the rename.
  */
 export async function replaceFile(
   path: string,

@@ -15,7 +15,7 @@ const INTERRUPTED = 130;
 
 /** Returns the command that starts kubelab from the current folder. `./kubelab` only works inside the checkout. */
 export function kubelabHere(): string {
-  // The main file and its bundle are both three folders below the checkout.
+  // Find the launcher in the checkout's root. The running script, bundled or not, is three folders below it.
   const launcher = attempt(() => realpathSync(resolve(dirname(process.argv[1] ?? ''), '../../..', KUBELAB)));
   const isElsewhere = KUBELAB.startsWith('./') && attempt(() => realpathSync(KUBELAB)) !== launcher;
   return isElsewhere && launcher !== undefined ? shellQuote(launcher) : KUBELAB;

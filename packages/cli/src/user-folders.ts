@@ -16,8 +16,9 @@ export function userCache(): string {
 }
 
 /**
- * Creates a folder for a temporary lab. Containers mount its files, and an engine in a virtual machine may see only the home folder. In
- * that case the user's cache is used instead of the system's temporary folder, unless the user has set `TMPDIR`.
+ * Creates a folder for a temporary lab. If the container engine may run in a virtual machine, the folder goes in the user's cache, because
+ * containers must mount it and the VM may see only the home folder. Otherwise, or if the user has set `TMPDIR`, it goes in the system's
+ * temporary folder.
  */
 export async function temporaryLabFolder(prefix: string, platform = process.platform): Promise<string> {
   const mayUseVm = platform === 'darwin' || VM_FOLDERS.some((name) => existsSync(join(homedir(), name)));

@@ -1,11 +1,11 @@
 /**
- * Reads YAML that users wrote. Every scalar except null stays a string, so `1.10` is not shortened, and a file that is written back means
- * the same in every YAML version.
+ * Reads user-written YAML. Every scalar except null is kept as a string. This prevents `1.10` from becoming 1.1, and a file that is written
+ * back keeps its meaning in every YAML version.
  */
 import { errorMessage, UsageError } from '@kubelab/component-base';
 import { Composer, CST, type Document, isScalar, Lexer, LineCounter, Parser, visit } from 'yaml';
 
-/** Limits on nesting, tokens and aliases, because these increase the parser's time and memory use much faster than the file size does. */
+/** Limits on nesting, tokens and aliases. A small file with too many of these can cost the parser a lot of time and memory. */
 const NESTING_MAX = 100;
 const TOKENS_MAX = 200_000;
 const ALIASES_MAX = 1000;

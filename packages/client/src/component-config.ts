@@ -8,9 +8,12 @@ type Fields = Readonly<Record<string, unknown>>;
 export interface ConfigKind {
   readonly kind: string;
   readonly flags: FlagSpecs;
-  /** Maps field paths, such as `clientConnection.kubeconfig`, to flags whose names cannot be derived from the field's name. */
+  /**
+   * Maps field paths, such as `clientConnection.kubeconfig`, to flag names. Only needed if the flag's name cannot be derived from the
+   * field's name.
+   */
   readonly renamed: Readonly<Record<string, string>>;
-  /** Functions that convert a field's value to its flag's text or list. By default, a map becomes a list of `key=value` items. */
+  /** Functions that convert a field's value to a flag value (a string or a list). By default, a map becomes a list of `key=value` items. */
   readonly converted?: Readonly<Record<string, (value: never) => unknown>>;
   /** Throws for settings that must not be ignored. */
   readonly check?: (config: Fields) => void;

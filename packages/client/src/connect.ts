@@ -9,8 +9,8 @@ interface Context extends RuntimeDeps {
 }
 
 /**
- * Creates the API client for a component that runs on every node. These clients are spread over the API servers, and each is closed when
- * its component stops.
+ * Creates the API client for a component that runs on every node. The client picks an API server at random to spread the load, and is
+ * closed when the component stops.
  */
 export async function connectFromNode({ flags, onStop, clock, log, random }: Context, userAgent: string) {
   const config = await loadKubeconfig(flags.kubeconfig, { servers: flags.master, userAgent });

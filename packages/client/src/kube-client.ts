@@ -25,7 +25,7 @@ const READY_TIMEOUT_MS = 2_000;
 const CLOSED = 'the client was closed';
 const NO_BODY = new Uint8Array(0);
 const FIELD_MANAGER_MAX = 128;
-/** Matches the paths that API servers do not trace: writes of Events and Leases, and token requests, which are not stored. */
+/** Matches the paths whose writes API servers do not trace: Events, Leases and token requests. Token requests are never stored. */
 const UNTRACED =
   /^\/api\/v1\/namespaces\/[^/]+\/(events|serviceaccounts\/[^/]+\/token)\b|^\/apis\/coordination\./;
 
@@ -224,7 +224,10 @@ async function openTransport(url: string, config: ClientConfig): Promise<Transpo
   return (await import('./transport/rest.ts')).restTransport(url, config);
 }
 
-/** A function is needed here, because TypeScript's narrowing would assume that `signal.aborted` cannot change after it has been checked. */
+/**
+ * Wraps the check in a function to avoid TypeScript's narrowing, which assumes that `signal.aborted` cannot change after it has been
+ * checked.
+ */
 function isAborted(signal: AbortSignal | undefined): boolean {
   return signal?.aborted === true;
 }

@@ -22,7 +22,7 @@ export class Origin {
   causes: readonly Cause[];
   /** The API path of the object being processed. */
   readonly #path: string | undefined;
-  /** Work that is reported with the next write to the object, so that no extra request is needed. */
+  /** Work recorded for tracing. It is sent along with the next write to the object, so that no extra request is needed. */
   #work: readonly Work[] = [];
 
   constructor(by: string, causes: readonly Cause[], path?: string) {
@@ -38,12 +38,13 @@ export class Origin {
   }
 
   /**
-   * Runs an informer's handlers with the write at `resourceVersion` as their cause. `seenMs` is undefined if the object comes from a list.
+   * Runs an informer's event handlers, and records the write at `resourceVersion` as the cause of what they do. `seenMs` is undefined if
+   * the object comes from a list.
    */
   static handling(resourceVersion: string, seenMs: number | undefined, handle: () => void): void {
     const origin = new Origin('', [{ revision: Number(resourceVersion), seenMs }]);
     origin.run(handle);
-    // Clear the causes, because timers and loops that a handler started keep running after it returns.
+    // Clear the trace causes. Timers and loops started by a handler outlive it, and their writes must not inherit its causes.
     origin.causes = NO_CAUSES;
   }
 

@@ -6,8 +6,8 @@ const SKIPPED_MIN = 8;
 const SKIPPED_MAX = 256;
 
 /**
- * Decides whether a call may block the thread, which is allowed as long as such calls mostly take microseconds. After slow calls, blocking
- * is retried with exponential backoff: on a disk that takes 10 ms per write, only one call in 250 blocks.
+ * Decides whether a disk write may block the thread. Blocking is allowed while most writes take only microseconds. After several slow
+ * writes, blocking is only retried with exponential backoff. On a disk that takes 10 ms per write, only one write in 250 blocks.
  */
 export class AdaptiveWait {
   readonly #quickMs: number;
@@ -33,7 +33,7 @@ export class AdaptiveWait {
       return;
     }
     if (++this.#slowCount < SLOW_COUNT_MAX) return;
-    // One more slow call is enough to stop blocking again.
+    // Stay just below the limit, so that one more slow call disables blocking.
     this.#slowCount = SLOW_COUNT_MAX - 1;
     this.#skip = this.#skipped;
     this.#skipped = Math.min(SKIPPED_MAX, this.#skipped * 2);

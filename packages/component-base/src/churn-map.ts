@@ -1,12 +1,13 @@
-/** The Map is replaced once the number of entries added to it reaches its current size plus this value. */
+/** The Map is replaced when the number of `set` calls since its last replacement exceeds its size by more than this value. */
 const ADDED_MIN = 64;
 
 /**
- * A Map for short-lived entries, thousands of which come and go.
+ * A Map for thousands of short-lived entries. It periodically replaces its internal Map with a copy, so that V8 can free deleted entries
+ * sooner.
  *
- * When V8 rehashes a Map that is full of deleted entries, the old table keeps a pointer to the new one. Once one old table has reached the
- * old generation, all later ones count as alive until the next full collection, and so does everything that they refer to: most of 100 000
- * requests, 50 MB. To prevent this, the Map is periodically replaced by a new one that no old table points to.
+ * When V8 rehashes a Map, the old hash table keeps a pointer to the new one. Once one table in this chain reaches the old generation, all
+ * later tables and their entries stay alive until the next full garbage collection. That can retain most of 100 000 requests, or 50 MB. No
+ * old table points to the copy, which breaks the chain.
  */
 export class ChurnMap<K, V> {
   #map = new Map<K, V>();

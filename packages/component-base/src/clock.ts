@@ -28,8 +28,9 @@ export function rfc3339Micro(ms: number): string {
 const BEAT_MS_MAX = 1000;
 
 /**
- * Returns the time until the next multiple of the period on the wall clock. Components that renew their leases at the same moment share
- * etcd's messages and disk writes, and wake the servers only once. A timer may fire slightly early, so a very close multiple is skipped.
+ * Returns the time until the next multiple of the period on the wall clock. This lets components renew their leases at the same moment, so
+ * that the renewals share etcd messages and disk writes and wake the servers only once. A very close multiple is skipped, because a timer
+ * may fire slightly early.
  */
 export function msToBeat(nowMs: number, periodMs: number): number {
   if (periodMs > BEAT_MS_MAX) return periodMs;

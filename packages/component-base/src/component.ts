@@ -36,7 +36,7 @@ export async function runComponent<const S extends FlagSpecs>(
     // Flush the compile cache now. Node would otherwise only save it on a clean exit, which is too late for other instances of this
     // component.
     flushCompileCache();
-    // This must come after startup, because V8 does not use cached code that was compiled with other flags.
+    // Change this V8 flag only after startup, because V8 ignores cached code that was compiled with different flags.
     if (isTuned) freeCompilationsEarly();
   } catch (err) {
     if (signal.aborted) return;
@@ -50,8 +50,8 @@ export async function runComponent<const S extends FlagSpecs>(
 }
 
 /**
- * Returns the error to report as a usage error if a startup failure was caused by a flag value: the message starts with a flag name, or a
- * flag's file could not be opened.
+ * Returns the usage error to report if a flag's value caused this startup failure. That is the case if the error message starts with a flag
+ * name, or if a file named by a flag could not be opened.
  */
 function wrongFlag(error: unknown, flags: Readonly<Record<string, unknown>>): Error | undefined {
   if (!(error instanceof Error)) return undefined;

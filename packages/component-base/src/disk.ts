@@ -29,8 +29,8 @@ export interface DiskFile {
   /** Writes all of `data` at `position`. The data is not durable until `sync` is called. */
   write(position: number, data: Uint8Array): Promise<void>;
   /**
-   * Writes all of `data` at `position` and makes it durable. Earlier unsynced writes may remain unsynced. With `mayBlock`, a fast disk may
-   * write synchronously instead of using another thread, and then returns undefined. Never retry after a failure.
+   * Writes all of `data` at `position` and makes it durable. Earlier unsynced writes may remain unsynced. If `mayBlock` is set and the disk
+   * is fast, the write may run synchronously and return undefined instead of a promise. Never retry after a failure.
    */
   writeSynced(position: number, data: Uint8Array, mayBlock: boolean): Promise<void> | undefined;
   /** Reserves space, filled with zeroes. */

@@ -37,8 +37,8 @@ const STATUS_BY_ERROR: Readonly<Record<string, number>> = {
 const LINGER_MS = 2_000;
 
 /**
- * A listener for a server's `clientError` event. It sends the same responses as Node does, but discards the rest of the request before it
- * closes the connection. Closing with unread data resets the connection, and the client would often lose the response.
+ * A listener for a server's `clientError` event. It sends the same responses as Node does, but drains the rest of the request before it
+ * closes the connection. Closing with unread data would reset the connection, and the client would often lose the response.
  */
 export function rejectMalformedRequest({ code = '' }: NodeJS.ErrnoException, socket: Duplex): void {
   const status = STATUS_BY_ERROR[code] ?? (code.startsWith('HPE_') ? 400 : undefined);

@@ -6,8 +6,8 @@ import { AdaptiveWait } from './adaptive-wait.ts';
 
 const ZEROES = new Uint8Array(1 << 20);
 /**
- * Writes up to this size go to the page cache synchronously, which is faster than switching to another thread and back. The sync, which can
- * be slow, always runs in another thread.
+ * Writes up to this size go to the page cache synchronously, which is faster than handing them to another thread. Syncing to disk can be
+ * slow, so it always runs in another thread.
  */
 const DIRECT_WRITE_BYTES_MAX = 1 << 16;
 
@@ -102,8 +102,8 @@ function realFile(handle: FileHandle, path: string): DiskFile {
 }
 
 /**
- * A synchronous write that takes longer than this counts as slow: running it in another thread would have been better. Switching threads
- * costs 60 µs on an idle machine, and several times as much on a busy one, where fast disks also seem slower.
+ * A synchronous write that takes longer than this counts as slow, and would have been better done in another thread. Switching threads
+ * costs 60 µs on an idle machine, and several times as much on a busy one. A busy machine also makes fast disks seem slower.
  */
 const QUICK_WRITE_MS = 0.5;
 /** Shared by the whole process, because a blocking write delays all its components, and their files are usually on the same disk. */

@@ -8,8 +8,9 @@ import { setFlagsFromString } from 'node:v8';
 export const isTuned = process.env['KUBELAB_TUNING'] !== 'off';
 
 /**
- * Makes V8 free a compilation's memory as soon as it finishes. By default V8 waits until its queue is empty, and the first burst of
- * requests queues hundreds of functions. This saves tens of megabytes that the process would otherwise keep.
+ * Makes V8 free the memory used to compile a function as soon as that compilation finishes. By default V8 waits until its compile queue is
+ * empty, and the first burst of requests queues hundreds of functions. Freeing early saves tens of megabytes that the process would
+ * otherwise keep.
  */
 export function freeCompilationsEarly(): void {
   setFlagsFromString('--no-maglev-destroy-on-background');

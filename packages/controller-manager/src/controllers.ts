@@ -219,7 +219,7 @@ export const controllers: readonly Registration[] = [
     name: 'garbage-collector-controller',
     component: 'garbage-collector',
     account: 'generic-garbage-collector',
-    // Discovery is delayed because its lists and watches add many requests, and startup does not need them.
+    // Delay the garbage collector's first API discovery. It leads to many list and watch requests, which startup does not need.
     make: (deps, { signal }) => garbageCollector(deps, { signal, firstDiscoveryMs: 1000 }),
   },
   {

@@ -8,8 +8,8 @@ const TOKEN_SECONDS = 3600;
 const RENEW_AFTER = 0.8;
 
 /**
- * Returns a controller's service account. The token controller has none: it cannot wait for a token, so it uses the process's own identity,
- * as in upstream.
+ * Returns a controller's service account, or undefined for the token controller. As in upstream, that controller uses the process's own
+ * identity, because it cannot wait for a token.
  */
 export function accountOf(controller: string): string | undefined {
   return controller === 'serviceaccount-token-controller'

@@ -27,7 +27,7 @@ import { isLeaderLock, type Observer } from './observer.ts';
 import type { Answer, Interceptor } from './proxy.ts';
 
 const LEASES = 'leases.coordination.k8s.io';
-/** For this long after a failed write, the operator's other writes may be reports of that error. */
+/** A write within this time after a failed write is marked as `followsError`, because the operator may only be reporting that failure. */
 const ERROR_REPORT_MS = 1000;
 
 export class Injector implements Interceptor, Injection {
@@ -91,7 +91,7 @@ export class Injector implements Interceptor, Injection {
     this.#released.resolve();
   }
 
-  /** Deletes the operator's leader election locks. A killed leader would hold its lock until it expires, so this only skips that wait. */
+  /** Deletes the operator's leader election locks. A killed leader's lock would expire eventually, so deleting it only saves the wait. */
   async removeLocks(): Promise<void> {
     const locks = [...this.#locks.values()];
     this.#locks.clear();
@@ -136,8 +136,8 @@ export class Injector implements Interceptor, Injection {
     if (answer.code >= 300) this.hasSeenError ||= this.phase !== 'armed' && !isLock && answer.code !== 404;
     else if (isLock) {
       const key = `${resource} ${namespace} ${name}`;
-      // Only record leader election locks for removal. Other Leases would survive a crash in a real cluster, so the operator has to cope
-      // with them.
+      // Record the object for `removeLocks` only if it is a leader election lock. Other Leases must stay, because in a real cluster they
+      // would survive the operator's crash.
       if (
         name !== undefined &&
         !metadata?.ownerReferences?.length &&
@@ -153,7 +153,8 @@ export class Injector implements Interceptor, Injection {
           change.resource === resource &&
           own.namespace === (namespace ?? own.namespace) &&
           own.name === (name ?? own.name);
-        // The response to a deletion, or to a subresource such as "eviction", does not contain the new revision.
+        // Match the change to this write by `resourceVersion` where possible. The response to a deletion, or to a subresource such as
+        // "eviction", does not contain the new one.
         const isCause =
           own.resourceVersion === metadata?.resourceVersion ||
           kind === 'Status' ||

@@ -172,8 +172,8 @@ export class Observer implements Disposable {
   }
 
   /**
-   * Waits until the API server responds again after a cluster reset has ended all watches. The watches share one probe, because a TLS
-   * handshake for each kind and retry would slow down the server's startup.
+   * Waits until the API server responds again after a cluster reset, which ends all watches. All watches share one polling loop. Separate
+   * retries would each need a TLS handshake, which would slow down the server's startup.
    */
   #untilServing(): Promise<void> {
     const isServing = () =>

@@ -8,8 +8,8 @@ const OUTPUT_CHARACTERS_MAX = 4_000_000;
 const PIPES_MS = 200;
 
 /**
- * Starts the command together with a watchdog, which kills the process group when its pipe closes. This way no process is left behind even
- * if kubelab itself is killed.
+ * A shell script that starts a watchdog and then runs the command. The watchdog kills the process group when its pipe from kubelab closes,
+ * so no process is left behind even if kubelab itself is killed.
  */
 const WITH_WATCHDOG = '( (read _ <&3; kill -s KILL 0) >/dev/null 2>&1 & ); exec "$@" 3<&-';
 

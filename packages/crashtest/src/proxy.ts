@@ -101,7 +101,7 @@ export async function startProxy(upstream: ClientConfig, interceptor: Intercepto
     const request = parseRequest(incoming.method, incoming.url, incoming.headers['user-agent']);
     const body = await buffer(incoming);
     await interceptor.onRequest(request, body);
-    // A write that was held back must not reach the cluster of the next trial.
+    // Drop the request if the proxy has closed, so that a delayed write cannot reach the next trial's cluster.
     if (!server.listening) throw new Error('the proxy is closed');
     const length = body.length > 0 ? { 'content-length': String(body.length) } : {};
     const call = open(request.method, request.url(), { ...forwarded(incoming), ...length });

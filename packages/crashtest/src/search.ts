@@ -29,19 +29,24 @@ export interface SearchOptions {
   onStep(step: 'Suspected' | 'Confirming' | 'Found', finding: Finding): Promise<void>;
 }
 
-/** A finding that is not confirmed yet: symptoms from one run that no earlier run of the same trial showed. */
+/** An unconfirmed finding. It holds symptoms that appeared in one run of a trial and in none of that trial's earlier runs. */
 type Suspect = Finding & { readonly trial: TrialResult };
 
 interface Attempt {
   readonly run: Trial;
   /** The significant symptoms that are not listed in the `--accepted` file. */
   readonly symptoms: readonly Symptom[];
-  /** The result of the attempt. Undefined if `symptoms` may be a finding, which the caller then decides. */
+  /**
+   * The attempt's result, if it is already known. Undefined if `symptoms` may be a finding, in which case the caller decides the result.
+   */
   readonly verdict: Pick<TrialResult, 'result' | 'detail'> | undefined;
 }
 
 const REPEATS_MAX = 3;
-/** The symptom types that are differences from the baseline runs. All other types are failures even if they also occur without a fault. */
+/**
+ * The symptom types that count only if they differ from the baseline (fault-free) runs. All other types are failures even if they also
+ * occur without a fault.
+ */
 const DIFFERENCES: readonly Symptom['type'][] = [
   'missing',
   'extra',
@@ -123,14 +128,14 @@ export class Search {
     return { findings: this.#findings, intermittent, trials: this.#trials };
   }
 
-  /** Reports whether another run would leave enough time to confirm the pending suspected findings. */
+  /** Reports whether there is time to start another run and still confirm all pending findings before the deadline. */
   #hasTime(session: Runner): boolean {
     const { budget, deadlineMs, generalize, sessions } = this.#options;
     const distinct = this.#unconfirmed.filter(
       (one) => sameCause([...this.#findings, ...this.#unconfirmed], one, generalize) === one,
     );
     const firstMs = distinct.map(({ trial }) => trial.durationMs);
-    // The next run also takes time, and is counted like one more repeat.
+    // Also reserve time for the run that is about to start, by counting it as one more confirmation run.
     const reserveMs = session.repeatMs([...firstMs, ...firstMs.slice(0, 1)]) / sessions.length;
     return (
       this.#untried.length === this.#trials.length ||
@@ -177,7 +182,7 @@ export class Search {
     const { budget, generalize } = this.#options;
     const { trial } = suspect;
     if (this.#merge(trial, suspect.symptoms)) return;
-    // An earlier confirmation run may have shown that these differences also appear without a fault.
+    // Mark the trial as passed if all of its symptoms are differences that also appeared in a fault-free run with long timeouts.
     if (suspect.symptoms.every((symptom) => DIFFERENCES.includes(symptom.type) && session.isLate(symptom)))
       return void Object.assign(trial, { result: 'passed', detail: undefined });
     const earlier = budget.aborted ? sameCause(this.#repeated, suspect, generalize) : undefined;
@@ -192,13 +197,13 @@ export class Search {
     await this.#repeat(session, suspect, REPEATS_MAX, []);
   }
 
-  /** Runs the suspect's trial up to `limit` times, until a symptom other than the `known` ones occurs again. */
+  /** Reruns the trial of an unconfirmed finding up to `limit` times, until one of its symptoms recurs. Symptoms in `known` do not count. */
   async #repeat(session: Runner, suspect: Suspect, limit: number, known: readonly Symptom[]): Promise<void> {
     const { trial } = suspect;
     let seen = suspect.symptoms;
     for (let left = limit; left > 0 && (left === REPEATS_MAX || this.#hasTime(session)); left--) {
       const { run, symptoms: all, verdict } = await this.#attempt(session, trial, 'patient', this.#signal);
-      // A slow operator can only explain the symptoms of the first run, because later runs already use the long timeouts.
+      // Treat operator slowness as an explanation only for symptoms from the first run. Later runs already use the long timeouts.
       const wasSlow = run.longestSilenceMs > session.hastyMs && seen === suspect.symptoms;
       const isExplained = (symptom: Symptom) => session.isLate(symptom) || (wasSlow && canHeal(symptom));
       if (verdict !== undefined) {
@@ -219,8 +224,8 @@ export class Search {
       const [main] = rest;
       const hasFailed = common.some(({ type }) => type === 'workload-failed');
       if (main === undefined || main !== suspect.symptoms[0] || hasFailed || isExplained(main)) return;
-      // Only secondary symptoms were reproduced. Keep trying to confirm the main symptom, with a copy of the trial that the report does not
-      // count.
+      // Only secondary symptoms were reproduced, so keep trying to confirm the main symptom. Use a copy of the trial, which is not counted
+      // in the report.
       const own: Suspect = { ...suspect, symptoms: rest, trial: { ...trial, result: 'not-repeated' } };
       this.#suspects.push(own);
       return this.#repeat(session, own, left - 1, [...known, ...common]);

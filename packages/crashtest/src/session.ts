@@ -204,7 +204,8 @@ export class Session implements Disposable {
       settleMsMax,
       signal,
     };
-    // A repeated trial waits longer than the undisturbed runs did, so it also sees the effects of slow timers such as readiness probes.
+    // Before the first repeated trial, do one fault-free run with the long timeouts. A repeated trial waits longer than the baseline runs
+    // did, so it also sees the effects of slow timers such as readiness probes.
     if (how === 'patient' && settleMs === undefined && this.#lateKeys === undefined) {
       const { symptoms } = await this.#run({
         ...options,

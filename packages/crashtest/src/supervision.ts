@@ -36,7 +36,9 @@ export interface SupervisionOptions {
 
 const POLL_MS = 20;
 const EXITS_MAX = 3;
-/** An active fault is released this long after the cluster's last change, plus the operator's and the workload's usual pauses. */
+/**
+ * How long the cluster must be idle before an active fault is released. The operator's and the workload's usual pauses are added to this.
+ */
 const HOLD_MS = 400;
 const HOLD_MS_MAX = 15_000;
 const now = () => realClock.monotonic();
@@ -196,7 +198,8 @@ export class Supervision implements AsyncDisposable {
   async #superviseOperator(): Promise<void> {
     const { operator, injector } = this;
     const { exited } = operator;
-    // Some operators exit on purpose after they have created a certificate, so that their next start finds it.
+    // Do not count a clean exit during startup as a failure. Some operators exit on purpose after creating a certificate, so that their
+    // next start finds it.
     const asksForRestart =
       exited?.end?.isSuccess === true &&
       this.workload === undefined &&

@@ -13,11 +13,11 @@ import { Program } from './program.ts';
 import { Supervision, type SupervisionOptions } from './supervision.ts';
 
 export interface TrialOptions extends SupervisionOptions {
-  /** The symptom keys of differences that also appear without a fault, in a run that uses the same long timeouts. */
+  /** The keys of symptoms to ignore, because they also appeared in a fault-free run with the same long timeouts. */
   readonly lateKeys: ReadonlySet<string> | undefined;
   /**
-   * The number of operator writes that a baseline run expects after the workload starts. With fewer writes, the run keeps waiting as if it
-   * had symptoms.
+   * The minimum number of operator writes expected in a baseline (fault-free) run after the workload starts. Until it is reached, the run
+   * waits as long as it would for a cluster with symptoms.
    */
   readonly writesMin?: number;
   /** How long a cluster without symptoms must stay unchanged to count as settled. */

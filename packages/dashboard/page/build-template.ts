@@ -28,12 +28,12 @@ const PACKAGES = [
 const ONLY_LIVE = /^(@xterm\/|uplot|\.\/lesson-pane)/;
 
 /**
- * Builds the UI as one HTML file, with its script, styles and fonts inlined and a placeholder for the recording. With `linked`
- * libraries it contains only kubelab's own code, and uses the browser's fonts.
+ * Builds the UI as one HTML file with a placeholder for the recording. The script, styles and fonts are inlined. If `libraries` is
+ * `linked`, the file contains only kubelab's own code and uses the browser's fonts.
  */
 export async function buildTemplate(libraries: 'inside' | 'linked' = 'inside'): Promise<string> {
   const isLinked = libraries === 'linked';
-  // Remove the icon link. Otherwise Vite would not inline the icon file where the script uses it.
+  // Remove the `<link rel="icon">` tag. The script uses the same icon file, and Vite would not inline it there if the tag remained.
   const handler = (html: string) =>
     html.replace('src/main.tsx', 'src/recording/main.tsx').replace(/<link rel="icon".*/, '');
   const { output } = (await build({
@@ -56,7 +56,8 @@ export async function buildTemplate(libraries: 'inside' | 'linked' = 'inside'): 
       .filter(({ fileName }) => fileName.endsWith(ending))
       .map((file) => (file.type === 'chunk' ? file.code : Buffer.from(file.source).toString()))
       .join('');
-  // In a script these sequences can only occur in strings and regular expressions, where the escape is equivalent.
+  // Escape `</script` and `<!--` so that the script can be inlined in HTML. They can only occur in strings and regular expressions, where
+  // `\x3c` means the same as `<`.
   const script = textOf('.js').replace(/<(?=\/script|!--)/gi, '\\x3c');
   const style = isLinked ? textOf('.css').replaceAll(/@font-face\{[^}]*\}/g, '') : textOf('.css');
   const hash = (text: string) => `'sha256-${createHash('sha256').update(text).digest('base64')}'`;

@@ -2,8 +2,9 @@ import { createHash } from 'node:crypto';
 import { globSync, readFileSync } from 'node:fs';
 
 /**
- * The public npm CDN from which the sample recording loads the installed versions of its libraries. The sample is committed, and the
- * repository must not contain third-party code. The browser verifies each library against the hash of the installed file.
+ * The public npm CDN from which the sample recording loads its libraries, in the versions that are installed here. The sample cannot bundle
+ * them, because it is committed and the repository must not contain third-party code. The browser verifies each library against the hash of
+ * the installed file.
  */
 export const LIBRARIES_ORIGIN = 'https://cdn.jsdelivr.net';
 

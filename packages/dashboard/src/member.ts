@@ -77,7 +77,8 @@ export const dashboard: ComponentOptions<typeof flags> = {
     const sockets = new Set<Socket>();
     server.on('connection', (socket) => sockets.add(socket.once('close', () => sockets.delete(socket))));
     await listen(server, { port: Number(port), host });
-    // Light labs are started in large numbers and rarely viewed, so their UI is only built on the first request.
+    // Build the UI in advance only if the dashboard has its own process. Light labs are started in large numbers and rarely viewed, so they
+    // build it on the first request.
     const buildTimer = hasOwnProcess ? clock.setTimer(BUILD_DELAY_MS, () => void build.state()) : undefined;
     onStop(() => {
       buildTimer?.cancel();

@@ -145,7 +145,7 @@ export class DnsServer {
       };
       const response = respond(this.#options.view, this.#options.respond, next);
       if (response === undefined) {
-        // An upstream server has already followed its own aliases.
+        // Use the upstream answer as is: that server has already followed any further CNAMEs.
         const reply = await this.#upstream.ask(next, encode(next), 'udp');
         const found = reply === undefined ? [] : (decode(Buffer.from(reply)).answers ?? []);
         return { ...packet, answers: [...aliases, ...found] };

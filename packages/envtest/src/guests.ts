@@ -32,8 +32,8 @@ const POLL_MS = 25;
 /** The capacity is fixed, so that scheduling results do not depend on the machine. */
 const NODE_CAPACITY = 'cpu=64,memory=256Gi,ephemeral-storage=1Ti,pods=250';
 /**
- * Disables leader election, because there is no standby instance, and the secure port, because the default ports would clash with other
- * tests' clusters.
+ * Flags that disable leader election and the secure port. There is no standby instance, and the default ports would clash with other tests'
+ * clusters.
  */
 const ALONE = { 'leader-elect': false, 'secure-port': 0 };
 
@@ -59,7 +59,7 @@ export async function startGuests(context: Context, cluster: Cluster): Promise<v
     'service-cluster-ip-range': serviceRange,
     // Hollow nodes serve no DNS.
     'cluster-dns-ip': '',
-    // Go clients accept a server's own certificate in place of its CA certificate.
+    // Pass the API server's own certificate as the root CA. Go clients accept it in place of the CA certificate.
     'root-ca-file': servingFiles(flags).cert,
     'service-account-private-key-file': flags['service-account-signing-key-file'],
   });

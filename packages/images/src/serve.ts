@@ -6,16 +6,17 @@ import { type ImageStore, inspectInEngine, saveFromEngine } from '@kubelab/lab/i
 import { openToolbox, TOOLBOX_IMAGE } from './toolbox.ts';
 
 /**
- * Kubelets treat this id as matching any image. The toolbox's real id is only known after the image is packed, which may take longer than a
- * kubelet waits for the response.
+ * The placeholder id reported for the toolbox image. Kubelets treat it as matching any image. The real id is only known after the image is
+ * packed, which may take longer than a kubelet waits for a response.
  */
 const UNKNOWN_ID = { id: 'any' };
 
 /**
- * `GET /v1/images/inspect?name=` → `{id}`, `GET /v1/images/save?name=` → a `docker save` archive; 404 when no engine has it.
- * IMG-1: only a node's identity (`system:node:…`) is served. The host's engine is asked first, because it has the latest build of an image.
- * The toolbox image is built on demand, unless the user has an image of that name.
- * With `&scope=loaded`, only images that were loaded into the lab are served.
+ * Serves images to nodes. `GET /v1/images/inspect?name=` returns `{id}`, and `GET /v1/images/save?name=` returns a `docker save` archive.
+ * Both return 404 for an unknown image. IMG-1: only nodes (`system:node:…`) are served.
+ *
+ * The host's container engine is asked first, because it has the latest build of an image. The toolbox image is built on demand if the user
+ * has no image of that name. With `&scope=loaded`, only images that were loaded into the lab are served.
  */
 export function serveImages(store: ImageStore) {
   return async (identity: string, request: IncomingMessage, response: ServerResponse): Promise<void> => {

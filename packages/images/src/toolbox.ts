@@ -9,7 +9,10 @@ import { findProgram, tryRun } from '@kubelab/lab/processes';
 import { type Pack, pack } from 'tar-stream';
 import { APPLETS_PROGRAM, wgetFiles } from './wget-timeout.ts';
 
-/** The name starts with `localhost`, so that a node never pulls an untrusted image while the image server is down. */
+/**
+ * The registry in this name is `localhost`. If the lab's image server is down, a node therefore cannot pull an untrusted image of the same
+ * name from elsewhere.
+ */
 export const TOOLBOX_IMAGE = 'localhost/kubelab-toolbox:1';
 
 /** These programs are used if the machine has no BusyBox, so that a user can still look around in a pod. */

@@ -14,8 +14,10 @@ const RENAMED: Readonly<Record<string, string>> = { busybox: 'busybo~', wget: 'w
 
 /**
  * Returns the files that replace wget with the script `wget.sh`, keyed by their paths in the image. Returns no files if this BusyBox
- * supports `-T`. The BusyBox shell may run applets without searching PATH, so the applets use a copy of BusyBox in which `wget` and
- * `busybox` are renamed.
+ * supports `-T`.
+ *
+ * The BusyBox shell may run its built-in wget without searching PATH, which would bypass the script. The files therefore include a copy of
+ * BusyBox in which the `wget` and `busybox` applets are renamed.
  */
 export async function wgetFiles(busybox: string, applets: readonly string[]): Promise<Map<string, Buffer>> {
   const help = (await tryRun(['/bin/sh', '-c', '"$0" wget --help 2>&1 || true', busybox])) ?? '';

@@ -133,7 +133,8 @@ export class Refusals {
     { ingress, options }: Route,
     { clientAuthorities }: Listener,
   ): Promise<RefusalAnswer | undefined> {
-    // The handshake was for another host, or happened before the CAs changed. A 421 makes the client retry on a new connection.
+    // Reject a connection that was not verified against this route's client CAs. Its TLS handshake was for another host, or happened before
+    // the CAs changed. A 421 makes the client retry on a new connection.
     if (options.clientAuthorities !== undefined && options.clientAuthorities !== clientAuthorities)
       return { code: 421, headers: 'stream' in request ? {} : { connection: 'close' }, text: TEXTS[421] };
     if (options.access === undefined) return undefined;

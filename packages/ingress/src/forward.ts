@@ -129,8 +129,9 @@ export class Forwarder {
 }
 
 /**
- * FORWARD-1: every body is sent with explicit framing, regardless of the method, the client's `Connection` header or a route's
- * filters. Node only frames the bodies of POST, PUT and PATCH, and a backend would read any other body as the next request.
+ * FORWARD-1: sets `Content-Length` or `Transfer-Encoding` for every request body, regardless of the method, the client's `Connection`
+ * header or a route's filters. Node only does this for POST, PUT and PATCH. Without either header, a backend would read the body as the
+ * next request.
  */
 function framed(
   { 'content-length': _length, 'transfer-encoding': _encoding, ...headers }: IncomingHttpHeaders,

@@ -37,7 +37,7 @@ export class GrpcForwarder {
     const call = this.#session(backend).request(
       Object.fromEntries(Object.entries(headers).filter(([name]) => !CONNECTION_HEADERS.has(name))),
     );
-    // Use the stream directly, because Node's response object cannot end the stream with the headers frame.
+    // Use the HTTP/2 stream directly, because Node's response object cannot set END_STREAM on the HEADERS frame.
     const { stream } = response;
     const answer = (head: OutgoingHttpHeaders, isEnd: boolean) => {
       if (stream.destroyed || stream.closed) return;

@@ -49,7 +49,10 @@ export function noticesOf({ metadata, spec }: DeepReadonly<Ingress>): Notice[] {
   ];
 }
 
-/** Reports unsupported parts of an Ingress as events. Event names are deterministic, so only the first node's event is stored. */
+/**
+ * Reports unsupported parts of an Ingress as events. The controller runs on every node, but each uses the same event name, so the event is
+ * stored only once.
+ */
 export class IngressEvents {
   readonly #deps: IngressEventsDeps;
   readonly #told = new Set<string>();

@@ -7,8 +7,9 @@ import type { IngressServer } from './server.ts';
 const CHECK_MS = 1000;
 
 /**
- * Releases the HTTP or HTTPS port if a `hostNetwork` pod declares it. Pods need not declare their ports, so both ports are released while
- * there is no Ingress or Gateway. For static pods, such as those of the control plane, only declared ports are released.
+ * Releases the HTTP and HTTPS ports for `hostNetwork` pods on this node. A port is released if such a pod declares it. Pods may also use
+ * undeclared ports, so both ports are released if there is such a pod but no Ingress or Gateway. Static pods, such as the control plane's,
+ * only get the ports that they declare.
  */
 export function sharePorts(deps: IngressDeps, server: IngressServer, nodeName: string): void {
   const { backends, clock, log, signal } = deps;

@@ -19,8 +19,8 @@ export interface UpgradeRequest {
 }
 
 /**
- * Whether an upgrade request is forwarded; if not, it is served as a normal request. Upgrades to HTTP/2 are not forwarded, because
- * later requests would bypass routing, and because Java and curl add that header to ordinary requests.
+ * Reports whether to forward a request as a protocol upgrade. Otherwise it is served as a normal request. Upgrades to HTTP/2 are never
+ * forwarded, because later requests on the connection would bypass routing. Also, Java and curl offer this upgrade on ordinary requests.
  */
 export function isUpgrade(request: IncomingMessage, listener: Listener, destinations: Destinations): boolean {
   if (/\b(h2c?|http|tls)\b/i.test(request.headers.upgrade ?? '') || (bodyLengthOf(request) ?? 0) !== 0)

@@ -13,7 +13,8 @@ const REMOVALS: Readonly<Record<string, (settings: ProxySettings) => Promise<unk
   async iptables(settings) {
     const prefix = toolPrefix(settings);
     const saved = await runTool(`${prefix}-save`, []);
-    // Only this proxy creates the KUBE-REFUSE chain. Without it, any existing chains belong to upstream's kube-proxy and must be kept.
+    // Only remove the chains if KUBE-REFUSE exists, which only kubelab's proxy creates. Otherwise they belong to upstream's kube-proxy and
+    // must be kept.
     if (!saved.includes(':KUBE-REFUSE ')) return;
     for (const [table, chain, rule] of HOOKS)
       await succeeds(prefix, ['--wait', '5', '--table', table, '--delete', chain, ...rule.split(' ')]);

@@ -52,9 +52,9 @@ export function addressesOf(nodeIp: string): NodeAddresses {
       const words = ['address', 'replace', hostNetwork(address), 'dev', ifname];
       if (isIpv6) await runTool('ip', ['-6', ...words, 'nodad', 'preferred_lft', '0']);
       else await runTool('ip', [...words, 'label', `${ifname}:${LABEL}`]);
-      // Neighbours may have cached the hardware address of the node that had this IP address before. The kernel announces all addresses of
-      // an interface when its hardware address is set, even to the same value. The hardware address is not read from /sys, because on a
-      // netns node /sys shows the host's interfaces.
+      // Announce the address by setting the interface's hardware address to its current value, which makes the kernel announce all of the
+      // interface's IP addresses. Neighbours may still have the previous owner's hardware address cached. The value is not read from /sys,
+      // because on a netns node /sys shows the host's interfaces.
       const notify = isIpv6 ? `ipv6/conf/${ifname}/ndisc_notify` : `ipv4/conf/${ifname}/arp_notify`;
       await writeFile(`/proc/sys/net/${notify}`, '1');
       await runTool('ip', ['link', 'set', 'dev', ifname, 'address', hardware]);

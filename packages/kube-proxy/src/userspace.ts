@@ -8,8 +8,8 @@ import type { Target } from './core/services.ts';
 import { runTool } from './tools.ts';
 
 /**
- * The Service addresses are labelled on the loopback interface, so that the proxy leaves other addresses unchanged and finds its own after
- * a restart.
+ * The `ip` arguments for Service addresses on the loopback interface. IPv4 addresses get a label, so that the proxy finds its own after a
+ * restart and leaves others unchanged.
  */
 const PLACES = {
   IPv4: { add: ['dev', 'lo', 'label', 'lo:kube'], all: ['dev', 'lo', 'label', 'lo:kube'], bits: 32 },

@@ -38,8 +38,8 @@ export interface Kubelet {
 }
 
 /**
- * Assembles the kubelet. Each part only depends on earlier ones, and none opens a connection before `run`. The result can be used
- * immediately, or awaited to find out before `run` whether the optional parts reject their flags.
+ * Assembles the kubelet. Each part depends only on parts created before it, and no part opens a connection before `run`. The result can be
+ * used immediately. Await it to detect invalid flags of the optional parts before calling `run`.
  */
 export function createKubelet(options: KubeletOptions | ReleasedOptions): Kubelet & Promise<Kubelet> {
   const context = createContext('flags' in options ? options : fromReleased(options));

@@ -31,7 +31,10 @@ export const kubelet: Member = {
   start,
 };
 
-/** Defines a kubelet that terminates its pods and stops when the listener passed to `onShutdown` is called. */
+/**
+ * Defines a kubelet that supports node shutdown. It passes a listener to `onShutdown`. Calling that listener terminates the pods and stops
+ * the kubelet.
+ */
 export function kubeletUntil(onShutdown: (listener: () => void) => void): Member {
   return { ...kubelet, start: (context) => start(context, onShutdown) };
 }

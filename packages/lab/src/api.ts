@@ -113,8 +113,8 @@ export async function openApiStream(lab: DriverLab, path: string): Promise<Incom
 const METRICS_MS = 3000;
 
 /**
- * Returns the names of the upstream schedulers and controller managers that are leaders. Their Leases only contain a host name and a random
- * suffix, so each process's metrics are read instead. A process that does not respond is skipped.
+ * Returns the names of the leaders among the schedulers and controller managers that run upstream's binaries. It reads each process's
+ * metrics, because a Lease identifies its holder only by a host name and a random suffix. A process that does not respond is skipped.
  */
 export async function upstreamLeaders(lab: DriverLab): Promise<string[]> {
   const elected = describeLab(lab.plan).members.filter(

@@ -67,8 +67,8 @@ export async function setDown(
   lab: OpenLab,
   change: (down: readonly string[]) => readonly string[],
 ): Promise<void> {
-  // With Compose, the engine remembers which containers are stopped. Writing a state file would also cause `kubelab down` to remove the
-  // folder.
+  // Record nothing for a Compose lab, because the engine remembers which containers are stopped. A state file would also make
+  // `kubelab down` remove the folder.
   if (!describeLab(lab.plan).managesMembers) return;
   await lab.folder.write({ ...lab.state, down: [...new Set(change(lab.state.down))] });
 }

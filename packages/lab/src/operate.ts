@@ -13,8 +13,8 @@ export function isOperation(text: string): text is Operation {
 }
 
 /**
- * Applies an operation to these members. A requested stop is recorded first, so that a supervisor that starts in the meantime does not
- * restart the member.
+ * Applies an operation to these members. For `stop` and `kill`, the members are first recorded as down, so that a supervisor that starts in
+ * the meantime does not restart them.
  */
 export async function operate(
   lab: OpenLab,

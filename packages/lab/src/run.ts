@@ -19,12 +19,12 @@ export class CommandError extends Error {
   }
 }
 
-/** A terminal signals the whole process group, so this counter is global to the process. */
+/** The number of active `shieldChildren` calls. It is global, because a terminal signals the whole process group. */
 let shieldCount = 0;
 
 /**
- * Protects child processes from Ctrl+C by starting them in their own process group, until the result is disposed. Commands that clean up
- * after an interrupt need this: if `docker run` is interrupted, the engine still creates the container, and the cleanup would miss it.
+ * Protects child processes from Ctrl+C: until the result is disposed, they start in their own process group. Commands that clean up after
+ * an interrupt need this. For example, an interrupted `docker run` still creates its container, and the cleanup would miss it.
  */
 export function shieldChildren(): Disposable {
   shieldCount++;

@@ -38,7 +38,9 @@ export interface RunningMember {
   readonly isCut: boolean;
   /** The path of the upstream program, if the member is not kubelab's own. */
   readonly program?: string | undefined;
-  /** True for a leader that cannot be identified from a Lease, because it is an upstream program or runs without leader election. */
+  /**
+   * True if the member is the leader but no Lease identifies it. This applies to upstream programs, and to members without leader election.
+   */
   readonly isLeader?: true | undefined;
 }
 

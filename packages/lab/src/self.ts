@@ -28,9 +28,11 @@ const MAINS: Readonly<Record<string, string>> = {
 export const COMPONENTS = Object.keys(MAINS);
 
 /**
- * Small heaps, because a lab has two dozen processes on one machine. The young generation is small and memory is returned early, which
- * costs a little speed, but not noticeably in a lab. One compiler thread is used instead of four, as in `./kubelab`. Most other V8 flags
- * stop Node from using the precompiled code of its own modules, which delays each process by 50 ms. `images/member.sh` has the same flags.
+ * Node.js flags that keep heaps small, because a lab runs two dozen processes on one machine. The young generation is small and memory is
+ * returned early, which costs no noticeable speed in a lab. V8 gets one compiler thread instead of four, as in `./kubelab`.
+ *
+ * Avoid adding V8 flags: most others stop Node from using the precompiled code of its own modules, which delays each process by 50 ms.
+ * `images/member.sh` has the same flags.
  */
 const NODE_OPTIONS = [
   '--max-semi-space-size=1',

@@ -16,8 +16,9 @@ export interface Address {
 
 /**
  * Forwards each TCP connection to one of the backends in turn. TLS is passed through unchanged.
- * LB-1: a client's connection is only refused after every backend has refused it.
- * A backend that refused is tried last until it answers again, so that a dead one does not delay every second connection.
+ *
+ * LB-1: a client's connection is only refused after every backend has refused it. A backend that has refused is tried last until it
+ * responds again. Otherwise, a dead backend would delay every second connection.
  */
 export class Balancer {
   readonly #options: BalancerOptions;

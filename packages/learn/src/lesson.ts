@@ -144,8 +144,8 @@ export function readTextFile(path: string): string {
 }
 
 /**
- * Returns the path, or throws if it is not a file of the lesson or its course. LEARN-4: no other files are copied into the lab, because a
- * script there could upload them anywhere.
+ * Returns the path, or throws if the file is outside the lesson and its course. LEARN-4: outside files are never copied into the lab, where
+ * a script could upload them anywhere.
  */
 function ownFile({ folder }: Lesson, path: string): string {
   if (!isFile(path)) throw new Error(`${join(folder, 'index.json')} names ${path}, which is not a file`);

@@ -29,7 +29,8 @@ const LAST_OUTPUT_MS = 500;
 
 const PROGRAMS: Readonly<Record<string, string>> = {
   'bin/k': 'exec kubectl "$@"',
-  // KUBELAB_LESSON is unset so that the client survives the cleanup between lessons, which the client itself may have triggered.
+  // The cleanup between lessons kills processes that have KUBELAB_LESSON set. Unset it, because this client may have triggered the cleanup
+  // and must survive it.
   'bin/kubelab': `exec env -u KUBELAB_LESSON node --no-warnings ${KIT}/client.ts kubelab "$@"`,
   'bin/ssh': `exec node --no-warnings ${KIT}/client.ts ssh "$@"`,
   'bin/sudo':

@@ -37,7 +37,8 @@ export function readPageText(lesson: Lesson, page: Page): PageText {
   const broken: string[] = [];
   const read = (name: string | undefined) => (name === undefined ? [] : readMarkdown(lesson, name, broken));
   const whole = read(page.text);
-  // Help is only extracted from the text if the step has a check and no separate file for that help.
+  // Extract a hint or solution from the step's text only if the step has a verify script, and has no separate file for that hint or
+  // solution.
   const folded = (['hint', 'solution'] as const).filter(
     (help) => page.verify !== undefined && page[help] === undefined,
   );
@@ -65,8 +66,8 @@ function readMarkdown(lesson: Lesson, name: string, broken: string[]): TextNode[
 }
 
 /**
- * Resolves the target of a link or image. The dashboard loads no remote content, so a web image becomes a link, and a target that is
- * neither a web URL nor a file becomes plain text.
+ * Resolves the target of a link or image. A web image becomes a link, because the dashboard loads no remote content. If the target is
+ * neither a web URL nor a file, the element becomes plain text.
  */
 function withTarget(
   element: TextElement,

@@ -85,7 +85,7 @@ export async function check(lab: OpenLab): Promise<Verdict | undefined> {
   if (place.passed.includes(place.pageIndex)) return { isDone: true, found: place.found };
   const verdict = await askCheck(machine, lesson, page.verify);
   const now = currentOf(lab);
-  // Discard the result if the learner has moved on, because many checks pass while a cluster is being reset.
+  // Do not record the result if the learner has left this step in the meantime. Many checks pass while a cluster is being reset.
   if (now?.state !== 'ready' || now.place.round !== place.round || now.place.pageIndex !== place.pageIndex)
     return verdict;
   if (now.place.passed.includes(place.pageIndex)) return { isDone: true, found: now.place.found };
@@ -106,7 +106,10 @@ export function help(lab: OpenLab, kind: Help): readonly TextNode[] {
   return text;
 }
 
-/** Moves to the next page, or from the last page to the next lesson. If it cannot move on, it returns the failed check or 'end'. */
+/**
+ * Moves to the next page, or from the last page to the next lesson. Returns the verdict if the step's check fails, or 'end' if there is no
+ * next lesson.
+ */
 export async function next(
   lab: OpenLab,
   host: Host,
@@ -135,8 +138,8 @@ async function showPage(lab: OpenLab, lesson: Lesson, place: Place, host: Host):
 }
 
 /**
- * Records this process as the one that is preparing the page. Disposing the result clears the PID, because the tutor keeps running after a
- * failed preparation.
+ * Records this process's PID as preparing the page. Disposing the result clears the PID. Otherwise a failed preparation would seem to be
+ * still running, because the tutor process does not exit.
  */
 function markPreparing({ folder }: OpenLab, place: Place): Disposable {
   writePlace(folder, { ...place, preparingPid: process.pid });

@@ -122,7 +122,10 @@ export function endsByItself(lesson: Lesson, script: string): boolean {
   );
 }
 
-/** Yields the failures of two concurrent scripts in the order that they exit. A script that exceeds its wait keeps running. */
+/**
+ * Yields the failures of the background and foreground scripts in the order that they exit. If waiting for a script times out, the script
+ * is left running.
+ */
 export async function* failuresOf(
   background: Promise<string[]>,
   foreground: Promise<string[]>,

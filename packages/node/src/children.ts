@@ -97,8 +97,8 @@ export function kubeletSettings(
     words['pod-manifest-path'] = `${flags['data-dir']}${MANIFESTS}`;
     words['pod-logs-dir'] = `${flags['data-dir']}/log/pods`;
   } else {
-    // The disk belongs to the host, so disk pressure must not evict the lab's pods or remove its images. Without the memory controller, the
-    // node's usage cannot be distinguished from that of the machine.
+    // Disable eviction and image garbage collection on disk pressure, because the disk belongs to the host. Without the memory cgroup
+    // controller, disable memory eviction too, because the node's usage cannot be distinguished from the host's.
     words['eviction-hard'] = `memory.available<${missingControllers.includes('memory') ? '0' : '100Mi'}`;
     words['eviction-pressure-transition-period'] = '30s';
     words['image-gc-high-threshold'] = 100;

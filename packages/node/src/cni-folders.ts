@@ -19,8 +19,9 @@ const REFERENCE_PLUGINS = ['bandwidth', 'bridge', 'host-local', 'loopback', 'por
 const PACKAGE_FOLDERS = [STANDARD_CNI.programs, '/usr/lib/cni', '/usr/libexec/cni'];
 
 /**
- * Mounts the standard folders from the node's data. This keeps an installed plugin when the node's container is recreated, and hides the
- * host's own CNI configuration, such as podman's, from a node in namespaces. The user's own mounts take precedence.
+ * Bind-mounts the standard CNI folders from the node's data folder, so that an installed plugin survives when the node's container is
+ * recreated. On a `netns` node, this also hides the host's CNI configuration, such as podman's. Folders that the user has mounted are
+ * skipped.
  */
 export async function mountCniFolders(dataDir: string): Promise<CniFolders> {
   const own = join(dataDir, 'cni');

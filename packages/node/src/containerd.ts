@@ -79,8 +79,8 @@ export async function configureContainerd(
     await mkdir(join(hosts, host), { recursive: true });
     await writeFile(join(hosts, host, 'hosts.toml'), text);
   }
-  // containerd searches the folders in order. Some containerd versions support only one folder, so the generated folder is left out if it
-  // is empty.
+  // containerd searches the registry host folders in order. Leave out the generated folder if it is empty, because some containerd versions
+  // support only one folder.
   const { hostsDir = hosts } = settings;
   const folders = new Set(registryHosts(settings).size === 0 ? [hostsDir] : [hostsDir, hosts]);
   const wrapper = runcWrapper(cgroups);

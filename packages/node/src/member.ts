@@ -27,8 +27,8 @@ import { chooseIptables, placeMounts, prepareNode } from './prepare.ts';
 const CIDR_POLL_MS = 50;
 
 /**
- * Starts a node's processes and keeps them running: first the kubelet (it registers the Node and learns the pod CIDR), then the engine with
- * that CIDR, kube-proxy, DNS and the ingress.
+ * Starts a node's processes and keeps them running. The kubelet starts first, because it registers the Node and learns the pod CIDR. The
+ * container engine then starts with that CIDR, followed by kube-proxy, DNS and the ingress.
  */
 export const node: ComponentOptions<typeof nodeFlags> = {
   name: 'node',
@@ -95,8 +95,8 @@ export const node: ComponentOptions<typeof nodeFlags> = {
 };
 
 /**
- * Returns the node's addresses. The listen addresses include its other networks, because the engine may forward published ports to any of
- * them.
+ * Returns the node's addresses. `listenIps` also includes the node's addresses on other container networks, because the engine may forward
+ * published ports to any of them.
  */
 function findAddresses(clusterCidr: string): ReturnType<typeof ownNodeAddresses> {
   const { own, otherAddresses } = ownInterfaces();

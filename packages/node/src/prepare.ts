@@ -60,7 +60,7 @@ export async function prepareNode(flags: NodeFlags, log: Logger): Promise<NodeCg
   await run('mount', ['--make-rshared', '/']).catch((error: unknown) => {
     log.debug('could not enable mount propagation', { err: errorMessage(error) });
   });
-  // Controllers are only delegated if the node owns the root cgroup. If the node has its own cgroup below the host's, the root cgroup
+  // Delegate cgroup controllers only if the node owns the root cgroup. If `cgroup` is set, the node runs in a child cgroup, and the root
   // belongs to the host.
   if (cgroup === undefined) await delegateUnified(log);
   const missing = missingControllers(
@@ -142,8 +142,8 @@ export async function bind(source: string, target: string): Promise<void> {
 const CGROUPS = '/sys/fs/cgroup';
 
 /**
- * In a container, cgroups and kernel settings are read-only. A bind remount makes them writable without the privileged flag. A node in
- * namespaces sees the machine's cgroups, and leaves their mounts as they are.
+ * Makes cgroups and kernel settings writable, because a container mounts them read-only. A bind remount does this without the privileged
+ * flag. A `netns` node sees the host's cgroups, so it does not remount them.
  */
 async function makeWritable(ownsCgroups: boolean, log: Logger): Promise<void> {
   const folders = ownsCgroups ? await readdir(CGROUPS, { withFileTypes: true }) : [];
@@ -166,7 +166,7 @@ export async function delegateUnified(log: Logger, root = CGROUPS): Promise<void
   try {
     const controllers = available.trim().split(/\s+/);
     const wanted = controllers.map((name) => `+${name}`).join(' ');
-    // The kernel refuses the write if a process enters the root group after the move, so both are repeated.
+    // Retry both the move and the write. The kernel rejects the write if a process has entered the root cgroup since the move.
     for (let triesLeft = DELEGATE_TRIES; ; triesLeft--) {
       await emptyRootGroup(root);
       try {

@@ -7,13 +7,14 @@ export interface NodeCgroups {
 }
 
 /**
- * Returns the script that containerd runs instead of runc, or undefined if none is needed. containerd gives every container a cgroup path
- * and CPU settings, and only its 1.x versions have an option to disable that, so the script removes them from the container's
- * `config.json`.
+ * Returns a wrapper script that containerd runs instead of runc, or undefined if none is needed. The script removes the CPU settings from a
+ * container's `config.json`, and the cgroup path too if cgroups are read-only. containerd always sets both, and only its 1.x versions have
+ * an option to turn that off.
  */
 export function runcWrapper({ isWritable, missing }: NodeCgroups): string | undefined {
   if (!missing.includes('cpu')) return undefined;
-  // In rootless mode, runc runs a container that has no cgroup path even if it cannot create a cgroup.
+  // If cgroups are read-only, clear the cgroup path and use rootless mode. runc then starts the container even though it cannot create a
+  // cgroup.
   const edits = [
     's/"cpu":{[^}]*}/"cpu":{}/',
     ...(isWritable ? [] : ['s/"cgroupsPath":"[^"]*"/"cgroupsPath":""/']),

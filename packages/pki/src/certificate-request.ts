@@ -63,7 +63,7 @@ export async function signCertificateRequest(
   const extended = wanted.usages.flatMap((usage) => EXTENDED_USAGES[usage] ?? []);
   const cert = await X509CertificateGenerator.create({
     serialNumber: serialNumber().toString('hex'),
-    // Names are passed as objects, because their text form does not survive parsing: a trailing backslash joins two attributes.
+    // Pass names as objects rather than strings. Parsing a string can change the name, because a trailing backslash joins two attributes.
     subject: request.parts.subjectName,
     issuer: issuer.subjectName,
     notBefore: new Date(wanted.nowMs - CLOCK_SKEW_MS),

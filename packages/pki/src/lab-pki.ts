@@ -67,9 +67,13 @@ const KUBEADM_ADMINS = { admin: 'kubeadm:cluster-admins', 'super-admin': 'system
 export const RENEW_BEFORE_MS = 90 * 86_400_000;
 
 /**
- * Creates the missing files of a lab's PKI below `folder`: `pki/` (the CAs, with upstream's file names), `members/<member>/` (only what
- * that member needs), `kubeconfig` (the administrator's). Renews leaf certificates that expire soon, and returns whether there were any.
- * PKI-1: a private key is readable by its owner only (0600). PKI-2: no CA key leaves `pki/`, except for the controller manager's signer.
+ * Creates the missing files of a lab's PKI in `folder`, and renews leaf certificates that expire soon. Returns true if it renewed any.
+ *
+ * `pki/` holds the CAs, with upstream's file names. `members/<member>/` holds only what that member needs. `kubeconfig` is for the
+ * administrator.
+ *
+ * PKI-1: a private key is readable only by its owner (0600). PKI-2: CA keys stay in `pki/`, except the one that the controller manager
+ * signs with.
  */
 export async function ensureLabPki(folder: string, plan: PkiPlan, nowMs: number): Promise<boolean> {
   const store = new PkiFolder(folder, nowMs, 'write');
@@ -157,7 +161,7 @@ async function visitLabPki(store: PkiFolder, plan: PkiPlan): Promise<void> {
       const at = `members/${member.name}/pki`;
       await store.file(`${at}/ca.crt`, ca.cert);
       await store.pair(`${at}/server`, ca, asServer(member));
-      // In labs that run in containers, this component publishes the other components as pods.
+      // The image server needs this certificate to publish the other components as pods, in labs that run in containers.
       await store.file(`${at}/members.crt`, members.cert);
       await store.file(`${at}/members.key`, members.key);
     },

@@ -23,11 +23,11 @@ export function stepCandidate(core: Core, message: Message): void {
 
 function handleAnswer(core: Core, message: PreVoteResponseMessage | VoteResponseMessage): void {
   learnCommit(core, message);
-  // RAFT-10: the commit index that has just been learned may cover a configuration change, which has to be applied
+  // RAFT-10: stop campaigning if the voter's commit index has revealed a committed configuration change. That change has to be applied
   // first.
   if (core.log.hasUnappliedConf()) return core.becomeFollower(core.term, undefined);
   if (message.type === 'pre-vote-response') {
-    // A pre-vote response does not count in the real election or in a later pre-vote.
+    // Count a pre-vote response only in the pre-vote that requested it, not in the real election or a later pre-vote.
     const isOurs = core.role === 'pre-candidate' && (!message.granted || message.term === core.term + 1);
     if (isOurs) recordVote(core, message.from, message.granted);
   } else if (core.role === 'candidate') {

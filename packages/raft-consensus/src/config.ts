@@ -11,8 +11,8 @@ export interface RaftConfig {
   /** Ticks between heartbeats. Must be well below electionTicks, or a single lost heartbeat triggers an election. */
   readonly heartbeatTicks: number;
   /**
-   * Check whether an election could be won before increasing the term, so that a member that returns from a partition does not depose a
-   * working leader. Default true.
+   * If true, a member checks that it could win an election before it increases its term. A member that returns from a partition then does
+   * not depose a working leader. Default true.
    */
   readonly preVote: boolean;
   /**

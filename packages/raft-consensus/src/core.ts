@@ -55,8 +55,8 @@ export class Core {
     this.config = config;
     this.#random = random;
     this.log = new RaftLog(initial);
-    // A torn write may have stored entries of a new term but not the term itself. This member has not voted in that term, because a vote is
-    // always stored together with its term.
+    // If the log has a later term than the hard state, a torn write stored the entries but not the term. Use the log's term, with no vote.
+    // This member cannot have voted in that term, because a vote is always stored together with its term.
     const { term, vote } = initial.hardState;
     this.term = Math.max(term, this.log.lastTerm);
     this.vote = this.term === term ? vote : undefined;

@@ -111,7 +111,7 @@ function answerVote(
   core.send({ type, from: core.id, to, term, granted, commit, commitTerm: core.log.termAt(commit) ?? 0 });
 }
 
-/** Advances the commit index to the voter's commit index if this log contains the same entry, whichever term that entry is from. */
+/** Adopts the commit index from a vote response, if this log has the same entry at that index. The entry may be from any term. */
 export function learnCommit(
   core: Core,
   { commit, commitTerm }: VoteResponseMessage | PreVoteResponseMessage,

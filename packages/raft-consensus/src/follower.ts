@@ -19,14 +19,14 @@ export function stepFollower(core: Core, message: Message): void {
       onLeaderMessage(core, message);
       return handleSnapshot(core, message);
     case 'timeout-now':
-      // The leader has just checked that this log is complete, so there is no pre-vote, and the other voters ignore
-      // their lease.
+      // Campaign without a pre-vote, because the leader has just checked that this log is complete. The other voters ignore the leader's
+      // lease for a transfer.
       return tryCampaign(core, 'transfer');
     case 'read-index-response':
       core.reads.push({ index: message.index, context: message.context });
       return;
-    // Forwarded requests were meant for a leader and are not forwarded again. Responses to this member's requests from an earlier role are
-    // ignored.
+    // Drop requests that other members forwarded here, because they were meant for a leader. Also ignore responses to requests that this
+    // member sent in an earlier role.
     default:
       return;
   }
@@ -56,8 +56,8 @@ export function acknowledge(core: Core, { from: to }: Message, index: number): v
 }
 
 /**
- * Rejects an append with a hint of where the logs may match. The hint skips entries with a term above `prevTerm`, because the leader has no
- * such entries at or before `prevIndex`.
+ * Rejects an append, with a hint of the last index at which the logs may match. The hint skips entries with a term above `prevTerm`. They
+ * cannot match, because the leader's terms up to `prevIndex` are at most `prevTerm`.
  */
 function reject(core: Core, message: AppendMessage): void {
   const { prevIndex, prevTerm, from: to } = message;
@@ -90,8 +90,8 @@ function handleCommit(core: Core, message: CommitMessage): void {
 function handleSnapshot(core: Core, message: SnapshotMessage): void {
   const { log } = core;
   const { index, term, conf } = message.snapshot.metadata;
-  // Ignore a snapshot whose configuration does not include this member, unless the member is still joining. A joining member is not in its
-  // current configuration either, and may receive a snapshot from before it was added.
+  // Accept a snapshot only if its configuration includes this member, or if this member is still joining. A joining member is missing from
+  // its own configuration, and may receive a snapshot from before it was added.
   const isOurs = membersOf(conf).includes(core.id) || !membersOf(core.conf).includes(core.id);
   if (index <= log.commit || !isOurs) return acknowledge(core, message, log.commit);
   if (log.matches(index, term)) {

@@ -8,8 +8,8 @@ import { trackMembers } from './replication.ts';
 /** Updates the leader's state after a new configuration has been applied to `core.conf`. */
 export function confChanged(core: Core): void {
   const leading = core.leadership();
-  // A new member is sent the last entry immediately, and its response shows where to start. Until it responds it counts as active, so that
-  // the leader does not lose its quorum by adding a member.
+  // Probe each new member immediately with the last entry, to find out where replication must start. Count it as active until it responds,
+  // so that adding a member does not cost the leader its quorum.
   trackMembers(core, leading, Math.max(core.log.lastIndex, 1), true);
   if (!isVoter(core.conf, core.id)) return core.becomeFollower(core.term, undefined);
   const { leadTransferee } = leading;

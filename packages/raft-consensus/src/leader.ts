@@ -169,7 +169,7 @@ export function commitByQuorum(core: Core): void {
 function handleAppendResponse(core: Core, message: AppendResponseMessage, progress: Progress): void {
   const leading = core.leadership();
   if (message.reject) {
-    // Skip this log's entries at or below the hint whose term is greater than the follower's, because they cannot match either.
+    // Move the hint back past the leader's entries with a term above `hintTerm`, because they cannot match the follower's log either.
     const hint =
       message.hintTerm > 0
         ? core.log.lastAtOrBelowTerm(message.hintIndex, message.hintTerm).index
@@ -183,7 +183,7 @@ function handleAppendResponse(core: Core, message: AppendResponseMessage, progre
   if (!isNews && !(progress.state === 'probe' && progress.match === message.index)) return;
   if (progress.state === 'probe') progress.becomeReplicate();
   else if (progress.state === 'replicate') progress.inflights.freeTo(message.index);
-  // The member was waiting for a snapshot. Resume replication once this log has the entries that follow the snapshot it restored.
+  // The member was waiting for a snapshot. Resume replication if the leader's log still has the entries that the member needs next.
   else if (progress.match + 1 >= core.log.firstIndex) progress.becomeReplicate();
   commitByQuorum(core);
   leading.isAppendDue = true;
@@ -193,7 +193,8 @@ function handleAppendResponse(core: Core, message: AppendResponseMessage, progre
 function handleHeartbeatResponse(core: Core, message: HeartbeatResponseMessage, progress: Progress): void {
   const leading = core.leadership();
   progress.unpause();
-  // Send even if the window is full. If all in-flight appends were lost, the response to this empty one clears the window.
+  // Send an append even if the in-flight window is full. It is then empty, and its response frees the window if all in-flight appends were
+  // lost.
   if (progress.match < core.log.lastIndex || progress.state === 'probe') {
     sendAppend(core, message.from, progress, true);
   }

@@ -131,8 +131,9 @@ export class RaftLog {
   }
 
   /**
-   * Returns the last index ≤ `index` whose term is ≤ `term`, and its term, which is 0 if it is compacted. After a failed probe, both sides
-   * use this to skip whole terms. Terms never decrease along a log, so this is a binary search.
+   * Returns the index and term of the last entry at or before `index` whose term is at most `term`. The returned term is 0 if that entry is
+   * compacted. After a rejected append, the leader and the follower both use this to skip whole terms. A binary search works because terms
+   * never decrease along a log.
    */
   lastAtOrBelowTerm(index: number, term: number): { index: number; term: number } {
     let low = this.snapshotIndex;

@@ -8,7 +8,10 @@ import type { Entry, EntryType, NodeId, ReadContext, Snapshot } from './types.ts
 interface Envelope {
   readonly from: NodeId;
   readonly to: NodeId;
-  /** The sender's term (for `pre-vote` and a granted `pre-vote-response` the requested term); 0 on forwarded requests. */
+  /**
+   * The sender's term, or 0 in a forwarded request. A `pre-vote` and a granted `pre-vote-response` carry the term that the candidate asks
+   * for instead.
+   */
   readonly term: number;
 }
 
@@ -22,8 +25,8 @@ export interface AppendMessage extends Envelope {
 }
 
 /**
- * If accepted, `index` is the last entry known to match. If rejected, `index` is the rejected `prevIndex`, and the hint has the index and
- * term of the last entry at which the follower's log could match.
+ * The response to an append. If the append was accepted, `index` is the last entry known to match. If it was rejected, `index` is its
+ * `prevIndex`, and `hintIndex` and `hintTerm` identify the last entry at which the follower's log could match.
  */
 export interface AppendResponseMessage extends Envelope {
   readonly type: 'append-response';
@@ -55,9 +58,10 @@ export interface HeartbeatResponseMessage extends Envelope {
 }
 
 /**
- * Sent when the follower needs entries that have been compacted. The core fills in the metadata of the leader's applied state, but no data.
- * The driver either adds the data, or transfers the state separately and steps this message at the receiver once it has arrived. It may
- * replace the metadata with that of the state it actually sends, and reports the outcome with `reportSnapshot`.
+ * Sent when the follower needs entries that have been compacted. The core fills in only the metadata of the leader's applied state.
+ *
+ * The driver can add the data to this message. Alternatively, it can transfer the state separately, and then pass this message to `step` on
+ * the receiver. The driver may change the metadata to match the state that it actually sends. It reports the outcome with `reportSnapshot`.
  */
 export interface SnapshotMessage extends Envelope {
   readonly type: 'snapshot';
@@ -73,8 +77,8 @@ export interface VoteMessage extends Envelope {
 }
 
 /**
- * `commit` is the voter's commit index and `commitTerm` that entry's term. A candidate may have an entry without knowing that it is
- * committed; if that entry is a configuration change, the candidate could keep asking the wrong members forever (RAFT-17).
+ * The response to a vote request. `commit` is the voter's commit index, and `commitTerm` is that entry's term. They let the candidate learn
+ * that a configuration change in its log is committed. Otherwise, it could keep asking the wrong members for votes forever (RAFT-17).
  */
 export interface VoteResponseMessage extends Envelope {
   readonly type: 'vote-response';
@@ -147,9 +151,10 @@ export type Message =
 export type MessageType = Message['type'];
 
 /**
- * Reports whether a message must wait until the state that it describes is on disk (RAFT-8). `Ready` lists such messages separately. Vote
- * requests wait too, although the paper does not require it: a candidate that crashed before its term and log were durable would campaign
- * in the same term again, with a shorter log, and collect the votes given to the longer log.
+ * Reports whether a message may only be sent once the state that it describes is on disk (RAFT-8). `Ready` lists such messages separately.
+ *
+ * Vote requests wait too, although the Raft paper does not require it. Otherwise, a candidate could crash before its term and log are
+ * durable, and campaign again in the same term with a shorter log. It would then collect the votes that were given to its longer log.
  */
 export function mustWaitForWrite(message: Message): boolean {
   switch (message.type) {

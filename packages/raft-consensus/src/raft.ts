@@ -226,8 +226,8 @@ export class Raft {
 }
 
 /**
- * Handles a message from a later term, and reports whether to process it further. The member becomes a follower (Raft §5.1), except for
- * pre-votes, and vote requests within the leader's lease.
+ * Handles a message from a later term, and reports whether to process it further. Normally, the member becomes a follower in that term
+ * (Raft §5.1). The exceptions are pre-vote requests, granted pre-votes, and vote requests that arrive during the leader's lease.
  */
 function acceptsLaterTerm(core: Core, message: Message): boolean {
   switch (message.type) {
@@ -260,8 +260,8 @@ function acceptsLaterTerm(core: Core, message: Message): boolean {
  */
 function answerStale(core: Core, message: Message): void {
   if (message.type === 'append' || message.type === 'heartbeat') {
-    // With check-quorum or pre-vote, this member's campaigns do not affect a leader in a lower term. This response makes that leader step
-    // down.
+    // Respond so that the stale leader learns the current term and steps down. This is only needed with `checkQuorum` or `preVote`, where
+    // this member's campaigns do not affect that leader.
     if (!core.config.checkQuorum && !core.config.preVote) return;
     acknowledge(core, message, 0);
   }

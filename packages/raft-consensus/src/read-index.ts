@@ -1,6 +1,6 @@
 /**
- * Linearizable reads without log entries (thesis §6.4): a read may see whatever is committed once a quorum has confirmed, after the read
- * arrived, that this leader is still the leader.
+ * Implements linearizable reads without log entries (thesis §6.4). After a read arrives, a quorum must confirm that this member is still
+ * the leader. The read may then see everything that is committed.
  *
  * Reads are collected until the next Ready, and one round of heartbeats then confirms them all. Rounds are numbered, so that a delayed
  * response to an old heartbeat can never confirm a newer read (RAFT-9).

@@ -14,7 +14,7 @@ import type { Ready } from './ready.ts';
 interface Outstanding {
   readonly ready: Ready;
   readonly write: LogWrite;
-  /** The term of the member's vote for itself that this write makes durable, or undefined if the write contains no such vote. */
+  /** If this write persists the member's vote for itself, the term of that vote. Otherwise undefined. */
   readonly ownVoteTerm: number | undefined;
   /** The value of `applied` after `advance`. Undefined if nothing is applied. */
   readonly appliedIndex: number | undefined;

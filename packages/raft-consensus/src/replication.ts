@@ -40,8 +40,8 @@ export function sendAppend(core: Core, to: NodeId, progress: Progress, evenIfEmp
 }
 
 /**
- * Sends a commit index that only covers entries that the member has acknowledged. The message then needs no response, which saves two
- * messages per write in a three-member cluster.
+ * Sends the commit index, capped at the last entry that the member has acknowledged. Because of the cap, the message needs no response,
+ * which saves two messages per write in a three-member cluster.
  */
 function sendCommit(core: Core, to: NodeId, progress: Progress): void {
   const commit = Math.min(core.log.commit, progress.match);
@@ -72,7 +72,7 @@ function sendSnapshot(core: Core, to: NodeId, progress: Progress): boolean {
   const { log } = core;
   const index = log.applied;
   const snapshotTerm = log.termAt(index);
-  // This leader has only just restored a snapshot itself and has no applied state to send yet.
+  // `snapshotTerm` is undefined if this leader has just restored a snapshot itself, and has no applied state to send yet.
   if (!progress.isRecentlyActive || snapshotTerm === undefined) return false;
   progress.becomeSnapshot(index);
   const metadata = { index, term: snapshotTerm, conf: core.appliedConf };
@@ -81,8 +81,8 @@ function sendSnapshot(core: Core, to: NodeId, progress: Progress): boolean {
 }
 
 /**
- * Sends a heartbeat to every member. Its commit index only covers entries that the member is known to have. It also carries the current
- * read round, which makes up for any lost round.
+ * Sends a heartbeat to every member. The commit index in it is capped at the last entry that the member is known to have. It also carries
+ * the current read-index round, which covers any earlier round whose heartbeats were lost.
  */
 export function broadcastHeartbeat(core: Core, leading: Leadership): void {
   for (const [to, progress] of leading.progress) sendHeartbeat(core, leading, to, progress);

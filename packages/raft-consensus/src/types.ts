@@ -36,9 +36,9 @@ export interface SoftState {
 }
 
 /**
- * The members of the cluster. `votersOutgoing` is only filled in a joint configuration (Raft §6): then every decision needs a majority of
- * `voters` and a majority of `votersOutgoing`. `learnersNext` are outgoing voters that become learners when the joint configuration is
- * left; with `autoLeave` the leader leaves it automatically.
+ * The members of the cluster. `votersOutgoing` is empty except in a joint configuration (Raft §6), where every decision needs a majority of
+ * both `voters` and `votersOutgoing`. `learnersNext` lists the outgoing voters that become learners when the joint configuration ends. If
+ * `autoLeave` is set, the leader ends the joint configuration automatically.
  */
 export interface ConfState {
   readonly voters: readonly NodeId[];

@@ -73,7 +73,7 @@ export class BatchStream {
   readonly #write = (): void => {
     this.#isWriting = this.#unwritten.size > 0;
     if (!this.#isWriting) return;
-    // While the server is not reading, calls stay in the queue, so that a call that times out there is never sent.
+    // Keep calls in the queue while the stream is full, so that a call that times out while waiting is never sent.
     while (this.#unwritten.size > 0 && !this.#stream.writableNeedDrain) {
       const calls = this.#unwritten.values().take(CALLS_PER_MESSAGE_MAX).toArray();
       for (const { id } of calls) this.#unwritten.delete(id);

@@ -97,8 +97,8 @@ export class Channel {
   }
 
   /**
-   * Opens a bidirectional stream. Unlike a grpc-js stream, it emits an `RpcError` only after all messages, and destroying it cancels the
-   * call.
+   * Opens a bidirectional stream. It differs from a grpc-js stream in two ways: an `RpcError` is only emitted after all messages, and
+   * destroying the stream cancels the call.
    */
   bidi<Req, Res>(service: ServiceDefinition, rpc: string, options: UnaryOptions = {}): CallStream<Req, Res> {
     const { path, requestSerialize, responseDeserialize } = must(service[rpc], rpc);

@@ -4,14 +4,17 @@ import { type ChannelOptions, grpcJsClient } from './grpc-js-client.ts';
 import { REFUSED, RpcError, rpcErrorFrom, StatusCode, UnsentError } from './status.ts';
 
 const CONNECT_TIMEOUT_MS = 20_000;
-/** The maximum time that calls wait for a server that was unreachable on the last attempt. The connection attempt continues afterwards. */
+/**
+ * How long calls wait for a connection if the server was unreachable on the last attempt. After that they fail, but the connection attempt
+ * continues.
+ */
 const RETRY_WAIT_MS = 250;
 
 const CLOSED = 'Channel closed before call started';
 
 /**
- * A grpc-js client that is used for only one connection attempt. With automatic reconnection, it would reject calls during its backoff even
- * after the server is back, and its errors would not indicate whether a call was sent.
+ * Wraps a grpc-js client that is used for only one connection attempt. grpc-js's automatic reconnection is avoided for two reasons. It
+ * rejects calls during its backoff, even if the server is back. Its errors also do not say whether a call was sent.
  */
 export class Connection {
   readonly client: Client;
@@ -53,8 +56,8 @@ export class Connection {
     if (this.#hasConnected) return;
     this.#waiting.add(call);
     if (this.failure === undefined) return;
-    // If a call is cancelled in the same event loop iteration in which it started, grpc-js reports it as cancelled, but still sends it once
-    // it has connected.
+    // Defer the rejection to the next event loop iteration. If a call is cancelled in the iteration in which it started, grpc-js reports it
+    // as cancelled, but still sends it after connecting.
     setImmediate(() => {
       if (this.failure !== undefined) this.#rejectWaiting(this.failure);
     });

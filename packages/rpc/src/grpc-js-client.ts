@@ -83,7 +83,10 @@ class PassthroughResolver implements experimental.Resolver {
   }
 }
 
-/** Unlike `credentials.createSsl`, this reloads certificates for each connection and sends no IP address as SNI, which Node deprecates. */
+/**
+ * TLS credentials that use the current certificates for each connection, unlike `credentials.createSsl`. They also never send an IP address
+ * as SNI, because Node deprecates that.
+ */
 class CurrentCredentials extends ChannelCredentials {
   readonly #url: string;
   readonly #tls: ClientTls | undefined;

@@ -54,7 +54,7 @@ export interface ExtenderConfig {
   readonly httpTimeout?: string;
   /** If true, the extender caches the nodes, so only node names are sent. */
   readonly nodeCacheCapable?: boolean;
-  /** The extender is only called for pods that request one of these resources. Without any, it is called for all pods. */
+  /** The extender is only called for pods that request one of these resources. If none are listed, it is called for all pods. */
   readonly managedResources?: readonly { readonly name: string; readonly ignoredByScheduler?: boolean }[];
   /** If true, pods are scheduled without the extender when it does not respond. */
   readonly ignorable?: boolean;

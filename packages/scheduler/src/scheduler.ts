@@ -101,7 +101,9 @@ export class Scheduler {
   readonly #decisions = new DecisionLog();
   /** Assumed pods whose volumes and devices are being prepared. */
   readonly #preparing = new Set<string>();
-  /** For tracing: the writes that caused each version of a waiting pod, and when the current attempt began. */
+  /**
+   * For tracing: maps each version of a pending pod to the writes that caused it. `#attemptMs` is the start time of the current attempt.
+   */
   readonly #causes = new WeakMap<AnyPod, readonly Cause[]>();
   #attemptMs = 0;
 
@@ -131,7 +133,7 @@ export class Scheduler {
     };
     const parts = PARTS.map((part) => part.start(deps, happened, options));
     this.#objects = parts.reduce((all, { objects }) => ({ ...all, ...objects }), clusterObjects(informers));
-    // Optional parts come first, because devices must be reserved before anything is awaited.
+    // Run the optional parts' PreBind plugins first, because devices must be reserved before the first `await`.
     this.#preBinds = [
       ...parts.flatMap(({ preBind }) => preBind ?? []),
       volumePreBind(client, this.#objects, clock),
@@ -335,7 +337,8 @@ export class Scheduler {
     const { nodes, verdicts } = answer;
     if (nodes.length === 0) {
       this.#fail(queued, profile, { nodeCount: cluster.nodes.length, verdicts });
-      // The pod was not in the queue while the extenders were called. If the cluster changed meanwhile, simulate the event that it missed.
+      // The pod was out of the queue during the extender calls, so it missed any cluster events. If there were any, simulate a `NodeAdd`
+      // event to retry it.
       if (this.#changeCount !== changesBefore) this.#queue.moveOn('NodeAdd', this.#deps.clock.monotonic());
       return false;
     }
@@ -357,7 +360,10 @@ export class Scheduler {
     return true;
   }
 
-  /** Runs a node-local plugin again for the changed node. For any other plugin, assumes that it may accept the pod now. */
+  /**
+   * Reports whether the plugin may now accept the pod on a node that has changed. A plugin with `isNodeLocal` is run again to find out.
+   * Other plugins are assumed to accept the pod.
+   */
   #mayAccept(plugin: string, info: PodInfo, nodeName: string): boolean {
     const profile = this.#profileOf(info.pod);
     const rule = profile?.filters.find(({ name }) => name === plugin);

@@ -43,8 +43,8 @@ function offeredProtocols(request: IncomingMessage): string[] {
 }
 
 /**
- * Completes a WebSocket handshake with a protocol that the caller has chosen. The protocol header is hidden from `ws`, because it rejects
- * names that contain a slash.
+ * Completes a WebSocket handshake with the subprotocol that the caller has chosen. The request's protocol header is removed first, because
+ * the `ws` library rejects protocol names that contain a slash.
  */
 function acceptWebSocket(
   request: IncomingMessage,

@@ -11,8 +11,8 @@ export const PORT_FORWARD_PROTOCOL = 'portforward.k8s.io';
 export type DialPort = (port: number) => Promise<Duplex>;
 
 /**
- * A stream returned by `dial` fails with this error if it finds out later that it could not connect. The error is reported to the client as
- * if `dial` had thrown it.
+ * Signals a connection failure that is only detected after `dial` has returned its stream. The stream fails with this error, and the client
+ * sees the same result as if `dial` had thrown it.
  */
 export class PortForwardError extends Error {}
 
@@ -78,8 +78,8 @@ async function forward(data: SpdyStream, error: SpdyStream, port: string, dial: 
 }
 
 /**
- * Copies bytes in both directions. Resolves when the target has sent everything. The client may end first and still read for a while.
- * An error on one side also breaks the other.
+ * Copies bytes in both directions, and resolves when the target has finished sending. A client that half-closes can keep reading for
+ * `HALF_CLOSED_MS`. An error on either side also closes the other.
  */
 async function relay(client: Duplex, target: Duplex): Promise<void> {
   target.on('error', () => undefined);
@@ -92,8 +92,8 @@ async function relay(client: Duplex, target: Duplex): Promise<void> {
 }
 
 /**
- * Port-forward over plain WebSocket channels, as used by client libraries. For the n-th port of the query, channel 2n has the data and 2n+1
- * the errors; both begin with the port's number. There is one connection for each port.
+ * Serves a port-forward over plain WebSocket channels, as client libraries use it. Each port gets one connection. For the port at index n,
+ * channel 2n carries the data and channel 2n+1 the errors. The first message on each channel is the port number.
  */
 export async function serveChannelPortForward(
   socket: WebSocket,

@@ -5,8 +5,8 @@ import type { RemoteCommandOptions, RemoteCommandSession, RemoteCommandStatus } 
 import type { SpdyConnection, SpdyStream } from './spdy/connection.ts';
 
 /**
- * With `v4`, a session ends with a Status; earlier versions use plain text. `channel.k8s.io` is used for clients that do not name a
- * protocol.
+ * The remote command protocols supported over SPDY. From `v4` on, a session ends with a Status object; earlier versions use plain text.
+ * `channel.k8s.io` is the default if the client names no protocol.
  */
 export const SPDY_COMMAND_PROTOCOLS = [
   'v5.channel.k8s.io',

@@ -16,7 +16,10 @@ import { SharedProcesses } from './shared/shared-processes.ts';
 
 /** `up` starts the standby replicas once the lab is ready. If `up` was interrupted, the supervisor starts them after this delay. */
 const STANDBY_DELAY_MS = 20_000;
-/** The same fallback delay, for members that must wait until the lab's RBAC roles exist in upstream's API server. */
+/**
+ * Some members can only start once the lab's RBAC roles exist in upstream's API server. If `up` was interrupted, the supervisor starts them
+ * after this delay.
+ */
 const ROLES_DELAY_MS = 60_000;
 
 /** Keeps the members of one lab running as processes. */

@@ -53,8 +53,8 @@ const rule = (operations: readonly string[], resources: readonly string[]) => ({
 });
 
 /**
- * Registers the webhooks. By default, each one is called for new pods whose `app` label equals the webhook's name. Its fields in `hooks`
- * can override that.
+ * Registers one webhook for each entry in `hooks`. By default, a webhook is called for new pods whose `app` label equals its name. The
+ * entry's fields override the defaults.
  */
 async function configure(s: Stage, kind: string, hooks: Readonly<Record<string, object>>): Promise<void> {
   const clientConfig = await serveHooks(HOOKS);

@@ -144,7 +144,7 @@ export const severalNodes: Scenarios = {
     await s.kubectl('get nodes');
     await s.create('poddisruptionbudgets', {
       ...named('web'),
-      // With a smaller disruption budget, kubectl might have to retry an eviction, depending on timing.
+      // Allow two disruptions. With fewer, kubectl might have to retry an eviction, depending on timing.
       spec: { maxUnavailable: 2, selector: { matchLabels: { app: 'web' } } },
     });
     await s.until('poddisruptionbudgets/web', 'status.disruptionsAllowed', 2);

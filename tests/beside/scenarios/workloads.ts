@@ -25,7 +25,7 @@ function life(resource: string, owned: readonly string[], spec: object = {}) {
     await ready(s, target, count);
     await s.patch(target, { spec: { selector: { matchLabels: { app: 'other' } } } });
     await s.patch(target, newImage('web:2'));
-    // A ReplicaSet does not update its existing pods when its template changes.
+    // Wait for the pods to get the new image. Skip this for a ReplicaSet, which does not update its existing pods.
     for (let i = 0; i < count && owned.length > 0; i++)
       await s.until('pods', `items.${i}.spec.containers.0.image`, 'web:2');
     await ready(s, target, count);

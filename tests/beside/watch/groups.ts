@@ -153,8 +153,8 @@ const OWN_CASES: Readonly<Record<string, Cases>> = {
 /** Kinds that are skipped here, because an object's name is determined by its content and cannot be chosen freely. */
 const SPECIAL = /^(customresourcedefinitions|apiservices|ipaddresses)\./;
 /**
- * The status of these kinds is not compared. Controllers inside the API server write the status of the first two. Upstream stores a new
- * claim without its default phase, so the first update causes a write even if it changes nothing.
+ * The status of these kinds is not compared. For FlowSchemas and ValidatingAdmissionPolicies, controllers inside the API server write it.
+ * Upstream stores a new PersistentVolumeClaim without its default phase, so even a no-op first update causes a write.
  */
 const UNSTABLE_STATUS = /^(flowschemas|validatingadmissionpolicies|persistentvolumeclaims)\b/;
 

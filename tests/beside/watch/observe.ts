@@ -11,8 +11,8 @@ export interface Watched {
   /** A selector, as a query. */
   readonly query?: string;
   /**
-   * A sentinel object that matches the watch, for use when the group's sample does not. It is created last, so its event marks the end of
-   * the test.
+   * The sentinel object for this watch. It is created last, so its event marks the end of the test. Only needed if the group's sample
+   * object does not match the watch.
    */
   readonly last?: Subject['object'];
 }
@@ -35,7 +35,8 @@ interface Event {
 
 const WATCH_MS = 180_000;
 /**
- * Deletion timestamps are compared in units of this period, so each case must use a grace period that is much shorter, or a multiple of it.
+ * Deletion timestamps are rounded to multiples of this period before they are compared. A test case's grace period must therefore be either
+ * much shorter than this, or a multiple of it.
  */
 export const LONG_GRACE_SECONDS = 1000;
 
@@ -76,7 +77,8 @@ export async function observe(api: Connection, group: Group): Promise<Facts> {
     if (group.ignoresStatus === true) continue;
     for (const [i, other] of others.entries()) {
       const [title, one] = watched[i + 1] ?? [];
-      // Records which write caused each event of a filtered watch, and whether the event has the state before or after that write.
+      // Summarize each event of a filtered watch. `version` identifies the write that caused the event. `metadata` shows whether the event
+      // carries the state before or after that write.
       const summary = other.map(({ object }) => ({
         version: versions.indexOf(object.metadata.resourceVersion),
         metadata: withoutOwners(object).metadata,
@@ -139,7 +141,10 @@ function eventFacts({ object, receivedMs }: Event, i: number, events: readonly E
   };
 }
 
-/** Converts a response to facts. The fact `version` is the index of the watch event with the same resourceVersion as the response. */
+/**
+ * Converts a response to facts (values to compare between clusters). The resourceVersion is reported as `version`, the index of the watch
+ * event that has the same resourceVersion.
+ */
 function answerFacts({ code, body }: Answer, versions: readonly string[], { ignoresStatus }: Group): object {
   if (code >= 300)
     return {

@@ -14,7 +14,7 @@ export class LeasePromises {
   /** The time at which a client first learned of each lease. */
   readonly #knownMs = new Map<number, number>();
 
-  /** Ranges that clients have asked to delete. A key that vanishes there may have been deleted. */
+  /** The key ranges that clients have asked to delete. If a key in one of them disappears, the cause need not be a lease expiry. */
   readonly #deletions = new Map<string, Keys>();
 
   /** Records the revocation or deletions in a request, which may take effect at any time after it was sent. */
@@ -25,8 +25,8 @@ export class LeasePromises {
   }
 
   /**
-   * Records and checks a response. A lease's TTL is counted from when the request was sent, because the member can only have started
-   * counting later.
+   * Records and checks a response. A lease's TTL is counted from when the request was sent, which is the earliest time at which the etcd
+   * member can have started its timer.
    */
   answered(operation: Operation, nowMs = operation.returnedMs): void {
     const { request, outcome, answer, invokedMs } = operation;
@@ -46,8 +46,8 @@ export class LeasePromises {
   }
 
   /**
-   * Fails if the lease was gone before it could have expired. The check is skipped if no client knew of the lease when the request was sent
-   * (`invokedMs`), because the lease may not have been granted yet.
+   * Fails if the lease disappeared before its earliest possible expiry. If no client knew of the lease when the request was sent
+   * (`invokedMs`), it may not have been granted yet, so the check is skipped.
    */
   #requireOver(lease: number, invokedMs: number, nowMs: number, what: string): void {
     if ((this.#knownMs.get(lease) ?? Infinity) > invokedMs) return;

@@ -36,7 +36,8 @@ export class Observed {
       }),
     );
     for (const [revision, reported] of Map.groupBy(changes, (change) => change.revision)) {
-      // Skip the compacted revision. After a restart, a member only reports those of its changes that survived the compaction.
+      // Do not compare the compacted revision. After a restart, a member only reports the changes in that revision that survived the
+      // compaction.
       if (revision === store.compactRevision && this.#revisions.has(revision)) continue;
       if (!this.#revisions.report(name, revision, reported)) continue;
       for (const change of this.#revisions.at(revision)) this.#onNew(change);
@@ -47,7 +48,8 @@ export class Observed {
 /** Checks that Raft's configuration matches the member list in the applied state. */
 function requireOneConfiguration(name: string, { member }: Running): void {
   const { conf, commit } = member.raft.status();
-  // After a snapshot arrives, Raft is ahead of the applied state until the state has also been restored from the snapshot.
+  // Only compare when the member has applied all committed entries. After a snapshot arrives, Raft is ahead until the applied state has
+  // been restored from it.
   if (member.applied !== commit || commit === 0) return;
   const voters = member.clusterView.members.voters();
   const isSame =

@@ -100,7 +100,7 @@ export class RaftSafety {
     require(other === status.id, 'one-leader', () =>
       `term ${status.term} is led by ${this.#names(other)} and ${name}`);
     const termMax = Math.max(...this.#leaderOf.keys());
-    // A candidate may learn that it won an earlier term's election after later terms have begun.
+    // Skip the completeness check for an outdated leader. A candidate may only learn that it won an election after later terms have begun.
     if (status.term < termMax) return;
     for (let index = status.firstIndex; index <= this.committedIndex; index++) {
       const term = this.#committed[index];

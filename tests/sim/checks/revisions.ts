@@ -18,8 +18,8 @@ export interface Change {
 export type ReportedChange = Omit<Change, 'previous'>;
 
 /**
- * The history of the store: everything that any member has ever applied, by revision. All members must have the same history (state machine
- * safety), before and after each restart, and each revision must follow from the ones before it.
+ * The store's history: every change that any member has applied, by revision. All members must report the same history, even across
+ * restarts (Raft's state machine safety). Each revision must also be consistent with the earlier ones.
  */
 export class Revisions {
   readonly #byRevision = new Map<number, readonly Change[]>();

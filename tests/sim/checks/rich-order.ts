@@ -5,7 +5,7 @@ import { describeChanges, type Revisions } from './revisions.ts';
 import { require } from './violation.ts';
 
 /**
- * Checks that complex requests had the responses and effects that the model predicts. Requests without a response count too, if they had an
+ * Checks the responses and effects of complex requests (`RichRequest`) against the model. Unanswered requests are checked too, if they took
  * effect.
  */
 export function checkRich(operations: readonly Operation[], revisions: Revisions): void {
@@ -76,8 +76,8 @@ interface Keeper {
 }
 
 /**
- * Checks that no write was applied twice. A repeated value must come from a put with `ignoreValue`, either in the transaction that returned
- * this revision or in an unanswered transaction. Each transaction can account for only one revision.
+ * Checks that no write was applied twice. Values are unique, so only a put with `ignoreValue` may write a value again. That put must be in
+ * the transaction that returned this revision, or in an unanswered transaction. Each transaction can explain only one revision.
  */
 export function checkEchoes(operations: readonly Operation[], revisions: Revisions): void {
   const keepers = operations.flatMap(({ request, outcome, answer }): Keeper[] => {
@@ -116,8 +116,8 @@ function hasPut({ keys }: Keeper, echo: Echo): boolean {
 }
 
 /**
- * Finds an unanswered transaction that could have written the repeated values in `echo`, reassigning earlier matches if necessary (an
- * augmenting path in a bipartite matching).
+ * Finds an unanswered transaction that could have written the repeated values in `echo`. If that transaction is already matched to another
+ * revision, tries to rematch that revision. This is an augmenting path search in a bipartite matching.
  */
 function findCause(
   echo: Echo,

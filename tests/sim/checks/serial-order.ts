@@ -6,8 +6,8 @@ import { checkRich, deletionsOf, placeByValues, valuesOf } from './rich-order.ts
 import { require } from './violation.ts';
 
 /**
- * Checks strict serializability: the revisions must define a legal serial order of all operations that also respects real time. Operations
- * without a response are included if they took effect, and every effect must have a cause.
+ * Checks strict serializability. Ordering all operations by revision must give a legal serial order that respects real time. Unanswered
+ * operations are included if they took effect. Every revision must have a cause.
  */
 export function checkByRevision(operations: readonly Operation[], revisions: Revisions): void {
   for (const operation of operations) checkAnswer(operation, revisions);

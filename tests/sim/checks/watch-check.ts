@@ -18,9 +18,9 @@ export interface WatchCheckOptions {
 }
 
 /**
- * Compares everything that one watch has received, over any number of streams, with the store's history. One comparison covers all
- * guarantees (ordered, unique, atomic, reliable, resumable, filtered, bookmarks, versions and previous values): the watch must get exactly
- * the changes of its range since the last response.
+ * Checks one watch against the store's history, across all the streams that it has used. Each response must contain exactly the changes to
+ * the watched range since the previous response. This one comparison covers all watch guarantees: ordered, unique, atomic, reliable,
+ * resumable, filtered, bookmarks, versions and previous values.
  */
 export class WatchCheck {
   readonly #options: WatchCheckOptions;

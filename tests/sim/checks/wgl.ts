@@ -8,8 +8,8 @@ export interface Step {
   readonly end: number;
   readonly isOptional: boolean;
   /**
-   * Returns the value after the operation for a given value before it (`undefined` for no key), or `impossible` if the response contradicts
-   * that value.
+   * Maps the key's value before the operation to its value afterwards. `undefined` means that the key does not exist. Returns `impossible`
+   * if the operation's response contradicts the given value.
    */
   readonly apply: (value: string | undefined) => string | undefined | typeof impossible;
   readonly text: string;
@@ -61,7 +61,10 @@ class TooManyVisits extends Error {}
 /** Only this many steps of each key are searched; the rest is left to `checkByRevision`. */
 const STEPS_MAX = 60;
 
-/** Returns the longest prefix of at most `max` steps in which every answered step ends before the remaining steps begin. */
+/**
+ * Returns the longest prefix of at most `max` steps that can be checked on its own. Every answered step in the prefix must end before the
+ * first step after the prefix begins.
+ */
 export function beginningOf(steps: readonly Step[], max: number): readonly Step[] {
   const sorted = steps.toSorted((a, b) => a.start - b.start);
   for (let length = Math.min(max, sorted.length); length > 0; length--) {

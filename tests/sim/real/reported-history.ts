@@ -10,7 +10,10 @@ import { covers } from '../clients/rich-request.ts';
 export class ReportedHistory {
   readonly #base: number;
   readonly #byMember = new Map<string, Map<number, ReportedChange[]>>();
-  /** Members whose watch had to be restarted. For a compacted revision, they only report the keys that survived the compaction. */
+  /**
+   * Members whose watch had to be restarted. Their report of a compacted revision is partial: it only has the keys that survived the
+   * compaction.
+   */
   readonly #partial = new Set<string>();
   /** The time at which each revision was first reported, on the clients' clock. */
   readonly #heardMs = new Map<number, number>();

@@ -21,7 +21,9 @@ export interface TrialOptions {
   readonly isProxied?: boolean;
   /** Number of newest revisions that compactions keep. Infinity turns them off. */
   readonly compactLag?: number;
-  /** Share of complex requests; default 0.3. Use 0 for a store that orders equal values differently from etcd-lite. */
+  /**
+   * The fraction of requests that are complex; default 0.3. Use 0 for a store whose sorted ranges break ties differently from etcd-lite.
+   */
   readonly richShare?: number;
   /** Whether watches request progress notifications. Some etcd releases send the notification too early. */
   readonly asksProgress?: boolean;

@@ -12,8 +12,8 @@ const get = (key: string) => ({ type: 'get', key, end: undefined, serializable: 
 
 /** etcd bugs that made members diverge, or that let a deposed leader act. Each scenario would fail with its bug. */
 describe('consistency regressions', () => {
-  // In etcd, users and roles from a snapshot were written to the store but not to the permission cache, so the member rejected entries that
-  // other members applied.
+  // etcd's bug: users and roles from a snapshot were written to the store but not to the permission cache. The member then rejected entries
+  // that other members applied.
   test('etcd 14571: a member enforces users and roles that it received in a snapshot', () =>
     Lab.run(
       async (lab) => {
@@ -62,8 +62,8 @@ describe('consistency regressions', () => {
       { snapshotCount: 5 },
     ));
 
-  // In etcd, only the member that received a transaction validated its reads, so that member rejected a transaction that the others
-  // applied.
+  // etcd's bug: only the member that received a transaction validated its reads. That member could then reject a transaction that the
+  // others applied.
   test('etcd 18667: a transaction that reads a compacted revision is rejected by all members or by none', () =>
     Lab.run(async (lab) => {
       const { leader } = lab;

@@ -39,7 +39,7 @@ async function valuesOf(lab: Lab, node: SimNode): Promise<number[]> {
 
 /** Regression tests for etcd's crash recovery bugs. Each scenario would fail with the bug that it is named after. */
 describe('durability regressions', () => {
-  // The applied index was not stored together with the data that it belonged to, so entries were skipped or applied twice.
+  // etcd's bug: the applied index was not stored together with its data, so entries were skipped or applied twice.
   test('etcd 13766: after a crash at any disk operation, each write is applied exactly once', async () => {
     for (let operation = 0; operation < 45; operation++) {
       const tearing = TEARINGS[operation % 3] ?? 'all-lost';

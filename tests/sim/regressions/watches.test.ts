@@ -52,7 +52,8 @@ describe('watch regressions', () => {
       assert.equal(watch.received[1]?.revision, 6);
     }));
 
-  // When a member that was cut off got the leader's snapshot, its watches started again at revisions that they had already delivered.
+  // etcd's bug: after an isolated member received the leader's snapshot, its watches restarted from revisions that they had already
+  // delivered.
   test('etcd 15271: a watch on a member that catches up from a snapshot resumes where it was', () =>
     Lab.run(async (lab) => {
       const away = must(lab.followers[0]);
@@ -105,7 +106,7 @@ describe('watch regressions', () => {
       for (const watch of watches) assert.deepEqual(eventsOf(watch.received), want.flat());
     }));
 
-  // If watches fell behind on a slow stream, a compaction could remove their events without telling them.
+  // etcd's bug: when watches fell behind on a slow stream, a compaction could silently remove their pending events.
   test('etcd 17529: each of many watches on a slow stream gets every event or a compaction error', () =>
     Lab.run(async (lab) => {
       const node = lab.leader;
@@ -155,7 +156,7 @@ describe('watch regressions', () => {
       }
     }));
 
-  // At startup, a deletion was not loaded into the index if its key had no earlier versions.
+  // etcd's bug: at startup, a deletion was not loaded into the index if its key had no earlier versions.
   test('etcd 19179: a deletion at the compacted revision is still delivered after a restart or a snapshot restore', () =>
     Lab.run(async (lab) => {
       const away = must(lab.followers[0]);
@@ -177,7 +178,7 @@ describe('watch regressions', () => {
       }
     }, SNAPSHOTS));
 
-  // Restoring a snapshot lowered the start revision of watches that begin in the future.
+  // etcd's bug: restoring a snapshot lowered the start revision of watches that were waiting for a future revision.
   test('etcd 20221: a watch from a future revision gets no earlier events after a snapshot restore', () =>
     Lab.run(async (lab) => {
       const away = must(lab.followers[0]);

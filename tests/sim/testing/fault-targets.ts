@@ -5,8 +5,8 @@ import type { Sums } from '../real/accounts.ts';
 import { Trial, type TrialOptions } from '../real/trial.ts';
 
 /**
- * The stores to which real faults are applied: etcd-lite, and the installed etcd, which must pass the same checks. That shows that the
- * checks ask for nothing impossible.
+ * A store that the fault tests run against as real processes: etcd-lite, or the installed etcd. Running the same checks on etcd shows that
+ * they demand nothing impossible.
  */
 export interface FaultTarget {
   readonly name: string;

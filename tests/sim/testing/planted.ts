@@ -15,7 +15,7 @@ import { join, resolve } from 'node:path';
 /** A bug to insert into one line of the store. `from` must occur exactly once in the file. */
 export interface PlantedBug {
   readonly name: string;
-  /** A seed that is known to detect the bug. It is tried first, which saves the search until a change to the code invalidates it. */
+  /** A seed that is known to detect the bug. It is tried first, to avoid a search. A code change may make it stop working. */
   readonly seed?: number;
   /** Path below `packages/`. */
   readonly file: string;
@@ -114,7 +114,7 @@ export class SourceCopy {
         text: words.at(-1) ?? '',
       };
     }
-    // Any other output means that the changed code does not even run, which does not count as found.
+    // Throw on any other output. It means that the modified code did not run, which must not count as detecting the bug.
     if (stderr !== '' || !stdout.includes(`seed ${seedMax}: `) || /^replay/m.test(stdout))
       throw new Error(`the search itself failed: ${stderr}${stdout.slice(-1000)}`);
     return undefined;

@@ -39,7 +39,10 @@ export class Inode {
     this.#cache = resized(this.#cache, length);
   }
 
-  /** Starts a sync of a range. The returned function makes the content durable as it was at the start. */
+  /**
+   * Starts syncing a byte range, and returns a function that completes the sync. Only the content that existed when the sync started
+   * becomes durable.
+   */
   beginSync(from = 0, to = Number.POSITIVE_INFINITY): () => void {
     const { size } = this;
     const sectors = [...this.#dirty]

@@ -13,7 +13,7 @@ export interface DiskBehaviour {
   failsSync: boolean;
   /** Factor by which all operations are slower. */
   slowness: number;
-  /** Called when a disk operation begins. `splits` means that nearly all of the write is outside its first sector. */
+  /** Called when a disk operation begins. `splits` is true if a write starts in the last few bytes of a sector. */
   onOperation: (operation: DiskOperation, splits: boolean) => void;
 }
 
@@ -26,7 +26,10 @@ type Later = <T>(
   splits?: boolean,
 ) => Promise<T>;
 
-/** If at most this many bytes of a record fit into its first sector, that sector does not even hold the record's whole header. */
+/**
+ * A write counts as split if at most this many of its bytes fall into its first sector. That sector then holds less than a whole record
+ * header.
+ */
 const SPLIT_BYTES = 8;
 
 interface NameChange {
@@ -38,8 +41,8 @@ interface NameChange {
 type Names = Map<string, Inode | undefined>;
 
 /**
- * A simulated disk that loses unsynced data in a crash. It loses file contents by sector (SIM-2), and directory changes (creations,
- * renames, removals) that `syncFolder` has not made durable (SIM-3).
+ * A simulated disk that loses unsynced data in a crash. File contents are lost sector by sector (SIM-2). Directory changes (creations,
+ * renames, removals) can be lost until `syncFolder` makes them durable (SIM-3).
  */
 export class SimDisk {
   readonly behaviour: DiskBehaviour = {
@@ -153,8 +156,8 @@ export class SimDisk {
       if (this.behaviour.isFull) throw failure('ENOSPC', path);
     };
     /**
-     * Writes the data if there is space. The returned function throws if the disk was full at the time of the write, even if space has been
-     * freed since.
+     * Writes the data if there is space, and returns a function that reports the result later. That function throws ENOSPC if the disk was
+     * full during the write, even if space has since been freed.
      */
     const writeNow = (position: number, data: Uint8Array): (() => void) => {
       const { isFull } = this.behaviour;

@@ -286,7 +286,7 @@ export class SimNetwork {
   }
 }
 
-/** The connection from one run of a member to another member, whatever its address. */
+/** The connection from one running member process to another member, which is identified by its Raft ID and may change its address. */
 interface Way {
   readonly run: ProcessRun;
   readonly sender: Sender;

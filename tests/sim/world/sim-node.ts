@@ -33,7 +33,7 @@ export interface NodeSettings {
   readonly quotaBytes?: number;
   /** Size of one fragment of a fragmented watch response; default: the store's. */
   readonly fragmentBytesMax?: number;
-  /** Both options are off by default, so that membership only changes when a test changes it. */
+  /** `strictReconfig` and `autoPromote` are off by default, so that membership only changes when a test changes it. */
   readonly strictReconfig?: boolean;
   readonly autoPromote?: boolean;
 }
@@ -95,7 +95,7 @@ export class SimNode implements Endpoint {
   #snapshotsReceived = 0;
   #peerListener = new PeerListener();
   #service: PeerServiceOptions | undefined;
-  /** For each peer's Raft ID, messages from streams up to this stream number are ignored. */
+  /** Maps a peer's Raft ID to a stream number. Messages on that peer's streams up to and including this number are ignored. */
   readonly #ignoredStreams = new Map<string, number>();
 
   constructor(

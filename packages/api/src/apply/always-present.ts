@@ -4,7 +4,7 @@
  */
 import type { Definition } from '../schema/index.ts';
 
-/** Fields that upstream always serializes, except in the `POINTERS` definitions, where they are Go pointers. */
+/** Upstream always serializes these fields. The exceptions are the types in `POINTERS`, which declare them as Go pointers. */
 const EVERYWHERE: ReadonlySet<string> = new Set(['metadata', 'spec', 'status']);
 const POINTERS: ReadonlySet<string> = new Set(['CustomResourceSubresources', 'ResourcePoolStatusRequest']);
 

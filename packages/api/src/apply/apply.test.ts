@@ -51,7 +51,9 @@ function apply(live: KubeObject | undefined, patch: object, manager: string, for
   return applyServerSide(deployments, live, patch, by(manager, T1, force)).object;
 }
 
-/** Returns the object without its managed fields, and without the empty template that `complete` adds for a missing required field. */
+/**
+ * Returns the object without `managedFields`. Also drops an empty pod template, which `complete` adds when that required field is missing.
+ */
 function withoutOwners({ metadata: { managedFields: _, ...metadata }, ...object }: KubeObject): object {
   const { spec } = object as { spec?: Record<string, unknown> };
   const isHollow = JSON.stringify(spec?.['template']) === '{"spec":{"containers":[]}}';

@@ -56,7 +56,10 @@ export interface ApplyOptions {
   readonly nowText: string;
 }
 
-/** The field manager that owns the fields set before the first apply, until another manager takes them over with a forced apply. */
+/**
+ * The manager name for fields that were set before an object's first apply. It owns them until another manager takes them over with a
+ * forced apply.
+ */
 const BEFORE_FIRST_APPLY = 'before-first-apply';
 
 /**

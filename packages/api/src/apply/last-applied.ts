@@ -1,7 +1,7 @@
 /**
- * Supports the change from client-side to server-side apply. `kubectl apply` stores the applied configuration in an annotation. The first
- * `kubectl apply --server-side` may change those fields without a conflict. It also keeps the annotation up to date, so that both methods
- * work from then on.
+ * Supports migrating from client-side to server-side apply. Client-side `kubectl apply` records the applied fields in the
+ * last-applied-configuration annotation. The first `kubectl apply --server-side` may change those fields without a conflict. Server-side
+ * apply also updates the annotation, so that both methods keep working.
  */
 import { attempt } from '@kubelab/component-base';
 import type { KubeObject } from '../meta.ts';

@@ -85,10 +85,11 @@ function pruneAt(place: Place, value: unknown, gone: FieldSet, kept: FieldSet | 
     const below = gone.children.get(element);
     const left =
       below === undefined ? part.value : pruneAt(part.place, part.value, below, kept?.children.get(element));
-    // As in upstream, a declared field that loses its last owner is removed, including any children that never had an owner.
+    // As in upstream, remove a field that the schema declares when it loses its last owner. Children that never had an owner are removed
+    // with it.
     const isAbandoned = below !== undefined && part.isDeclared && !hasOwner(kept, element);
     const isEmptied = isContainer(left) && Object.keys(left).length === 0;
-    // An applied object always has a name, so its metadata is never removed.
+    // Keep `metadata` even if it has lost its last owner, because an applied object always has a name.
     if (left !== undefined && !(isAbandoned && (element !== 'f:metadata' || isEmptied)))
       entries.push([element, left]);
   }

@@ -63,7 +63,7 @@ function compareAt(place: Place, before: unknown, after: unknown, found: Compari
   const now = partsOf(place, after);
   if (old === undefined || now === undefined) {
     addWhole(place, after, found.changed, true);
-    // An atomic value counts as changed, not removed, unless the old value had separately owned parts.
+    // One of the values is atomic, so the field counts as changed. If the old value had separately owned parts, mark those as removed.
     if (old !== undefined) addWhole(place, before, found.removed, true);
     return;
   }
@@ -83,8 +83,8 @@ function compareAt(place: Place, before: unknown, after: unknown, found: Compari
 }
 
 /**
- * Adds the paths of an added or removed value to `set`, including all its children. If `isPresent` is true, the other object has the same
- * field with an empty value, so only the children are added.
+ * Adds the paths of an added or removed value and all its children to `set`. `isPresent` means that the field exists in both compared
+ * objects. In that case, the field's own path is only added if the value is atomic.
  */
 function addWhole(place: Place, value: unknown, set: FieldSet, isPresent: boolean): void {
   const parts = partsOf(place, value);
@@ -94,8 +94,8 @@ function addWhole(place: Place, value: unknown, set: FieldSet, isPresent: boolea
 }
 
 /**
- * Adds the paths inside a part to `set`. The part's own path is added too if it is a map key or list element, but not if it is a field that
- * the schema declares.
+ * Adds the paths below `part` to `set`. For a map key or list element, also adds the path of `part` itself. For a field that the schema
+ * declares, that path is not added.
  */
 function addPart(element: string, part: Part, set: FieldSet): void {
   const child = childOf(set, element);

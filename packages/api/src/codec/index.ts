@@ -44,9 +44,9 @@ export function decodeObject(
 }
 
 /**
- * Decodes a body that has a different kind from the path's resource: `DeleteOptions`, `Eviction`, `Binding`, `TokenRequest`, `Scale`, the
- * reviews. `definitionName` is a name in the schema table. The body's apiVersion is not checked, because clients set it to the API version
- * in the request path.
+ * Decodes a body whose kind differs from that of the resource in the URL, such as `DeleteOptions`, `Eviction`, `Binding`, `TokenRequest`,
+ * `Scale` or a review. `definitionName` names the body's schema. The body's apiVersion is not checked, because clients set it to the API
+ * version in the URL.
  */
 export function decodeAs<T = KubeObject>(
   definitionName: string,

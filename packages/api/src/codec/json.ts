@@ -23,8 +23,8 @@ export function parseJson(text: string): Parsed {
   } catch (error) {
     throw new DecodeError(`json parse error: ${errorMessage(error)}`);
   }
-  // JSON.parse drops duplicate keys, so the parsed value then has fewer keys than the text. Counting keys is cheap, so the search for
-  // duplicates only runs if the counts differ.
+  // Search for duplicate keys only if the parsed value has fewer keys than the text, which means that JSON.parse dropped some. Counting
+  // keys is cheaper than searching.
   const duplicates = keyCount === countKeysOf(value) ? [] : duplicateFields(text);
   return { value, duplicates };
 }

@@ -1,6 +1,6 @@
 /**
- * Parses YAML bodies: one document of YAML 1.1 as Kubernetes reads it (`yes` is true, `0644` is octal), without its dates and base-60
- * numbers.
+ * Parses a YAML body with one document. Like Kubernetes, it follows YAML 1.1 (`yes` is true, `0644` is octal), but reads dates and base-60
+ * numbers as strings.
  */
 import { createRequire } from 'node:module';
 import { assert, errorMessage } from '@kubelab/component-base';
@@ -47,8 +47,8 @@ export function parseYaml(text: string): Parsed {
 }
 
 /**
- * Yields the syntax tree's tokens. Nesting is limited at this stage, because the library takes minutes to parse a large body that consists
- * of opening brackets.
+ * Yields the syntax tree's tokens, and throws if they are nested too deeply. The depth is checked this early because the library takes
+ * minutes to parse a large body of opening brackets.
  */
 function* tokensOf(text: string, lines: Yaml.LineCounter): Generator<Yaml.CST.Token> {
   const { Lexer, Parser } = yaml();

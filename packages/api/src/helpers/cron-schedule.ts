@@ -1,6 +1,6 @@
 /**
- * Parses cron schedules like the standard parser of `robfig/cron`, and finds times like its `Next`: five fields, a word such as `@daily`,
- * or `@every <duration>`. Used by both validation and the CronJob controller.
+ * Parses cron schedules and finds their next run time, like the standard parser of `robfig/cron`. A schedule has five fields, or is a word
+ * such as `@daily`, or is `@every <duration>`. Both validation and the CronJob controller use this module.
  */
 import { parseDuration } from '@kubelab/component-base/duration';
 

@@ -53,10 +53,16 @@ export function isMemberPod(pod: {
   return pod.spec?.schedulerName === MEMBERS_SCHEDULER;
 }
 
-/** An annotation on pods in `kube-system`. Its value is the name of the container that the node replaces with a built-in component. */
+/**
+ * An annotation on pods in `kube-system`. It names a container that the node does not start, because kubelab runs a built-in component in
+ * its place.
+ */
 export const BUILT_IN_CONTAINER = 'kubelab.dev/built-in-container';
 
-/** Returns the name of the add-on container in a kind cluster, such as `coredns`, that the node replaces with a built-in component. */
+/**
+ * Returns the name of the pod's container that kubelab replaces with a built-in component. Used for add-ons such as `coredns` in clusters
+ * created by `kubelab kind`.
+ */
 export function builtInContainer({
   metadata,
 }: {

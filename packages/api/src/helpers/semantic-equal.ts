@@ -1,8 +1,8 @@
 import { ownValue } from './own-value.ts';
 
 /**
- * Compares as `apiequality.Semantic` does: undefined, null and an empty list are equal to a missing field, but an empty map is not, because
- * `emptyDir: {}` has a meaning. Different spellings of a quantity are not equal here, because objects are stored with canonical quantities.
+ * Compares two values like `apiequality.Semantic`. Undefined, null and an empty list all equal a missing field. An empty map does not,
+ * because `emptyDir: {}` has a meaning. Quantities are compared as text, because stored objects have them in canonical form.
  */
 export function semanticEqual(a: unknown, b: unknown): boolean {
   if (Object.is(a, b)) return true;

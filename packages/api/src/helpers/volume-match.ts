@@ -99,8 +99,8 @@ export interface MatchOptions {
 }
 
 /**
- * Returns the volume that is reserved for the claim, or else a suitable free one. It prefers the fewest access modes, which keeps more
- * versatile volumes free, and then the smallest size.
+ * Returns the volume that is reserved for the claim, or else a suitable free one. Among free volumes, it picks the one with the fewest
+ * access modes, so that more versatile volumes stay free. The smallest size breaks a tie.
  */
 export function findVolume(
   claim: AnyClaim,

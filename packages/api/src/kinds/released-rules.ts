@@ -1,6 +1,6 @@
 /**
- * Supports the deprecated `ReleasedRules` interface for custom resources. Its functions replace the logic that all kinds share, whereas
- * `KindRules` functions run in addition to that logic.
+ * Adapts custom resource rules that use the deprecated `ReleasedRules` interface. A `ReleasedRules` function replaces the logic that all
+ * kinds share. A `KindRules` function runs in addition to that logic.
  */
 import type { KindRules } from '../kind-rules.ts';
 import type { KubeObject } from '../meta.ts';

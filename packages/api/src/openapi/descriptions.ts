@@ -18,8 +18,9 @@ const ANY_OBJECT = 'io.k8s.api.scheduling.v1.PriorityClass';
 const OBJECT_FIELDS: readonly string[] = ['apiVersion', 'kind', 'metadata'];
 
 /**
- * Each file is read on first use. `kubernetes-types` describes an older Kubernetes version, so a definition that it lacks is looked up in
- * other versions of the group. Definitions that are new to the group get no description, except for the fields that every object has.
+ * Returns a lookup for descriptions that reads each `kubernetes-types` file on first use. That package describes an older Kubernetes
+ * version, so a missing definition is looked up in the group's other API versions. If none has it, only its `apiVersion`, `kind` and
+ * `metadata` fields get descriptions.
  */
 export function readDescriptions(): Descriptions {
   const files = new Map<string, Map<string, string>>();

@@ -2,8 +2,8 @@
 import type { ServedResource } from '../scheme.ts';
 
 /**
- * Builds an operation ID. `before` precedes the kind, and is a word such as `Collection` or `Namespaced`. `after` follows the kind, and is
- * the subresource or `ForAllNamespaces`.
+ * Builds an operation ID. `before` is a word such as `Collection` or `Namespaced` that goes before the kind. `after` is the subresource or
+ * `ForAllNamespaces`, and goes after the kind.
  */
 export function operationId(verb: string, resource: ServedResource, before: string, after: string): string {
   const place = `${identifier(groupOf(resource), true)}${identifier(resource.version, true)}`;

@@ -51,8 +51,8 @@ function pathItemOf(item: Json, shared: Json): PathItemV2 {
 }
 
 /**
- * Resolves name conflicts with existing definitions, which `known` looks up by name. A conflicting definition is renamed if it differs, and
- * omitted if it is identical.
+ * Resolves name conflicts between an aggregated server's definitions and existing ones. `known` looks up an existing definition by name. A
+ * definition whose name is taken is omitted if it is identical, and renamed otherwise.
  */
 export function withoutConflicts(
   { paths, definitions }: RemoteDocument,
@@ -76,8 +76,8 @@ export function withoutConflicts(
 }
 
 /**
- * Compares two definitions, ignoring their group, version and kind, because each server registers common types, such as options, under its
- * own groups.
+ * Compares two definitions, ignoring their group, version and kind. Those differ even for shared types such as options, because each server
+ * registers them under its own API groups.
  */
 function isSame(a: Json, b: Json): boolean {
   return isDeepStrictEqual({ ...a, [KIND]: undefined }, { ...b, [KIND]: undefined });

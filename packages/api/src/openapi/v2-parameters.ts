@@ -1,4 +1,7 @@
-/** Common parameters are defined once in an OpenAPI v2 document. Repeating them in each operation would make up a third of its paths. */
+/**
+ * Defines common parameters once for the whole OpenAPI v2 document. If each operation repeated them, they would make up a third of the
+ * `paths` section.
+ */
 import { QUERY_TYPES } from './paths.ts';
 import type { ParameterV2, PathItemV2 } from './v2-paths.ts';
 

@@ -51,8 +51,8 @@ function inV2(schema: Json): Json {
 }
 
 /**
- * Removes the nested schemas and the type from values that are nullable or preserve unknown fields, so that kubectl accepts any content in
- * them. kubectl supports neither nested schemas on such values nor arrays without `items`.
+ * Removes `properties`, `items` and the type from a schema that is nullable or preserves unknown fields, so that kubectl accepts any
+ * content there. kubectl does not support nested schemas on such values. It does not support an array type without `items` either.
  */
 function withoutOpenParts(schema: Json): Json {
   if (schema['nullable'] !== true && schema[PRESERVES] !== true) return withoutNullableRequired(schema);

@@ -71,8 +71,8 @@ const kept: Readonly<Record<FormName, Kept>> = {
 };
 
 /**
- * Writes the document with these resources and all definitions that are reachable from `names`. If definitions change while the generator
- * is paused, the caller has to start again, because a definition may have been removed.
+ * Writes the OpenAPI document for the `served` resources, with all definitions that are reachable from `names`. The caller must start again
+ * if definitions change while the generator is paused, because one may have been removed.
  */
 export function* writeDocument(
   form: FormName,

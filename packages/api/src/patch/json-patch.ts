@@ -58,8 +58,8 @@ function withValue(root: unknown, operation: Rfc6902.Operation): Rfc6902.Operati
 }
 
 /**
- * Returns false if only the last segment of the path is missing. In that case, a `replace` operation creates the property. RFC 6902 forbids
- * this, but Kubernetes allows it, and clients rely on it to set annotations.
+ * Returns false only if the path's parent object exists but lacks the final property. A `replace` operation then creates the property. RFC
+ * 6902 forbids this, but Kubernetes allows it, and clients rely on it to set annotations.
  */
 function hasMember(root: unknown, path: string): boolean {
   const { parent, value } = rfc6902().Pointer.fromJSON(path).evaluate(root);

@@ -2,8 +2,8 @@ import { type ApiError, apiErrorFrom, errors } from '../errors.ts';
 import { invalid } from '../field-errors.ts';
 
 /**
- * The error for a valid patch that cannot be applied, because of a failed test or a missing path. As in upstream, the response omits the
- * reason. If the reason were listed in `details.causes`, kubectl would print it instead of the message.
+ * Returns the error for a well-formed patch that cannot be applied, because of a failed `test` or a missing path. As in upstream, the
+ * response does not include `why`. Putting it in `details.causes` would make kubectl print it instead of the message.
  */
 export function unprocessablePatch(why: string | Error): ApiError {
   const error = apiErrorFrom({

@@ -70,8 +70,8 @@ function applyElementDirectives(
 }
 
 /**
- * Sorts the elements named in `order` by that order and the others by `serverOrder`, then interleaves the two. An element that is not named
- * in `order` stays before the elements that followed it in `serverOrder`.
+ * Sorts a merged list. Elements that `order` names follow that order, and the rest follow `serverOrder`. The two groups are then
+ * interleaved, so that each remaining element stays before those that followed it in `serverOrder`.
  */
 export function orderBy(
   merged: readonly unknown[],
@@ -98,7 +98,10 @@ export function orderBy(
   return [...result, ...others.slice(next)];
 }
 
-/** Returns the server-side order to use with `$setElementOrder`. Elements that the patch adds take the place of deleted elements. */
+/**
+ * Returns the order of the stored list after the patch's deletions, for use with `$setElementOrder`. Elements that the patch adds are
+ * appended, up to the list's original length.
+ */
 export function orderAfterDeletions(
   original: readonly unknown[],
   patch: readonly unknown[],

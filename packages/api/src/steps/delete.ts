@@ -59,7 +59,7 @@ export function planDeletion(
       : isGraceful
         ? shortened(object, options, nowMs)
         : withDeadline(object, Math.min(Date.parse(deletionTimestamp), nowMs), 0);
-  // During a grace period, a request that does not shorten it cannot change the propagation policy either.
+  // The request does not shorten the current grace period, so ignore it, including any new propagation policy.
   if (marked === undefined) return { action: 'none' };
   const after = withFinalizers(marked, finalizers);
   if (isReadyToRemove(rt, after)) return { action: 'remove', object: after };
@@ -101,7 +101,8 @@ function shortened(object: KubeObject, options: DeletionOptions, nowMs: number):
   const seconds = asked < 0 ? 1 : asked;
   if (seconds >= current) return undefined;
   const deadlineMs = Date.parse(deletionTimestamp) - (current - seconds) * 1000;
-  // The deadline never moves into the past. A grace period of one second keeps the deletion graceful, so the kubelet still confirms it.
+  // If the new deadline would be in the past, use the current time. A nonzero grace period becomes one second, so that the kubelet still
+  // has to confirm the deletion.
   return deadlineMs < nowMs
     ? withDeadline(object, nowMs, Math.min(seconds, 1))
     : withDeadline(object, deadlineMs, seconds);

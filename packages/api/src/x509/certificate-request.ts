@@ -15,8 +15,8 @@ export interface CertificateRequest extends Subject, AlternativeNames {
 }
 
 /**
- * A request with the subject and public key that a signer copies into the certificate. They are re-encoded from the parsed values, so that
- * the signer signs exactly what the approver saw.
+ * A certificate request, plus the subject and public key that a signer copies into the certificate. Both are re-encoded from the parsed
+ * values, so that the signer signs exactly what the approver saw.
  */
 export interface ParsedCertificateRequest extends CertificateRequest {
   readonly parts: Pick<Pkcs10CertificateRequest, 'subjectName' | 'publicKey'>;

@@ -20,8 +20,8 @@ export interface AlternativeNames {
 export function subjectOf(name: Name): Subject {
   const textsOf = (type: 'CN' | 'O') => {
     const texts = name.getField(type);
-    // The library returns values of unknown types as hex, and only its JSON form marks them as such. Reject them, because a TLS server
-    // might read such a value as a name.
+    // Reject attribute values of unknown types, because a TLS server might read one as a name. `getField` returns such a value as plain
+    // hex, but `toJSON` marks it, so the two results differ.
     const marked = name.toJSON().flatMap((attributes) => attributes[type] ?? []);
     if (texts.some((text, i) => text !== marked[i]))
       throw new Error('x509: invalid RDNSequence: invalid attribute value: unsupported string type');

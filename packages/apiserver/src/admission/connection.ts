@@ -8,7 +8,8 @@ const STREAMS = new Set(['stdin', 'stdout', 'stderr', 'tty']);
 /** Runs admission for exec, attach, port-forward and proxy. Nothing is stored, but webhooks and policies may reject the connection. */
 export async function admitConnection(call: Call, admission: Admission): Promise<void> {
   const attributes: Attributes = {
-    // The query configures the connection or is meant for the proxied server, so it is not read as write options.
+    // Pass an empty query, so that it is not parsed as write options. The real query configures the connection or is meant for the proxied
+    // server.
     ...attributesOf({ ...call, query: new URLSearchParams() }, 'CONNECT', undefined, undefined),
     // The options object has no metadata. Plugins that handle CONNECT expect that.
     object: { kind: call.subresource?.kind, apiVersion: 'v1', ...optionsOf(call) } as unknown as KubeObject,

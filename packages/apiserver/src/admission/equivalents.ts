@@ -52,7 +52,9 @@ async function converted(
   return to.conversion === undefined ? stored : (await to.conversion.fromStored([stored]))[0];
 }
 
-/** Replaces the request's object, in place, with the result of a webhook or policy, after canonicalizing and defaulting that result. */
+/**
+ * Canonicalizes the object that a webhook or policy returned and applies defaults. Then overwrites the request's object with it, in place.
+ */
 function changeTo({ object, resource, subresource }: Attributes, patched: KubeObject): void {
   if (object === undefined) return;
   const view = resource.subresources.find(({ name }) => name === subresource);

@@ -244,7 +244,10 @@ class NamedValues extends CelStruct {
   }
 }
 
-/** Returns whether all conditions are true. Throws an Error if a condition could not be evaluated and no other one was false. */
+/**
+ * Returns true if all match conditions are true, and false if any is false. Otherwise throws an Error for the conditions that could not be
+ * evaluated.
+ */
 export async function conditionsHold(
   conditions: readonly { readonly name: string; readonly program: Program }[],
   input: ExpressionInput,

@@ -35,8 +35,8 @@ export function isExempt({ resource }: Attributes): boolean {
 }
 
 /**
- * Returns the version of the resource that matches the rules: either the requested version or an equivalent one. Returns undefined if none
- * matches. Throws 404 if the namespace selector has to be evaluated and the namespace does not exist.
+ * Returns the API version of the resource that matches the rules: the requested version or an equivalent one. Returns undefined if none
+ * matches. Throws 404 if the namespace selector needs a namespace that does not exist.
  */
 export async function matchedAs(
   attributes: Attributes,

@@ -6,8 +6,8 @@ import type { NodeDeps } from './node-certificates.ts';
 import { type Attributes, refused } from './plugin.ts';
 
 /**
- * Checks that a kubelet only requests a token for an audience that the pod's volumes or their CSI drivers use. Other audiences require the
- * `request-serviceaccounts-token-audience` permission.
+ * Restricts the audience of a token that a kubelet requests for a pod. Audiences used by the pod's volumes or their CSI drivers are
+ * allowed. Any other requires the `request-serviceaccounts-token-audience` permission.
  */
 export async function checkTokenAudience(
   attributes: Attributes,

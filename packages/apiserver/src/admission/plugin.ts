@@ -50,7 +50,10 @@ export interface AdmissionPlugin {
   readonly name: string;
   admit?(attributes: Attributes, round: Round): Promise<void> | void;
   validate?(attributes: Attributes): Promise<void> | void;
-  /** Called after all validation. Called again if the transaction fails because a key in the charge was modified concurrently. */
+  /**
+   * Returns extra changes, such as quota usage, to store in the write's transaction. Called after all validation, and again if one of those
+   * keys was modified concurrently.
+   */
   charge?(attributes: Attributes): Promise<Charge | undefined>;
 }
 

@@ -45,8 +45,8 @@ export function resourceQuotaAdmission(deps: {
   const { lookup, clock, upToDate, flags } = deps;
   const locks = new NamespaceLocks();
   /**
-   * Quota limits for which `waitForStatus` has already timed out. Later writes skip the wait, so that only one write is delayed while the
-   * quota controller is down.
+   * Quota limits that did not reach the quota's status before `waitForStatus` timed out. Later writes do not wait for them, so only one
+   * write is delayed while the quota controller is down.
    */
   const overdue = new Set<string>();
 

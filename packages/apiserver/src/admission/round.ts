@@ -1,8 +1,9 @@
 import type { KubeObject } from '@kubelab/api';
 
 /**
- * One of at most two passes through the mutating plugins. If a webhook or policy changed the object in the first pass, all plugins run
- * again. A webhook or policy is only reinvoked if its reinvocationPolicy asks for that and the object changed after its call.
+ * One pass through the mutating plugins. If a webhook or policy changed the object in the first pass, all plugins run a second and final
+ * time. An individual webhook or policy is only called again if it has `reinvocationPolicy: IfNeeded` and the object changed after its
+ * call.
  */
 export class Round {
   isSecond = false;

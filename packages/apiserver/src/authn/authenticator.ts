@@ -12,8 +12,8 @@ export interface TokenAuthenticator {
 export interface FoundToken {
   readonly user: User;
   /**
-   * The requested audiences for which the token is valid. Undefined if the token names no audiences, in which case it is only valid for the
-   * API server.
+   * The requested audiences for which the token is valid. Undefined if the token names no audiences. Such a token is only valid for the API
+   * server.
    */
   readonly audiences: readonly string[] | undefined;
 }

@@ -69,8 +69,8 @@ function rejectDangerous({ resource, name, subresource }: AccessRequest): void {
 }
 
 /**
- * The mode for impersonating the node that the requester runs on. The required permission does not name the node, so that one RBAC rule
- * covers all pods of a DaemonSet.
+ * The mode in which a pod impersonates the node that it runs on. The required permission does not name the node, so one RBAC rule covers
+ * all pods of a DaemonSet.
  */
 const associatedNode: Mode = {
   ...constrained(

@@ -59,8 +59,8 @@ export class ServiceAccountTokens implements TokenAuthenticator {
   }
 
   /**
-   * Issues a token. `warnAfterSeconds` is the time after which the client should have renewed it, and is only set if the token's lifetime
-   * is longer than that.
+   * Issues a token. `warnAfterSeconds` is the age at which the client should have renewed it. Callers only set that if the token stays
+   * valid for longer.
    */
   async issue(
     claims: KubernetesClaims,

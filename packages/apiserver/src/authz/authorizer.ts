@@ -47,8 +47,10 @@ const PROBES = new Set(['/healthz', '/livez', '/readyz']);
 
 /**
  * Calls each authorizer in turn until one allows the request. If none does, the request is forbidden, and the error includes each
- * authorizer's reason. Members of `system:masters` may do anything. Before a request is denied, the caches are synced once with etcd,
- * because a role binding may have just been created through another API server.
+ * authorizer's reason. Members of `system:masters` may do anything.
+ *
+ * Before denying a request, it syncs the caches with etcd once and checks again if they changed. A role binding may have just been created
+ * through another API server.
  */
 export class UnionAuthorizer implements Authorizer {
   #authorizers: readonly Authorizer[];

@@ -20,8 +20,8 @@ export function escalationGuard(rbac: Rbac, authorizer: Authorizer, lookup: Look
       const { resource, user, object, old, operation, namespace } = attributes;
       if (resource.group !== RBAC_GROUP || object === undefined || operation === 'DELETE') return;
       if (user.groups.includes(GROUP_MASTERS)) return;
-      // Skip the check if only owner references or finalizers change. Label changes are checked, because labels can aggregate a role into
-      // other roles.
+      // Skip the escalation check if only owner references or finalizers change. Label changes still need it, because a label can cause a
+      // role to be aggregated into other roles.
       if (old !== undefined && changesOnlyOwners(object, old)) return;
       switch (resource.resource) {
         case 'roles':
@@ -29,7 +29,8 @@ export function escalationGuard(rbac: Rbac, authorizer: Authorizer, lookup: Look
           const name = operation === 'CREATE' ? '' : object.metadata.name;
           if (await may('escalate', attributes, resource.resource, name)) return;
           refuse(rbac, attributes, (object as Role).rules ?? []);
-          // An aggregated role includes rules of future roles, so only users with all permissions may write one.
+          // Only users with all permissions may write a role with an `aggregationRule`, because it also gains the rules of roles that are
+          // created later.
           if (
             (isAggregated(object) || isAggregated(old)) &&
             missingFor(rbac, attributes, EVERYTHING).length > 0

@@ -111,8 +111,8 @@ export class Rbac implements Authorizer {
   }
 
   /**
-   * Returns the role's own rules plus those of all roles that its selectors match. The result is correct even before the aggregation
-   * controller has updated the role.
+   * Returns the role's own rules plus the rules of every ClusterRole that its aggregation selectors match. The result is correct even
+   * before the aggregation controller has updated the role.
    */
   #aggregate(role: ClusterRole): readonly Rule[] {
     const { clusterRoles } = this.#caches;

@@ -1,7 +1,7 @@
 import type { PolicyRule } from '@kubelab/api';
 import type { AccessRequest } from './authorizer.ts';
 
-/** An RBAC rule, also used for the escalation check. */
+/** An RBAC rule. The privilege escalation check uses this type too. */
 export type Rule = PolicyRule;
 
 export function ruleAllows(rule: Rule, request: AccessRequest): boolean {

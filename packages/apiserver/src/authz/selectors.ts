@@ -11,8 +11,8 @@ import { attempt } from '@kubelab/component-base';
 import type { AccessRequest } from './authorizer.ts';
 
 /**
- * Formats an access review's field selector as text. Unsupported requirements are omitted, which is safe because the user then needs access
- * to more objects.
+ * Formats an access review's field selector as text, omitting unsupported requirements. That is safe, because a broader selector requires
+ * the user to have access to more objects.
  */
 export function fieldSelectorText(selector: FieldSelectorAttributes | undefined): string | undefined {
   if (selector?.rawSelector) return selector.rawSelector;

@@ -80,7 +80,10 @@ export class WebhookAuthorizer implements Authorizer {
     return decision;
   }
 
-  /** Evaluates the match conditions. Returns false if any is false, or else undefined if any cannot be evaluated, or else true. */
+  /**
+   * Evaluates the match conditions. Returns false if any condition is false. Otherwise returns true if all of them could be evaluated, and
+   * undefined if one failed.
+   */
   #matches(spec: SubjectAccessReview['spec']): boolean | undefined {
     const request = fromJson(spec);
     let isKnown = true;

@@ -7,7 +7,10 @@ import type { RelatedKeys, Objects } from '../registry/objects.ts';
 /** The store allows 128 operations in one transaction. */
 const TXN_OBJECTS_MAX = 60;
 
-/** An object that must exist. If it already does, `complete` returns it with missing parts added, or undefined if none are missing. */
+/**
+ * An object that must exist. If it already exists, `complete` receives the stored object and returns it with the missing parts added.
+ * `complete` returns undefined if nothing is missing.
+ */
 export interface Wanted<T extends KubeObject = KubeObject> {
   readonly resource: ServedResource;
   readonly object: T;
@@ -50,7 +53,8 @@ export async function ensureAll(objects: Objects, list: readonly Wanted[]): Prom
 }
 
 /**
- * Creates an object if it does not exist, together with the etcd keys that reserve values for it. Throws AlreadyExists or ClaimTakenError.
+ * Creates an object if it does not exist. Also creates the etcd keys that reserve its unique values, such as a cluster IP. Throws
+ * AlreadyExists or ClaimTakenError.
  */
 export async function ensureOne<T extends KubeObject>(
   objects: Objects,
@@ -89,7 +93,7 @@ function prepared<T extends KubeObject>(
   fresh.metadata.creationTimestamp = rfc3339(objects.clock.now());
   applyDefaults(resource, fresh);
   prepareForCreate(resource, fresh);
-  // Restore the status, because bootstrap objects may be created with one, unlike objects from users.
+  // Restore the status that `prepareForCreate` cleared. Unlike users' objects, bootstrap objects may be created with a status.
   if ('status' in object) Object.assign(fresh, { status: structuredClone(object.status) });
   return fresh;
 }

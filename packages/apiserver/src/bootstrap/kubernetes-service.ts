@@ -63,7 +63,7 @@ export class MasterService {
   }
 
   async stop(): Promise<void> {
-    // If this server failed to start because its port was in use, the key belongs to the server on that port, so do not delete it.
+    // Do not delete the etcd key if this server never started. If its port was in use, the key belongs to the other server on that port.
     if (!this.#isRunning) return;
     this.#isRunning = false;
     this.#timer?.cancel();
@@ -127,7 +127,7 @@ export class MasterService {
 
   async #alive(): Promise<string[]> {
     const found = await this.#options.store.range({ key: MASTER_LEASES, rangeEnd: prefixEnd(MASTER_LEASES) });
-    // Skip the keys of upstream's API servers, which have no port and remain for a few seconds after those servers stop.
+    // Skip keys that upstream's API servers wrote. Those keys contain no port, and remain for a few seconds after their server stops.
     const own = found.kvs.filter(({ value }) => !hasEnvelope(value));
     return own.map((kv) => kv.key.slice(MASTER_LEASES.length)).toSorted();
   }

@@ -144,8 +144,8 @@ export class CacheEntry {
   }
 
   /**
-   * Selectors scan all objects, so the entry caches only the labels and fields that they need, not the parsed object. A parsed object is
-   * several times as large as its JSON text.
+   * Returns the object's labels. Selectors scan all objects, so the entry caches only the labels and selectable fields. It does not keep
+   * the parsed object, which is several times as large as its JSON text.
    */
   get labels(): Readonly<Record<string, string>> {
     this.#labels ??= (this.#object ?? this.copy()).metadata.labels ?? {};
@@ -220,7 +220,7 @@ function filled(buffer: Buffer, parts: readonly Uint8Array[]): Buffer {
   return buffer;
 }
 
-/** A reusable buffer for text that is only needed until the next call. It avoids most allocations. */
+/** A reusable buffer for temporary JSON text, which avoids most allocations. The next call to `forNow` overwrites it. */
 const scratch = Buffer.allocUnsafeSlow(64 * 1024);
 
 function forNow(parts: readonly Uint8Array[]): Buffer {
@@ -236,8 +236,8 @@ function owned(text: Buffer): Buffer {
 const METADATA = Buffer.from('"metadata":{');
 const VERSION_KEY = Buffer.from('"resourceVersion":"');
 /**
- * Stored objects begin with kind and apiVersion, so `metadata` starts within this many bytes. Objects written by other programs may need
- * the slow path.
+ * How many bytes of a stored object are searched for `metadata`. Normally only kind and apiVersion precede it. Objects written by other
+ * programs may need the slow path in `rewritten`.
  */
 const METADATA_WITHIN_BYTES = 256;
 

@@ -13,7 +13,10 @@ export interface CacheEvent {
 }
 
 const EVENTS_MAX = 4096;
-/** Events newer than this are kept, up to `EVENTS_MAX`. Older events are dropped once there are more than `EVENTS_MIN`. */
+/**
+ * The age limit for events. Older events are dropped while the history has more than `EVENTS_MIN` events. Newer ones are only dropped if it
+ * exceeds `EVENTS_MAX`.
+ */
 export const KEEP_MS = 5 * 60_000;
 export const EVENTS_MIN = 64;
 
@@ -24,7 +27,7 @@ export class History {
   #first = 0;
   #floor: number;
 
-  /** `floor` is the oldest revision from which a watch can start, because all later changes are in the history. */
+  /** `floor` is the oldest revision from which a watch can start. The history contains every change after that revision. */
   constructor(floor: number) {
     this.#floor = floor;
   }

@@ -1,6 +1,6 @@
 /**
- * Go serializes some unset fields as `null`, and scripts and generated clients expect that. The nulls are added to the stored text, which
- * is sent in responses, but never appear in parsed objects.
+ * Writes `null` for the unset fields that Go serializes as `null`, because scripts and generated clients expect that. The nulls appear in
+ * the stored JSON and therefore in responses, but never in parsed objects.
  */
 import type { KubeObject } from '@kubelab/api';
 

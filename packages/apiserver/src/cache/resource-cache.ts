@@ -14,7 +14,7 @@ export class ResourceCache {
   readonly #entries = new Map<string, CacheEntry>();
   readonly #keys = new SortedKeys();
   readonly #watchers = new Set<Watcher>();
-  /** The same watchers, grouped by what they watch: everything, or one topic. */
+  /** The watchers from `#watchers`, grouped by topic (an index value, such as a node name). Watchers without a topic share one group. */
   readonly #watchersByTopic = new Map<string, Set<Watcher>>();
   readonly #indexFunctions = new Map<string, IndexFunction>();
   /** A topic is one value of one index: `spec.nodeName=node-1`. */
@@ -107,8 +107,8 @@ export class ResourceCache {
   }
 
   /**
-   * Records a value that cannot be read. It is not reported as a deletion. Instead, open watches are closed, and reads fail with the reason
-   * until the value is readable again.
+   * Marks a key's value as unreadable, without sending a deletion event. Open watches are closed, and reads fail with `reason` until the
+   * value is readable again.
    */
   putUnreadable(key: string, reason: string): void {
     const previous = this.#entries.get(key);
@@ -176,7 +176,7 @@ export class ResourceCache {
     const missed = this.#history.since(revision);
     if (missed === undefined) return undefined;
     const watcher = this.#open({ filter, afterRevision: revision, initial: [], ...options });
-    // Skip events by topic first, because matching an old version against the filter would parse it again.
+    // Filter by index value (topic) first, because running the watch's selectors on an old object version would parse it again.
     const topic = filter.indexed && topicOf(filter.indexed.index, filter.indexed.value);
     for (const event of missed)
       if (topic === undefined || event.topics?.includes(topic) === true) watcher.offer(new Change(event));

@@ -1,4 +1,4 @@
-/** Sorted keys, so that a namespace is one contiguous range and pages have a stable order. */
+/** Keeps keys sorted, so that the keys of a namespace are contiguous and paginated lists have a stable order. */
 export class SortedKeys {
   #keys: string[] = [];
 

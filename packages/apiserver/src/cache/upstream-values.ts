@@ -64,8 +64,8 @@ interface OldDefinitionSpec extends OldVersion {
 }
 
 /**
- * Converts a v1beta1 CRD to v1. Upstream still stores CRDs as v1beta1, in which fields that all versions share are at the top level of the
- * spec.
+ * Converts a v1beta1 CRD to v1, because upstream still stores CRDs as v1beta1. In v1beta1, fields that are the same for all of the CRD's
+ * versions are at the top level of the spec.
  */
 function fromOldDefinition(object: KubeObject): KubeObject {
   if (object.apiVersion !== 'apiextensions.k8s.io/v1beta1') return object;

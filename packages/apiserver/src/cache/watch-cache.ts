@@ -96,7 +96,7 @@ export class WatchCache {
     return this.#synced;
   }
 
-  /** Whether the cache has been loaded at least once, so that its content was correct at some point. */
+  /** Whether the cache has been loaded from etcd at least once. It may have become stale since then. */
   get isLoaded(): boolean {
     return this.#revision > 0;
   }

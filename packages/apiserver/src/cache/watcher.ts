@@ -46,7 +46,9 @@ export interface WatchFilter {
   readonly keyPrefix: string;
   /** The complete key, if the watch is for one object. */
   readonly key?: string | undefined;
-  /** Set if all matching objects have the same value in an index. The cache uses this index and value to skip other objects. */
+  /**
+   * Set if the watch selects a single value of an index, such as one `spec.nodeName`. The cache uses the index to skip all other objects.
+   */
   readonly indexed?: { readonly index: string; readonly value: string } | undefined;
   matches(entry: CacheEntry): boolean;
 }
@@ -79,7 +81,7 @@ export class Watcher implements EventSource {
     readonly afterRevision: number;
     readonly initial: readonly CacheEntry[];
     readonly wantsBookmarks: boolean;
-    /** After the initial objects, a bookmark with this revision marks them as complete. */
+    /** If set, a bookmark with this revision is sent after the initial objects, to mark the end of the initial events. */
     readonly initialEventsEndAt?: number | undefined;
     readonly onClose: (watcher: Watcher) => void;
   }) {
@@ -161,8 +163,8 @@ export class Watcher implements EventSource {
 }
 
 /**
- * A change that is being dispatched to watches. Watches that receive the same event type for it share one event, which is encoded only
- * once.
+ * One change to an object, as it is dispatched to watches. All watches that see the change as the same event type share one event object,
+ * so it is encoded only once.
  */
 export class Change {
   readonly revision: number;
@@ -181,8 +183,8 @@ export class Change {
   }
 
   /**
-   * Returns the event for a watch with this filter, if any. An object that starts to match is ADDED, and an object that stops matching is
-   * DELETED with its last matching state.
+   * Returns the event that a watch with this filter receives, if any. If the object starts matching the filter, the event is ADDED. If it
+   * stops matching, the event is DELETED and contains the last state that matched.
    */
   seenBy(filter: Pick<WatchFilter, 'matches'>): OutEvent | undefined {
     const { entry, revision } = this;

@@ -9,7 +9,7 @@ export interface ContinueToken {
   readonly revision: number;
   /** The first key (`namespace/name`) of the next page. */
   readonly start: string;
-  /** When the list's first page was read. Tokens of earlier releases do not have it. */
+  /** The time at which the list's first page was read. Missing in tokens issued by earlier kubelab releases. */
   readonly sinceMs?: number | undefined;
 }
 

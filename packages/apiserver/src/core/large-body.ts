@@ -1,6 +1,6 @@
 /**
- * The body of a large response, made up of many small parts: the JSON of each object in a list. The parts are joined while they are sent,
- * because allocating one buffer for the whole body would take longer than the rest of the request.
+ * A large list response, held as many small parts that contain each object's JSON. The parts are joined while they are sent. Allocating one
+ * buffer for the whole body would take longer than the rest of the request.
  */
 export class LargeBody {
   readonly length: number;

@@ -35,7 +35,7 @@ export interface Peer {
    * `none`: the client sent no certificate. `invalid`: it sent one that could not be verified, which is treated as an invalid credential.
    */
   readonly certificate: ClientCertificate | 'none' | 'invalid';
-  /** The common name of a proxy's certificate that was signed by the front proxy CA. */
+  /** The common name in the client's certificate, if the front proxy CA signed that certificate. */
   readonly frontProxyName?: string | undefined;
 }
 

@@ -6,8 +6,8 @@ type Fields = Readonly<Record<string, unknown>>;
 const TIME_MS_MAX = 9e12;
 
 /**
- * Returns the known fields of a trace note, truncated to their limits, or undefined if the value is not a trace note. TRACE-2: a note can
- * neither make a request fail nor exceed its limits.
+ * Reads a trace note, the content of a `Kubelab-Trace` header. Keeps only known fields and truncates them to their limits. Returns
+ * undefined for an invalid note, so that a note can never make a request fail (TRACE-2).
  */
 export function noteOf(value: unknown): TraceNote | undefined {
   const { by, causes, work, node, service } = fieldsOf(value);

@@ -36,7 +36,7 @@ export class CustomResources {
   /** CRDs with a name conflict. They are checked again when another CRD in their group changes. */
   readonly #conflicted = new Set<string>();
   readonly #terminating = new Set<string>();
-  /** The resources that each definition served at the last check. */
+  /** For each CRD name, the resources that were served at the last check. */
   readonly #shown = new Map<string, { readonly served: string; readonly prefix: string }>();
   #seenVersion = -1;
   #isWorking = false;
@@ -198,7 +198,7 @@ export class CustomResources {
     const storage = versions.find((version) => version.storage);
     if (storage === undefined || !this.#shown.has(crd.metadata.name)) return undefined;
     const served = this.#deps.served.find(group, storage.name, names.plural);
-    // A built-in resource of the same name hides the custom one.
+    // Use the served resource only if it belongs to this CRD, because a built-in resource with the same name takes precedence.
     if (served?.conversion !== undefined && served.storagePrefix === `/registry/${group}/${names.plural}`)
       return served;
     const spec = { ...crd.spec, versions: [{ ...storage, served: true }] };

@@ -14,7 +14,10 @@ import type { Json } from './schema.ts';
 export type CallWebhook = (config: WebhookConfig, review: (uid: string) => object) => Promise<unknown>;
 export type WebhookConfig = NonNullable<NonNullable<CustomResourceConversion['webhook']>['clientConfig']>;
 
-/** Calls the webhook to convert the objects, and returns them in the same order. No object may already be in the desired version. */
+/**
+ * Calls the webhook to convert the objects, and returns them in the same order. The caller must leave out objects that are already in the
+ * desired version.
+ */
 export async function convertByWebhook(
   crd: CustomResourceDefinition,
   objects: readonly KubeObject[],

@@ -61,7 +61,7 @@ function rememberStorage(crd: CustomResourceDefinition): void {
     crd.status = { ...crd.status, storedVersions: [...stored, storage] };
 }
 
-/** Adds the remaining rules for CustomResourceDefinitions. They are defined in this package because they need CEL. */
+/** Adds `definitionRules` to the rules of the CustomResourceDefinition resource. They are defined in this package because they need CEL. */
 export function withOwnRules(resources: readonly ServedResource[]): readonly ServedResource[] {
   return resources.map((resource) =>
     qualifiedResource(resource) === qualifiedResource(CustomResourceDefinition)

@@ -6,13 +6,16 @@ export interface SchemaPlace {
   readonly level: 'root' | 'item' | 'field';
   readonly depth: number;
   /**
-   * Set inside the top-level `metadata`, `kind` or `apiVersion`, where defaults are not allowed. The value is used in the error message.
+   * Set if the schema is inside the top-level `metadata`, `kind` or `apiVersion`, where defaults are not allowed. The string becomes part
+   * of the error message.
    */
   readonly noDefaults?: string;
-  /** For a schema inside an embedded object's `apiVersion`, `kind` or `metadata`, its path relative to the embedded object. */
+  /**
+   * The schema's path relative to the embedded object that contains it. Only set inside that object's `apiVersion`, `kind` or `metadata`.
+   */
   readonly metaPath?: readonly string[];
   /**
-   * Set inside a list whose items cannot be matched with their old versions, so rules cannot use `oldSelf`. The value is the list's path.
+   * The path of an enclosing list whose items cannot be matched with their old versions. If this is set, CEL rules cannot use `oldSelf`.
    */
   readonly uncorrelated?: string;
   /** The largest number of times that the value can occur in one object; undefined if only the size of a request limits it. */

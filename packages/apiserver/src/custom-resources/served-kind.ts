@@ -34,7 +34,7 @@ const VIEW_VERBS = ['get', 'patch', 'update'];
 
 export interface ServedKind {
   readonly resources: readonly ServedResource[];
-  /** Definitions for the schema table. The code that adds them also has to remove them. */
+  /** The kind's schema definitions, keyed by name. Code that registers them in the schema table must also unregister them. */
   readonly definitions: ReadonlyMap<string, () => Definition>;
 }
 
@@ -65,8 +65,8 @@ function servedVersion(
   const names = crd.status?.acceptedNames ?? crd.spec.names;
   const apiVersion = groupVersion(group, version.name);
   const schema = schemaOf(version);
-  // The name includes the CRD's revision, so that it changes with the schema. The generation cannot be used, because it can repeat after
-  // `kubelab reset`.
+  // Include the CRD's revision, so that `schemaName` changes whenever the schema does. The generation cannot be used, because it can repeat
+  // after `kubelab reset`.
   const schemaName = `${apiVersion}/${names.kind}@${crd.metadata.uid}:${revision}`;
   const kind = { group, version: version.name, kind: names.kind };
   const fields = selectableFieldsOf(version);
@@ -128,7 +128,7 @@ export function schemaOf(version: CustomResourceDefinitionVersion): Schema {
   return version.schema?.openAPIV3Schema ?? { type: 'object', 'x-kubernetes-preserve-unknown-fields': true };
 }
 
-/** Errors that mean a value may not have the type that CEL rules expect. */
+/** Validation errors that prevent CEL rules from running, because a value may not have the type that the rules expect. */
 const BLOCKING: ReadonlySet<FieldError['type']> = new Set([
   'FieldValueNotSupported',
   'FieldValueRequired',
@@ -266,7 +266,10 @@ const SCALAR: Field = {
   patchStrategies: [],
 };
 
-/** The type of a value without a schema. For server-side apply, its object fields are owned individually, and its lists are atomic. */
+/**
+ * The field type for a value without a schema. Server-side apply tracks the owner of each object field in such a value, and treats lists as
+ * atomic.
+ */
 const ANY: Field = {
   ...SCALAR,
   type: 'map',

@@ -1,4 +1,4 @@
-/** All resources that this server serves: those of the published API, and custom ones that are added at run time. */
+/** All resources that this server serves: the built-in ones, and custom resources that are added at run time. */
 import { groupVersion } from '@kubelab/api';
 import { addDefinition, removeDefinition, type ServedResource } from '@kubelab/api/server';
 import type { ServedKind } from './served-kind.ts';
@@ -20,7 +20,7 @@ export class Served {
     for (const resource of builtIn.toReversed()) this.#byPlural.set(pathOf(resource), resource);
   }
 
-  /** Increases with each change, so that outdated documents can be recognized. */
+  /** Increases whenever the served resources change, so that callers can tell when a cached document is outdated. */
   get version(): number {
     return this.#version;
   }

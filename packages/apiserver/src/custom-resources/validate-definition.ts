@@ -94,8 +94,8 @@ type PartCheck = (
 ) => Iterable<FieldError>;
 
 /**
- * The fields that each CRD version has. If a field is the same in all versions, upstream's internal type stores it directly in the spec, so
- * errors are reported at that path.
+ * The per-version fields of a CRD, each with its check. If a field is the same in all versions, its errors are reported directly under
+ * `spec`, because upstream's internal type stores it there.
  */
 const PARTS: readonly { field: keyof Version; shared?: string; check: PartCheck }[] = [
   { field: 'schema', shared: 'validation', check: schemaErrors },
@@ -142,7 +142,7 @@ function* schemaErrors(version: Version, path: string, old: CustomResourceDefini
   if (version.subresources?.status !== undefined) yield* statusRootErrors(schema, at);
   const found = validateSchema(schema, at);
   if (found.length === 0) return;
-  // Errors that the old schema already had are tolerated, so that the rest of it can be changed.
+  // Ignore errors that the old schema already had, so that users can still change other parts of the schema.
   const known = before?.schema?.openAPIV3Schema;
   const had = new Set(known === undefined ? [] : validateSchema(known, at).map(({ detail }) => detail));
   yield* found.filter(({ detail }) => !had.has(detail));
@@ -321,8 +321,8 @@ function* approvalErrors(crd: CustomResourceDefinition, old: CustomResourceDefin
 }
 
 /**
- * Checks whether a schema may define a custom resource: it must be structural, with valid defaults, and with rules that compile and do not
- * cost too much.
+ * Validates a custom resource's schema. It must be structural and have valid defaults. Its CEL rules must compile and stay within the cost
+ * limits.
  */
 function validateSchema(schema: Schema, path: string): FieldError[] {
   const errors = validateStructure(schema, path);

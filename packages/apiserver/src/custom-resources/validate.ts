@@ -26,7 +26,7 @@ import {
   valuesOf,
 } from './schema.ts';
 
-/** Returns the errors of the value. Parts that are the same in `old` are not reported. */
+/** Validates `value` against the schema. Parts that are unchanged from `old` are skipped. */
 export function validateValue(schema: Schema, value: unknown, path: string, old?: unknown): FieldError[] {
   if (old !== undefined && semanticEqual(value, old)) return [];
   if (value === null && schema.nullable === true) return [];

@@ -14,7 +14,7 @@ interface PartOfBatch {
   readonly batch: Promise<readonly CacheEntry[]>;
   readonly index: number;
 }
-/** The limits for one request to a webhook, whose response may be up to 3 MiB. */
+/** The size limits for one batch of objects sent to a conversion webhook. The webhook's response is limited to 3 MiB. */
 const BATCH_OBJECTS_MAX = 500;
 const BATCH_BYTES_MAX = 1024 * 1024;
 /** A stored object's `kind` and `apiVersion` appear within this many bytes of its start. */

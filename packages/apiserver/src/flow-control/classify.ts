@@ -24,7 +24,10 @@ export function inOrder(schemas: readonly FlowSchema[]): FlowSchema[] {
   );
 }
 
-/** Returns the request's flow distinguisher. A request queues behind other requests of the same flow, but not behind other flows. */
+/**
+ * Returns the request's flow distinguisher: the user name, the namespace or an empty string. A request queues behind requests of the same
+ * flow, but not behind other flows.
+ */
 export function flowOf({ spec }: FlowSchema, user: User, info: RequestInfo): string {
   const by = spec?.distinguisherMethod?.type;
   return by === 'ByUser' ? user.name : by === 'ByNamespace' ? info.namespace : '';

@@ -24,7 +24,10 @@ export function createFlowController(context: Context<ApiServerFlags> & Storage)
   });
 }
 
-/** Reports in the status of each FlowSchema whether its priority level exists, which `kubectl get flowschemas` shows. */
+/**
+ * Sets each FlowSchema's `Dangling` condition, which is true if its priority level does not exist. `kubectl get flowschemas` shows this
+ * condition.
+ */
 async function markDangling(objects: Objects, lookup: Lookup): Promise<void> {
   const levels = new Set(lookup.list(PriorityLevelConfiguration).map(({ metadata }) => metadata.name));
   for (const schema of lookup.list(FlowSchema)) {

@@ -32,7 +32,10 @@ interface Entering {
 }
 
 const READING = new Set(['get', 'list', 'head', 'options']);
-/** As in upstream: a list takes a seat for each 100 kB that it reads, and at most ten, because large responses are streamed. */
+/**
+ * As in upstream, a list request takes one seat for each 100 kB that it reads. It takes at most ten seats, because large responses are
+ * streamed.
+ */
 const BYTES_PER_SEAT = 100_000;
 const LIST_SEATS_MAX = 10;
 const WAIT_MAX_MS = 15_000;

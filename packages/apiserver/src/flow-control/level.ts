@@ -25,7 +25,7 @@ interface Waiting {
 interface Queue {
   readonly index: number;
   readonly waiting: Waiting[];
-  /** The number of seats dispatched from this queue so far. The queue with the fewest goes next. */
+  /** The total number of seats used by requests dispatched from this queue. The queue with the lowest total is served next. */
   served: number;
 }
 
@@ -114,7 +114,7 @@ export class Level {
     const flow = `${request.schema}/${request.flow}`;
     const queue = this.#hand(flow).toSorted((a, b) => a.waiting.length - b.waiting.length)[0];
     if (queue === undefined || queue.waiting.length >= this.#lengthMax) return undefined;
-    // A queue that was empty does not accumulate credit for the time it was idle.
+    // If the queue was empty, advance its `served` count, so that idle time does not give it priority over the other queues.
     if (queue.waiting.length === 0) queue.served = Math.max(queue.served, this.#turn);
     request.queueIndex = queue.index;
     const one: Waiting = { start, request };

@@ -47,7 +47,7 @@ const CONCURRENT_STREAMS_MAX = 250;
  */
 const SESSION_MEMORY_MAX_MB = 256;
 const DRAIN_MS = 2_000;
-/** The limit is high because impersonation uses one header for each of the user's groups. */
+/** The maximum number of request headers. It is high because impersonation uses one header for each of the user's groups. */
 const HEADERS_MAX = 10_000;
 
 /**

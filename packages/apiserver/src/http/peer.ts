@@ -17,7 +17,7 @@ export function peerOfSocket(
   const shown = new X509Certificate(certificate.raw);
   const isFrom = (authority: X509Certificate) =>
     shown.checkIssued(authority) && shown.verify(authority.publicKey);
-  // A certificate from the front proxy CA does not identify a user. It only allows its holder to specify one in headers.
+  // A certificate from the front proxy CA identifies a proxy, not a user. That proxy may name the user in request headers.
   return {
     address,
     certificate: authorities.clients.some(isFrom) ? subject : 'invalid',
@@ -25,7 +25,10 @@ export function peerOfSocket(
   };
 }
 
-/** Clients and front proxies connect to the same port. The CA that issued a certificate determines which of the two it identifies. */
+/**
+ * The CAs for clients and for front proxies. Both connect to the same port, so the issuer of a certificate tells the server which of the
+ * two has connected.
+ */
 export interface Authorities {
   readonly clients: readonly X509Certificate[];
   readonly frontProxies: readonly X509Certificate[];

@@ -34,7 +34,7 @@ export function upgradeHandler(server: ApiServer) {
 
 async function connect(call: Call, connection: Upgraded, server: ApiServer): Promise<void> {
   if (call.info.subresource === 'proxy') {
-    // Through the node proxy, a GET request with an upgrade can run exec on the kubelet, so it also needs the `create` permission.
+    // Also require the `create` permission for the node proxy, because a GET request with an upgrade can run exec on the kubelet.
     if (call.info.resource === 'nodes') await call.mayAlso('create');
     const { lookup, kubelets, objects } = server;
     const backend = await backendOf(call, { lookup, kubelets, random: objects.random });

@@ -39,7 +39,10 @@ function errorOf(response: ApiResponse): ApiError {
   return apiErrorFrom(status);
 }
 
-/** If more than this many bytes are buffered for a slow client, no more events are read. The watch then ends when its own buffer fills. */
+/**
+ * The server stops reading watch events while more than this many bytes wait to be sent to a slow client. The watch ends if its event
+ * buffer then fills up.
+ */
 const WAITING_BYTES_MAX = 1024 * 1024;
 const POLL_MS = 20;
 

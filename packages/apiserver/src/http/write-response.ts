@@ -52,8 +52,8 @@ function writeAtOnce(stream: ServerHttp2Stream, code: number, headers: Headers, 
 }
 
 /**
- * Writes large bodies in pieces, as fast as the client reads them. Other requests are served in between, and little data waits in the
- * connection's memory.
+ * Writes a large body in pieces, as fast as the client reads them. This lets the server handle other requests in between, and keeps little
+ * unsent data in memory.
  */
 async function writeBody(to: AnyResponse, body: AnyBodyResponse['body'], signal: AbortSignal): Promise<void> {
   if (isOnePiece(body)) {

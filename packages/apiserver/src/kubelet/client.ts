@@ -28,7 +28,7 @@ export interface Upgraded {
 
 /** A client for the kubelets. A kubelet's certificate is verified against the node's *name*, not against its address. */
 export class KubeletClient {
-  /** The service that provides logs for the lab's own processes, which appear as pods without a node. */
+  /** The address of the service that provides logs for the lab's own processes (members). These processes appear as pods without a node. */
   readonly members: KubeletAddress | undefined;
   readonly #tls: Readonly<Record<'ca' | 'cert' | 'key', Buffer | undefined>>;
 
@@ -71,8 +71,8 @@ export class KubeletClient {
   }
 
   /**
-   * Requests an upgrade. If the kubelet rejects it, no more client data may be forwarded, because the kubelet would treat that as a request
-   * from the API server itself (CVE-2018-1002105). Throws an ApiError if the kubelet cannot be reached.
+   * Sends an upgrade request to a kubelet. If the kubelet rejects it, the caller must not forward any more client data. The kubelet would
+   * treat that data as a request from the API server itself (CVE-2018-1002105). Throws an ApiError if the kubelet cannot be reached.
    */
   upgrade(
     kubelet: KubeletAddress,

@@ -24,7 +24,8 @@ export async function podLog(call: Call, kubelets: KubeletClient, lookup: Lookup
   const pod = await podOf(lookup, info);
   const container = containerOf(pod, query.get('container'));
   const { nodeName } = pod.spec;
-  // A built-in component writes to its node's log, so its log is fetched from `kubelets.members`. Hollow nodes run no built-in components.
+  // A built-in component has no container log: it writes to its node's log, which is fetched from `kubelets.members`. Hollow (simulated)
+  // nodes run no built-in components.
   const isBuiltIn =
     builtInContainer(pod) === container &&
     kubelets.members !== undefined &&

@@ -9,7 +9,10 @@ import type { Lookup } from '../registry/lookup.ts';
 import type { KubeletClient, Refusal, Upgraded } from './client.ts';
 import { containerOf, kubeletOf, podOf } from './locate.ts';
 
-/** Headers that are not forwarded: the client's credentials, and the framing of a body that is not sent. */
+/**
+ * Headers that are not forwarded to the kubelet. They include the client's credentials, and the body length and encoding, because no body
+ * is sent.
+ */
 const WITHHELD = new Set([
   'authorization',
   'cookie',

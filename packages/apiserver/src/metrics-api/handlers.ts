@@ -14,7 +14,7 @@ import type { Lookup } from '../registry/lookup.ts';
 import { METRICS_GROUP } from './kinds.ts';
 import type { Summary, Usage, UsageReader } from './usage.ts';
 
-/** The annotation for usage that is declared rather than measured, because hollow nodes run no processes. */
+/** Marks metrics from hollow (simulated) nodes. These nodes run no processes, so their usage is declared rather than measured. */
 const DECLARED = { 'kubelab.dev/usage': 'declared: the node is hollow, its containers have no processes' };
 const HOLLOW_RUNTIME = 'hollow://';
 /** The `window` of a metrics object: the interval over which the kubelets measure usage. */

@@ -39,7 +39,10 @@ export class UsageReader {
     this.#deps = deps;
   }
 
-  /** Returns the resource usage of the lab's own processes, which appear as pods, or undefined if their service does not respond. */
+  /**
+   * Returns the resource usage of the lab's own processes, which appear as pods. Returns undefined if the service at `kubelets.members`
+   * does not respond.
+   */
   ofMembers(): Promise<Summary | undefined> {
     return this.#shared('', () => this.#deps.kubelets.members);
   }

@@ -17,8 +17,8 @@ import { body, jsonBody, withHeaders } from '../respond/body.ts';
 import type { NonResourceRoute } from './handler.ts';
 
 /**
- * Returns the discovery routes: `/api`, `/apis` and the paths directly below them. They serve the legacy lists, or one aggregated document
- * to clients that accept it.
+ * Returns the discovery routes: `/api`, `/apis` and the paths directly below them. Clients that accept aggregated discovery get a single
+ * document. Other clients get the legacy lists.
  */
 export function discoveryRoutes(
   serverAddress: () => string,

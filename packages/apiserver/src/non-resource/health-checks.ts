@@ -4,7 +4,7 @@ import type { HealthCheck } from './health.ts';
 
 const ETCD_TIMEOUT_MS = 2000;
 
-/** Maps each startup step to the upstream post-start hooks that it replaces. A hook's check passes once its step is done. */
+/** Maps each startup step to the upstream post-start hooks that it replaces. A hook's health check passes once that step is done. */
 const HOOKS = {
   /**
    * A single cache replaces all of upstream's informers, and admission reads from it. Existing custom resources are served once the cache
@@ -35,7 +35,10 @@ const HOOKS = {
     'apiservice-status-remote-available-controller',
     'apiservice-openapi-controller',
   ],
-  /** The roles are created earlier, but this check only passes once the other components in the server's process have started. */
+  /**
+   * The bootstrap roles are created earlier, but this check also waits until the components that run inside the API server's process have
+   * started.
+   */
   bootstrap: ['rbac/bootstrap-roles'],
 };
 

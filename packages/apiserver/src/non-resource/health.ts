@@ -9,7 +9,10 @@ export interface HealthCheck {
   isOk(): boolean | Promise<boolean>;
 }
 
-/** Routes for `/livez`, `/readyz` and the older `/healthz`, which still succeeds during shutdown. `/metrics/slis` reports their results. */
+/**
+ * Routes for `/livez`, `/readyz` and the older `/healthz`. Unlike `/readyz`, `/healthz` still succeeds during shutdown. `/metrics/slis`
+ * reports the results of the checks.
+ */
 export function healthRoutes(checks: readonly HealthCheck[]): NonResourceRoute[] {
   const metrics = new HealthMetrics();
   const live = checks.filter((check) => check.isForReadiness !== true);

@@ -12,8 +12,8 @@ const DEFINITIONS = 300;
 const FIELDS = 40;
 const LAST = `apis/g${DEFINITIONS - 1}.example.com/v1`;
 /**
- * The longest time for which the event loop may be blocked. It is far longer than building one piece of a document takes, and far shorter
- * than building the whole document.
+ * The longest time for which the event loop may be blocked. Building one piece of an OpenAPI document takes far less time than this, and
+ * building the whole document takes far more.
  */
 const TURN_MS_MAX = 200;
 

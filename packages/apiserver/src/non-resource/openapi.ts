@@ -24,7 +24,7 @@ export function openapiRoutes(
       path: '/openapi/v2',
       handle: async ({ headers }) => {
         const { V2_PROTOBUF, writeOpenapiV2 } = await import('@kubelab/api/server');
-        // kubectl still uses the old spelling of the version with an `@`, which is not allowed in media types.
+        // kubectl still sends the old form of this media type, with `v2@v1` instead of `v2.v1`. An `@` is not valid in a media type.
         const isProtobuf = headers.accept?.replace('v2@v1', 'v2.v1').includes(V2_PROTOBUF) === true;
         const form = isProtobuf ? 'protobuf' : 'json';
         const contentType = isProtobuf ? V2_PROTOBUF : 'application/json';

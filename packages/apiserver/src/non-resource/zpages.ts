@@ -71,8 +71,8 @@ function twoDigits(number: number): string {
 }
 
 /**
- * Builds a plain text response, or a JSON object if the `Accept` header explicitly requests its kind, because the object's format may
- * change between versions.
+ * Builds the response, which is plain text by default. JSON is only returned if the `Accept` header explicitly names the kind and version,
+ * because the JSON format may change between versions.
  */
 function answer(
   { headers }: ApiRequest,

@@ -8,8 +8,8 @@ import type { Lookup } from '../registry/lookup.ts';
 import type { Store } from '../store/store.ts';
 
 /**
- * The hooks through which an optional feature extends the server. Each feature's `part.ts` is small, and only imports the rest of its
- * folder when a flag or request needs it. `F` is the type of the parsed flags that it reads.
+ * The hooks through which an optional feature extends the server. Each feature has a small `part.ts`, which only imports the feature's
+ * other files when a flag or request needs them. `F` is the type of the parsed flags that the feature reads.
  */
 export interface OptionalPart<F = object> {
   readonly flags?: FlagSpecs;
@@ -20,10 +20,10 @@ export interface OptionalPart<F = object> {
     authenticator: Authenticator,
     context: Context<F> & { readonly lookup: Lookup },
   ): Promise<void>;
-  /** Returns an admission plugin that checks writes per user and that no flag can disable. */
+  /** Returns an admission plugin that checks whether the user may make a write. No flag can disable this plugin. */
   guard?(context: Context<F> & { readonly lookup: Lookup; readonly authorizer: Authorizer }): AdmissionPlugin;
   /** An API group that is only served if this part's guard is installed. */
   readonly guardedGroup?: string;
-  /** Reports whether the volume needs a token with this audience, in which case the pod's kubelet may request one. */
+  /** Reports whether the volume needs a service account token with this audience. If so, the pod's kubelet may request that token. */
   needsToken?(volume: Volume, pod: Pod, audience: string, lookup: Lookup): Promise<boolean>;
 }

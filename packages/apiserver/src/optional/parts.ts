@@ -8,7 +8,7 @@ import { requestHeader } from './request-header/part.ts';
 import { tokenFile } from './token-file/part.ts';
 import { tokenWebhook } from './token-webhook/part.ts';
 
-/** The server can run without any of these. Authenticators are tried in this order. */
+/** The server's optional features. Those that add an authenticator are tried in this order. */
 export const PARTS: readonly OptionalPart[] = [
   requestHeader, // authenticating proxy
   tokenFile, // static tokens

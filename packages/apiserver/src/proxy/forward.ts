@@ -9,7 +9,10 @@ import { askForUpgrade, type Refusal, type Upgraded } from '../kubelet/client.ts
 import type { Backend } from './backend.ts';
 import { linkRewriter, proxiedUrl } from './links.ts';
 
-/** Credentials and impersonation headers are only for the API server. The body's length is set separately by `framingOf`. */
+/**
+ * Headers that are not forwarded. Credentials and impersonation headers are only for the API server, and `framingOf` sets Content-Length
+ * separately.
+ */
 const WITHHELD = /^(:|authorization$|impersonate-|x-remote-|x-forwarded-(uri|host|proto)$|content-length$)/;
 
 /** A request path, split into the proxy prefix and the path for the backend. */
@@ -61,8 +64,8 @@ export async function forwardRequest(request: ApiRequest, backend: Backend): Pro
 async function* nothing(): AsyncGenerator<Uint8Array> {}
 
 /**
- * Returns the Content-Length or Transfer-Encoding header for the request body. Node only adds these automatically for POST, PUT and PATCH;
- * with other methods, the backend would read the body as the next request.
+ * Returns the Content-Length or Transfer-Encoding header for the request body. Node only adds these automatically for POST, PUT and PATCH.
+ * Without either header, the backend would read the body as the next request.
  */
 function framingOf({ stream, headers }: ApiRequest): Record<string, string> {
   const length = headers['content-length'];

@@ -15,7 +15,10 @@ export interface Allocator {
   allocate(object: KubeObject, old: KubeObject | undefined, avoid: ReadonlySet<string>): RelatedKeys;
   /** Returns the reservations to release when the object is deleted. */
   release(object: KubeObject): RelatedKeys;
-  /** Returns the error to report if the taken value was requested by the user. Returns undefined if another value can be tried. */
+  /**
+   * Handles a value that is already allocated. If the user requested that value, returns the error to report. Otherwise returns undefined,
+   * so that another value is tried.
+   */
   refusal(object: KubeObject, taken: ClaimTakenError): Error | undefined;
 }
 

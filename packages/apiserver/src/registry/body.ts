@@ -34,7 +34,10 @@ export async function bodyAs<T extends object>(call: Call, definitionName: strin
   return decoded.object;
 }
 
-/** Parses the body of a PATCH. Except in an apply, duplicate fields are reported together with unknown ones. */
+/**
+ * Parses the body of a PATCH. For server-side apply, duplicate fields are checked here. For other patch types, they are reported later,
+ * together with unknown fields.
+ */
 export async function patchOfBody(call: Call): Promise<Patch> {
   const patch = parsePatch(await call.request.body(), call.request.headers['content-type']);
   if (patch.kind === 'apply') {
@@ -46,8 +49,8 @@ export async function patchOfBody(call: Call): Promise<Patch> {
 }
 
 /**
- * Handles unknown and duplicate fields according to `fieldValidation`: Ignore drops them, Warn (the default) also reports them, and Strict
- * rejects the request with the error from `refuse`.
+ * Handles unknown and duplicate fields according to `fieldValidation`. `Ignore` drops them silently. `Warn` (the default) drops them with a
+ * warning. `Strict` rejects the request with the error from `refuse`.
  */
 export function checkUnknown(
   { query, warnings }: Pick<Call, 'query' | 'warnings'>,

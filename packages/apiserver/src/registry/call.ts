@@ -13,7 +13,10 @@ export interface Call {
   readonly subresource: ServedSubresource | undefined;
   readonly user: User;
   readonly query: URLSearchParams;
-  /** The subresource to record in managed fields, if it differs from `subresource`. A `scale` request writes the object itself. */
+  /**
+   * The subresource to record in managed fields, if it differs from `subresource`. For example, a `scale` request is handled as a write to
+   * the parent object.
+   */
   readonly ownedThrough?: string;
   /** The texts for the response's `Warning` headers. Handlers may add more. */
   readonly warnings: Set<string>;

@@ -49,7 +49,8 @@ export function createStorage(store: Store, context: Context<ApiServerFlags>): S
     ...(flags.envtest || !flags['built-in-metrics-api'] ? [] : METRICS_RESOURCES),
   ];
 
-  // Admission, authorizers and allocators also read the kinds that `--runtime-config` hides from clients.
+  // Include all built-in kinds, even those that `--runtime-config` hides from clients, because admission, authorizers and allocators still
+  // read them.
   const objects = new Objects({ ...context, store }, [...builtIn, ...resources]);
   const lookup = new Lookup(objects);
   lookup.cache(Pod).addIndex(BY_NODE, (pod) => [(pod as Pod).spec.nodeName ?? '']);

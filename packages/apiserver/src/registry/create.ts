@@ -76,8 +76,8 @@ export async function storeNew(
 }
 
 /**
- * Rejects a new object that has a resourceVersion other than 0, which kubeadm sends. To match upstream, which checks this in its storage
- * layer, the Status has no `reason` and a dry run skips the check.
+ * Rejects a new object that has a resourceVersion. The value 0 is allowed, because kubeadm sends it. Upstream does this check in its
+ * storage layer, so to match it, the error has no `reason` and dry runs skip the check.
  */
 function dropVersion({ metadata }: { metadata: Partial<KubeObject['metadata']> }, dryRun: boolean): void {
   if (!dryRun && Number(metadata.resourceVersion) > 0) {
@@ -102,7 +102,10 @@ function complete({ resource, info }: Call, registry: Registry, object: KubeObje
   prepareForCreate(resource, object);
 }
 
-/** Allocates a Service's IPs and ports, and calls `write` with the keys that claim them. Retries if another Service claims one first. */
+/**
+ * Allocates a Service's IPs and ports, and calls `write` with the etcd keys that reserve them. Retries if another Service reserves one of
+ * the values first.
+ */
 function withClaims(
   { allocators }: Registry,
   resource: ServedResource,
@@ -198,7 +201,7 @@ export function attributesOf(
     isDryRun: isDryRun(call.query.getAll('dryRun')),
     options: () => requestOptions(call, operation),
     warn: (text) => void call.warnings.add(text),
-    // As in upstream, the first value wins if an operation on several objects sets the same annotation again.
+    // As in upstream, keep the first value of an audit annotation. An operation on several objects may set the same annotation repeatedly.
     annotate: (key, value) => void (call.annotations.has(key) || call.annotations.set(key, value)),
   };
 }

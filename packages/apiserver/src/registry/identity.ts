@@ -15,8 +15,8 @@ export function checkName({ info }: Pick<Call, 'info'>, name: string | undefined
 }
 
 /**
- * Fills in the stored resourceVersion if an update omits it or sets it to 0. Throws 422 instead if the kind does not allow such
- * unconditional updates.
+ * If an update omits the resourceVersion or sets it to 0, fills in the stored one. If the kind does not allow such unconditional updates,
+ * throws 422.
  */
 export function settleVersion({ resource, info }: Call, { metadata }: KubeObject, old: KubeObject): void {
   if (metadata.resourceVersion && metadata.resourceVersion !== '0') return;

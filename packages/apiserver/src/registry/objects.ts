@@ -27,7 +27,7 @@ export type Change =
 
 type Decide = (current: CacheEntry | undefined) => Promise<Change> | Change;
 
-/** Other keys that must change in the same transaction: a Service's addresses and ports. */
+/** Other etcd keys that must change in the same transaction as the object, such as the keys that reserve a Service's IPs and ports. */
 export interface RelatedKeys {
   /** Keys to create, which must not exist yet. */
   readonly claim: readonly { readonly key: string; readonly value: Uint8Array }[];
@@ -94,7 +94,7 @@ export class Objects {
   readonly #store: Store;
   readonly #freshness: Freshness;
   readonly #caches = new Map<string, ResourceCache>();
-  /** For each resource whose objects expire, a function that returns the etcd lease to attach to them. */
+  /** For each resource whose objects expire, a function that returns the etcd lease to use when one of its objects is written. */
   readonly #leases = new Map<string, () => Promise<LeaseId>>();
 
   constructor(deps: ObjectsDeps, resources: readonly ServedResource[]) {
@@ -238,7 +238,8 @@ export class Objects {
   }
 
   /**
-   * Like `update`, but traces the write for a request. `known` is a state that the caller has just written and that may not be cached yet.
+   * Like `update`, but records the write with the request's `tracer`. `known` is a version of the object that the caller has just written,
+   * which may not be in the cache yet.
    */
   async updateFor(
     { tracer, known }: { readonly tracer?: RequestTracer | undefined; readonly known?: CacheEntry },
@@ -254,8 +255,8 @@ export class Objects {
         const cached = current;
         current = await this.#read(resource, key);
         isFresh = true;
-        // Skip `decide` if the state is the same, to avoid calling webhooks twice. The exception is an object stored in an outdated form,
-        // which only a read from etcd reveals: even a no-op update rewrites it.
+        // If etcd has the same revision as the cache, do not run `decide` again, because that would call webhooks twice. Do run it again if
+        // the read from etcd shows that the object is stored in an outdated form. Even a no-op update must rewrite such an object.
         const isSame = current?.revision === cached?.revision;
         if (!isSame || (current !== undefined && isOutdated(current))) continue;
       }
@@ -285,7 +286,7 @@ export class Objects {
     try {
       return await decide(current && (await viewOf(resource, current)));
     } catch (error) {
-      // REG-1: a rejection based on the cache may be stale.
+      // REG-1: the cached object may be stale, so return the error as a `Refusal` to be rechecked against etcd.
       if (isFresh || error instanceof StoreError || isSettled(error)) throw error;
       return new Refusal(error);
     }
@@ -399,7 +400,10 @@ class Refusal {
 
 const SETTLED = new WeakSet<object>();
 
-/** Marks an error as final: newer state could not change it, so the second read from etcd (REG-1) is skipped. */
+/**
+ * Marks an error as final, meaning that a newer version of the object would fail too. `update` then throws it without rereading the object
+ * from etcd (REG-1).
+ */
 export function settled<E extends Error>(refusal: E): E {
   SETTLED.add(refusal);
   return refusal;

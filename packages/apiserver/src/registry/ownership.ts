@@ -27,9 +27,11 @@ export function trackingOf(call: Call, clock: Clock): Omit<ApplyOptions, 'force'
 }
 
 /**
- * Computes the managed fields for an update from `current` to `object`, before admission and strategies run. Returns undefined if they are
- * unchanged. `sent` is the `managedFields` list in the request. If it is valid, it replaces the stored list, which is how kubectl migrates
- * to server-side apply. An empty list resets the managed fields, and anything else is ignored.
+ * Computes the managed fields for an update from `current` to `object`, before admission and strategies run. Returns undefined if the
+ * managed fields are unchanged.
+ *
+ * `sent` is the `managedFields` list in the request. A valid list replaces the stored one, which is how kubectl migrates to server-side
+ * apply. An empty list resets the managed fields. Any other value is ignored.
  */
 export function ownersAfterUpdate(
   resource: ServedResource,

@@ -70,7 +70,7 @@ interface PageRequest {
   readonly sinceMs: number;
 }
 
-/** Reads a page from the cache, which must have the state of `revision`. */
+/** Reads one page of a list from the cache. The cached objects must be the same as they were at `at.revision`. */
 async function pageNow(call: Call, objects: Objects, at: PageRequest): Promise<Outcome> {
   const { selection, start } = at;
   refuseUnreadable(objects.of(call.resource).unreadableUnder(selection.key ?? selection.keyPrefix));
@@ -123,8 +123,8 @@ async function pageAt(call: Call, objects: Objects, at: PageRequest): Promise<Ou
     objects.cache.revision >= revision &&
     objects.of(call.resource).isUnchangedSince(revision);
   try {
-    // Only etcd knows whether the revision is compacted, so ask it. The resource may change during that request, so check the cache again
-    // afterwards.
+    // Read from etcd even if the cache has the data, because only etcd knows whether the revision is compacted. The resource may change
+    // during that read, so check the cache again afterwards.
     if (isCached()) await objects.rangeAt(call.resource, { from: start, to: `${start}\0`, revision });
     if (isCached()) return await pageNow(call, objects, at);
     // Read one extra entry to find where the next page starts. With a selector, the whole range has to be read.

@@ -12,6 +12,6 @@ export interface Registry {
   readonly admission: Admission;
   /** Allocators reserve and release etcd keys in the same transaction that writes the object. */
   readonly allocators: readonly Allocator[];
-  /** Additional checks that depend on the user: RBAC's rule that users cannot grant more than they have. */
+  /** Admission checks that depend on the user, such as RBAC's rule that users cannot grant permissions that they do not hold. */
   readonly guards: readonly AdmissionPlugin[];
 }

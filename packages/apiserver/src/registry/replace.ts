@@ -22,7 +22,10 @@ import type { Registry } from './registry.ts';
 /** How a write's managed fields are tracked. `applied` means that the new object already contains them. */
 type Tracking = 'updated' | 'applied';
 
-/** Builds the new object. `old` is a copy of the stored object without managed fields, and `current` is its cache entry, which has them. */
+/**
+ * Builds the updated object. `old` is a copy of the stored object without managed fields. `current` is the stored object's cache entry,
+ * including managed fields.
+ */
 type Make = (old: KubeObject, current: CacheEntry) => KubeObject;
 
 /** Replaces the stored object with the result of `make`, and retries if another write changed the object in between. */
@@ -58,8 +61,8 @@ export async function replace(
           tracking,
         });
         if (dryRun && change.type === 'put') await registry.objects.checkClaims(change.with);
-        // Clients use the returned object for their next steps. So a dry run returns the object that would have been stored, and an update
-        // that removes the last finalizer returns the object without that finalizer.
+        // Respond with the updated object even if it is not stored, because clients use the response for their next steps. This applies to
+        // a dry run, and to an update that deletes the object by removing its last finalizer.
         if (change.type === 'delete') answer = unstored(object, current);
         else answer = dryRun && change.type === 'put' ? unstored(change.object, current) : undefined;
         if (!dryRun) return change;
@@ -124,19 +127,20 @@ function releaseOf(call: Call, registry: Registry, object: KubeObject): RelatedK
 }
 
 /**
- * Checks the resourceVersion and uid preconditions. The resourceVersion comes first, because a client with a stale object must receive a
- * Conflict and retry, whatever else differs.
+ * Checks the resourceVersion and uid preconditions. The resourceVersion is checked first, so that a client with a stale object always gets
+ * a Conflict and retries, even if other fields differ too.
  */
 function checkPreconditions(call: Call, object: KubeObject, current: CacheEntry): void {
   const { resource, info } = call;
   const { resourceVersion, uid } = object.metadata;
   if (resourceVersion && resourceVersion !== String(current.revision)) {
     const refusal = errors.conflict(resource, info.name);
-    // Resource versions only increase, so if the request's is older than the cached one, the conflict is final.
+    // Resource versions only increase. If the request's version is older than the cached one, rereading from etcd cannot resolve the
+    // conflict.
     throw Number(resourceVersion) < current.revision ? settled(refusal) : refusal;
   }
-  // Upstream returns 422 for a patch. kubelab returns Conflict for patches too, which tells the client that the name now belongs to another
-  // object.
+  // A different uid means that the name now belongs to another object. kubelab reports this as a Conflict even for a patch, where upstream
+  // returns 422.
   if (uid && uid !== current.object.metadata.uid) {
     const why = `Precondition failed: UID in precondition: ${uid}, UID in object meta: ${current.object.metadata.uid}`;
     throw errors.conflict(resource, info.name, why);

@@ -20,7 +20,7 @@ export const BY_NODE = 'spec.nodeName';
 export interface Selection extends WatchFilter {
   /** Whether labels or fields restrict the selection in addition to the key. */
   readonly isNarrowed: boolean;
-  /** The part of the selection that uses a custom resource's fields. It must be evaluated on the requested version. */
+  /** Evaluates the field selectors on a custom resource's own fields. The object must first be converted to the requested API version. */
   readonly matchesView?: ((view: CacheEntry) => boolean) | undefined;
 }
 

@@ -32,7 +32,7 @@ export async function updateObject(call: Call, registry: Registry): Promise<Outc
 export async function patchObject(call: Call, registry: Registry): Promise<Outcome> {
   const patch = await patchOfBody(call);
   if (patch.kind === 'apply') return applyObject(call, registry, patch.value);
-  // The managed fields are only included in the object to patch if the patch mentions them, which is rare.
+  // Most patches do not mention `managedFields`, and are applied to a copy of the object without them.
   const needsWhole = patch.text.includes('managedFields');
   return replace(call, registry, (old, current) => {
     const decoded = applyPatch(call.resource, needsWhole ? current.whole() : old, patch);

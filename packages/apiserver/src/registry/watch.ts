@@ -11,8 +11,8 @@ const WATCH_TIMEOUT_MIN_MS = 30 * 60_000;
 const WATCH_TIMEOUT_MAX_SECONDS = 24 * 3600;
 
 /**
- * Starts a watch, which the listener then streams. If the requested resourceVersion is too old, the watch sends an ERROR event and ends.
- * Clients handle that by relisting, whereas they would retry a rejected request forever.
+ * Starts a watch, which the listener then streams. If the requested resourceVersion is too old, the watch sends an ERROR event and ends,
+ * which makes clients relist. The request itself is not rejected, because clients would retry it forever.
  */
 export async function watchObjects(call: Call, objects: Objects): Promise<Outcome> {
   const options = listOptions(call.query, 'watch');

@@ -32,7 +32,7 @@ export function checkWriteOptions(
 
 function patchProblems(query: URLSearchParams, contentType: string | undefined): FieldError[] {
   const isApply = (contentType ?? '').split(';', 1)[0]?.trim().toLowerCase() === APPLY_TYPE;
-  // An apply requires `fieldManager`, because later applies must use the same name, which a default cannot guarantee.
+  // Server-side apply requires an explicit `fieldManager`. Later applies must use the same name, and a default name could change.
   if (isApply)
     return query.get('fieldManager') ? [] : [required('fieldManager', 'is required for apply patch')];
   return query.has('force') ? [forbidden('force', 'may not be specified for non-apply patch')] : [];

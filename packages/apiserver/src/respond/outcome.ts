@@ -113,8 +113,8 @@ function listBytes(head: object, entries: readonly CacheEntry[], projection: Pro
 }
 
 /**
- * Reports whether list items include their `kind`. As in upstream, only custom resources do, but responses to kubelab's own components
- * always include it.
+ * Reports whether list items include their `kind`. As in upstream, the items of custom resource lists do. In responses to kubelab's own
+ * components, all items do.
  */
 function hasTypedItems({ resource, omitsManagedFields }: Projection): boolean {
   return omitsManagedFields || resource.rules.isCustom === true;

@@ -4,8 +4,8 @@ import { wholeBody } from '../core/large-body.ts';
 const PEOPLE = ['curl', 'Wget', 'Mozilla/5.0'];
 
 /**
- * Indents JSON if `pretty=true` is set, and by default for clients that show it to people, such as curl and browsers. This includes errors,
- * but not OpenAPI documents.
+ * Indents a JSON response, including an error, if `pretty=true` is set. Indentation is the default for clients such as curl and browsers,
+ * whose output people read. OpenAPI documents are not indented.
  */
 export function prettyIfWanted(request: ApiRequest, response: ApiResponse): ApiResponse {
   if (response.kind !== 'body' || response.body.length === 0 || !wantsPretty(request)) return response;

@@ -14,7 +14,7 @@ export function settleFamilies(
 ): FieldError[] {
   const { spec } = service;
   if (isPreferenceKept(service, old)) return [];
-  // The owner of a headless Service without a selector chooses its endpoints, so any family is allowed.
+  // For a headless Service without a selector, any IP family is allowed, because the user chooses the endpoints.
   const isFree = spec.clusterIP === HEADLESS && Object.keys(spec.selector ?? {}).length === 0;
   spec.ipFamilyPolicy ??= old?.spec.ipFamilyPolicy ?? (isFree ? 'RequireDualStack' : 'SingleStack');
   const problems = old === undefined ? [] : settleReduction(service, old);
@@ -52,8 +52,8 @@ export function settleFamilies(
 }
 
 /**
- * Reports whether a PreferDualStack Service should retain its IP families. It retains them even if the cluster's families change, until the
- * Service itself is changed.
+ * Reports whether an update leaves a PreferDualStack Service's type, IPs and families unchanged. If so, the Service keeps its families,
+ * even if the cluster's families have changed.
  */
 function isPreferenceKept({ spec }: Service, old: Service | undefined): boolean {
   return (
@@ -66,7 +66,10 @@ function isPreferenceKept({ spec }: Service, old: Service | undefined): boolean 
   );
 }
 
-/** Releases the secondary IP and family when a Service changes to `SingleStack`. Returns errors if any other update removes them. */
+/**
+ * Releases the secondary IP and family when a Service changes to `SingleStack`. Returns errors if an update removes them without setting
+ * `SingleStack`.
+ */
 function settleReduction({ spec }: Service, { spec: old }: Service): FieldError[] {
   if (spec.ipFamilyPolicy === 'SingleStack') {
     if (semanticEqual(old.clusterIPs, spec.clusterIPs)) spec.clusterIPs = spec.clusterIPs?.slice(0, 1);

@@ -11,7 +11,7 @@ import {
 } from '@kubelab/component-base/ip';
 import { firstFree } from './port-range.ts';
 
-/** In a larger network, only this many addresses are allocated at random. The others can be requested explicitly. */
+/** Random allocation uses at most this many addresses of a range. Any further addresses can only be requested explicitly. */
 const PICKED_MAX = 2 ** 31;
 const SMALLEST_BITS = 3;
 const LARGEST_BITS: Readonly<Record<IpFamily, number>> = { IPv4: 24, IPv6: 64 };

@@ -39,7 +39,7 @@ export class TrustingAgent extends Agent {
 }
 
 /**
- * An agent for TLS connections to a Service, by any route to one of its endpoints. The certificate must be valid for
+ * An HTTPS agent that connects to one of a Service's endpoints using `dial`. The server's certificate must be valid for
  * `<service>.<namespace>.svc`.
  */
 export class ServiceAgent extends TrustingAgent {

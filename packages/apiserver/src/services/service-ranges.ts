@@ -5,8 +5,8 @@ import type { Lookup } from '../registry/lookup.ts';
 import { IpRange } from './ip-range.ts';
 
 /**
- * The IP ranges for Services: the server's own ranges, one for each IP family, plus those of additional ServiceCIDR objects that are ready
- * and not being deleted.
+ * The IP ranges for Services. `--service-cluster-ip-range` provides one range for each IP family. ServiceCIDR objects add more ranges if
+ * they are ready and not being deleted.
  */
 export class ServiceRanges {
   /** The ranges from `--service-cluster-ip-range`. The first is the default for Services. */

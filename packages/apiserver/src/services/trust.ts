@@ -54,7 +54,7 @@ function refusal(socket: TLSSocket, options: ConnectionOptions, nowMs: number): 
   return identityError(options.servername || options.host || '', peer?.toLegacyObject());
 }
 
-/** Checks a certificate that has the same subject as its CA, which OpenSSL mistakes for self-signed. */
+/** Verifies a certificate that has the same subject as its CA, because OpenSSL mistakes it for a self-signed one. */
 function sameSubjectFailure(
   peer: X509Certificate | undefined,
   ca: ConnectionOptions['ca'],

@@ -56,7 +56,8 @@ export async function evictPod(call: Call, registry: Registry, lookup: Lookup): 
     if (budget !== undefined) {
       const mayGoUnready = !isPodReady(pod) && unreadyMayGo(budget);
       if (!mayGoUnready) await spend(budget, pod, registry, isDry);
-      // Require the same resourceVersion, because a pod that becomes ready after this check must be charged to the budget.
+      // An unready pod is evicted without using the disruption budget. Require the same resourceVersion, so that the deletion fails if the
+      // pod has become ready.
       else
         options.preconditions = { ...options.preconditions, resourceVersion: pod.metadata.resourceVersion };
     }

@@ -8,8 +8,8 @@ export interface ScaleView {
 }
 
 /**
- * Scaling writes the parent object, but webhooks and policies see the original request: a Scale written to the `scale` subresource. As in
- * upstream, admission rules for the parent resource do not match this request.
+ * Runs admission for a write to the `scale` subresource. The server writes the parent object, but webhooks and policies see the Scale from
+ * the original request. As in upstream, admission rules for the parent resource do not match this request.
  */
 export class ScaleAdmission extends Admission {
   readonly #inner: Admission;

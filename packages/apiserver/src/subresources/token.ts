@@ -86,7 +86,7 @@ export async function createToken(call: Call, deps: TokenDeps): Promise<Outcome>
   return {
     kind: 'object',
     code: 201,
-    // Report the requested expiry, so that the kubelet renews the token by then even if it is valid for longer.
+    // Report the requested expiry, even if the token's lifetime was extended, so that the kubelet still renews the token on time.
     object: {
       ...request,
       spec,

@@ -12,7 +12,7 @@ type Fields = Record<string, unknown>;
 
 /** A generous limit, because other processes compete for the CPU. */
 const REQUEST_MS_MAX = 2000;
-/** Resources that make the server open connections, which tests must not do. */
+/** Resources that make the API server connect to other servers, which must not happen in these tests. */
 const CONNECTS = /^(apiservices|(mutating|validating)webhookconfigurations)$/;
 const CONNECTING = new Set(['attach', 'exec', 'log', 'portforward', 'proxy']);
 const STORED = resources
@@ -112,8 +112,8 @@ function requestOf(random: Rng): { readonly line: string; readonly asked: Asked 
 }
 
 /**
- * Sends requests for every stored kind. Their objects follow the schema and most are almost valid, so that they pass decoding and reach
- * admission, validation, strategies, patches and the store.
+ * Sends generated requests for every stored kind. The objects follow the schema, so they pass decoding. Most are almost valid, so that they
+ * exercise admission, validation, strategies, patches and the store.
  */
 export async function sendGenerated(options: {
   readonly seed: number;

@@ -88,7 +88,7 @@ export class Harness {
       readonly clock?: Clock;
       readonly random?: Random;
       readonly store?: Store;
-      /** The in-memory store behind `store`, if that is a wrapper. */
+      /** If `store` is a wrapper, the in-memory store that it wraps. */
       readonly memory?: MemoryStore;
       readonly log?: Logger;
       readonly flags?: TestFlags;
@@ -155,7 +155,7 @@ export class Harness {
     return answer.json;
   }
 
-  /** Writes directly to the store, for objects that validation rejects, such as endpoints on loopback. */
+  /** Writes an object directly to the store. Use it for objects that validation would reject, such as Endpoints with loopback addresses. */
   async plant(type: ResourceType, object: object): Promise<void> {
     const resource = served(type);
     const { apiVersion, kind } = resource;

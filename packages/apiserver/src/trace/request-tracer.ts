@@ -98,7 +98,10 @@ export class RequestTracer {
     };
   }
 
-  /** Wraps a watch's event source to record each change after `revision` as it is delivered, because operators send no trace header. */
+  /**
+   * Wraps a watch's event source to record a trace step for each change after `revision` that it delivers. The server records these itself,
+   * because operators send no trace header.
+   */
   watching(resource: ServedResource, source: EventSource, revision: number): EventSource {
     const { user, request } = this.#of;
     const watcher = `${user.name} ${agentOf(request)} ${resource.storagePrefix}`;
@@ -127,7 +130,8 @@ export class RequestTracer {
   }
 
   /**
-   * Records a rejected request if it has a trace header, because it ends that trace. The message is omitted, as it may quote the object.
+   * Records a rejected request that has a trace header, because the rejection ends that trace. The error message is omitted, as it may
+   * quote the object.
    */
   refused(resource: ServedResource, { code, status }: ApiError): void {
     const { request, info, startMs } = this.#of;

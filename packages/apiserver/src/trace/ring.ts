@@ -15,7 +15,7 @@ export class TraceRing {
   readonly #id: string;
   /** The steps, keyed by sequence number, oldest first. */
   readonly #texts = new Map<number, string>();
-  /** The newest revision that was sent to each user and program. */
+  /** The newest revision sent to each watcher, keyed by user, user agent and resource. */
   readonly #sent = new Map<string, number>();
   #first = 0;
   #characters = 0;
@@ -36,8 +36,8 @@ export class TraceRing {
   }
 
   /**
-   * Reports whether this revision is new to the watcher, and marks it as seen, so that a program with many watches records only one step
-   * per revision.
+   * Reports whether this revision is new to the watcher, and marks it as seen. This way, a client with many watches causes only one trace
+   * step per revision.
    */
   isNewTo(watcher: string, revision: number): boolean {
     if (revision <= (this.#sent.get(watcher) ?? 0)) return false;

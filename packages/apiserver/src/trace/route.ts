@@ -11,8 +11,8 @@ import type { TraceRing } from './ring.ts';
 const SERVICES = { group: '', resource: 'services', kind: 'Service' } as const;
 
 /**
- * Returns the `/debug/traces` route. Readers need the `get` permission on this path. kube-proxy needs `post` to report its work, which
- * results in no API write.
+ * Returns the `/debug/traces` route. Readers need the `get` permission on this path. kube-proxy needs `post`: its work causes no API write
+ * that could be traced, so it reports that work here.
  */
 export function traceRoute(ring: TraceRing, authorizer: Authorizer, clock: Clock): NonResourceRoute {
   return {

@@ -13,7 +13,7 @@ export interface Gap {
   readonly when?: Condition;
   /** What happens instead of the field's normal effect. */
   readonly instead: string;
-  /** The reason of the Event or pod status that also reports the unimplemented field to the user. */
+  /** Set if an Event or pod status also tells the user that the field is unimplemented. The value is its `reason`. */
   readonly event?: string;
   /** If set, the API server does not warn, because whether the field works depends on the node or the provisioner. */
   readonly isEventOnly?: true;

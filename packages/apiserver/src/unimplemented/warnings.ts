@@ -21,9 +21,7 @@ export class GapWarnings {
   readonly #gaps: readonly Gap[];
   /** Keyed by definition name. */
   readonly #plans = new Map<string, Plan>();
-  /**
-   * The fields to check for each kind, keyed by the definition name of any of its versions. The fields are those of the storage version.
-   */
+  /** The fields to check for each kind. Each version's definition name maps to the fields of the kind's storage version. */
   readonly #kinds = new Map<string, Plan>();
 
   constructor(features: FeatureGates) {

@@ -52,8 +52,8 @@ function conversionOf(resource: ServedResource, stored: ServedResource): Convers
 }
 
 /**
- * Returns the storage version of a resource. That is its highest-priority version even if it is not served, because the storage version
- * must not depend on a flag.
+ * Returns the storage version of a resource, which is its highest-priority version. That version is used even if it is not served, because
+ * the storage version must not depend on a flag.
  */
 export function storedVersionOf(resource: ServedResource): ServedResource {
   const other = STORED_AS[nameOf(resource)];

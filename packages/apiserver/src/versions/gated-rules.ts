@@ -5,7 +5,10 @@ import type { Feature, FeatureGates } from '@kubelab/component-base/feature-gate
 
 type Segment = string;
 
-/** Gated fields of pod specs, for every kind that contains one. The format is that of `gatedFields`. */
+/**
+ * The pod spec fields that each feature gate controls. They apply to every kind that contains a pod spec. Paths use the same format as
+ * `gatedFields`.
+ */
 export const POD_FIELDS: Readonly<Partial<Record<Feature, readonly string[]>>> = {
   ClusterTrustBundleProjection: ['volumes[].projected.sources[].clusterTrustBundle'],
   ContainerRestartRules: ['containers[].restartPolicyRules', 'initContainers[].restartPolicyRules'],

@@ -69,7 +69,7 @@ class Checker {
     return node.type;
   }
 
-  /** Resolves the final type of each node, because a type that was determined early may contain parameters that were bound later. */
+  /** Resolves the final type of each node. A type that was inferred early may contain type parameters that were only bound later. */
   settle(node: Expression): void {
     node.type = this.#bindings.resolve(node.type ?? DYN, true);
     for (const child of childrenOf(node)) this.settle(child);
@@ -351,7 +351,7 @@ export function childrenOf(node: Expression): readonly Expression[] {
   }
 }
 
-/** Reports whether the expression references the variable anywhere that it is not shadowed by a comprehension variable. */
+/** Reports whether the expression references the variable. A comprehension variable that shadows it does not count. */
 export function namesVariable(node: Expression, variable: string): boolean {
   if (node.kind === 'identifier') return node.name === variable;
   if (node.kind === 'select' && node.qualifiedName === variable) return true;

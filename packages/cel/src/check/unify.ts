@@ -49,7 +49,10 @@ export class Bindings {
     );
   }
 
-  /** Binds a type parameter to a type. Returns undefined if that is not possible but binding in the opposite direction may be. */
+  /**
+   * Binds a type parameter to a type, and returns whether that succeeded. Returns undefined if the caller should try binding in the
+   * opposite direction.
+   */
   #bind(type: CelType, parameter: CelType): boolean | undefined {
     if (isSameType(type, parameter)) return true;
     const bound = this.#bound.get(parameter.name);

@@ -126,7 +126,10 @@ function presenceTest({ args: [field] }: CallNode): Expression {
   return { ...field, isTest: true };
 }
 
-/** Binds a name the way cel-go does: as a comprehension over an empty list, with the bound value as the accumulator's initial value. */
+/**
+ * Binds a variable as cel-go does, using a comprehension over an empty list. The bound variable is the accumulator, and starts with the
+ * bound value.
+ */
 function bind([variable, value, result]: readonly (Expression | undefined)[], position: number): Expression {
   return {
     kind: 'comprehension',

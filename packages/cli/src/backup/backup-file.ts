@@ -102,7 +102,7 @@ async function readFirstEntry(path: string): Promise<string | undefined> {
   const entries = extract();
   const source = createReadStream(path);
   let readError: Error | undefined;
-  // An error later in the pipeline also destroys the source. Only a system call error means that the file could not be read.
+  // Only count a system call error as a failure to read the file. Errors from later pipeline stages are also emitted on `source`.
   source.once('error', (error) => (readError = 'syscall' in error ? error : undefined));
   // Ignore the pipeline's error. The pipeline is aborted after the first entry, because the rest of the file is not needed.
   const feeding = pipeline(source, createGunzip(), entries).catch(() => undefined);
@@ -151,8 +151,8 @@ export async function unpackBackup(path: string, folder: string): Promise<void> 
   const exact = isGnuTar() ? EXACT.extract : [];
   const tar = runTar(['--extract', ...exact, '--preserve-permissions', '--file', '-', '-C', folder]);
   const [, { code, lines }] = await Promise.all([
-    // Ignore pipeline errors and rely on tar's exit code, because tar exits at the end-of-archive marker and may not read the padding after
-    // it.
+    // Ignore pipeline errors and rely on tar's exit code. tar exits at the end-of-archive marker, so writing the padding after that marker
+    // may fail.
     pipeline(createReadStream(path), createGunzip(), tar.child.stdin).catch(() => undefined),
     tar.ended,
   ]);

@@ -1,8 +1,8 @@
 import { isMarked, type Manifest } from './manifest.ts';
 
 /**
- * Decides which objects were created by users. The others exist in any cluster: runtime state, defaults, and objects that controllers
- * derive from the users' objects. Pure.
+ * Decides which objects were created by users. The other objects are runtime state, defaults that every cluster has, and objects that
+ * controllers derive from the users' objects. Pure.
  */
 
 /** Resources that hold this cluster's runtime state and are not exported, as `resource.group`. */
@@ -81,7 +81,7 @@ export function isUsersObject(object: Manifest): boolean {
   if (ownerReferences.some(({ controller }) => controller === true)) return false;
   if (DEFAULTS.has(`${kind} ${namespace === undefined ? '' : `${namespace}/`}${name}`)) return false;
   if (MANAGED_ANNOTATIONS.some((key) => annotations[key] !== undefined)) return false;
-  // User-created EndpointSlices also have a managed-by label, so its value is checked too.
+  // Check the label's value too, because user-created EndpointSlices also have a managed-by label.
   if (MANAGED_LABELS.some((key) => labels[key] !== undefined && !isForeignSlice(labels[key]))) return false;
   switch (kind) {
     case 'ConfigMap':

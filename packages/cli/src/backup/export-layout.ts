@@ -3,8 +3,9 @@ import { join } from 'node:path';
 import type { Manifest } from './manifest.ts';
 
 /**
- * The folders in the order that `kubectl apply -R` reads them: CRDs, cluster-scoped objects, then namespaced objects. The last folder has
- * objects that depend on the others (a pod needs its ServiceAccount) or could reject them (a webhook whose pods are not running yet).
+ * The export folders, in the order that `kubectl apply -R` reads them: CRDs, cluster-scoped objects, namespaced objects, then `4-last`.
+ * That folder has objects that depend on others, such as a pod that needs its ServiceAccount. It also has objects that could reject others,
+ * such as a webhook whose pods are not running yet.
  */
 export const DEFINITIONS = '1-definitions';
 const CLUSTER = '2-cluster';

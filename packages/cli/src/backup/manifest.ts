@@ -100,7 +100,7 @@ function specOf(object: Manifest & { readonly spec: Fields }, defaults: LabDefau
   }
 }
 
-/** Node ports are kept if a user chose them, which is the case when a field manager owns them. */
+/** Returns the Service spec to export. Node ports are only kept if a user chose them, meaning that a field manager owns them. */
 function serviceSpec(spec: Fields, managedFields: readonly unknown[] = []): Fields {
   const isChosen = JSON.stringify(managedFields).includes('"f:nodePort"');
   const ports = listOf(spec.ports).map((port) => (isChosen ? port : omit(port, ['nodePort'])));

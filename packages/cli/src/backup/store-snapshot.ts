@@ -11,7 +11,10 @@ import { StoreGateway } from '@kubelab/lab/saves';
 import { kubelabCommand } from '@kubelab/lab/self';
 
 const SILENCE_MS = 30_000;
-/** Clients may have seen later revisions than the snapshot contains. Increasing the revision by this much forces them to list again. */
+/**
+ * A restore increases the etcd revision by this much. Clients may have seen revisions newer than the snapshot, and the increase forces them
+ * to list again.
+ */
 const REVISIONS_BEYOND = 1_000_000_000;
 
 /** Saves an etcd snapshot from the first member that responds, as `etcdctl snapshot save` does. */

@@ -6,7 +6,10 @@ import { storeAccess } from '@kubelab/lab/folder';
 import { type OutsideStore, requireCapability } from '@kubelab/lab/plan';
 import type { EtcdClient } from '@kubelab/rpc/client';
 
-/** Returns the path of the administrator's kubeconfig. Throws for a node that has joined another lab, because it has no such file. */
+/**
+ * Returns the path of the administrator's kubeconfig. Throws if this lab is only a node that has joined another lab, because it then has no
+ * such file.
+ */
 export function adminKubeconfig({ folder, plan }: DriverLab): string {
   requireCapability(plan, 'hasControlPlane');
   return folder.kubeconfig;

@@ -4,7 +4,7 @@ import { describeLab, KUBELET_KUBECONFIG, type MemberPlan } from '@kubelab/lab/p
 import { tryRun } from '@kubelab/lab/processes';
 import { adminClient } from './clients.ts';
 
-/** The taint of a node that is being stopped, so that replacement pods are scheduled on other nodes. */
+/** The taint that is added to a node while it is being stopped, so that replacement pods are scheduled on other nodes. */
 export const STOPPING = { key: 'kubelab.dev/stopping', effect: 'NoSchedule' };
 
 const API_MS = 5000;

@@ -43,7 +43,7 @@ export async function printAllLogs(lab: OpenLab, options: AllLogsOptions): Promi
     ]),
     ...(await removedLogs(lab, client, options)),
   ];
-  // With --follow, lines after the start time are printed by `followAll`.
+  // With --follow, skip lines from after `startedAt` here, because `followAll` prints them.
   const isOver = (line: LogLine) => options.follow && !isBefore(line, { time: startedAt, text: '' });
   for await (const line of mergeByTime(past)) if (!isOver(line)) print(line);
   if (options.follow) await followAll(lab, client, options, startedAt);
@@ -62,7 +62,7 @@ interface Run {
 /** Lists the containers of matching pods that have started at least once. */
 async function runsOf(client: KubeClient, { selector, namespace }: AllLogsOptions): Promise<Run[]> {
   const { items } = await client.list(Pod, { labelSelector: selector, namespace });
-  // Pods that represent members are skipped, because "kubelab logs MEMBER" shows their logs.
+  // Skip pods that represent the lab's own processes, because "kubelab logs MEMBER" shows their logs.
   const placed = items.filter((pod) => pod.spec.nodeName !== undefined && !isMemberPod(pod));
   return placed.flatMap(({ metadata, status = {} }) =>
     [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])]

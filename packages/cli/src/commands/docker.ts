@@ -20,7 +20,10 @@ export const docker = defineNodeCommand({
   },
 });
 
-/** containerd does not serve the Docker API, so a translating server runs on the node for as long as the client does. */
+/**
+ * Runs the Docker client against a containerd node. containerd does not serve the Docker API, so a server on the node translates the
+ * requests until the client exits.
+ */
 async function runOnContainerd(lab: OpenLab, node: MemberPlan, args: readonly string[]): Promise<number> {
   const [command = '', ...words] = await lab.driver.kubelabOnNode(lab, node, ['docker-api']);
   // The server is detached so that Ctrl+C only reaches the client, which may still need the server to clean up.

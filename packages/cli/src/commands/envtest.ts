@@ -31,7 +31,7 @@ export const envtest = defineCommand({
     const apiserver = controllers ? ['envtest-apiserver', `--nodes=${nodes}`] : ['apiserver', '--envtest'];
     const folder = await writeScripts({
       etcd: memberScript(['etcd-lite']),
-      // envtest chooses a free port only for the REST API.
+      // Set `--grpc-port=0`, because envtest chooses a free port only for the REST API.
       'kube-apiserver': memberScript([...apiserver, '--grpc-port=0']),
       kubectl: await kubectlScript(),
     });
@@ -65,8 +65,8 @@ async function kubectlScript(): Promise<string> {
 }
 
 /**
- * Writes the scripts to a folder that is named after their hash, so that different flags or another kubelab version cannot change a running
- * test's programs.
+ * Writes the scripts to a folder that is named after their hash. A run with other flags or another kubelab version thus uses another
+ * folder, and cannot overwrite the scripts of a running test.
  */
 async function writeScripts(scripts: Readonly<Record<string, string>>): Promise<string> {
   const hash = createHash('sha256').update(JSON.stringify(scripts)).digest('hex');

@@ -113,7 +113,7 @@ export const join = defineCommand({
       : { address: ownAddress, index: 1, kubeletPort: await freePort() };
     const joined: JoinedLab = {
       ...info,
-      // A netns node has its own loopback interface, so it needs the internal address.
+      // With the netns driver, use the API server's internal address, because the node cannot reach the host's loopback interface.
       server: hasMemberNetwork ? info.internalServer : url,
       ...(link === undefined ? {} : { link: { vni: link.vni, remote: labAddress } }),
     };

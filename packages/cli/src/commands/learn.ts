@@ -112,7 +112,7 @@ export const learn = defineCommand({
     const place = known && readPlace(known.folder);
     if (place === undefined)
       throw new UsageError('no lesson has been started', 'run "kubelab learn" to list the lessons');
-    // A script or an earlier version may have started the current lesson without asking the user for consent.
+    // Check for the user's consent again, because a script or an earlier kubelab version may have started the lesson without asking.
     const lessons = hasTerminal() && (word === 'check' || word === 'next') ? ifValid(place.folder) : [];
     return verb({ ...(await resume(options, lessons)), options, skips: flags.skip, rest });
   },
@@ -272,8 +272,8 @@ async function verifyInLab(
 }
 
 /**
- * Returns the lesson in a list, or an empty list if it is invalid. An invalid lesson needs no consent, because it fails before anything
- * runs.
+ * Returns a list that contains the folder's lesson, or an empty list if the lesson is invalid. An invalid lesson needs no user consent,
+ * because it fails before anything runs.
  */
 function ifValid(folder: string): Lesson[] {
   return attempt(() => [readLesson(folder)]) ?? [];

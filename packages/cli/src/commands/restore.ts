@@ -87,7 +87,8 @@ const nameTaken = ({ path }: LabFolder) =>
 
 /** Recreates the lab's folder from the backup, and removes it again on failure. */
 async function makeLab(folder: LabFolder, { plan: before }: BackupHeader, scratch: string): Promise<OpenLab> {
-  // A lab of this name may have been created while the backup was unpacked. The cleanup below must not remove it.
+  // Fail if a lab with this name was created while the backup was unpacked. Do this before the `try`, so that its cleanup cannot remove
+  // that lab.
   await mkdir(folder.path, { mode: 0o700 }).catch((error: NodeJS.ErrnoException) => {
     throw error.code === 'EEXIST' ? nameTaken(folder) : error;
   });

@@ -50,8 +50,8 @@ export const cp = defineCommand({
 const READ = 'tar -C "$(dirname -- "$1")" -cf - "./$(basename -- "$1")"';
 
 /**
- * Unpacks into a temporary folder first, because the archive stores the file under its original name. The three glob patterns together also
- * match hidden files.
+ * A script that unpacks a tar stream to the target path. It uses a temporary folder first, because the archive stores the file under its
+ * original name. The three glob patterns together also match hidden files.
  */
 const WRITE = `
 target=$1; shift
@@ -75,7 +75,10 @@ function parsePlace(lab: OpenLab, text: string): Place {
     : { member: requireMember(lab.plan, member).name, path: `${rootOf(lab, member)}${path}` };
 }
 
-/** Returns the prefix for paths on a member. For a hollow node this is its data folder, because it has no file system of its own. */
+/**
+ * Returns the path prefix for a lab member's files. A hollow (simulated) node has no file system of its own, so its data folder is the
+ * prefix.
+ */
 function rootOf(lab: OpenLab, member: string): string {
   return describeLab(lab.plan).hasContainers ? '' : lab.folder.data(member);
 }

@@ -25,8 +25,8 @@ export const ssh = defineNodeCommand({
       throw new Error(
         `${node.name} is ${state}: run "kubelab ${state === 'paused' ? 'resume' : 'start'} ${node.name}${nameFlag(lab.plan)}"`,
       );
-    // Reinstall the tools from the cache, in case a node's container was replaced. "up" has already reported any that are missing. For an
-    // interactive shell, install them on all nodes, because the user may connect from there to any other node.
+    // Reinstall the node tools from the cache, in case a node's container was replaced. "kubelab up" has already reported any tools that
+    // are missing. For an interactive shell, install them on all nodes, because the user may connect from there to any other node.
     await installOnNodes(lab, NODE_TOOLS, { consent: 'no', nodes: rest.length === 0 ? undefined : [node] });
     // The client runs on the node, so the host needs neither OpenSSH nor a route to the node, and no port is published.
     const client = ['ssh', '-o', 'ConnectionAttempts=10', 'root@localhost', ...rest];

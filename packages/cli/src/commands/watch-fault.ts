@@ -19,9 +19,9 @@ import { gatherView } from '../status/gather.ts';
 const POLL_MS = 40;
 /** Stages that have not happened within this time are reported as missing. */
 const GIVE_UP_MS = 5 * 60_000;
-/** After this long without a new stage, the command checks whether something prevents the next one. */
+/** If the cluster's reaction to the fault reaches no new stage for this long, the command checks whether something blocks it. */
 const STILL_MS = 4000;
-/** A short timeout for API requests, because they hang while etcd is down and would delay the timing of the stages. */
+/** A short timeout for API requests. They hang while etcd is down, which would distort the times reported for the stages. */
 const ANSWER_MS = 1000;
 
 /** Causes a fault in a member and prints the cluster's reaction stage by stage, as the dashboard's stopwatch does. */

@@ -75,7 +75,8 @@ export const why = defineCommand({
     );
     const key = [subject.namespace ?? [], subject.name].flat().join('/');
     const isPod = subject.group === '' && subject.kind === 'Pod';
-    // The scheduler's table is optional, so errors are not fatal. It is requested even for a deleted pod, because it may still exist.
+    // Fetch the scheduler's placement table for the pod. The table is optional, so errors are not fatal. It may still exist after the pod
+    // is deleted.
     const table = !isPod
       ? undefined
       : await tableOf(lab, client, key).catch((error: unknown) => {
@@ -128,7 +129,7 @@ async function withUnits(
   const problem = group === '' && kind === 'Node' ? await examineUnits(lab, name) : undefined;
   if (problem === undefined) return diagnosis;
   const known = diagnosis.explanation?.cause === 'node' ? diagnosis.explanation : undefined;
-  // If a running kubelet does not report its status, the cause is in its log, unless the node is disconnected from the network.
+  // If the kubelet runs but reports no status, use its log as the explanation. Skip this if the node is disconnected from the network.
   const isSilent = known?.next.includes('kubelab reconnect') === true;
   if (!problem.isDown && (!isSilent || (await lab.driver.status(lab)).get(name)?.isCut === true))
     return diagnosis;

@@ -9,7 +9,10 @@ import { readToml, type TomlSetting } from './toml.ts';
 /** Matches the CRI plugin's name in each version of containerd's configuration format. */
 const CRI_PLUGIN = /^(cri|io\.containerd\.(grpc\.v1\.cri|cri\.v1\.(images|runtime)))$/;
 
-/** CRI plugin settings, with the values that match how kubelab's nodes already behave. Both cgroup drivers enforce the same limits. */
+/**
+ * CRI plugin settings, each with the values that match how kubelab's nodes already behave. `SystemdCgroup` may have either value, because
+ * both cgroup drivers enforce the same limits.
+ */
 const ALWAYS: Readonly<Record<string, readonly string[]>> = {
   enable_cdi: ['true'],
   cdi_spec_dirs: ['/etc/cdi,/var/run/cdi'],

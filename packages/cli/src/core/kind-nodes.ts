@@ -28,12 +28,12 @@ export interface KindReader {
   readonly loopbackPorts: NodePort[];
 }
 
-/** kubeadm uses these files if they exist, instead of generating them. */
+/** CA certificates and keys that kubeadm reuses if they exist, instead of generating them. */
 const AUTHORITIES = ['ca.crt', 'sa.key', 'front-proxy-ca.crt'].map((name) => `${KUBEADM_PKI}/${name}`);
 
 /**
- * Paths that kind configurations mount into nodes, to persist or supply their contents. kubelab's nodes do not use these paths, for the
- * reasons given.
+ * Paths that kind configurations mount into nodes but that kubelab's nodes do not use, each with the reason. In kind, such mounts persist
+ * data or supply files.
  */
 const UNUSED_PATHS: Readonly<Record<string, string>> = {
   '/var/local-path-provisioner': 'persistent volumes are stored elsewhere',
@@ -103,8 +103,8 @@ function readKindPort(value: unknown, path: string, { tell, loopbackPorts }: Kin
 }
 
 /**
- * Finds a port mapping for the API server's port that the lab can use to publish its API. A lab publishes the API on only one port and
- * address, so the mapping must not conflict with the `networking` settings.
+ * Finds a kind port mapping that the lab can use to publish its API server. A lab publishes the API on only one port and address, so the
+ * mapping must not conflict with the `networking` settings.
  */
 export function apiMapping(
   nodes: readonly KindNode[],

@@ -9,8 +9,8 @@ import { featureGatesFlag } from '@kubelab/component-base/feature-gates';
 const GATES = featureGatesFlag['feature-gates'];
 
 /**
- * Returns the feature gates that can be set, and reports the others. With `isOfComponent`, it also warns about gates that have no effect.
- * For lab-wide gates, `up` prints that warning itself.
+ * Returns the feature gates that can be set, and reports the others. If `isOfComponent` is true, also warns about gates that have no
+ * effect. `kubelab up` already prints that warning for lab-wide gates.
  */
 export function usableGates(
   gates: readonly string[],

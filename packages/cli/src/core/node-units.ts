@@ -3,7 +3,10 @@ import { plainText } from '@kubelab/inspect/plain-text';
 import type { Explanation } from '@kubelab/inspect/why';
 import { readableLine } from '@kubelab/lab/plan';
 
-/** Prints the state of both units, separated by an empty line. Each is followed by the end of its log since its last start. */
+/**
+ * Prints the state of the kubelet and containerd systemd units, separated by an empty line. Each state is followed by that unit's last log
+ * lines since it started.
+ */
 export const UNITS_SCRIPT = `for unit in kubelet containerd; do
   systemctl show --property=Id,LoadState,ActiveState,SubState,UnitFileState,NRestarts,Job $unit || exit
   journalctl --unit=$unit --invocation=0 --lines=40 --all --output=cat --quiet 2>/dev/null | sed 's/^/Log=/'

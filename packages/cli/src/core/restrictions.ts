@@ -1,8 +1,11 @@
-/** Decisions about machines that lack kernel features, shared by `up` and `doctor`. Pure. */
+/** Decides how to handle machines that lack kernel features. Used by `kubelab up` and `kubelab doctor`. Pure. */
 import { UsageError } from '@kubelab/component-base';
 import type { Engine, Feature, Gap, LabRequest, Obstacle } from '@kubelab/lab/plan';
 
-/** Reports whether the engine's containers run on the same kernel, and with the same privileges, as nodes of the netns driver would. */
+/**
+ * Reports whether the container engine runs as root on this machine's kernel. If so, its containers have the same kernel and privileges as
+ * netns driver nodes.
+ */
 export function sharesKernel(engine: Engine): boolean {
   return engine.state === 'running' && engine.isHere && engine.mode === 'rootful';
 }
@@ -12,13 +15,17 @@ export function sharesKernel(engine: Engine): boolean {
  * firewall rules.
  */
 export function reasonAgainstDocker(gaps: readonly Gap[]): string | undefined {
-  // These gaps do not affect the Docker driver: kubelab's image includes nft, and Docker's volumes are not in the labs' folder.
+  // These missing features do not affect the Docker driver. kubelab's image includes nft, and Docker stores its volumes outside the labs'
+  // folder.
   const harmless = ({ feature, why }: Gap) =>
     ['br_netfilter', 'overlay', 'iptables'].includes(feature) || why === 'nft is not installed';
   return gaps.find((gap) => !harmless(gap))?.why;
 }
 
-/** Reports whether the user appears to intend to use Docker. If so, a missing engine is an error and not just a limitation of a sandbox. */
+/**
+ * Reports whether the user seems to want Docker. If so, an unavailable Docker engine is treated as an error, rather than as a limitation of
+ * a sandbox.
+ */
 export function expectsDocker({ state }: Pick<Engine, 'state'>, dockerHost: string | undefined): boolean {
   return Boolean(dockerHost) || state === 'waking' || state === 'denied';
 }

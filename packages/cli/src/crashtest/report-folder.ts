@@ -27,8 +27,8 @@ async function newFolder(parent: string, prefix: string): Promise<string> {
 }
 
 /**
- * If the folder holds an earlier report with findings, moves it into a subfolder and returns that subfolder. For a replay, the findings
- * stay in place, because the user is working through them.
+ * Moves an earlier report into a subfolder if the report has findings, and returns the subfolder. A replay moves only the summary files,
+ * because the user is still working through the findings.
  */
 export async function keepEarlierReport(folder: string, isReplay: boolean): Promise<string | undefined> {
   const names = await readdir(folder);

@@ -39,7 +39,7 @@ export interface Crashtest {
   readonly timeoutMs: number;
   readonly reportFolder: string | undefined;
   readonly signal: AbortSignal;
-  /** Called before the labs are removed, because a CI job that is canceled has only a few seconds left. */
+  /** Receives the report before the labs are removed, because a canceled CI job has only a few seconds left to save it. */
   onReport(report: Report): Promise<void>;
 }
 
@@ -98,7 +98,10 @@ export async function runCrashtest(test: Crashtest): Promise<Report> {
     }
   }
 
-  /** Opens a session for each job. Each job does its own baseline runs, because certificates and UIDs differ between labs. */
+  /**
+   * Opens a session for each parallel job. Each job does its own baseline runs (runs without faults), because certificates and UIDs differ
+   * between labs.
+   */
   async function openSessions(stack: DisposableStack, isUpstream: boolean, count: number) {
     const light = count === 1 ? 'a light lab' : `${count} light labs`;
     warn(`Starting ${isUpstream ? 'real Kubernetes, which is recreated for each run' : light}`);

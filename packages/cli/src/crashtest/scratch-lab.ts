@@ -17,7 +17,10 @@ import { readConfigFile } from '../up/request.ts';
 import { temporaryLabFolder } from '../user-folders.ts';
 
 const SAVE = 'after-setup';
-/** Removes the labs and their folder when stdin closes, which also happens if this process is killed. */
+/**
+ * A shell script that waits for its stdin to close, and then removes the labs and their folder. Its stdin also closes if this process is
+ * killed.
+ */
 const REMOVE = [
   'read _; folder=$1; names=$2; shift 2; failed=',
   'for name in $names; do "$@" "--name=$name" >/dev/null || failed=1; done',
@@ -53,8 +56,8 @@ export class ScratchLab implements AsyncDisposable {
   }
 
   /**
-   * Returns a Cluster for the lab that `up` creates with these settings. Unless `canReset` is set, the lab is recreated for each run.
-   * `signal` aborts its startup.
+   * Returns a Cluster backed by a lab that `up` creates with `settings`. If `canReset` is false, the lab is recreated for each run.
+   * `signal` aborts the lab's startup.
    */
   cluster(settings: UpFlags, canReset: boolean, signal: AbortSignal, job = 0): Cluster {
     const name = this.#names[job] ?? '';

@@ -16,8 +16,8 @@ export interface Discovered {
 }
 
 /**
- * Gets the cluster's CA without trusting the connection: the `cluster-info` that the API server returns must be signed with the token's
- * secret, and the CA must match the given hash. Nothing secret is sent before that.
+ * Fetches the cluster's CA over an untrusted connection, and verifies it. The `cluster-info` ConfigMap must be signed with the token's
+ * secret, and the CA must match `caHash`, if given. Nothing secret is sent before these checks.
  */
 export async function discover(
   server: string,

@@ -41,8 +41,8 @@ function onConfig(name: string, verbs: string[]) {
 }
 
 /**
- * Writes the objects that a node needs to join: `cluster-info` as with kubeadm, the description of the lab, and the roles for reading them.
- * Existing objects are updated.
+ * Creates or updates the objects that a node needs in order to join: kubeadm's `cluster-info`, a ConfigMap that describes the lab, and the
+ * RBAC roles for reading both.
  */
 export async function writeJoinObjects(client: KubeClient, lab: DriverLab): Promise<void> {
   const { plan } = lab;

@@ -15,7 +15,10 @@ import type { KindFlags } from './core/command-line.ts';
 import { contextOf, labNameOf } from './core/names.ts';
 import { addKindContext, kubeconfigTarget } from './kubeconfig.ts';
 
-/** `kind create cluster`, translated to the `up` operation. `warn` reports the file's settings that have no effect, even with `-q`. */
+/**
+ * Implements `kind create cluster` with the `up` operation. `warn` reports settings in the configuration file that have no effect, and
+ * prints even with `-q`.
+ */
 export async function createCluster(
   flags: KindFlags,
   report: Reporter,
@@ -29,7 +32,7 @@ export async function createCluster(
   const file = await configOfText(text, source);
   const { cluster, config } = clusterConfig(file, flags, process.env);
   const folder = new LabFolder(labNameOf(cluster));
-  // The lock also covers the cleanup after a failure, which must not delete a cluster that another command has created.
+  // Hold the lock during the cleanup after a failure too. Otherwise the cleanup could delete a cluster that another command has created.
   await using _lock = await takeCreationLock(folder, tell);
   await requireNew(cluster, folder);
   const kubeconfig = kubeconfigTarget(flags.kubeconfig);
@@ -37,7 +40,7 @@ export async function createCluster(
   tell(`Creating cluster "${cluster}" as kubelab lab "${folder.name}" ...`);
   const options = {
     name: folder.name,
-    // kind only warns when --wait expires, so a short timeout must not make cluster creation fail.
+    // Wait at least `READY_MS`, so that a short --wait does not make cluster creation fail. kind itself only warns when --wait expires.
     settings: { wait: Math.ceil(Math.max(flags.wait ?? 0, READY_MS)) },
     config: { ...config, notices: [] },
     notify,

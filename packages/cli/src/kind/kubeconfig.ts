@@ -16,7 +16,8 @@ export function kubeconfigTarget(explicit: string | undefined): string {
   const paths = kubeconfigPaths(explicit);
   const path =
     paths.find((each) => statSync(each, { throwIfNoEntry: false })?.isFile()) ?? paths.at(-1) ?? '';
-  // Fail instead of writing to another file, which would leave the caller's kubectl pointing at the wrong cluster.
+  // Fail if the target is a lab's own kubeconfig. Writing to another file instead would leave the caller's kubectl pointing at the wrong
+  // cluster.
   if (isOfLab(path))
     throw new UsageError(
       `${path} is the kubeconfig of a lab, so no context can be added to it`,
@@ -53,8 +54,8 @@ export async function removeKindContext(
 }
 
 /**
- * Returns the server address for an internal kubeconfig. On the Docker network `kind` this is an API server's container name, because the
- * load balancer is only reachable on the lab's network.
+ * Returns the server address for an internal kubeconfig. If the lab has joined the Docker network `kind`, the address is an API server's
+ * container name, because the load balancer is only reachable on the lab's own network.
  */
 async function internalServer(plan: DriverLab['plan']): Promise<object> {
   const [member] = membersOf(plan, plan.isOnKindNetwork === true ? 'apiserver' : 'lb');

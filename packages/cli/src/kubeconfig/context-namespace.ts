@@ -8,8 +8,8 @@ interface Kubeconfig {
 }
 
 /**
- * Returns the namespace that kubectl uses for the lab. It comes from the user's current context if that context points to the lab, as it
- * does after `up --merge-kubeconfig`. Otherwise it comes from the lab's own kubeconfig.
+ * Returns the namespace that kubectl uses for the lab. If the user's current context points to the lab (as after `up --merge-kubeconfig`),
+ * that context's namespace is used. Otherwise the namespace comes from the lab's own kubeconfig.
  */
 export async function contextNamespace(
   labKubeconfig: string,

@@ -7,7 +7,10 @@ import { contentOf, yamlDocuments } from '../yaml-file.ts';
 const LISTS = ['clusters', 'users', 'contexts'] as const;
 type ListName = (typeof LISTS)[number];
 const CURRENT = 'current-context';
-/** The name of the extension in which a lab's context records the previous current context. kubectl preserves extensions. */
+/**
+ * The name of a kubeconfig extension on a lab's context. It records which context was current before the lab's. kubectl preserves
+ * extensions.
+ */
 const PREVIOUS = 'kubelab.dev/previous-context';
 
 interface Entry {
@@ -43,8 +46,8 @@ export function addContext(
 }
 
 /**
- * Copies the certificate and key from `own` to the user entry with this name. Returns undefined if that entry has another identity or
- * belongs to another cluster, which means that someone changed it on purpose.
+ * Copies the client certificate and key from the lab's kubeconfig (`own`) to the user entry `name`. Returns undefined if the entry has a
+ * different certificate subject or cluster CA, because then someone has changed it on purpose.
  */
 export function updateCredentials(
   text: string,
@@ -141,7 +144,8 @@ class KubeconfigText {
     const contexts = before.contexts ?? [];
     const noted = previousOf(contexts.find((entry) => entry?.name === name));
     const previous = contexts.some((entry) => entry?.name === noted) ? (noted ?? '') : '';
-    // If another lab's context records the removed lab as its previous context, it inherits the removed lab's previous context.
+    // Other labs' contexts may name the removed context as their previous one. Point them to the context that was current before it
+    // instead.
     for (const [index, entry] of contexts.entries()) {
       if (previousOf(entry) !== name) continue;
       const place = entry.context?.extensions?.findIndex((each) => each.name === PREVIOUS);

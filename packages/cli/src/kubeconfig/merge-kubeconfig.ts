@@ -12,7 +12,7 @@ import type { Kubeconfig } from './kubeconfig-text.ts';
 const LOCK_TRIES = 40;
 const LOCK_POLL_MS = 50;
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
-/** Matches the name of a lab's entry, and of the extension that marks a kind cluster. */
+/** Matches text that kubelab adds to a kubeconfig: the name of a lab's entry, or of the extension that marks a kind cluster. */
 const OWN_ENTRY = /name"?: *"?kubelab[-.]/;
 
 /** Adds the lab's context to the user's kubeconfig, makes it the current one and returns its name. Other contexts are kept. */
@@ -59,8 +59,8 @@ function contextName(plan: LabPlan): string {
 }
 
 /**
- * Returns the path of the user's kubeconfig: the first file in `$KUBECONFIG`, or else `~/.kube/config`. It never returns a lab's
- * kubeconfig, which `kubelab env` puts in `$KUBECONFIG`.
+ * Returns the path of the user's kubeconfig: the first file in `$KUBECONFIG`, or else `~/.kube/config`. If that first file is a lab's own
+ * kubeconfig, as after `kubelab env`, it is ignored.
  */
 function userKubeconfig(): string {
   const given = process.env.KUBECONFIG?.split(delimiter).find(Boolean);
@@ -86,8 +86,8 @@ export async function changeKubeconfig(
 }
 
 /**
- * Applies `change` to the file. The original is not backed up if it contains a lab's private key, because the backup would retain that key
- * after the lab is deleted.
+ * Applies `change` to the file. With `keepsOriginal`, the original is backed up, but not if it contains a lab's private key. The backup
+ * would retain that key after the lab is deleted.
  */
 async function rewrite(
   path: string,
@@ -131,7 +131,7 @@ function removedAtEnd(file: string): Disposable {
     rmSync(file, { force: true });
   };
   const onSignal = (signal: NodeJS.Signals) => {
-    // A command that handles the signal itself decides when to exit.
+    // If the command has its own handler for this signal, let that handler decide when to exit.
     if (process.listenerCount(signal) > 1) return;
     remove();
     process.kill(process.pid, signal);

@@ -22,8 +22,8 @@ export const NODE_PATH = 'PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin
 /** Prints the architecture, and then the tools that are missing. */
 const SURVEY = 'uname -m; for tool; do command -v "$tool" >/dev/null || echo "$tool"; done';
 /**
- * Installs the program from stdin, but only if it runs on the node. The host's copy may be a wrapper, or need libraries that the node
- * lacks.
+ * A script that reads a program from stdin, and installs it only if it runs on the node. The check is needed because the host's copy may be
+ * a wrapper, or may need libraries that the node lacks.
  */
 const INSTALL = `mkdir -p /usr/local/bin && cd /usr/local/bin && new=$(mktemp ./.new-XXXXXX) || exit
 trap 'rm -f "$new"' EXIT
@@ -50,7 +50,7 @@ export async function installOnNodes(
       lab.driver.shellCommand(lab, node, ['env', NODE_PATH, 'sh', '-c', ...words]);
     const [machine = '', ...missing] = (await run(await shell(SURVEY, 'sh', ...tools))).trim().split('\n');
     const platform = { platform: 'linux', arch: PROCESSORS[machine] ?? machine };
-    // After a refusal or a failed download, the user is not asked again for the next node.
+    // Skip tools whose download was declined or failed for an earlier node, so that the user is not asked again.
     for (const tool of tools.filter((each) => missing.includes(each) && !problems.has(each))) {
       const install = await shell(INSTALL, tool, VERSION_ARGUMENT[tool]);
       const isLikeHost = process.platform === 'linux' && process.arch === platform.arch;

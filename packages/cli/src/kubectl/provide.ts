@@ -37,7 +37,7 @@ export async function provideKubectl(lab: OpenLab, mayFetch: boolean): Promise<s
   if (keptKubectl() === legacyPath())
     await keep('kubectl', (target) => copyFile(legacyPath(), target).then(() => versionOf(target)));
   const kept = [keptKubectl()].find(existsSync);
-  // A user who has already accepted another version is not asked again.
+  // Reuse the cached kubectl, so that a user who accepted another version is not asked again.
   if (kept !== undefined && (kept === cachedPath('kubectl', RELEASE) || !mayFetch)) return kept;
   let failure: unknown;
   try {

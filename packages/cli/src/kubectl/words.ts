@@ -1,8 +1,8 @@
 import { UsageError } from '@kubelab/component-base';
 
 /**
- * Splits the arguments of `kubelab kubectl` and `kubelab helm`. kubelab's flags come first, and everything from the first other argument
- * on goes to the tool, which has its own `--name` and `--`.
+ * Splits the arguments of `kubelab kubectl` and `kubelab helm` into kubelab's and the tool's. kubelab's flags must come first, because the
+ * tool has its own `--name` and `--`. The first other argument and everything after it go to the tool.
  */
 export function splitArguments(argv: readonly string[]): { own: string[]; theirs: string[] } {
   let count = 0;

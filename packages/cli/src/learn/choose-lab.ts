@@ -1,6 +1,6 @@
 /**
- * Chooses between the two labs for lessons. NAME has its control plane outside the nodes, so that lessons can break an etcd cluster.
- * NAME-systemd has nodes like those of kubeadm, and is only created for a lesson that needs them.
+ * Chooses which of two labs runs a lesson. The ordinary lab, NAME, runs its control plane outside the nodes, so that lessons can break an
+ * etcd cluster. The second lab, NAME-systemd, has kubeadm-style nodes. It is only created when a lesson needs them.
  */
 import { attempt, UsageError } from '@kubelab/component-base';
 import { LabFolder, type OpenLab } from '@kubelab/lab';
@@ -42,8 +42,8 @@ export function makeCurrent(name: string): void {
 }
 
 /**
- * Chooses the lab for this lesson. If the systemd lab is unavailable (without Docker), a third-party lesson runs in the ordinary lab, which
- * reports the missing features. The need for systemd is only guessed from the lesson's text, so the lesson may still work.
+ * Chooses the lab for this lesson. The systemd lab is unavailable without Docker. In that case a third-party lesson runs in the ordinary
+ * lab, which reports the missing features. The lesson may still work there, because its need for systemd is only guessed from its text.
  */
 export async function labFor<T extends Named>(lesson: Lesson, options: T): Promise<T> {
   if (isSystemdName(options.name) || !needsSystemd(lesson)) return options;
@@ -56,7 +56,10 @@ export async function labFor<T extends Named>(lesson: Lesson, options: T): Promi
   );
 }
 
-/** Throws a usage error if the lesson belongs in the other lab. LEARN-2: the dashboard and a lesson's terminal never start that lab. */
+/**
+ * Throws a usage error if the lesson needs the other lesson lab (ordinary or systemd). LEARN-2: the other lab is never started from the
+ * dashboard or from a lesson's terminal.
+ */
 export async function requireSuitable(lab: OpenLab, lesson: Lesson, { driver }: Named): Promise<void> {
   // Killercoda scenarios are written for clusters with systemd, so the systemd lab suits them even if they do not need systemd.
   if (describeLab(lab.plan).hasSystemd && (lesson.cluster !== undefined || needsSystemd(lesson))) return;

@@ -1,6 +1,6 @@
 /**
- * The library loads in the importing process, on Node 18 or newer. A lab's operations need Node 24, change `process.env` and handle
- * signals, so they run in a helper process (`serve.ts`). This file and `index.ts` must not import any other kubelab code except
+ * Runs a lab's operations in a helper process (`serve.ts`), because they need Node 24, change `process.env` and handle signals. The library
+ * itself loads in the importing process, on Node 18 or newer. This file and `index.ts` must therefore import no other kubelab code except
  * `user-folders.ts`.
  */
 import { spawn } from 'node:child_process';
@@ -32,7 +32,7 @@ export class LabRunner {
     return { ...process.env, KUBELAB_HOME: this.#home };
   }
 
-  /** Concurrent calls get separate helpers, because a lab's locks are held by processes. */
+  /** Runs a call in a helper process. Concurrent calls get separate helpers, because a lab's locks are held per process. */
   async call<Name extends keyof Calls>(
     name: Name,
     argument?: Parameters<Calls[Name]>[0],

@@ -24,7 +24,8 @@ function callsOn(name: string) {
     return [lab, requireMembers(lab.plan, [member])] as const;
   };
   return {
-    // The library's `flags` and `onOutput` options correspond to the flags and the output of `up`. `load` also takes its command's flags.
+    // `up` runs as the full command, because the library's `flags` and `onOutput` options expose that command's flags and output. `load`
+    // also takes its command's flags.
     up: (flags: readonly string[]) => up.run(['--name', name, ...flags]),
     down: async () => void (await downLab({ name }, report)),
     env: async () => labVariables(await openLab(name)),
@@ -58,7 +59,8 @@ export async function serveLibrary(name: string): Promise<number> {
     for (const signal of SIGNALS) process.off(signal, ignore);
     const [call, argument] = JSON.parse(line) as [keyof Calls, never];
     const result = await calls[call](argument);
-    // Ignore signals while idle. Ctrl+C also reaches this process, and the caller's signal handler may still need to call it.
+    // Ignore signals between calls. Ctrl+C reaches this process too, but it must stay alive because the caller's signal handler may still
+    // send it a call.
     for (const signal of SIGNALS) process.on(signal, ignore);
     // The record separator distinguishes the result from other output (RFC 7464).
     process.stdout.write(`\x1e${JSON.stringify({ result })}\n`);

@@ -12,7 +12,10 @@ export interface LabOptions {
   readonly etcd?: number;
   /** The default is 1. */
   readonly apiservers?: number;
-  /** `kubernetes` selects upstream's timings. The default is `lab`, and in a light lab the slower `light`. */
+  /**
+   * The set of timings to use. `kubernetes` selects upstream's. The default is `lab`; with the `light` option it is `light`, which is
+   * slower.
+   */
   readonly timings?: 'lab' | 'light' | 'kubernetes';
   /** The path of a configuration file, as for `kubelab up --config`. */
   readonly config?: string;

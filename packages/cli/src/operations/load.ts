@@ -16,7 +16,8 @@ import { registersItself } from '../core/kubelet-args.ts';
 import type { Reporter } from './reporter.ts';
 
 /**
- * The command that imports an archive into containerd. It runs on the node, because on the host it could reach the host's own containerd.
+ * The command that imports an archive into containerd. It must run on the node: on the host, `ctr` could connect to the host's own
+ * containerd.
  */
 const CONTAINERD_LOAD = ['ctr', '--namespace', 'k8s.io', 'images', 'import', '-'];
 
@@ -51,11 +52,11 @@ async function load(
   const path =
     'file' in source ? source.file : await saveFromHost(source.image, join(scratch.path, 'image.tar'));
   let archive = await readArchive(path, scratch.path, name);
-  // podman saves the image `web:1` as `localhost/web:1`. Restore the requested name, because a node would treat that as a different image.
+  // podman saves the image `web:1` as `localhost/web:1`, which a node would treat as a different image. Restore the requested name.
   const asked = 'image' in source && name === undefined ? withTag(source.image) : undefined;
   if (asked !== undefined && archive.images[0]?.tags[0] === `localhost/${asked}`)
     archive = await readArchive(path, scratch.path, asked);
-  // Every node can pull from the lab's image store, so the store is only used when all nodes should get the image.
+  // Only add the image to the lab's image store if all nodes should get it, because every node can pull from that store.
   if (nodes === undefined) await new ImageStore(lab.folder.images).add(archive);
   await loadIntoNodes(lab, archive.path, nodes, report);
   await flushLab(lab);
@@ -96,7 +97,8 @@ async function loadIntoNodes(
       const ended = new Promise<number>((resolve) => child.once('close', (code) => resolve(code ?? 1)));
       // Ignore EPIPE. The pipe breaks if the child process fails, and the child's error message is more useful.
       await pipeline(createReadStream(archive), child.stdin).catch(() => undefined);
-      // Ignore a failure on a node that does not register itself: while it waits for its Node object, its container runtime is not running.
+      // Ignore a failure on a node whose kubelet does not register itself. Such a node's container runtime is not running while the node
+      // waits for its Node object.
       if ((await ended) !== 0 && registersItself(node.node?.kubeletExtraArgs))
         throw new Error(`${node.name} could not load the image`);
     }),

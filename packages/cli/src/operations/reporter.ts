@@ -22,7 +22,10 @@ export interface Output {
 export interface Step {
   readonly title: string;
   readonly isSkipped?: boolean;
-  /** Runs the step. It calls `progress` to report what it is waiting for, and `skip` to report why it gave up without failing. */
+  /**
+   * Runs the step. The step calls `progress` to report what it is waiting for. If it gives up without failing, it calls `skip` with the
+   * reason.
+   */
   run(progress: (line: string) => void, skip: (reason: string) => void): Promise<unknown>;
 }
 

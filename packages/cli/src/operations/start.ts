@@ -77,7 +77,7 @@ export async function bringUp(
 ): Promise<StartedLab> {
   const state = (await lab.folder.read()) ?? lab.state;
   const open: OpenLab = { ...lab, state };
-  // Write the port and subnet claim again. It is stored in /tmp, so it may not have survived a reboot.
+  // Rewrite the record that reserves the lab's ports and subnet. The record is stored in /tmp, so a reboot may have deleted it.
   if (describeLab(state.plan).managesMembers) await writeClaim(claimOf(lab.folder.path, state.plan));
   const startMs = performance.now();
   const withoutPlugin = await (describeLab(open.plan).hasControlPlane
@@ -96,7 +96,8 @@ async function startCluster(lab: OpenLab, report: Reporter, waitMs: number): Pro
   const before = await driver.status(lab);
   await requireFreePort(lab, before);
   const failing = new FailingMembers(lab, before);
-  // A node with systemd starts like a rebooted machine, so a static pod manifest that the user has removed is not restored.
+  // Find the static pod manifests that the user has removed. They are not restored, because a node with systemd starts like a rebooted
+  // machine.
   const removed = describeLab(plan).hasSystemd ? await withoutManifests(lab) : [];
   for (const { name, host } of removed)
     report.warn(
@@ -151,7 +152,8 @@ function startSteps(
           throw new Error(`the nodes have started, but the API is down until ${lost.name} has a manifest`);
       },
     },
-    // This step is skipped in a light lab, because loading the etcd client takes about as long as starting the whole lab.
+    // Skip this step in a light lab (all components in one process), because loading the etcd client takes about as long as starting the
+    // whole lab.
     !hasEmbeddedEtcd && {
       title: 'Waiting for etcd to elect a leader',
       run: (tell) => storeReady({ ...waiter, tell }),
@@ -189,7 +191,7 @@ function startSteps(
       canBeSaved && {
         title: 'Saving the initial state for "kubelab reset"',
         async run(_, skip) {
-          // A Compose lab may already have saved its initial state during the earlier steps.
+          // Check again, because a Docker Compose lab may have saved its initial state while the earlier steps ran.
           if (!new SaveFolder(lab.folder.images).isFirstDue) return;
           await saveFirstReady(labSite(lab), hasBuiltInCni && hasExtra(plan, 'ingress')).catch(
             (error: unknown) =>

@@ -32,7 +32,7 @@ export interface UpOptions {
   readonly name: string;
   /** The settings from flags, which take precedence over `config`. */
   readonly settings: UpFlags;
-  /** The notices in this configuration are reported once the settings are known to be valid. */
+  /** The lab's configuration. Its `notices` are reported only after the settings have been validated. */
   readonly config: LabConfig;
   /** Reports a setting that has no effect. The default is the reporter's `info`. */
   readonly notify?: (notice: string) => void;

@@ -71,7 +71,7 @@ function canRecover(value: string, file: string): boolean {
   return false;
 }
 
-/** Builds a recording in which only an earlier version of the Secret contains `value`, and `copy` appears in every part. */
+/** Builds a recording in which `value` appears only in an old version of a Secret. `copy` is planted in every part of the recording. */
 function recordingWith(value: string, copy: string): Recording {
   const metadata = { name: 'a', namespace: 'default', annotations: { copy } };
   const objects = [

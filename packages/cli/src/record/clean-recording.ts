@@ -7,8 +7,8 @@ const UNREAD_SECRETS =
   'Warning: some Secrets could not be read, so copies of their values may remain in other objects and in logs.';
 
 /**
- * Returns the recording with its secrets redacted. `secrets` contains Secret versions that the history may lack, with undefined for a
- * version that could not be read.
+ * Returns the recording with its secrets redacted. `secrets` lists Secret versions, including any that are missing from the history. An
+ * undefined entry stands for a version that could not be read.
  */
 export function cleanRecording(raw: Recording, secrets: readonly (object | undefined)[]): Recording {
   const { history, members, traces } = raw;
@@ -22,7 +22,8 @@ export function cleanRecording(raw: Recording, secrets: readonly (object | undef
       Math.round(atMs + admitMs + storeMs),
     ]),
   );
-  // Fields are listed explicitly, so that a new field does not compile until it is either cleaned or known to be harmless.
+  // List the fields explicitly, so that a new field in `Recording` causes a compile error. It must then be redacted here, or copied if it
+  // is harmless.
   return {
     lab: raw.lab,
     driver: raw.driver,

@@ -176,7 +176,7 @@ interface RaftView {
 async function raftViews(lab: OpenLab, members: readonly MemberPlan[]): Promise<Record<string, RaftView>> {
   const reader = new StoreReader(() => storeOfFolder(lab));
   const ask = (name: string) => reader.log(name, 0) as Promise<RaftView>;
-  // Retry once, because the reader has a short timeout that was chosen for the dashboard.
+  // Retry once, because `StoreReader` has a short timeout that is tuned for the dashboard.
   const asked = members.map(async ({ name }) => [name, await ask(name).catch(() => ask(name))] as const);
   return Object.fromEntries(
     (await Promise.allSettled(asked)).flatMap((answer) =>

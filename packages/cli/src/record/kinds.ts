@@ -60,10 +60,10 @@ export function describeKind(
   return { kind: { group, version, resource, kind, isNamespaced, columns: printer.columns }, printer };
 }
 
-/** The placeholder that a printer produces for an age if the current time is NaN. */
+/** The text that a table printer shows for an age when the current time is NaN. `cellsOf` uses it to locate ages in cells. */
 const SOME_AGE = humanDuration(Number.NaN);
 
-/** Returns the object's table row at the time of its write. Each age is replaced by the timestamp that it was computed from. */
+/** Returns the object's table row as it was when the object was written. Each age in the row is replaced with the timestamp behind it. */
 export function cellsOf(printer: Printer, object: KubeObject, nowMs: number): Cell[] {
   try {
     const timeless = printer.cells(object, Number.NaN);

@@ -21,8 +21,8 @@ const REVISIONS_MAX = 200_000;
 const DECRYPTING_MS = 60_000;
 const DEFINITIONS = '/registry/apiextensions.k8s.io/customresourcedefinitions/';
 /**
- * These fields are added to every Secret, because redaction recognizes Secrets by them and a value that was written directly to etcd may
- * lack them.
+ * The `apiVersion` and `kind` to add to every Secret. Redaction recognizes Secrets by these fields, and a value written directly to etcd
+ * may lack them.
  */
 export const SECRET_TYPE = { apiVersion: 'v1', kind: 'Secret' };
 
@@ -54,7 +54,7 @@ export async function readHistory(
   try {
     for await (const kv of store.writesAfter(first)) {
       if (kv.modRevision > last) break;
-      // All writes of the previous revision have been read.
+      // Writes arrive in order, so the previous revision is now complete.
       history.last = kv.modRevision - 1;
       if (characters > UNPACKED_CHARACTERS_MAX) dropOlderHalf();
       await add(kv, kv.modRevision);

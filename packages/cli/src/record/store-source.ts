@@ -97,7 +97,7 @@ async function ofRunning(lab: DriverLab, urls: readonly string[]): Promise<Store
       for await (const { events = [], canceled, fragment } of watchFrom(store, url, revision + 1)) {
         if (canceled) throw new Error('etcd was compacted while it was being read');
         for (const { kv } of events) yield decoded(kv);
-        // Every revision writes some key, so a watch on all keys is certain to reach `last`.
+        // Stop at revision `last`. Every revision writes at least one key, so a watch on all keys always reaches it.
         if (!fragment && Number(events.at(-1)?.kv.mod_revision) >= last) return;
       }
       throw new Error('the watch has ended');
@@ -112,8 +112,8 @@ function watchFrom(store: StoreGateway, url: string, revision: number): AsyncGen
 }
 
 /**
- * Finds the oldest revision that is not compacted by watching from revision 1, because etcd only reports the compact revision when it
- * rejects a watch.
+ * Finds the oldest revision that has not been compacted. It tries to watch from revision 1, because etcd only reports its compact revision
+ * when it rejects a watch.
  */
 async function oldestRevision(store: StoreGateway, url: string, last: number): Promise<number> {
   if (last <= 1) return 1;

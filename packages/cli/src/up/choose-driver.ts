@@ -24,7 +24,7 @@ const HELPFUL: Readonly<Record<string, string>> = {
 
 export interface Choice {
   readonly mayInstall: boolean;
-  /** If set, fail with this hint instead of falling back to hollow nodes, unless a sandbox makes real nodes impossible. */
+  /** If set, fail with this hint instead of falling back to hollow nodes. It is ignored in a sandbox where real nodes are impossible. */
   readonly insteadOfHollow?: string | undefined;
   /** Shows a warning even if the caller is quiet. */
   readonly notify?: ((notice: string) => void) | undefined;
@@ -38,8 +38,8 @@ export interface ChosenDriver {
 }
 
 /**
- * Chooses `docker` if an engine responds, otherwise `netns`, otherwise `hollow`. Reports the reason, and installs missing tools if allowed.
- * An engine that cannot run nodes is an error rather than a reason to fall back, because its user expects real nodes.
+ * Chooses `docker` if a container engine responds, otherwise `netns`, otherwise `hollow`. Reports the reason, and installs missing tools if
+ * allowed. If an engine responds but cannot run nodes, it throws instead of falling back, because the user expects real nodes.
  */
 export async function chooseDriver(choice: Choice): Promise<ChosenDriver> {
   const tell = choice.report.info;

@@ -107,8 +107,8 @@ export async function chooseParts(
   for (const part of parts) upstream[part] = await programFor(part, folder, current?.upstream?.[part]);
   const isFixed = current !== undefined && (wanted.driver === 'docker' || wanted.controlPlanePods === true);
   const differs = (args: PartArgs) => JSON.stringify(args) !== JSON.stringify(current?.extraArgs ?? {});
-  // Earlier versions ignored the patches in a kind configuration. A lab that such a version created keeps its current flags, so that the
-  // same command can still start it.
+  // Keep an existing lab's component flags if the patches in its kind configuration would change them. Earlier versions ignored these
+  // patches, and the same command must still start a lab that they created.
   const keepsArgs =
     isFixed &&
     config.pathsFrom !== undefined &&
@@ -178,8 +178,8 @@ function requireProcesses(what: string, { driver, controlPlanePods }: Wanted): v
 }
 
 /**
- * Throws a usage error if the primary IP family is IPv6. kube-apiserver listens on only one address, but the load balancer connects over
- * IPv4 and pods use the Services' primary family.
+ * Throws a usage error if the primary IP family is IPv6. kube-apiserver would then need two addresses: IPv4 for the load balancer, and IPv6
+ * for pods, which use the primary family. It can listen on only one.
  */
 function requireIpv4First({ ipFamily, network }: Wanted, current: LabPlan | undefined): void {
   const { serviceCidr } = current ?? labNetworks(ipFamily ?? 'ipv4', network);
@@ -202,8 +202,8 @@ function requireSameStore(current: LabPlan, isEtcd: boolean, store: OutsideStore
 }
 
 /**
- * Returns the path of a component's upstream binary. The lab's current binary is reused unless a folder is given or the binary no longer
- * exists.
+ * Returns the path of a component's upstream binary. If `folder` is given, the binary must be there. Otherwise the lab's current binary
+ * (`had`) is reused, or PATH is searched if there is none.
  */
 export async function programFor(
   part: Part,
@@ -276,8 +276,8 @@ const OWN_FLAGS: Readonly<Record<Part, () => Promise<FlagSpecs>>> = {
 };
 
 /**
- * Validates a component's extra flags. An upstream binary is run with the flags and `--version`: it parses all flags before printing its
- * version, and the run also proves that it works on this machine.
+ * Validates a component's extra flags. For an upstream binary, runs it with these flags and `--version`. The binary parses all flags before
+ * it prints its version. The run also proves that the binary works on this machine.
  */
 async function checkArgs(
   part: Part,

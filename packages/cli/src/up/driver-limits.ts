@@ -24,11 +24,13 @@ export function withinDriverLimits(given: LabConfig, driver: DriverCapabilities,
   for (const { containerPort } of (config.nodes ?? []).flatMap(({ ports = [] }) => ports.filter(isDropped)))
     tell(`port ${containerPort}/UDP is ignored: only the docker driver can publish UDP ports`);
   const mounts = (config.nodes ?? []).flatMap((node) => node.mounts ?? []);
-  // The netns driver cannot show the host's /proc, because a node already has its own /proc when it mounts the host's paths.
+  // With the netns driver, a mount of /proc cannot show the host's processes. The node already has its own /proc by the time it mounts host
+  // paths.
   if (!driver.needsEngine && mounts.some(({ hostPath }) => /^\/proc(\/\d+(\/|$)|$)/.test(hostPath)))
     tell("a mount of /proc shows the node's processes: only the docker driver can show the host's");
   const paths = mounts.map((mount) => mount.containerPath);
-  // If the node is a container, a mount of a parent folder such as /var is safe, because the node's own log folder is mounted on top of it.
+  // Warn about mounts that overlap the pod log folder. If the node is a container, mounting a parent such as /var is safe, because the
+  // node's own log folder is mounted on top.
   for (const path of new Set(paths.filter(holdsPodLogs)))
     if (!driver.needsEngine || isWithin(path, NODE_LOGS))
       tell(`the mount ${path} is ignored: the kubelet would delete the host's files among the logs of pods`);
@@ -55,8 +57,8 @@ const RUNTIME_FILES = [
 ].map((name) => `/run/${name}`);
 
 /**
- * Drops mounts over the runtime's files. With such a mount, the node would not start, or would use or delete the files of the host's
- * runtime.
+ * Drops mounts that would cover the container runtime's files. With such a mount, the node would either fail to start, or use or delete the
+ * files of the host's runtime.
  */
 function withoutRuntimeMounts(config: LabConfig, tell: Tell): LabConfig {
   const dropped = new Set<string>();
@@ -94,8 +96,8 @@ function forHollowNodes(config: LabConfig, tell: Tell): LabConfig {
   }
   if (config.proxyMode !== undefined) ignore('the kube-proxy mode', 'network');
   if (config.registries !== undefined) ignore('the registry configuration', 'container runtime');
-  // Ignore etcd flags that use the member's address. All members share the loopback interface, where a fixed port would collide with other
-  // members and labs.
+  // Ignore etcd flags that contain `MEMBER_ADDRESS`. All lab processes share the loopback interface, so a fixed port would collide with
+  // other etcd members and other labs.
   const etcd = Object.entries(extraArgs.etcd ?? {});
   const own = etcd.filter(([, value]) => value.includes(MEMBER_ADDRESS));
   for (const [flag] of own) ignore(`--${flag} of etcd`, 'network');

@@ -9,7 +9,7 @@ const EXITS_MAX = 5;
 const UNIT_RESTARTS_MAX = 2;
 const UNITS_MS = 5000;
 
-/** Finds members that have been crash-looping since `before`. */
+/** Finds lab processes that have been crash-looping since the status snapshot `before`. */
 export class FailingMembers {
   readonly #lab: OpenLab;
   readonly #before: ReadonlyMap<string, MemberStatus>;

@@ -25,8 +25,8 @@ const CONTROL_PLANE = ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kub
 const PODS_MS = 60_000;
 
 /**
- * Installs the add-ons of a new cluster and waits for their pods. In an existing cluster, it only waits for DNS on the nodes that have a
- * DNS pod. Like kind, it does not fail if the cluster's configuration prevents the pods from starting.
+ * In a new cluster, installs the add-ons and waits for their pods. In an existing cluster, only waits for DNS on the nodes that have a DNS
+ * pod. As in kind, it is not an error if the cluster's configuration prevents the pods from starting.
  */
 export async function kindAddonsReady(waiter: Waiter, skip: (reason: string) => void): Promise<void> {
   const { lab } = waiter;
@@ -52,8 +52,8 @@ export async function kindAddonsReady(waiter: Waiter, skip: (reason: string) => 
 }
 
 async function install(client: KubeClient, lab: DriverLab): Promise<void> {
-  // Check for each object first, because an earlier attempt may have created it. For a Service with a fixed address, `create` would not
-  // report AlreadyExists.
+  // An earlier attempt may have created some objects, so get each one before creating it. Relying on AlreadyExists would not work for a
+  // Service with a fixed address, where `create` fails with a different error.
   for (const { type, object } of kindObjects(lab.plan)) {
     const { namespace, name = '' } = object.metadata;
     if ((await client.get(type, { namespace, name }).catch(ignoring('NotFound'))) === undefined)

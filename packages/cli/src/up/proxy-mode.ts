@@ -32,8 +32,8 @@ export function proxyChoice(flags: UpFlags, current: KubeProxyOptions | undefine
 }
 
 /**
- * Returns the kube-proxy options from a configuration file. Earlier versions ignored these options in kind files, so they are still ignored
- * for an existing lab that has no proxy mode set.
+ * Returns the kube-proxy options from a configuration file. The options in a kind file are ignored if the lab already exists and has no
+ * proxy mode set, because earlier versions ignored them too.
  */
 export function proxyOfFile(
   config: LabConfig,

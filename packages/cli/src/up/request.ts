@@ -223,7 +223,10 @@ function controlPlanePods(name: string, text: string | undefined, current: LabPl
   return hasPods;
 }
 
-/** Throws a usage error if there are too many nodes to run containers. A large lab never falls back to hollow nodes automatically. */
+/**
+ * Throws a usage error if the lab has too many nodes for a driver that runs containers. Such a lab never falls back to hollow nodes
+ * automatically.
+ */
 export function requireRoom({ driver, nodes }: ReturnType<typeof requestOf>): void {
   if (driver === 'hollow' || nodes <= NODES_MAX) return;
   throw new WrongDriverError(
@@ -259,7 +262,7 @@ export function requireHosts(
       'hollow nodes run no containers, so they cannot run the control plane',
       'use "--driver docker" or "--driver netns"; without "--control-plane", components are still shown as pods',
     );
-  // The host names and mounts of a container cannot be changed after it is created.
+  // Reject new API servers, because a container's host names and mounts are fixed when it is created.
   if (driver === 'docker' && current !== undefined && apiservers > membersOf(current, 'apiserver').length)
     throw new UsageError(
       `the control-plane nodes of lab "${current.name}" are containers, so API servers cannot be added`,
@@ -289,7 +292,7 @@ function apiListener(address: string | undefined): ApiListener | undefined {
   );
   const own = all.filter(({ name }) => !INNER.test(name)).map((each) => each.address);
   if (address === ANY) return own.length > 0 ? { address, names: own } : apiListener('127.0.0.1');
-  // Any local address is accepted, because listening on a container engine's bridge makes the API reachable from containers.
+  // Accept any local address, even a container engine's bridge address. Listening there makes the API reachable from containers.
   if (all.some((each) => each.address === address)) return { address, names: [address] };
   throw new UsageError(
     `"${address}" is not an IPv4 address of this machine`,

@@ -68,8 +68,8 @@ export async function until(
 }
 
 /**
- * Returns an error's message for the progress line. The load balancer closes connections until an API server is ready, and Node.js reports
- * that ECONNRESET with two different messages, so both are replaced with one fixed message.
+ * Returns an error's message for the progress line. ECONNRESET is expected, because the load balancer closes connections until an API
+ * server is ready. Node.js has two different messages for it, so one fixed message is used instead.
  */
 function reasonOf(error: unknown): string {
   const isClosed = (error as NodeJS.ErrnoException).code === 'ECONNRESET';
@@ -101,9 +101,10 @@ export async function rolesReady(waiter: Waiter): Promise<void> {
 }
 
 /**
- * Waits until every node is Ready. A node in `started` must have reported its status since the lab started, because the API still has its
- * old status. With systemd, a running node may have no kubelet, so every node must also have renewed its Lease since then. Nodes that only
- * lack the user's CNI plugin count as ready, and their names are returned.
+ * Waits until every node is Ready. Returns the names of nodes that only lack the user's CNI plugin, which count as ready.
+ *
+ * A node in `started` must have reported its status since `sinceMs`, because the API still has its old status. With systemd, every node
+ * must also have renewed its Lease since then, because a running node may have no kubelet.
  */
 export async function nodesReady(
   waiter: Waiter,
@@ -116,7 +117,8 @@ export async function nodesReady(
   let withoutPlugin: string[] = [];
   await until('all nodes to be Ready', waiter, async () => {
     waiter.failing.awaited = membersOf(lab.plan, 'apiserver');
-    // With systemd, the runtime starts before the built-in CNI plugin is configured, so keep waiting for nodes that lack the plugin.
+    // With systemd and the built-in CNI plugin, keep waiting for nodes that report no plugin. Their container runtime starts before the
+    // plugin is configured.
     const nodes = (await listNodes(lab)).filter(
       ({ status }) => !(hasSystemd && hasBuiltInCni && lacksCniPlugin(status?.conditions)),
     );
@@ -140,8 +142,8 @@ export async function nodesReady(
 }
 
 /**
- * Waits until the scheduler and the controller manager have synced their caches, as indicated by the scheduler's Lease and the default
- * ServiceAccount. A check is skipped if the user's flags may prevent its object from being created.
+ * Waits until the scheduler and the controller manager have synced their caches. It checks for the scheduler's Lease and the default
+ * ServiceAccount. Either check is skipped if the user's flags may prevent that object from being created.
  */
 export async function controllersReady(
   waiter: Waiter,

@@ -31,16 +31,16 @@ export function terminal(message: string, cause?: unknown): TerminalError {
 }
 
 /**
- * The loop that all controllers share: get a key → reconcile → forget, requeue or back off → done. `spec.watch` is called here, so that
- * handlers are registered before the informers start. No key is processed before `run`.
+ * Creates a controller with the standard work queue loop: get a key, reconcile it, then forget it, requeue it or back off. `spec.watch` is
+ * called here, so that handlers are registered before the informers start. No key is processed before `run`.
  */
 export function createController(spec: ControllerSpec, deps: RuntimeDeps): Controller {
   const { clock } = deps;
   const log = deps.log.child({ controller: spec.name });
   const queue = new WorkQueue({ clock });
   /**
-   * For each key, the writes that caused it to be queued. `delayedFor` keeps the causes for a delayed requeue, which are only used if no
-   * new write has queued the key.
+   * For tracing: the writes that caused each key to be queued. `delayedFor` holds the same for delayed requeues, and is only used if no new
+   * write has queued the key.
    */
   const queuedFor = new Map<ObjectKey, readonly Cause[]>();
   const delayedFor = new Map<ObjectKey, readonly Cause[]>();
@@ -99,15 +99,15 @@ export function createController(spec: ControllerSpec, deps: RuntimeDeps): Contr
       return undefined;
     } finally {
       context.end();
-      // Clear the causes, because timers and loops that the pass started keep running after it ends.
+      // Clear the trace causes. Timers and loops started by this reconcile call outlive it, and their writes must not inherit its causes.
       origin.causes = NO_CAUSES;
     }
   }
 }
 
 /**
- * The logger and the signal are created lazily, because most passes have nothing to do, and creating them would cost more than the pass
- * itself.
+ * The context of one reconcile call. Its logger and signal are created lazily, because most calls have nothing to do and cost less than
+ * creating them.
  */
 class PassContext implements ReconcileContext {
   readonly #key: ObjectKey;

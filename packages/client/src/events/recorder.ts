@@ -54,7 +54,8 @@ export function createEventRecorder(client: KubeClient, options: EventRecorderOp
       try {
         return await send(event, verdict, name);
       } catch (error) {
-        // Retry with a new name if another event has this one. Other server errors, such as a terminating namespace, are not retried.
+        // If the name belongs to a different event, retry with a new name. Do not retry other server errors, such as a terminating
+        // namespace.
         const isOthers = isStatus(error, 'AlreadyExists') && !mayBeCreated;
         if ((isStatus(error) && !isOthers) || attempt === SEND_ATTEMPTS_MAX) {
           log.debug('failed to record event', { reason: event.reason, err: errorMessage(error) });

@@ -10,8 +10,9 @@ interface Entry {
 }
 
 /**
- * Creates one informer for each resource (and filter), which all callers share: one list, one watch, one copy in memory. With
- * `optionalGroups`, a resource outside the core group that the server does not serve counts as empty, and does not block `waitForSync`.
+ * Creates a factory of shared informers. All callers share one list, watch and cache for each resource and filter. With `optionalGroups`, a
+ * resource that the server does not serve is treated as empty and does not block `waitForSync`. That option does not apply to the core
+ * group.
  */
 export function createInformerFactory(
   client: KubeClient,

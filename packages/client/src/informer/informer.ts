@@ -24,7 +24,7 @@ export class CachedInformer<T extends KubeObject> implements Informer<T>, Reflec
   readonly #cache = new Indexer<T>();
   readonly #handlers: Handlers<T>[] = [];
   readonly #reflector: Reflector<T>;
-  /** The most recently stored object, which the next object is most likely to resemble. */
+  /** The most recently stored object. The next object probably resembles it, so the two can share identical parts to save memory. */
   #newest: T | undefined;
   readonly #isOptional: boolean;
   #isSynced = false;

@@ -14,8 +14,8 @@ export function shareParts(object: object, like: object | undefined): void {
 }
 
 /**
- * Shares the equal parts of `parts[key]` and `like[key]`. Like `shareItems` and `shareFields`, it returns true if the values are completely
- * equal.
+ * Makes `parts[key]` reuse the parts of `like[key]` that are equal to its own. Returns true if the two values are completely equal, as
+ * `shareItems` and `shareFields` do.
  */
 function share(parts: Parts, like: Parts, key: string | number, depth: number): boolean {
   const own = parts[key];

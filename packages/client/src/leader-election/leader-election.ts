@@ -19,9 +19,9 @@ import { Pace } from './pace.ts';
 const JITTER = 0.2;
 
 /**
- * Runs the election until `signal` is aborted or a held lease is lost. `onStartedLeading` gets a signal that is aborted when the leadership
- * ends; `onStoppedLeading` is only called if it was lost. When the leader is asked to stop, it releases the lease, so that another instance
- * can take it immediately.
+ * Runs the election until `signal` is aborted or this instance loses the lease. `onStartedLeading` gets a signal that is aborted when the
+ * leadership ends. `onStoppedLeading` is only called if the lease was lost. If `signal` is aborted, the leader releases the lease so that
+ * another instance can take it immediately.
  */
 export async function runLeaderElection(options: LeaderElectionOptions, signal: AbortSignal): Promise<void> {
   assert(
@@ -113,10 +113,11 @@ class Elector {
       const seen = this.#seen;
       const isTaken = seen !== undefined && holderOf(seen) !== identity && isHeld(seen, clock.monotonic());
       if (!isTaken) {
-        // Other instances time the lease from when they see the renewal, so starting the deadline before the write is safe (LE-3).
+        // Compute the deadline before the write. This is safe, because other instances only start timing the lease later, when they see the
+        // renewal (LE-3).
         const deadlineMs = clock.monotonic() + this.#stretch * renewDeadlineMs;
-        // Until the write is confirmed, use the earlier of the two deadlines, because the write may shorten the lease even if its response
-        // is lost.
+        // Until the write is confirmed, use the earlier of the old and new deadlines. The write may shorten the lease, and it may take
+        // effect even if its response is lost.
         if (this.holder === identity) this.#deadlineMs = Math.min(this.#deadlineMs, deadlineMs);
         await this.#write(seen, this.#stretch * leaseDurationMs);
         this.#deadlineMs = deadlineMs;

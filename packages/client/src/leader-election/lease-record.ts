@@ -10,8 +10,8 @@ export interface Observation {
 }
 
 /**
- * Returns an observation of the lease. Its time only advances if the leader election record has changed, because reading a lease again does
- * not renew it.
+ * Records a read of the lease. `atMs` only advances if the leader election record has changed, because reading the same lease again is not
+ * a renewal.
  */
 export function observe(
   last: Observation | undefined,

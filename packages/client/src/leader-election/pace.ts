@@ -1,6 +1,6 @@
 /**
- * Estimates how overloaded the machine is from recent election rounds. A lab's lease lasts only a few seconds. On an overloaded machine a
- * new leader needs longer than that to fill its caches, so each leader would lose the lease before doing any work.
+ * Estimates from recent election rounds how overloaded the machine is, so that the lease can be extended. A lab's lease lasts only a few
+ * seconds. On an overloaded machine, each new leader would lose it while still filling its caches, before doing any work.
  */
 
 /** The median of this many rounds is used, so that a single slow round during a server failure has no effect. */

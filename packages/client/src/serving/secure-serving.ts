@@ -99,7 +99,7 @@ export async function serveSecurely(options: ServingOptions): Promise<() => void
   return close;
 }
 
-/** Resolves with a function that updates the server's client CA and returns the server. */
+/** Creates the HTTPS server. Resolves with a getter that refreshes the server's client CA and then returns the server. */
 async function httpsServer(
   { name, flags, clock, log, client, tokenClient = client, looksUpClientCa }: ServingOptions,
   serve: (request: IncomingMessage, response: ServerResponse) => void,

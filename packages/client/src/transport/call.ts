@@ -52,7 +52,7 @@ export async function callServers(
       }
     } catch (error) {
       if (!(error instanceof TransportError)) throw error;
-      // A timeout only counts as a server failure if the server has not responded to any other request since this one started.
+      // After a timeout, only mark the server as failed if it has been completely silent since this request started.
       const isSilent = server.heardAtMs < startMs;
       if (!error.timedOut || isSilent) servers.failed(server, error, since);
       if (error.maybeSent && !isRead) throw error;

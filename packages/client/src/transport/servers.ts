@@ -70,7 +70,10 @@ export class Servers {
     return this.#all[this.#currentIndex] === server;
   }
 
-  /** Switches to a server that has just responded. Watches move too, because only calls can detect that a server is hanging. */
+  /**
+   * Switches to a server that has just responded. Watches are moved too, because a watch cannot detect on its own that its server is
+   * hanging.
+   */
   moveTo(server: Server): void {
     this.heard(server);
     this.#currentIndex = this.#all.indexOf(server);
@@ -88,8 +91,8 @@ export class Servers {
   }
 
   /**
-   * Puts the server into backoff and ends its watches. `since` is the server's `lost` signal from when the request started, so that
-   * requests that fail together count as one failure.
+   * Puts the server into backoff and ends its watches. Requests that fail together count as one failure. To detect this, the caller passes
+   * `since`, the server's `lost` signal at the time its request started.
    */
   failed(server: Server, why: Error, since: AbortSignal): void {
     if (since.aborted) return;

@@ -6,9 +6,11 @@ const CHECK_FIRST_MS = 5_000;
 const CHECK_MAX_MS = 30_000;
 
 /**
- * Spreads clients over the API servers. Every client starts with the first server, because a lab starts the others later. It then moves to
- * a randomly chosen server, and returns to it after a failover. CLIENT-2: it only moves after a separate request has shown that the server
- * is ready, so no call waits for a server that is down. `onPreferred` is called after each check if the client is on the chosen server.
+ * Spreads clients over the API servers by moving this client to a randomly chosen, preferred server. The client also returns there after a
+ * failover. Every client starts on the first server, because a lab starts the others later.
+ *
+ * CLIENT-2: the client only moves once a separate request has shown that the server is ready, so no call waits for a server that is down.
+ * `onPreferred` is called after each check that leaves the client on its preferred server.
  */
 export async function keepSpread(
   servers: Servers,

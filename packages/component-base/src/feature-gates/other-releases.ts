@@ -62,8 +62,8 @@ function changesNothing(setting: string): boolean {
 }
 
 /**
- * Removes the feature gates of other releases from a command line, if their values match what kubelab already does. Gates with other values
- * are kept, and are rejected later. Returns undefined if there is nothing to remove.
+ * Removes feature gates that belong to other Kubernetes releases from a command line. A gate is only removed if its value matches kubelab's
+ * behavior; otherwise it stays and is rejected later. Returns undefined if there is nothing to remove.
  */
 export function withoutOtherReleasesGates(given: readonly string[]): Exclude<Arguments, string> | undefined {
   const notices: Notice[] = [];

@@ -3,8 +3,8 @@ import { createServer, type Server } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 
 /**
- * Test processes use fixed loopback ports as locks, because the kernel gives a port to only one process and releases it when that process
- * exits. These ports are below those of labs (from 20000) and below the ephemeral range.
+ * Loopback ports that test processes use as locks. The kernel gives a port to only one process, and releases it when that process exits.
+ * These ports are below both the labs' ports (20000 and up) and the ephemeral range.
  */
 const TURN_PORTS = { engine: 13_997, 'starved core': 13_998, 'built package': 13_999 };
 const FIRST_BLOCK_PORT = 14_000;
@@ -50,7 +50,10 @@ export async function freePort(): Promise<number> {
 
 const turns = new Set<keyof typeof TURN_PORTS>();
 
-/** Acquires a machine-wide lock and holds it until this process exits. At the top level of a test file, the wait has no timeout. */
+/**
+ * Acquires a machine-wide lock and holds it until this process exits. If it is called at the top level of a test file, no test timeout
+ * applies to the wait.
+ */
 export async function waitForTurn(thing: keyof typeof TURN_PORTS): Promise<void> {
   const port = TURN_PORTS[thing];
   for (let tries = 0; !turns.has(thing); tries++) {

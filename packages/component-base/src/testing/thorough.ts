@@ -1,6 +1,6 @@
 /**
- * Lets quick and slow tests share their setup in one file. Normally only the quick tests are declared. `npm run test:long` finds the files
- * that import `longTest` and runs them with `KUBELAB_TEST_THOROUGH=1`, which declares only the slow tests.
+ * Lets quick and slow tests share their setup in one file. Normally only the quick tests are declared. With `KUBELAB_TEST_THOROUGH=1`, only
+ * the slow ones are. `npm run test:long` sets that variable and runs the files that import `longTest`.
  */
 import { test as nodeTest, type TestFn, type TestOptions } from 'node:test';
 

@@ -81,7 +81,7 @@ export function approvingController(
       const signer = signers.find(({ name }) => name === spec.signerName);
       return signer?.refusal(requested, spec.usages ?? []) === undefined ? requested : undefined;
     } catch {
-      // If a person approves the request, the signer reports the problem in its status.
+      // Do not auto-approve it. If someone approves it manually, the signer reports the problem in its status.
       return undefined;
     }
   }

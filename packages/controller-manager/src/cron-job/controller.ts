@@ -67,8 +67,8 @@ export function cronJobController({ client, informers, events, clock }: Controll
     } finally {
       wasUpToDate = await writeStatus(cron, own, progress);
     }
-    // CRJ-1: delete finished Jobs only if the CronJob's status needed no update. If it did, the status write triggers another pass, which
-    // deletes them.
+    // CRJ-1: only delete finished Jobs if the CronJob's status was already up to date. Otherwise the status write triggers another pass,
+    // which deletes them.
     if (wasUpToDate) await allOrThrow(plan.forget.map((job) => removeJob(cron, job)));
     if (plan.nextMs === undefined) return done;
     return { requeueAfterMs: Math.max(1, Math.min(WAIT_MAX_MS, plan.nextMs - clock.now())) };

@@ -219,7 +219,7 @@ function outdated({ set, nodes, byNode, hash, isAvailable }: Rollout): CachedPod
   const working: CachedPod[] = [];
   for (const node of nodes) {
     const pod = (byNode.get(node.metadata.name) ?? []).filter(isPodActive).toSorted(byCreation)[0];
-    // On a node that may keep its pod but must not get a new one (`stay`), an outdated pod is deleted without a replacement.
+    // A node whose fit is `stay` may keep its pod but must not get a new one. An outdated pod there is deleted without a replacement.
     const fit = fitOf(set, node);
     if (fit === 'never' || (fit === 'stay' && pod === undefined)) continue;
     if (pod === undefined || !isAvailable(pod)) unavailable++;

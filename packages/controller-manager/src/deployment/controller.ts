@@ -86,7 +86,8 @@ export function deploymentController({ client, informers, events, clock }: Contr
       await allOrThrow(plan.updates.map((draft) => updateSet(deployment, draft)));
       await allOrThrow(plan.forget.map((set) => deleteSeen(client, ReplicaSet, set)));
     } catch (error) {
-      // The next pass resolves a conflict. Other errors may persist, so keep the status up to date meanwhile.
+      // Write the status even though a write has failed, because the error may persist. Skip this after a conflict, which the next pass
+      // resolves.
       if (!isStatus(error, 'Conflict')) await writeStatus(deployment, plan.status);
       throw error;
     }
@@ -127,8 +128,8 @@ export function deploymentController({ client, informers, events, clock }: Contr
   }
 
   /**
-   * Handles a name that is already taken, either by the same ReplicaSet (if the cache is stale) or by another template with the same hash
-   * (DEP-1).
+   * Handles a ReplicaSet name that is already taken. Either the cache is stale and this ReplicaSet already exists, or another template has
+   * the same hash. In the second case, `collisionCount` is incremented (DEP-1).
    */
   async function resolveCollision(deployment: CachedDeployment, name: string): Promise<void> {
     const live = await client.get(ReplicaSet, { name, namespace: deployment.metadata.namespace });

@@ -11,7 +11,10 @@ export const REVISION_HISTORY = 'deployment.kubernetes.io/revision-history';
  * has scaled the Deployment.
  */
 export const DESIRED_REPLICAS = 'deployment.kubernetes.io/desired-replicas';
-/** `desired-replicas` plus the surge that was allowed when the set was last scaled. Proportional scaling is based on this value. */
+/**
+ * The annotation that records `desired-replicas` plus the allowed surge, as of when the ReplicaSet was last scaled. Proportional scaling is
+ * based on this value.
+ */
 export const MAX_REPLICAS = 'deployment.kubernetes.io/max-replicas';
 export const POD_TEMPLATE_HASH = 'pod-template-hash';
 
@@ -60,8 +63,8 @@ export function totalReplicas(drafts: readonly SetDraft[]): number {
 }
 
 /**
- * The number of available pods that will remain when the ReplicaSet has reached its planned size. Upstream uses `status.availableReplicas`
- * unchanged, and so may count pods that are about to be deleted.
+ * Returns how many available pods will remain once the ReplicaSet has reached its planned size. Upstream uses `status.availableReplicas`
+ * directly, which may count pods that are about to be deleted.
  */
 export function availableReplicas(draft: SetDraft): number {
   return Math.min(draft.replicas, draft.set.status?.availableReplicas ?? 0);

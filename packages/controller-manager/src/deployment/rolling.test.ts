@@ -104,7 +104,7 @@ class Rollout {
     return sum(this.sets, (set) => Math.min(set.spec.replicas ?? 0, set.status?.availableReplicas ?? 0));
   }
 
-  /** Runs one pass, and checks K2 before and after it. */
+  /** Runs one pass, and checks `maxSurge` and `maxUnavailable` (K2). */
   pass(): void {
     const { maxSurge, maxUnavailable } = rolloutLimits(this.deployment);
     const wanted = this.deployment.spec.replicas ?? 0;

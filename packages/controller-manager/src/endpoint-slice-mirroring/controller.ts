@@ -29,8 +29,8 @@ const MANAGER = 'endpointslicemirroring-controller.k8s.io';
 const SKIP_MIRROR = 'endpointslice.kubernetes.io/skip-mirror';
 const KEPT_BY = 'endpoints.kubernetes.io/managed-by';
 /**
- * The cluster DNS controller writes its own EndpointSlices, so its Endpoints are not mirrored. It is recognized by name, because Endpoints
- * that its earlier versions created lack the SKIP_MIRROR label.
+ * The name of the cluster DNS controller. It writes its own EndpointSlices, so its Endpoints must not be mirrored. The SKIP_MIRROR label is
+ * not enough, because Endpoints created by earlier versions lack it.
  */
 const CLUSTER_DNS = 'cluster-dns-controller';
 const ADDRESSES_MAX = 1000;

@@ -106,8 +106,8 @@ export function endpointSliceController({ client, informers, events }: Controlle
   }
 
   /**
-   * Adding or deleting a node affects the Services of its pods. It also changes each zone's share of the cluster's CPU, which
-   * determines topology hints.
+   * Requeues Services when nodes change. Adding or deleting a node affects the Services that select its pods. It also affects topology
+   * hints, which depend on each zone's share of the cluster's CPU.
    */
   function watchNodes(enqueue: Enqueue): void {
     const factsOf = ({ metadata, status }: DeepReadonly<Node>) => [

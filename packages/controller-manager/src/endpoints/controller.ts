@@ -25,8 +25,8 @@ export function endpointsController({ client, informers, events }: ControllerDep
 
   const triggerTimes = new TriggerTimes();
   /**
-   * The uids of Endpoints whose Service was deleted. A missing Service is not enough reason to delete Endpoints, because a user may create
-   * Endpoints before their Service.
+   * The uids of Endpoints whose Service was seen being deleted. Only these are cleaned up. Other Endpoints without a Service are kept,
+   * because a user may create Endpoints before their Service.
    */
   const leftOver = new Map<ObjectKey, string>();
 
@@ -41,7 +41,8 @@ export function endpointsController({ client, informers, events }: ControllerDep
         },
       });
       watchServicesAndPods(services, pods, enqueue);
-      // Requeue after this controller's own writes too, because a pass that read a stale cache may have found nothing to do.
+      // Requeue on every Endpoints change, even one that this controller made. An earlier pass may have read a stale cache and wrongly
+      // found nothing to do.
       enqueueSelf(endpoints, enqueue);
     },
     reconcile,

@@ -33,7 +33,9 @@ const WORKERS = 20;
 const DISCOVERY = 'discovery';
 const DISCOVERY_PERIOD_MS = 60_000;
 const DISCOVERY_RETRY_MS = 10_000;
-/** Discovery is delayed because CustomResourceDefinitions are often created in batches, so that a single discovery finds all of them. */
+/**
+ * The delay before discovery runs. CustomResourceDefinitions are often created in batches, and the delay lets one discovery find them all.
+ */
 const DISCOVERY_DELAY_MS = 250;
 const SYNC_RETRY_MS = 200;
 const UNLISTED_OWNER_RETRY_MS = 1000;
@@ -119,8 +121,8 @@ export function garbageCollector(
   }
 
   /**
-   * Whether the initial lists are still in progress. Until they finish, an unknown owner has probably just not been listed yet. Returns
-   * false after a timeout, so that the owner is then looked up in the API server.
+   * Whether the initial lists are still in progress. During that time, an owner that is missing from the graph has probably just not been
+   * listed yet. Returns false after a timeout, so that such owners are looked up in the API server.
    */
   function isStillListing(): boolean {
     return !monitors.hasSynced() && clock.monotonic() - startMs < LISTING_TIMEOUT_MS;
@@ -143,8 +145,8 @@ export function garbageCollector(
   }
 
   /**
-   * Deletes an object without reading it from the API server first, if all its owners are known to be gone. Returns whether it was deleted.
-   * The deletion fails if the cached object is outdated (K3).
+   * Deletes an object based on its cached copy, without a live read, if all its owners are known to be gone. Returns whether it was
+   * deleted. The deletion fails if the cached copy is outdated (K3).
    */
   async function deleteCached(node: GraphNode): Promise<boolean> {
     const cached = monitors.cached(node);
@@ -188,13 +190,14 @@ export function garbageCollector(
     const { group } = parseGroupVersion(owner.apiVersion);
     const type = served.find((candidate) => candidate.group === group && candidate.kind === owner.kind);
     if (type === undefined) {
-      // The owner is known to be deleted. Its kind is unknown because deleting a CustomResourceDefinition removes the kind right after its
-      // objects.
+      // An owner of an unknown kind is absent if its deletion was observed. This happens when a CustomResourceDefinition is deleted: its
+      // objects are removed, and then the kind itself.
       if (graph.wasDeleted(owner.uid)) return 'absent';
       // Throwing keeps the dependent and retries the pass later.
       throw new Error(`owner of unknown kind ${owner.kind} in ${owner.apiVersion}`);
     }
-    // Never collect a cluster-scoped object with a namespaced owner. The reference is invalid, because the owner's namespace is unknown.
+    // Treat the owner as existing, so that a cluster-scoped object with a namespaced owner is never collected. Such a reference is invalid,
+    // because the owner's namespace is unknown.
     if (type.namespaced && namespace === undefined) return 'solid';
     const found = await ifExists(() =>
       client.get(type, { name: owner.name, namespace: type.namespaced ? namespace : undefined }),

@@ -133,9 +133,9 @@ function ownersText({ owners }: GraphNode): string {
 }
 
 /**
- * A bounded cache of owners that the API server reported as missing. Entries never become stale, because uids are not reused. The
- * key includes the kind, name and namespace, so that an incorrect reference to a live owner does not affect dependents with a
- * correct one.
+ * A bounded cache of owners that the API server reported as missing. Entries never become stale, because uids are not reused. The key also
+ * includes the kind, name and namespace. Otherwise one incorrect reference to a live owner would make that owner look absent to all its
+ * dependents.
  */
 export class AbsentOwners {
   readonly #keys = new Set<string>();

@@ -12,7 +12,7 @@ export interface ScalingHistory {
 }
 
 const HISTORY_MS = 3_600_000;
-/** Without `behavior`, one pass scales up to at most twice the replicas, or to four if that is more. */
+/** If the autoscaler has no `behavior`, one pass scales up to at most max(2 × current replicas, 4). */
 const PLAIN_FACTOR = 2;
 const PLAIN_MIN = 4;
 

@@ -20,7 +20,7 @@ export interface PodView extends ReplicaLimits {
 
 /** The periods after a pod starts in which its CPU usage is not representative of its load. */
 export interface StartPeriods {
-  /** For this long after a pod starts, only samples taken since it became ready count. */
+  /** For this long after a pod starts, its CPU samples only count if they were taken after it became ready. */
   readonly cpuInitializationMs: number;
   /** A pod that became unready within this time after its start counts as never ready. */
   readonly initialReadinessDelayMs: number;
@@ -69,8 +69,8 @@ export function replicasByAverage(view: PodView, target: number, isCpu = false):
 }
 
 /**
- * For a metric that does not describe the pods: multiplies the ready pod count by the ratio of the metric to its target. When
- * scaling up from zero, the ratio itself is the replica count.
+ * Computes the replica count for a metric that is not per pod. `ratio` is the metric divided by its target, and is multiplied by the number
+ * of ready pods. When scaling up from zero, the ratio itself is the replica count.
  */
 export function replicasByRatio(
   view: Pick<PodView, 'currentReplicas' | 'pods' | 'toleranceUp' | 'toleranceDown'>,
@@ -102,8 +102,8 @@ function replicaCount(exact: number): number {
 }
 
 /**
- * Pods without a metric are assumed to use all of their requests when scaling down, and nothing when scaling up. Missing data
- * therefore always dampens the change.
+ * Proposes a replica count. A pod without a metric is assumed to use its full request when scaling down, and nothing when scaling up.
+ * Missing data therefore always dampens the change.
  */
 function propose<R extends { readonly ratio: number }>(
   view: PodView,

@@ -56,7 +56,7 @@ export function jobController(deps: ControllerDeps): ControllerSpec {
     matcherOf: ({ spec: { selector } }) =>
       selector === undefined ? nothing : labelSelectorMatcher(selector),
   });
-  /** For each Job UID, the `resourceVersion` that the last status write replaced. */
+  /** Each Job's `resourceVersion` before its last status write, by UID. Used to detect a stale cache. */
   const replaced = new Map<string, string>();
 
   return {

@@ -1,7 +1,7 @@
 /**
- * Counts the finished pods of a Job (JOB-1) in three steps: list their uids in `uncountedTerminatedPods`, remove their finalizers,
- * and move them from the list into the counters. Indexed Jobs do not list successes, because a set of indexes cannot count a pod
- * twice.
+ * Counts the finished pods of a Job in three steps (JOB-1): add their uids to `uncountedTerminatedPods`, remove their finalizers, then move
+ * them from that list into the counters. Indexed Jobs skip the list for successful pods, because the set of completed indexes cannot count
+ * a pod twice.
  */
 import { isPodTerminal, isTerminating, type Job, type JobStatus } from '@kubelab/api';
 import type { Cached } from '../shared/objects.ts';
@@ -30,7 +30,7 @@ export function replacesOnlyEnded({ spec }: Cached<Job>): boolean {
 export function hasFailed(job: Cached<Job>, pod: CachedPod): boolean {
   if (isPodTerminal(pod)) return pod.status?.phase === 'Failed';
   if (!isTerminating(pod)) return false;
-  // A pod that was never scheduled has no kubelet to report its termination.
+  // An unscheduled pod that is terminating always counts as failed, because no kubelet will report its termination.
   return !replacesOnlyEnded(job) || (pod.spec.nodeName ?? '') === '';
 }
 
@@ -68,7 +68,9 @@ export interface LedgerOptions {
   readonly isFailing: boolean;
   /** The Job is finishing or being deleted, so it needs no more pods. */
   readonly isOver: boolean;
-  /** Failed pods that are kept until their index has a new pod, which inherits their failure count. */
+  /**
+   * Failed pods that keep their finalizer until their completion index has a replacement pod. The replacement inherits their failure count.
+   */
   readonly kept: ReadonlySet<CachedPod>;
 }
 

@@ -36,7 +36,10 @@ export interface JobPlan {
   /** The status based on the pods that exist now. `statusAfterWrites` adjusts it for the planned creates and deletes. */
   readonly status: JobStatus;
   readonly requeueAfterMs?: number;
-  /** Conditions that this pass adds: first `SuccessCriteriaMet` or `FailureTarget`, and `Complete` or `Failed` once no pod is left. */
+  /**
+   * The conditions that this pass adds. `SuccessCriteriaMet` or `FailureTarget` comes first. `Complete` or `Failed` follows once no pod is
+   * left.
+   */
   readonly outcomes: readonly JobOutcome[];
 }
 
@@ -71,8 +74,8 @@ export function planJob(job: CachedJob, pods: readonly CachedPod[], nowMs: numbe
   const active = pods.filter(isPodActive);
   const terminatingPods = pods.filter((pod) => isTerminating(pod) && !isPodTerminal(pod));
   const decided = decidedCondition(job);
-  // A pod without the finalizer is already counted or no longer tracked.
-  // Pods that are deleted once the Job's result is decided do not count as index failures.
+  // Consider only pods with the tracking finalizer; the others are already counted or no longer tracked. Once the Job's result is decided,
+  // pods that get deleted do not count as index failures.
   const tracked = pods.filter(isTracked);
   const failures = decided === undefined ? tracked.filter((pod) => hasFailed(job, pod)) : [];
   const indexes = isIndexed(job) ? completedIndexes(job, tracked) : undefined;
@@ -102,7 +105,7 @@ export function planJob(job: CachedJob, pods: readonly CachedPod[], nowMs: numbe
   const isRemoved = new Set(remove);
   const busy = new Set([...(indexes ?? []), ...(lost ?? []), ...active.map(indexOf)]);
   const last = lost === undefined ? new Map<number, CachedPod>() : lastFailures(job, tracked, busy);
-  // If pods are only replaced once they have finished, a terminating pod still takes up one of the Job's slots.
+  // If the Job waits for a pod to finish before replacing it, terminating pods still count towards its parallelism.
   const held = active.length + (replacesOnlyEnded(job) ? terminatingPods.length : 0);
   const missing = remove.length > 0 ? 0 : Math.min(PODS_PER_PASS_MAX, Math.max(0, wanted - held));
   if (replacesOnlyEnded(job)) for (const pod of terminatingPods) busy.add(indexOf(pod));
@@ -170,8 +173,8 @@ function wantedActive(job: CachedJob, succeeded: number, active: number): number
 // #endregion
 
 /**
- * Selects the pods to delete: all pods with a missing, out-of-range or duplicate index, and then the excess pods that have made the least
- * progress.
+ * Selects the pods to delete. First come all pods whose index is missing, out of range or duplicated. If there are still too many pods,
+ * those that have made the least progress follow.
  */
 function podsToRemove(
   job: CachedJob,

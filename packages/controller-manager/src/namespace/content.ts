@@ -8,8 +8,8 @@ import type { ContentReport, Remaining } from './plan.ts';
 const PARALLEL_RESOURCES = 8;
 
 /**
- * Deletes everything in the namespace, resource by resource, and reports what is left. Pods are deleted first, and the rest only when none
- * is left, because terminating pods still need their Secrets, ConfigMaps and policies (NS-3).
+ * Deletes everything in the namespace, resource by resource, and reports what is left. Other resources are only deleted once all pods are
+ * gone, because terminating pods still need their Secrets, ConfigMaps and policies (NS-3).
  */
 export async function deleteContent(
   client: KubeClient,

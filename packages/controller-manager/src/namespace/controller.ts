@@ -83,7 +83,10 @@ export function namespaceController({ client, informers, clock }: ControllerDeps
     return known.discovery;
   }
 
-  /** Repeats discovery to check whether a resource whose version is no longer served may still have objects in another version (NS-1). */
+  /**
+   * Checks whether any resource in `missing` may still have objects under another API version (NS-1). Their known versions are no longer
+   * served, so discovery is repeated.
+   */
   async function mayHaveMoved(
     namespace: Cached<Namespace>,
     missing: readonly ServedType[] = [],

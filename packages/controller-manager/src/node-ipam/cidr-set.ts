@@ -9,8 +9,7 @@ export class CidrSet {
   readonly #partBits: number;
   readonly #partSize: bigint;
   /**
-   * For each CIDR from the last call, the first and last subnet that it overlaps. Cached, because parsing all CIDRs again for each new node
-   * would take seconds.
+   * Caches the range of subnets that each CIDR from the last call overlaps. Parsing all CIDRs again for each new node would take seconds.
    */
   #parsed = new Map<string, readonly [from: number, to: number]>();
   /** Number of nodes for which the cluster CIDR has room. */

@@ -67,7 +67,8 @@ export function nodeIpamController(
         return { requeueAfterMs: FULL_RETRY_MS };
       }
       assert(!podCIDRs.some((cidr) => taken.has(cidr)), 'IPAM-1');
-      // The patch has no resourceVersion, because others also write to a new Node. The API server rejects changes to a pod CIDR.
+      // Patch without a resourceVersion, because other components also write to a new Node. This is safe, because the API server rejects
+      // changes to a pod CIDR that is already set.
       const patch = { metadata: { uid: node.metadata.uid }, spec: { podCIDR, podCIDRs } };
       // Reserve the CIDRs before the write, so that no concurrent pass chooses them.
       justAssigned.set(name, podCIDRs);

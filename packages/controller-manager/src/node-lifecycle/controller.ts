@@ -48,8 +48,8 @@ const LEASE_NAMESPACE = 'kube-node-lease';
 const WORKERS = 8;
 
 /**
- * `cacheClient` is used to read leases, because upstream's role for this controller does not allow that. `processStartMs` is the wall-clock
- * time at which this process started, which can be long before it became the leader.
+ * Creates the node lifecycle controller. It reads leases with `cacheClient`, because upstream's role for this controller cannot read them.
+ * `processStartMs` is the wall-clock time at which this process started, which can be long before it became the leader.
  */
 export function nodeLifecycleController(
   deps: ControllerDeps,
@@ -125,7 +125,8 @@ export function nodeLifecycleController(
     }
     let nowMs = clock.monotonic();
     const isSuspect = heartbeats.isSuspect(name, nowMs);
-    // Query the API server several times before marking a node Unknown. This also measures the current request latency.
+    // Read a late node's lease from the API server on each check, so that it is read several times before the node is marked Unknown. This
+    // also measures the current request latency.
     const mayTurnSilent = isSuspect && readiness(seen) === 'True' && heartbeats.isKnownAlive(name);
     if (mayTurnSilent || (isSuspect && heartbeats.msSinceContact(nowMs) > checkIntervalMs)) {
       await readLease(name);
@@ -135,7 +136,7 @@ export function nodeLifecycleController(
     const leftMs = heartbeats.msLeft(name, nowMs);
     let node = seen;
     if (leftMs <= 0) {
-      // This process has just had contact with the API server, so the problem is on the node's side.
+      // Only mark the node Unknown if this process has just heard from the API server. That shows that the problem is on the node's side.
       assert(heartbeats.msSinceContact(nowMs) <= heartbeats.contactGapMs, 'NL-3');
       node = await markSilent(seen);
     }
@@ -147,8 +148,8 @@ export function nodeLifecycleController(
   }
 
   /**
-   * A node that has renewed its lease since this process started is already running, so a new leader need not give it the startup grace
-   * period (NL-1).
+   * Whether the node has renewed its lease since this process started. Such a node is already running, so a new leader need not give it the
+   * startup grace period (NL-1).
    */
   function hasRenewedSinceProcessStart(name: string): boolean {
     const renewedMs = Date.parse(leases.get(`${LEASE_NAMESPACE}/${name}`)?.spec.renewTime ?? '');
@@ -165,8 +166,8 @@ export function nodeLifecycleController(
   }
 
   /**
-   * Reads the lease from the API server. Any response shows that the connection works, the lease may be newer than the cached copy, and the
-   * request latency shows how slow the machine currently is.
+   * Reads the node's lease from the API server, which may have a newer one than the cache. The response also confirms that the connection
+   * works, and its latency shows how slow the machine currently is.
    */
   async function readLease(name: string): Promise<void> {
     const startMs = clock.monotonic();
@@ -200,7 +201,7 @@ export function nodeLifecycleController(
     if (evictionTaintOf(node) === undefined) return { decision: 'spare' };
     if (areAllDown(withLatest(node), isRecentlyAlive)) return { decision: 'spare' };
     if (hasEvictionTaint(node)) return { decision: 'evict' };
-    // The extra grace period after an outage applies only to silent nodes, not to nodes that report NotReady themselves.
+    // After an outage, nodes whose Ready condition is Unknown get an extra grace period. Nodes that report NotReady themselves do not.
     const isSilent = readiness(node) === 'Unknown';
     const remainingGraceMs =
       heartbeats.graceMs(node.metadata.name, clock.monotonic()) - heartbeats.msSinceOutage(clock.monotonic());
@@ -218,8 +219,8 @@ export function nodeLifecycleController(
     const { name } = node.metadata;
     const ready = readiness(node);
     const wasReady = lastReadiness.get(name) === 'True';
-    // A silent kubelet cannot report that its pods are not ready, so this controller does. For a node that reports NotReady this is done
-    // once; after that, its kubelet updates the pods' status.
+    // Mark the node's pods as not ready, because an unresponsive kubelet cannot do that itself. If the node reports NotReady, do this only
+    // once; its kubelet updates the pods' status after that.
     if (ready === 'Unknown' || (ready === 'False' && wasReady)) {
       if (wasReady) tell(node, 'NodeNotReady', `Node ${name} status is now: NodeNotReady`);
       const nowText = rfc3339(clock.now());

@@ -10,13 +10,13 @@
  *   NL-4  the grace period is at least several times the longest recent heartbeat interval or request latency
  */
 
-/** A node counts as silent after this many times the longest recent pause between heartbeats. */
+/** A node counts as unresponsive once its last heartbeat is older than this factor times the longest recent gap between heartbeats. */
 const PAUSES_PER_GRACE = 3;
 /** A node counts as recently alive until its last heartbeat is older than this factor times its longest gap between heartbeats. */
 const PAUSES_WHILE_ALIVE = 1.5;
 /**
- * Used to estimate the interval between lease renewals from the request latency. Between two renewals, a kubelet on the same machine does
- * about as much work as ten requests of this process.
+ * The factor for estimating the interval between lease renewals from this process's request latency. Between two renewals, a kubelet on the
+ * same machine does about as much work as ten such requests.
  */
 const REQUESTS_PER_PAUSE = 10;
 /** A measured heartbeat gap or request latency is remembered for at least this long, and for at most twice as long. */
@@ -80,8 +80,8 @@ export class NodeHeartbeats {
     const isFirst = !known.isKnownAlive;
     const pauseMs = nowMs - known.lastMs;
     const graceMs = this.graceMs(node, nowMs);
-    // Ignore a pause in which only this node was down, because it says nothing about normal heartbeat intervals. In contrast, a slow
-    // node is late every time, and on a slow machine the other nodes are late too.
+    // Ignore a heartbeat gap during which only this node was down, because it says nothing about normal intervals. Slowness looks
+    // different: a slow node is late every time, and on a slow machine the other nodes are late too.
     const wasOnlyOneDown =
       pauseMs > graceMs && known.lastPauseMs <= graceMs / 2 && this.msSinceOutage(nowMs) >= pauseMs;
     if (!isFirst && !wasOnlyOneDown && pauseMs <= PAUSES_PER_GRACE * graceMs)
@@ -155,8 +155,8 @@ export class NodeHeartbeats {
   }
 
   /**
-   * Returns how long heartbeats have been arriving without interruption. After an outage of all nodes, each node gets a full grace period,
-   * because they do not all recover at the same time.
+   * Returns the time since the last outage that affected all nodes. The caller uses it to give each node a full grace period after an
+   * outage, because nodes do not all recover at once.
    */
   msSinceOutage(nowMs: number): number {
     return nowMs - this.#outageEndMs;
@@ -179,8 +179,8 @@ export class NodeHeartbeats {
 }
 
 /**
- * Tracks the highest request latency that has occurred at least twice, because a single slow response does not show that the machine is
- * slow. The latency of the most recent request counts even if it has occurred only once, but only for `newestCountsMs`.
+ * Tracks the highest request latency that has occurred at least twice. A single slow response does not show that the machine is slow. The
+ * exception is the most recent request, whose latency counts on its own for `newestCountsMs`.
  */
 class RepeatedWaits {
   readonly #newestCountsMs: number;

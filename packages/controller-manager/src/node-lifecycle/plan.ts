@@ -88,7 +88,7 @@ export function hasEvictionTaint(node: CachedNode): boolean {
 function evictionTaints(node: CachedNode, decision: EvictionDecision): string[] {
   const key = evictionTaintOf(node);
   if (key === undefined || decision === 'spare') return [];
-  // With `hold`, one eviction taint may replace the other, but none is added to a node without one.
+  // If the decision is `hold`, a node that already has an eviction taint gets the one that matches its condition. Other nodes get none.
   return decision === 'evict' || hasEvictionTaint(node) ? [key] : [];
 }
 

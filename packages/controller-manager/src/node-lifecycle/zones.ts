@@ -24,8 +24,8 @@ export function zoneOf(node: CachedNode): string {
 }
 
 /**
- * Returns the state of each zone. `isRecentlyAlive` tells whether a node that is still marked Ready has sent a recent heartbeat. This
- * detects that many nodes have gone silent at once before the first of them is marked Unknown.
+ * Returns the state of each zone. A node only counts as ready if it is marked Ready and `isRecentlyAlive` reports a recent heartbeat. An
+ * outage of many nodes is therefore detected before the first of them is marked Unknown.
  */
 export function zonesOf(
   nodes: readonly CachedNode[],
@@ -81,7 +81,7 @@ export class ZonePace {
     if (evictionRate <= 0) return undefined;
     const tokenMs = 1000 / evictionRate;
     const last = this.#zones.get(name);
-    // A zone that was just slowed down starts without a token, because most of its nodes may return soon.
+    // A zone that has just entered PartialDisruption must wait for its first eviction token, because most of its nodes may return soon.
     const isSlowedDown = state === 'PartialDisruption' && last?.state !== state;
     const nextMs = isSlowedDown ? nowMs + tokenMs : (last?.nextMs ?? 0);
     const isTaken = nextMs <= nowMs;

@@ -54,7 +54,8 @@ import { recyclerName, recyclerPod } from './recycler.ts';
 
 const WORKERS = 4;
 /**
- * The delay before a new pod triggers a pass for its claims. Most pods are scheduled sooner, so their claims need no event about waiting.
+ * The delay before a new pod's claims are reconciled. Most pods are scheduled within this time, so their claims need no event that says
+ * they are waiting.
  */
 const UNSCHEDULED_MS = 5000;
 const CLAIM = 'claim:';
@@ -63,8 +64,8 @@ const PROVISIONER = 'volume.kubernetes.io/storage-provisioner';
 const BETA_PROVISIONER = 'volume.beta.kubernetes.io/storage-provisioner';
 
 /**
- * Creates the PersistentVolume binder. With `--bind-volumes=false` it acts as an external provisioner: it only handles claims that another
- * binder has annotated, and volumes that this other binder has released.
+ * Creates the PersistentVolume binder. With `--bind-volumes=false` it acts as an external provisioner alongside another binder. It then
+ * only handles claims that the other binder has annotated and volumes that the other binder has released.
  */
 export function persistentVolumeBinder(
   deps: ControllerDeps,
@@ -189,8 +190,8 @@ export function persistentVolumeBinder(
       });
     }
     const { accessModes, csi } = volume.spec ?? {};
-    // For an external CSI volume, keep the claim's capacity, because it only changes once the driver has resized the volume on the node.
-    // The lab's directory volumes have no real size.
+    // For an external CSI volume, keep the claim's current capacity. It must only change once the driver has resized the volume on the
+    // node. This does not apply to the lab's directory volumes, which have no real size.
     const isGrownElsewhere = csi !== undefined && !isOurs(csi.driver) && bound.status?.phase === 'Bound';
     const capacity = isGrownElsewhere ? bound.status?.capacity : volume.spec?.capacity;
     const attributes = volume.spec?.volumeAttributesClassName;
@@ -321,7 +322,7 @@ export function persistentVolumeBinder(
     const folder = folderOf(volume);
     if (folder === undefined) {
       if (volume.spec?.hostPath === undefined) return;
-      // The folders of hostPath volumes are never deleted. Upstream reports this failure for every path outside /tmp.
+      // Never delete the folder of a hostPath volume. Report the error that upstream reports for paths outside /tmp.
       const why = 'host_path deleter only supports /tmp/.+ but received provided';
       await setPhase(volume, 'Failed', `${why} ${volume.spec.hostPath.path}`);
       return;

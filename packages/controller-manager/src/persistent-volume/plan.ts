@@ -111,7 +111,10 @@ function wait(type: Notice['type'], reason: string, message: string): ClaimPlan 
 /** The next step for a volume, given the claim to which its claimRef refers (by uid). */
 export type VolumePlan =
   | { readonly do: 'nothing'; readonly phase: 'Available' | 'Bound' | 'Released' | undefined }
-  /** Makes the volume available again. With `keepsReservation`, the claim's name stays in the claimRef, as an administrator wrote it. */
+  /**
+   * Makes the volume available again. With `keepsReservation`, the claimRef keeps the claim's name, so that an administrator's reservation
+   * stays in place.
+   */
   | { readonly do: 'unbind'; readonly keepsReservation: boolean }
   | { readonly do: 'delete' | 'recycle' };
 

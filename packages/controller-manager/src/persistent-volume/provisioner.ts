@@ -1,6 +1,6 @@
 /**
- * The lab's built-in provisioner. Its volumes are folders, either local to one node or shared by all nodes. The kubelet creates a folder
- * when a pod mounts it, and removes it when an annotation on its Node lists the folder.
+ * The lab's built-in provisioner. Its volumes are folders, either local to one node or shared by all nodes. The kubelet creates the folder
+ * when a pod mounts the volume. It removes the folder when the Node's `REMOVE_FOLDERS` annotation lists it.
  */
 import {
   claimRefOf,
@@ -26,8 +26,8 @@ export function isOurs(provisioner: string | undefined): boolean {
 }
 
 /**
- * Returns the built-in driver that handles a provisioner's claims, if there is one. The built-in node driver handles LOCAL_PATH claims,
- * unless a pod runs the real local-path provisioner.
+ * Returns the built-in driver that handles a provisioner's claims, if there is one. `LOCAL_PATH` claims go to the real local-path
+ * provisioner if a pod runs it, and otherwise to the built-in node driver.
  */
 export function driverFor(provisioner: string, pods: () => readonly CachedPod[]): string | undefined {
   if (isOurs(provisioner)) return provisioner;
@@ -49,8 +49,8 @@ export function waitingFor(provisioner: string): string {
 }
 
 /**
- * Returns an error message if the claim sets a field that the built-in provisioners do not support, because a new, empty volume would not
- * satisfy such a claim.
+ * Returns an error message if the claim sets `dataSource`, `dataSourceRef` or `selector`. The built-in provisioners only create new, empty
+ * volumes, which would not satisfy such a claim.
  */
 export function unsupportedField({ spec }: CachedClaim): string | undefined {
   const field = (['dataSource', 'dataSourceRef', 'selector'] as const).find(

@@ -94,8 +94,8 @@ export function replicaController(deps: ControllerDeps, kind: ReplicaKind): Cont
   }
 
   /**
-   * Returns the pods of all sets with the same controller. Scaling down considers them all, so that the Deployment as a whole stays spread
-   * across the nodes.
+   * Returns the pods of all ReplicaSets that have the same owner as `set`. Scaling down considers all of these pods, so that the Deployment
+   * as a whole stays spread across the nodes.
    */
   function relatedPods(set: CachedOwner, owned: readonly CachedPod[]): readonly CachedPod[] {
     const controller = controllerOf(set);

@@ -44,8 +44,8 @@ export function planReplicas(
 }
 
 /**
- * One pass creates at most as many pods as are active (but up to 100 for a small set). The status is written once per pass, so this keeps
- * the progress of a large set visible.
+ * Returns how many pods one pass may create: the number of active pods, clamped between 100 and `BURST_PODS_MAX`. The status is only
+ * written once per pass, so this limit keeps a large ReplicaSet's progress visible.
  */
 function createMax(activeCount: number): number {
   return Math.min(Math.max(100, activeCount), BURST_PODS_MAX);

@@ -35,8 +35,8 @@ const RESYNC_MS = 300_000;
 /** The interval between discovery retries while a quota counts a resource that the API server does not serve. */
 const REDISCOVER_MS = 30_000;
 /**
- * The delay before a second count. An object that was admitted before the quota's status had a limit is not charged to the quota, and may
- * only be stored after the first count.
+ * The delay before usage is counted a second time. An object that was admitted before the quota's status had a limit was never charged to
+ * the quota. The first count misses it if it has not been stored yet.
  */
 const RECOUNT_MS = 1000;
 
@@ -136,7 +136,7 @@ export function resourceQuotaController(deps: ControllerDeps, signal: AbortSigna
 
   /**
    * Finds the API resources that a quota's resource names refer to. In the result, `unserved` lists the `count/…` names that match no API
-   * resource, and `unknown` lists the names that could not be resolved because discovery of their group failed.
+   * resource. `unknown` lists the names whose API group failed discovery.
    */
   async function resolve(names: readonly string[]) {
     const { resources, failures } = await discover(client);

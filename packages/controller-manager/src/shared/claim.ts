@@ -38,8 +38,8 @@ export function claimer<T extends KubeObject>(
   };
 
   /**
-   * Carries out the plan and returns the owner's objects. Before an adoption it asks the API server whether the owner still exists,
-   * because the cache may be stale. Every write has the uid and resourceVersion as preconditions.
+   * Adopts and releases objects according to the plan, and returns the owner's objects. Before adopting, checks with the API server that
+   * the owner still exists, because the cache may be stale. Every write uses the object's uid and resourceVersion as preconditions.
    */
   async function carryOut(owner: Cached<KubeObject>, plan: ClaimPlan<Cached<T>>): Promise<Cached<T>[]> {
     const { owned, toAdopt, toRelease } = plan;

@@ -8,14 +8,15 @@ const PHASE_ORDER: Readonly<Record<string, number>> = { Pending: 0, Unknown: 1, 
 
 interface Ranked {
   readonly pod: CachedPod;
-  /** Number of pods on the same node that belong to the same owner or to its sibling sets. */
+  /** The number of pods on the same node that belong to the same ReplicaSet, or to another one with the same controller. */
   readonly neighbours: number;
 }
 
 /**
- * Returns the pods to delete, least useful first (upstream's `ActivePodsWithRanks`): unassigned, pending, not ready, low deletion cost,
- * many related pods on the same node, ready for the shortest time, most restarts, youngest. `related` contains the active pods of all sets
- * with the same controller.
+ * Returns the pods to delete, least useful first (upstream's `ActivePodsWithRanks`). The criteria, in order, are: unassigned, pending, not
+ * ready, low deletion cost, many related pods on the same node, ready for the shortest time, most restarts, youngest.
+ *
+ * `related` contains the active pods of all ReplicaSets that have the same controller.
  */
 export function podsToDelete(
   active: readonly CachedPod[],

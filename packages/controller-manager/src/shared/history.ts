@@ -61,9 +61,10 @@ export function revisionHistory<O extends Owner>(
   return { watch: (enqueue: Enqueue) => onOwned(revisions, owners, type, enqueue, selects), sync, truncate };
 
   /**
-   * Returns the owner's revisions and the revision of its current template. The latter may be undefined if the owner or its
-   * namespace is being deleted. HIST-1: orphans are adopted first, so that a recreated owner finds the revision of the pods it
-   * adopts.
+   * Returns the owner's ControllerRevisions (`own`) and the one for its current template (`present`). `present` may be undefined if the
+   * owner or its namespace is being deleted.
+   *
+   * HIST-1: orphaned revisions are adopted first, so that a recreated owner finds the revision that its adopted pods use.
    */
   async function sync(
     owner: Cached<Owner>,
@@ -75,7 +76,10 @@ export function revisionHistory<O extends Owner>(
     return { own, present: await carryOutHistory(client, plan) };
   }
 
-  /** Deletes the oldest revisions beyond the owner's limit that neither a pod nor a rollout uses. */
+  /**
+   * Deletes the oldest unused ControllerRevisions that exceed the owner's history limit. A revision is unused if no pod or rollout needs
+   * it.
+   */
   async function truncate(
     owner: Cached<Owner>,
     own: readonly CachedRevision[],
@@ -133,8 +137,9 @@ export function planHistory(
 }
 
 /**
- * Applies the plan and returns the stored revision of the current template. A revision's name is derived from its content, so it cannot be
- * created twice. Returns undefined if the namespace is being deleted, because nothing is rolled out there any more.
+ * Creates or renumbers a ControllerRevision as planned, and returns the revision for the current template. Duplicates are impossible,
+ * because a revision's name is derived from its content. Returns undefined if the namespace is being deleted, since no rollout is needed
+ * there.
  */
 async function carryOutHistory(client: KubeClient, plan: HistoryPlan): Promise<CachedRevision | undefined> {
   const { found, create, renumber } = plan;

@@ -56,7 +56,7 @@ export class OwnedPods<O extends KubeObject> {
     this.#enqueue = enqueue;
     const { owners, type, matcherOf } = this.#of;
     owners.addHandler({ onDelete: (owner) => this.#expectations.forget(uidOf(owner)) });
-    // Deletions are looked up by pod, not by owner, because the pod may have been orphaned in the meantime.
+    // Look up an expected deletion by the pod, not by the pod's current owner, because the pod may have been orphaned in the meantime.
     this.#pods.addHandler({
       onAdd: (pod) => this.#expectations.creationObserved(controllerOf(pod)?.uid ?? ''),
       onUpdate: (_old, pod) => isTerminating(pod) && this.#gone(pod),
@@ -66,7 +66,8 @@ export class OwnedPods<O extends KubeObject> {
   }
 
   /**
-   * Call this before `claim`. Otherwise a pod that arrives between the two calls would meet its expectation but be missing from the list.
+   * Reports whether the owner's expectations are met. Call this before `claim`. Otherwise a pod that arrives between the two calls would
+   * count as observed but be missing from `claim`'s result.
    */
   areMet(owner: Cached<O>): boolean {
     return this.#expectations.areMet(uidOf(owner));

@@ -1,13 +1,15 @@
 import type { Result } from '@kubelab/client';
 
-/** Passes over fewer pods than this are cheap and are not throttled. */
+/** A reconcile that handles fewer pods than this is cheap, so it is not throttled. */
 const PODS_MIN = 200;
 const PODS_PER_MS = 20;
 
 /**
- * Returns a reconcile result that throttles the key in proportion to `podCount`, the number of pods or nodes in the pass (half a second for
- * 10,000). Each change to one of them triggers a pass over all of them, so without throttling the total work would be quadratic. With
- * throttling, the next pass handles many changes at once.
+ * Returns a reconcile result that delays the key's next reconcile in proportion to `podCount` (half a second for 10,000). `podCount` is the
+ * number of pods or nodes that the reconcile handled.
+ *
+ * A change to any one pod or node triggers a reconcile of all of them, so the total work would be quadratic. The delay lets the next
+ * reconcile handle many changes at once.
  */
 export function restAfter(podCount: number, requeueAfterMs?: number): Result {
   return {

@@ -4,7 +4,10 @@ import { endpointFacts, type CachedService } from './endpoint-address.ts';
 import type { CachedPod } from './pods.ts';
 import { type Enqueue, enqueueSelf } from './watching.ts';
 
-/** Queues a Service when it changes, or when a pod changes whose old or new state matches the Service's selector. */
+/**
+ * Queues a Service when the Service or one of the pods that it selects changes. For a pod update, both the old and the new labels are
+ * matched.
+ */
 export function watchServicesAndPods(
   services: Informer<Service>,
   pods: Informer<Pod>,

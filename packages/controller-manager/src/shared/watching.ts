@@ -29,9 +29,10 @@ export function enqueueSelf<T extends KubeObject>(informer: Informer<T>, enqueue
 }
 
 /**
- * Queues the owners (of one kind) of changed objects: the current owner and, if it has changed, the previous owner. Owners are matched by
- * uid, so that a recreated owner is not queued for its predecessor's objects. For an object without a controller, every owner that could
- * adopt it is queued.
+ * When an object changes, queues its owner of type `ownerType`. If the owner has changed, also queues the previous one. If the object has
+ * no controller, queues every owner that could adopt it.
+ *
+ * Owners are matched by uid, so a recreated owner is not queued for objects of the deleted owner with the same name.
  */
 export function onOwned<T extends KubeObject, O extends KubeObject>(
   informer: Informer<T>,

@@ -8,8 +8,8 @@ export async function ifThere<T>(request: () => Promise<T>): Promise<T | undefin
 }
 
 /**
- * Runs `create`, and returns undefined if it fails with AlreadyExists. For a name that is derived from the content, that error means that
- * an earlier pass created the object and the cache is stale.
+ * Runs `create`, and returns undefined if it fails with AlreadyExists. If the object's name is derived from its content, that error means
+ * that an earlier reconcile created the object and the cache is stale.
  */
 export async function ifFree<T>(create: () => Promise<T>): Promise<T | undefined> {
   return create().catch(ignoring('AlreadyExists'));

@@ -61,8 +61,8 @@ export function statefulSetController(deps: ControllerDeps): ControllerSpec {
             if (metadata.name.includes(`-${set.metadata.name}-`)) enqueue(objectKey(set));
         },
       });
-      // Queue the set when a pod with one of its pod names is deleted. The pod may have belonged to another owner, for example if the set
-      // was recreated.
+      // When a pod named `<set>-<ordinal>` is deleted, queue that StatefulSet even if it did not own the pod. The pod may have had another
+      // owner, for example if the StatefulSet was recreated.
       pods.addHandler({
         onDelete: (pod) => {
           const key = objectKey(pod).replace(/-\d+$/, '');
@@ -121,8 +121,8 @@ export function statefulSetController(deps: ControllerDeps): ControllerSpec {
   }
 
   /**
-   * Updates the `ownerReferences` of the pods' claims. Must run before a pod is deleted, because the owners determine whether its claims
-   * are deleted too.
+   * Updates the `ownerReferences` of the pods' PersistentVolumeClaims. Must run before a pod is deleted, because these references determine
+   * whether the pod's claims are deleted with it.
    */
   async function ownClaims(set: CachedStatefulSet, members: readonly CachedPod[]): Promise<void> {
     const { start, end } = ordinals(set);

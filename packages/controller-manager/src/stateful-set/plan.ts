@@ -53,7 +53,7 @@ export function planStatefulSet(
       if (inOrder) return assertOneAtATime(plan);
       continue;
     }
-    // If several pods are unhealthy, only the one with the lowest ordinal may be deleted. Until then the scale-down is blocked.
+    // Of several unhealthy pods, only the one with the lowest ordinal may be deleted. Any other unhealthy pod blocks the scale-down.
     if (inOrder && !isHealthy(pod) && pod !== lowestUnhealthy) return assertOneAtATime(plan);
     plan.remove.push(pod);
     if (inOrder) return assertOneAtATime(plan);

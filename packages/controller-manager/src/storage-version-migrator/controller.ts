@@ -25,7 +25,8 @@ export function storageVersionMigrator({ client, clock }: ControllerDeps): Contr
         const { group, resource } = migration.spec.resource;
         const { resources, failures } = await discover(client);
         const type = resources.find((each) => each.group === group && each.resource === resource);
-        // The resource may be in a version whose discovery failed, so the migration is tried again later.
+        // If the resource was not found and discovery of its group failed, retry the migration later. The resource may be in the version
+        // that failed.
         if (
           type === undefined &&
           failures.some(({ groupVersion }) => parseGroupVersion(groupVersion).group === group)

@@ -116,8 +116,9 @@ export function attributesClassProtectionController({ client, informers }: Contr
 }
 
 /**
- * Reports whether the pod uses the claim. Terminated pods are included, because their node may still have the volume mounted. The exception
- * is the ephemeral claim of a pod that its kubelet has shut down, because that pod's deletion may be waiting for the claim.
+ * Reports whether the pod uses the claim. A terminated pod still counts, because its node may have the volume mounted.
+ *
+ * A pod stops using its ephemeral claim once the kubelet has shut the pod down, because the pod's deletion may be waiting for that claim.
  */
 function isUser(pod: Cached<Pod>, claim: string): boolean {
   const { spec, metadata } = pod;

@@ -4,8 +4,8 @@ import { type Finding, keyOfSymptom, leading, OUTPUT, summaryOf } from './findin
 import type { Symptom } from './symptom.ts';
 
 /**
- * Returns the id of a symptom. The id does not include the fault, because which trial exposes a bug first depends on the time budget and
- * the shard.
+ * Returns a symptom's id for the `--accepted` file. The id omits the injected fault, because several faults can expose the same bug. Which
+ * one runs first depends on the time budget and the shard.
  */
 function idOf(symptom: Symptom): string {
   const [message = '', output = ''] = symptom.message.split(OUTPUT);
@@ -27,7 +27,10 @@ export function acceptText(finding: Finding): string {
 }
 
 export class Accepted {
-  /** The file's lines without object names and numbers, so that a line also matches the same symptom on another object of the workload. */
+  /**
+   * The accepted symptom ids from the file. Object names and numbers are masked, so that an id also matches the same symptom on another
+   * object of the workload.
+   */
   readonly #ids: ReadonlySet<string>;
   readonly #generalize: (id: string) => string;
 

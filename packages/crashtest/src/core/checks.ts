@@ -28,8 +28,8 @@ export function learnBaseline(runs: readonly Run[], ignores: Ignores): Baseline 
 }
 
 /**
- * Returns a message for each object whose final count differs between the baseline runs. Fields may vary between those runs, but the set of
- * objects must not.
+ * Returns a message for each object id whose final number of objects differs between the baseline (fault-free) runs. Those runs may differ
+ * in field values, but must end with the same objects.
  */
 export function disagreements({ outcomes }: Baseline): string[] {
   return comparedIds(outcomes).flatMap((id) => {
@@ -60,8 +60,8 @@ export function compare(baseline: Baseline, run: Run): Symptom[] {
 }
 
 /**
- * Compares a run whose workload did not finish with the baseline runs. The final state of such a run is not meaningful, so only the changes
- * before the first missing workload step are compared.
+ * Compares an unfinished run with the baseline (fault-free) runs. The run's workload did not complete, so its final state is not
+ * meaningful. Only the changes before the first workload step that did not happen are compared.
  */
 export function compareUnfinished(baseline: Baseline, run: Run): Symptom[] {
   const { outcomes } = baseline;
@@ -85,8 +85,8 @@ export function compareUnfinished(baseline: Baseline, run: Run): Symptom[] {
 }
 
 /**
- * Reports whether the trial wrote the same values as a baseline update, possibly spread over other updates. This is acceptable, because how
- * an operator batches its updates depends on timing.
+ * Reports whether the trial wrote all the values of this baseline update, even if it used different updates to do so. The update then does
+ * not count as missing, because an operator's batching of updates depends on timing.
  */
 function isMadeUpFor({ moment, change }: Step, trial: Outcome, ignores: Ignores): boolean {
   if (moment.action !== 'update') return false;
@@ -180,7 +180,8 @@ function fieldDifferences(outcomes: readonly Outcome[], trial: Outcome, object: 
     const values = new Set(usual.map((each) => each.get(field)));
     const value = fields.get(field);
     if (values.has(value) || (values.size > 1 && value !== undefined)) return [];
-    // Many operators only add a condition once it has been true, so its presence reflects the history rather than the state.
+    // Ignore some differences in whether a condition is present. Many operators only add a condition once it has been true, so its presence
+    // depends on past events.
     if (CONDITION.test(field) && (values.has(undefined) || (value === undefined && !values.has('"True"'))))
       return [];
     const isSecret = object.startsWith('Secret ') && !/^(type|metadata\.(?!annotations))/.test(field);

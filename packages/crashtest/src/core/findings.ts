@@ -73,8 +73,8 @@ export function significant(symptoms: readonly Symptom[]): Symptom[] {
 }
 
 /**
- * Returns the primary symptoms: those with the same `ORDER` as the main symptom, and those about whole objects or invariants. The other
- * symptoms are usually consequences of these.
+ * Returns the primary symptoms, of which the others are usually consequences. A symptom is primary if it has the same `ORDER` as the main
+ * symptom, or if it concerns a whole object or an invariant.
  */
 export function leading(symptoms: readonly Symptom[]): Symptom[] {
   const limit = Math.max(ORDER.invariant, ORDER[symptoms[0]?.type ?? 'missing']);
@@ -90,7 +90,8 @@ export function canHeal({ type }: Symptom): boolean {
 export function repeated(first: readonly Symptom[], second: readonly Symptom[]): Symptom[] {
   const keys = new Set(first.map(keyOfSymptom));
   const common = second.filter((symptom) => keys.has(keyOfSymptom(symptom)));
-  // A workload that was stopped early has different symptoms from one that ran long enough to fail.
+  // If the workload failed in both runs, keep all of `second`. A workload that was stopped early has different symptoms from one that ran
+  // until it failed.
   return common.some(({ type }) => type === 'workload-failed') ? [...second] : common;
 }
 
@@ -100,8 +101,8 @@ export function except(symptoms: readonly Symptom[], others: readonly Symptom[])
 }
 
 /**
- * Returns the first finding that appears to have the same cause. Either its main symptom is the same, or its fault was injected at the same
- * change and it has a symptom in common.
+ * Returns the first of `findings` that appears to have the same cause as the given trial. A finding matches if it has the same main
+ * symptom. It also matches if it shares any symptom and both faults were injected at the same change.
  */
 export function sameCause<T extends Pick<Finding, 'fault' | 'symptoms'>>(
   findings: readonly T[],
@@ -118,8 +119,8 @@ export function sameCause<T extends Pick<Finding, 'fault' | 'symptoms'>>(
 }
 
 /**
- * Describes the fault of a finding. For a lagging watch, it names the write that failed because of the stale cache, since the change at
- * which the lag began may be unrelated to the bug.
+ * Describes the fault of a finding. For a `lag` fault (delayed watch events), names the write that failed because of the stale cache. The
+ * change at which the delay began is left out, because it may be unrelated to the bug.
  */
 export function causeOf({ fault, evidence }: Pick<Finding, 'fault' | 'evidence'>): string {
   const stale = evidence.failedWrites.find(({ resource }) => resource === fault.at.resource);

@@ -55,8 +55,8 @@ function errorStates(outcome: Outcome): { key: string; text: string }[] {
 }
 
 /**
- * Returns the writes that fail repeatedly. 409s, and 404s for deletions, are excluded, because many operators create or delete an object on
- * every reconcile and ignore the response.
+ * Returns the writes that fail repeatedly. Ignores 409 responses, and 404 responses to deletions. Many operators cause these by creating or
+ * deleting an object on every reconcile and ignoring the response.
  */
 function failingWrites(outcome: Outcome): { key: string; text: string }[] {
   const writes = (outcome.run.requests ?? []).filter(({ code }) => code !== undefined);

@@ -27,8 +27,8 @@ export function compileInvariant(source: string): Program {
 }
 
 /**
- * Reports the first change that violates each invariant. The changes are replayed in the order of their revisions, because the watches of
- * different kinds deliver them in any order, which would show states that never existed.
+ * Reports the first change that violates each invariant. Changes are replayed in revision order, because watches of different kinds deliver
+ * events in any order. Replaying in arrival order would produce states that never existed.
  */
 export function violations(sources: readonly string[], run: Run, naming: Naming): Symptom[] {
   const pending = new Set(sources.map(compileInvariant));

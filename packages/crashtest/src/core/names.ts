@@ -39,8 +39,8 @@ export function learnNaming(runs: readonly Run[]): Naming {
 }
 
 /**
- * Returns a function that replaces numbers and the given names in an id with `*`, so that the Secrets `one-tls` and `two-tls` of two
- * databases compare equal.
+ * Returns a function that replaces numbers and the given names in an object id with `*`. For example, with the names `one` and `two`, the
+ * Secrets `one-tls` and `two-tls` get the same id.
  */
 export function generalizing(names: readonly string[]): (id: string) => string {
   const patterns = names.toSorted((a, b) => b.length - a.length).map((name) => name.replace(/\W/g, '\\$&'));
@@ -92,7 +92,7 @@ export class Names {
     if (this.#isGenerated(kind, name, generateName)) {
       this.generated.set(name, kind);
       id = `${kind} ${prefix}${owner === undefined ? (generateName ?? '') : ''}*`;
-      // The owner's name is used instead of its id, because the owner's event may arrive later.
+      // Use the owner's name instead of its id, because the watch event for the owner may not have arrived yet.
       if (owner !== undefined)
         id += ` of ${owner.kind} ${this.#isStable(owner.kind, owner.name) ? owner.name : '*'}`;
     }

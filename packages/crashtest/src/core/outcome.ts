@@ -107,8 +107,8 @@ export class Outcome {
   }
 
   /**
-   * Reports whether the change creates a short-lived object that any operator would create. An operator that has not yet seen an owner's
-   * deletion recreates its dependents, which are then garbage collected.
+   * Reports whether the change creates a short-lived object that even a correct operator would create. Until an operator sees that an owner
+   * was deleted, it recreates the owner's dependents, which are then garbage collected.
    */
   #isUnavoidable({ type, object, atMs }: Change): boolean {
     if (type !== 'ADDED' || !this.#gone.has(object.metadata.uid)) return false;

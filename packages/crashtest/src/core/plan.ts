@@ -31,13 +31,16 @@ const PENALTY = {
   /** No other write follows, so an interruption leaves nothing half done. */
   lastWrite: 2,
   /**
-   * Added unless the operator's next write creates another object of the same kind. A fault between two such writes is tried first, because
-   * an operator often checks only whether the first object exists.
+   * Skipped if the operator's next write creates another object of the same kind; otherwise added. A fault between those two writes should
+   * be tried first, because an operator often checks only whether the first object exists.
    */
   singleObject: 0.5,
   /** The change precedes the workload, like the creation of a leader's lock or a metrics Service. */
   startup: 4,
-  /** A missed creation is found by the next list, unlike a missed deletion or an overwritten update. */
+  /**
+   * For a creation by another client. The operator's next list reveals a missed creation, but not a missed deletion or an overwritten
+   * update.
+   */
   externalCreation: 2,
   /** A change that is not a step of the workload, such as the work of a built-in controller. */
   sideEffect: 3,
@@ -52,7 +55,9 @@ const PENALTY = {
 /** Subtracted from the rank of the first trial of a fault type, and of the first trial at a step of the workload. */
 const FIRST_BONUS = 3;
 
-/** Breaks ties between trials at the same change: a late event is less harmful than a missed one. */
+/**
+ * The order of fault types for trials that have the same rank and target the same change. A late event is less harmful than a missed one.
+ */
 const TIE_ORDER = [
   ...FAULT_TYPES.filter((type) => type !== 'lag' && type !== 'old-view'),
   'lag',
@@ -97,8 +102,8 @@ export function planTrials(baseline: Baseline, shard: Shard = { index: 1, count:
 }
 
 /**
- * Returns the key that identifies a trial across runs. For fault types that are planned from a whole run (`inRun`), the key omits the
- * change, because runs may end with different steps.
+ * Returns the key that identifies a trial across runs. The key omits `change` if the fault type plans its trials from a whole run
+ * (`inRun`), because different runs may end with different steps.
  */
 function identityOf(fault: Fault, change: string): string {
   const type = faultType(fault.type);
@@ -124,8 +129,8 @@ function merged(
 }
 
 /**
- * PLAN-1: computes a trial's shard from that trial alone, because each CI job builds its own plan. Details that vary between jobs are
- * ignored: how an object's updates are batched and counted, and hashes in the object's name.
+ * PLAN-1: returns a trial's shard. The result must not depend on other trials, because each CI job builds its own plan. It also ignores
+ * details that vary between jobs: how an object's updates are batched and counted, and hashes in the object's name.
  */
 function shardOf(fault: Fault, count: number): number {
   const { action, object } = fault.at;

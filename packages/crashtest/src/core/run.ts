@@ -40,7 +40,10 @@ export interface Request {
   change?: Change | undefined;
 }
 
-/** The type of a read request, followed by its resource. A `cached-list` has `resourceVersion=0`, which allows a stale response. */
+/**
+ * A read request as "<type> <resource>", such as `watch pods`. A `cached-list` is a list with `resourceVersion=0`, which allows a stale
+ * response.
+ */
 export type Read = `${'get' | 'list' | 'cached-list' | 'watch'} ${string}`;
 
 export interface Run {

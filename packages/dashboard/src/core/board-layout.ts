@@ -1,6 +1,6 @@
 /**
- * Pure functions that choose the board's layout from its width and content. With few nodes, each is a large box with pod names; with many,
- * a small box with dots; with very many, a bar. The selected node always shows its pod names.
+ * Pure functions that choose the board's layout from its width and content. A node is drawn as a large box with pod names if there are few
+ * nodes, as a small box with dots if there are many, and as a bar if there are very many. The selected node always shows its pod names.
  */
 export type Density = 'names' | 'tiles' | 'dots' | 'bars';
 

@@ -1,7 +1,7 @@
 /**
- * Finds the revision that etcd had at a given time. etcd does not record that, but each node renews its Lease every second or so.
- * A Lease that is read at an earlier revision therefore shows the time of that revision, and the search can narrow down the range between
- * known pairs. Pure.
+ * Pure functions that find the revision that etcd had at a given time. etcd does not record the time of a revision, but each node renews
+ * its Lease about once a second. Reading the Leases at a past revision therefore reveals that revision's time. The search narrows the range
+ * between such known (time, revision) pairs.
  */
 export interface Known {
   readonly revision: number;

@@ -12,8 +12,10 @@ export type ControlAccess =
   | { readonly type: 'refused'; readonly code: 401 | 403; readonly message: string };
 
 /**
- * Checks whether a user's token may access the control service, which only sees the dashboard's identity. DASH-4: users see only what they
- * may list, and only administrators can perform actions.
+ * Checks whether a user's token permits a request to the control service. The dashboard must check this, because the service sees only the
+ * dashboard's identity.
+ *
+ * DASH-4: users see only what they may list, and only administrators can perform actions.
  */
 export async function controlAccess(
   api: Api,

@@ -139,7 +139,7 @@ export function createDashboardServer(deps: ServeDeps): Server {
     const method = request.method ?? 'GET';
     const access = await controlAccess(api, visitor.token, method, path);
     if (access.type === 'refused') {
-      // The UI uses the reason to distinguish a rejected token from a missing key.
+      // Include a `reason` in the error, so that the UI can tell a rejected token from a missing access key.
       return answer(
         response,
         access.code,

@@ -30,7 +30,7 @@ export async function gatherTraces(
   );
   const steps = parts.flatMap((part) => part.steps);
   const oldest = steps.reduce((least, { revision = Infinity }) => Math.min(least, revision), Infinity);
-  // Errors can be ignored, because the trace itself reports that indexes are missing.
+  // Ignore a failure to fetch the Raft entries. The trace itself reports that the Raft indexes are missing.
   const entries =
     control === undefined || oldest === Infinity
       ? {}

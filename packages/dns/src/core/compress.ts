@@ -4,8 +4,9 @@ const POINTER = 0xc000;
 const PLACES_MAX = 0x3fff;
 
 /**
- * Compresses the owner names in a message with pointers to earlier names that have the same suffix, because `dns-packet` writes each
- * name in full. Twenty addresses for one name then fit into a 512-byte datagram. Names in record data are not compressed.
+ * Applies DNS name compression to a message, because `dns-packet` writes each name in full. In each owner name, a suffix that appeared
+ * earlier is replaced with a pointer. Twenty addresses for one name then fit into a 512-byte datagram. Names in record data are not
+ * compressed.
  */
 export function compressNames(message: Uint8Array): Uint8Array {
   const view = new DataView(message.buffer, message.byteOffset, message.byteLength);

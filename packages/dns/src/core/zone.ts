@@ -23,8 +23,8 @@ export type DnsRecord = { readonly name: string; readonly ttl: number } & (
 );
 
 /**
- * `unknown` is NXDOMAIN. An empty list of records means that the name exists without records of this type. `elsewhere` means that the name
- * is not in this zone.
+ * The result of a lookup in the cluster's zone. `unknown` is NXDOMAIN. An empty list of records means that the name exists but has no
+ * records of this type. `elsewhere` means that the name is outside the zone.
  */
 export type ZoneAnswer =
   | {

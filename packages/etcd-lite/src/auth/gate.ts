@@ -26,7 +26,7 @@ export interface Credentials {
 export interface GatedMember {
   readonly machine: { readonly state: { readonly auth: AuthStore } };
   readonly applied: number;
-  /** The index of the last log entry at startup. The age of entries up to this one is unknown. */
+  /** The index of the last entry that was in the log at startup. It is unknown how long ago the entries up to this index were written. */
   readonly foundTo: number;
   readonly options: { readonly log: Logger };
   linearize(): Promise<void>;
@@ -100,8 +100,8 @@ export class AuthGate {
         return await this.#member.propose(header === undefined ? body : { ...body, header });
       } catch (error) {
         if (!(error instanceof EtcdError) || error.reason !== 'authOldRevision') throw error;
-        // Users or roles changed while the request was in flight, so identify the user again and retry with the new auth revision. That is
-        // not possible with a signed token, whose auth revision never changes.
+        // Users or roles changed while the request was in flight, so identify the user again and retry with the new auth revision. A
+        // request with a signed token (JWT) cannot be retried, because the token contains a fixed auth revision.
         const now = await this.identify(call);
         if (now === undefined || now.authRevision <= (header?.authRevision ?? 0)) throw error;
         header = now;
@@ -144,7 +144,8 @@ export class AuthGate {
     const { tokens } = this.#options;
     if (change.authenticate !== null) {
       const { token = '' } = applied.response as { token?: string };
-      // A token that was issued before this member started may have expired in the meantime, and must not become valid again (AUTH-4).
+      // Do not store a token from a log entry that predates this member's start. The token may have expired since then, and must not become
+      // valid again (AUTH-4).
       const isNew = this.#member.applied > this.#member.foundTo;
       if (isNew && change.authenticate.tokenPrefix !== '') tokens.assigned?.(token, change.authenticate.name);
     }

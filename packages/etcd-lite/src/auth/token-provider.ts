@@ -2,7 +2,8 @@ import { EtcdError } from '../core/errors.ts';
 import type { AuthInfo } from '../wire.ts';
 
 /**
- * Issues tokens after the password was checked, and identifies users by them in later calls: etcd's `TokenProvider` (server/auth/store.go).
+ * Issues a token once a user's password has been checked, and identifies the user by that token in later calls. This is etcd's
+ * `TokenProvider` (server/auth/store.go).
  */
 export interface TokenProvider {
   /** Returns a new token prefix, to which the log entry's index is later appended. Returns '' if tokens do not depend on the log. */

@@ -129,8 +129,8 @@ export class PageFile {
 }
 
 /**
- * Returns the newest valid meta page. The second meta page's offset depends on the page size, which is stored only in the meta pages, so
- * all possible page sizes are tried if the first meta page is corrupt.
+ * Returns the newest valid meta page. The offset of the second meta page depends on the page size, which is stored only in the meta pages.
+ * If the first meta page is corrupt, all possible page sizes are therefore tried.
  */
 async function newestMeta(file: DiskFile, path: string): Promise<Meta> {
   const first = decodeMeta(asBuffer(await file.read(0, META_BYTES)));

@@ -35,7 +35,7 @@ interface Element extends DatabaseEntry {
 /** The location of a bucket's root page. If `inline` is set, the root is stored inside the bucket's entry in its parent page. */
 type BucketRoot = { readonly page: number; readonly inline?: Buffer };
 
-/** A branch has at least two children, so a deeper tree would need more pages than a file can have. */
+/** The maximum tree depth. Each branch has at least two children, so a deeper tree would need more pages than a file can have. */
 const DEPTH_MAX = 48;
 
 /** The key range that the parent page allows for a child page: `from <= key < to`. */
@@ -157,7 +157,8 @@ function elementsOf(pages: PageFile, id: number, bytes: Buffer, { from, to }: Bo
     const element = type === PAGE_TYPES.leaf ? leafElement(bytes, at) : branchElement(bytes, at);
     if (element === undefined) throw pages.damaged(id, at, `element ${i} extends beyond its page`);
     const { key } = element;
-    // A key in a branch page may be lower than the first key of its child, but never higher. Keys within a page are in ascending order.
+    // Keys must be in ascending order within a page. The first key may equal the parent's key for this page or be greater, but must not be
+    // less.
     const order = previous === undefined ? 1 : Buffer.compare(key, previous);
     if (order < 0 || (order === 0 && i > 0) || (to !== undefined && Buffer.compare(key, to) >= 0))
       throw pages.damaged(id, at, `the key of element ${i} is out of order`);

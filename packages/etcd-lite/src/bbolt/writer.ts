@@ -10,8 +10,8 @@ import {
 } from './format.ts';
 
 /**
- * The content of a bucket in ascending order of keys. Each entry is read twice by its index: for its size when the file is planned, and for
- * its bytes when its page is written.
+ * A bucket's entries, in ascending key order. Each entry is accessed twice by index: first for its size, to plan the file's layout, and
+ * later for its bytes, to write its page.
  */
 export interface BucketSource {
   readonly name: Uint8Array;
@@ -26,7 +26,10 @@ export interface BucketSource {
 /** All nodes of one level of a tree. Level 0 has the leaves. */
 interface Level {
   readonly isLeaf: boolean;
-  /** The index of each node's first child (an entry, or a node of the level below), followed by the total number of children. */
+  /**
+   * For each node, the index of its first child. A child is an entry, or a node of the level below. One extra element at the end holds the
+   * total number of children.
+   */
   readonly starts: readonly number[];
   /** The id of each node's first page, followed by the first page id after this level. */
   readonly pages: readonly number[];
@@ -51,7 +54,9 @@ const SLICE_ENTRIES = 512;
 const FREELIST_PAGE = 2;
 /** bbolt's size limit for storing a bucket inline, inside its entry in the root bucket. */
 const INLINE_BYTES_MAX = PAGE_BYTES / 4;
-/** bbolt's minimum. With fewer children, a tree of large keys would never get narrower towards the root. */
+/**
+ * The minimum number of children of a branch page, as in bbolt. With fewer, a tree of large keys would never get narrower towards the root.
+ */
 const BRANCH_CHILDREN_MIN = 2;
 
 /**

@@ -35,7 +35,8 @@ const TABLE = {
   unhealthy: [StatusCode.UNAVAILABLE, 'unhealthy cluster'],
   memberExists: [StatusCode.FAILED_PRECONDITION, 'member ID already exist'],
   peerUrlExists: [StatusCode.FAILED_PRECONDITION, 'Peer URLs already exists'],
-  // etcd defines a code for this error, but returns UNKNOWN by mistake, because `toGRPCErrorMap` lists the client's error value.
+  // etcd defines a gRPC code for this error but returns UNKNOWN by mistake. Its `toGRPCErrorMap` lists the client's error value instead of
+  // the server's.
   notEnoughStarted: [StatusCode.UNKNOWN, 're-configuration failed due to not enough started members'],
   memberBadUrls: [StatusCode.INVALID_ARGUMENT, 'given member URLs are invalid'],
   memberNotFound: [StatusCode.NOT_FOUND, 'member not found'],

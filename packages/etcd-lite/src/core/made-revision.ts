@@ -6,9 +6,11 @@ import type { MvccStore } from './mvcc/mvcc-store.ts';
 import type { RangeSource } from './mvcc/range.ts';
 
 /**
- * Returns a function that finds the revision (`since` or later) that a transaction in the Raft log created, so that the store does not have
- * to record this for each write. It only handles transactions as Kubernetes sends them, whose first comparison checks the revision of the
- * written key. If several log entries map to the same revision, the first one created it and the others failed.
+ * Returns a function that maps a transaction in the Raft log to the revision that it created, so that the store need not record this for
+ * each write. Only revisions from `since` onward are found.
+ *
+ * The function only handles transactions as Kubernetes sends them: the first comparison checks the revision of the written key. If several
+ * log entries map to the same revision, the first one created it and the others failed.
  */
 export function revisionFinder(store: MvccStore, since: number): (txn: TxnRequest) => number | undefined {
   const { log, start } = store.changesSince(Math.max(since, store.compactRevision + 1));

@@ -70,7 +70,8 @@ export class StateMachine {
       return { response, error: undefined, changes: writes.changes };
     } catch (error) {
       assert(!(error instanceof EtcdError) || writes.changes.length === 0, 'SM-1');
-      // Only an `EtcdError` is a result. Any other error is a bug, and crashes the process before members can diverge.
+      // Return only an `EtcdError` as the request's result. Any other error is a bug, so rethrow it to crash the process before members can
+      // diverge.
       if (error instanceof EtcdError) return { response: undefined, error, changes: [] };
       throw error;
     }

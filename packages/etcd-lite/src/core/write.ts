@@ -17,7 +17,7 @@ import { keyRange, keyText } from './mvcc/keys.ts';
 import type { MvccStore, MvccTxn } from './mvcc/mvcc-store.ts';
 import { executeRange, type RangeSource } from './mvcc/range.ts';
 
-// Each of these functions gets a new transaction, validates everything first, and cannot fail afterwards, so requests are atomic.
+// Each function in this file is atomic: it gets a new transaction, validates the whole request first, and cannot fail after that.
 
 export function put(txn: MvccTxn, lessor: Lessor, request: PutRequest): Init<PutResponse> {
   checkPutAgainst(txn, lessor, request);
@@ -39,8 +39,8 @@ export function deleteRange(
 }
 
 /**
- * Evaluates the comparisons, chooses the branches (those of nested transactions too, before anything is written), checks them and runs
- * them.
+ * Executes a Txn request. First evaluates the comparisons to choose all branches, including those of nested transactions, before anything
+ * is written. Then validates and runs the chosen branches.
  */
 export function txn(writes: MvccTxn, lessor: Lessor, request: TxnRequest): Init<TxnResponse> {
   const plan = planTxn(writes, request);

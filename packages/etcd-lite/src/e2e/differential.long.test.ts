@@ -78,8 +78,8 @@ function randomKeys(random: Random): { key: Uint8Array; rangeEnd?: Uint8Array } 
 }
 
 /**
- * Generates only ranges with an end, because etcd does not notice when an open-ended deletion overlaps with a put in the same transaction,
- * while etcd-lite rejects that.
+ * Generates only ranges that have an end, to avoid a known difference. etcd-lite rejects a transaction in which an open-ended deletion
+ * overlaps a put, but etcd does not detect the overlap.
  */
 function randomKeysWithEnd(random: Random): ReturnType<typeof randomKeys> {
   for (;;) {

@@ -84,8 +84,8 @@ const REQUESTS: readonly (readonly [path: string, body: string])[] = [
 ];
 
 /**
- * Bodies that etcd 3.5 parses differently from 3.4 and etcd-lite, because it uses another JSON library: it accepts base64 without padding
- * and ignores unknown enum names, but rejects null.
+ * Request bodies that etcd 3.5 parses differently from etcd 3.4 and etcd-lite. Version 3.5 uses another JSON library, which accepts base64
+ * without padding, ignores unknown enum names, and rejects null.
  */
 const READ_OTHERWISE = new Set(['null', '{"key":"Zg"}', `{${FOO},"sort_order":"FOO"}`]);
 

@@ -9,8 +9,9 @@ const PROGRAMS: readonly Program[] = [['etcd'], [process.execPath, MAIN]];
 const EXISTING = '--initial-cluster-state=existing';
 
 /**
- * Normalizes etcdctl's output. Members are listed by id, which is partly random, and a newer etcdctl's warnings contain ports and memory
- * addresses. Also, etcd 3.4 rejects requests to learners with a code that makes clients retry, unlike later releases and etcd-lite.
+ * Normalizes etcdctl's output for comparison. Sorts the members, because their ids are partly random. Masks the ports and memory addresses
+ * in a newer etcdctl's warnings. Drops retry warnings about learners: etcd 3.4 rejects requests to learners with a code that makes clients
+ * retry, unlike later releases and etcd-lite.
  */
 function comparable(text: string): string {
   const lines = text

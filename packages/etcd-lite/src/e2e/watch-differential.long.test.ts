@@ -116,8 +116,8 @@ describe('watches receive the same responses as from etcd', { skip }, () => {
     const ids: number[] = [];
     let latestStart = 0;
     /**
-     * Writes filler until the store reaches every watch's start revision, then waits for all events. No progress notification is sent while
-     * a watch on the stream is ahead of the store.
+     * Writes filler values until the store reaches every watch's start revision, then waits for all events. The wait needs a progress
+     * notification, and none is sent while any watch on the stream starts at a future revision.
      */
     const settle = async (asked: readonly number[]): Promise<void> => {
       while (revision < latestStart)
@@ -217,8 +217,8 @@ describe('watches receive the same responses as from etcd', { skip }, () => {
 });
 
 /**
- * Returns the fields of a `created` or `canceled` response that clients use. The compacted revision is omitted, because etcd detects a
- * compaction later, when a newer compaction may have happened.
+ * Returns the fields of a `created` or `canceled` response that clients use. The value of `compactRevision` is omitted: etcd notices a
+ * compaction later than etcd-lite, and may report a newer one by then.
  */
 function announcement(response: WatchResponse): unknown {
   const { watchId, created, canceled, cancelReason, compactRevision } = response;

@@ -57,7 +57,7 @@ describe('members that lost their data', { skip: !isInstalled('etcdctl') && 'no 
     ledger = new Ledger(cluster, 'm1', 'm2');
     await cluster.end('m3');
     await ledger.waitForWrites();
-    // m3 lacks acknowledged writes. It could become leader with the vote of an m1 that has lost its data.
+    // m3 has now missed acknowledged writes. Once m1 has lost its data, m1's vote must not make m3 the leader.
     await cluster.end('m2');
     await ledger.stop();
     await cluster.wipe('m1');

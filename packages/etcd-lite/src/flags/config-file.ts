@@ -26,9 +26,8 @@ const SECTIONS: Readonly<
 };
 
 /**
- * Reads etcd's configuration file: YAML with the flags' names as keys and TLS in two sections. Durations are a number of nanoseconds (Go's
- * JSON form) or, only here, have a unit as on the command line.
- * @throws ConfigError
+ * Reads etcd's YAML configuration file. Its keys are flag names, and the TLS settings are in two nested sections. A duration is a number of
+ * nanoseconds (Go's JSON form). etcd-lite also accepts a duration with a unit, as on the command line. @throws ConfigError
  */
 export async function readConfigFile(
   specs: FlagSpecs,

@@ -93,7 +93,8 @@ export async function readSettings({ argv, env, readFile }: Sources): Promise<Se
 function fromWords(fromArgv: Given, env: Environment): { given: Given; notices: readonly Notice[] } {
   const { given: fromEnv, notices } = readEnvironment(ALL, env, fromArgv);
   const given = new Map([...fromEnv, ...fromArgv]);
-  // Clear the default advertise URL, or the member would advertise a port that it does not listen on.
+  // If only `--listen-client-urls` is set, clear the default `--advertise-client-urls`. Otherwise the member would advertise a port that it
+  // does not listen on.
   if (given.has('listen-client-urls') && !given.has('advertise-client-urls'))
     given.set('advertise-client-urls', '');
   return { given, notices };

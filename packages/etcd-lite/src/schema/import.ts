@@ -20,9 +20,11 @@ import {
 } from './buckets.ts';
 
 /**
- * Reads the state from an etcd database, without the members, because a restored cluster has new ones. A `bumpRevision` > 0 is added to the
- * revision, and everything before is compacted, so that clients that have seen a later revision than the database's must relist. Throws
- * `DatabaseDamagedError` for anything that etcd would not have written.
+ * Reads the state from an etcd database. Skips the members, because a restored cluster has new ones. Throws `DatabaseDamagedError` for
+ * anything that etcd would not have written.
+ *
+ * A positive `bumpRevision` is added to the revision, and all earlier revisions are compacted. This forces a relist in clients that have
+ * seen a later revision than the database's.
  */
 export async function importState(database: DatabaseReader, bumpRevision = 0): Promise<State> {
   const meta = await small(database, BUCKETS.meta);

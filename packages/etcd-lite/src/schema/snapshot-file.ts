@@ -15,7 +15,7 @@ export interface SnapshotFile extends AsyncDisposable {
 }
 
 const HASH_BYTES = 32;
-/** Page sizes are multiples of this, so a file that is 32 bytes longer than such a multiple ends with a checksum. */
+/** Every bbolt page size is a multiple of this. If a file's size is such a multiple plus 32 bytes, the last 32 bytes are a checksum. */
 const SECTOR_BYTES = 512;
 const READ_BYTES = 1024 * 1024;
 

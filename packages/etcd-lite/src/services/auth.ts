@@ -135,8 +135,8 @@ export function authService(member: Member) {
 }
 
 /**
- * The role that each RPC requires regardless of its request, keyed by path. Other RPCs are authorized per request: keys and leases in
- * `services/` and `apply`, users and roles in `apply`.
+ * The role that each RPC always requires, keyed by RPC path. For RPCs that are not listed, access depends on the request. Access to keys
+ * and leases is checked in `services/` and in `apply`; access to users and roles is checked in `apply`.
  */
 const POLICY: Readonly<Record<string, 'root' | 'user'>> = {
   '/etcdserverpb.Cluster/MemberAdd': 'root',

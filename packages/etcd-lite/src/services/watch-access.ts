@@ -4,7 +4,10 @@ import { checkKeys } from '../core/auth/check-access.ts';
 import { EtcdError, type EtcdErrorName } from '../core/errors.ts';
 import { keyRange } from '../core/mvcc/keys.ts';
 
-/** For these errors etcd sends the text that its client library prints, and clients compare the whole text. */
+/**
+ * The gRPC code names used in a watch's cancel reason. For these errors, etcd formats the reason as its client library would print it, and
+ * clients compare the whole text.
+ */
 const REASONS: Partial<Record<EtcdErrorName, string>> = {
   invalidAuthToken: 'Unauthenticated',
   authOldRevision: 'InvalidArgument',

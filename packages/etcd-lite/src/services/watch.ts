@@ -210,8 +210,8 @@ export class WatchSession implements WatchSink {
   }
 
   /**
-   * Sends a pending progress response, which covers all watches on the stream. The response is delayed until all watches are synced
-   * (WATCH-4) and the stream is writable, so a client that sends requests without reading has at most one pending.
+   * Sends the pending progress response, which covers all watches on the stream. The response is deferred until all watches are synced
+   * (WATCH-4) and the stream is writable. At most one is pending, even if a client keeps sending requests without reading.
    */
   #progressIfSynced(): void {
     if (!this.#isProgressDue || !this.#isWritable || this.#behind.size > 0) return;

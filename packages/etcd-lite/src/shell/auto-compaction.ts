@@ -32,16 +32,18 @@ export function startAutoCompaction(member: Member, flags: EtcdFlags): () => voi
 
 const HOUR_MS = 3_600_000;
 /**
- * How often per period the revision is recorded and a failed compaction is retried. The period is the retention time, but at most an hour.
+ * How many times per period the revision is recorded and a failed compaction is retried. The period is the retention time, capped at one
+ * hour.
  */
 const NOTES_PER_PERIOD = 10;
 /** Interval between compactions in mode `revision`, as in etcd. */
 const REVISION_INTERVAL_MS = 5 * 60_000;
 
 /**
- * Compacts automatically like etcd's `v3compactor`. In mode `periodic` it compacts once per retention time, but at least every hour, to the
- * revision of one retention time ago. In mode `revision` it compacts every five minutes. All members record revisions but only the leader
- * compacts, so that a new leader can continue at once.
+ * Compacts the store automatically, like etcd's `v3compactor`. In `periodic` mode, it removes history that is older than the retention
+ * time. It does so once per retention time, or hourly if that is more often. In `revision` mode, it compacts every five minutes.
+ *
+ * Only the leader compacts, but all members record revisions so that a new leader can continue at once.
  */
 export class AutoCompaction {
   readonly #options: AutoCompactionOptions;

@@ -7,7 +7,10 @@ import { writeMember } from '../tools/restore-snapshot.ts';
 import { readFounding } from './membership/founding.ts';
 import type { InitialCluster } from './membership/initial-cluster.ts';
 
-/** A restore writes one log entry in term 1 for each member, and then a Raft snapshot whose name has that term and the last index. */
+/**
+ * Matches the name of the Raft snapshot file that `snapshot restore` writes. The restore writes one log entry per member in term 1, so the
+ * name consists of term 1 and the last entry's index.
+ */
 const RESTORED_SNAP = /^0{15}1-([0-9a-f]{16})\.snap$/;
 
 export interface ConvertOptions {
@@ -19,9 +22,10 @@ export interface ConvertOptions {
 }
 
 /**
- * Converts a data directory that `etcdutl snapshot restore` or `etcdctl snapshot restore` has created, so that the member can start from
- * it. A directory in which etcd has already run is left alone, because its database may lack the last writes. Removing the database
- * completes the conversion, so an interrupted one is repeated.
+ * Converts a data directory created by `etcdutl snapshot restore` or `etcdctl snapshot restore`, so that the member can start from it. Does
+ * nothing if etcd has already run in the directory, because its database may then lack the last writes.
+ *
+ * The database is removed only at the end, so an interrupted conversion is repeated at the next start.
  */
 export async function convertRestored(options: ConvertOptions): Promise<void> {
   const { disk, log, dataDir } = options;

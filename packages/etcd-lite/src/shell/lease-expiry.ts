@@ -66,7 +66,8 @@ export class LeaseExpiry {
     if (!this.#isLeading) return;
     const expiryMs = this.#options.clock.monotonic() + lease.ttl * 1000;
     this.#expiryMs.set(lease.id, expiryMs);
-    // Only compare the timer with the new lease. Scanning all leases for each new one would take a second per 10,000 leases.
+    // Restart the timer only if the new lease expires before the timer is due. Scanning all leases for each new one would take a second per
+    // 10,000 leases.
     if (expiryMs < this.#timerDueMs) this.#startTimer(expiryMs);
   }
 

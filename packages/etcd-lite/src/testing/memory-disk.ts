@@ -9,7 +9,8 @@ export class MemoryDisk implements Disk {
   /** If true, files cannot grow. */
   isFull = false;
   /**
-   * If true, even overwriting part of a file fails, as on a full copy-on-write file system. Only the first sector of a record is written.
+   * If true, overwriting existing bytes also fails, as on a full copy-on-write file system. The failed write stores only the first sector
+   * of its record.
    */
   isFullWithin = false;
   /** Whether writes complete synchronously for callers that allow it. */

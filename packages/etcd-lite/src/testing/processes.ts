@@ -140,8 +140,8 @@ export class ProcessCluster {
   }
 
   /**
-   * Resolves when all members follow a leader. Before that, the cluster may not survive the loss of a member: a majority bootstraps the
-   * cluster, and a late member only takes part once the leader has admitted it.
+   * Resolves when every member knows a leader. Until then, the cluster may not survive the loss of a member. A majority is enough to
+   * bootstrap the cluster, and a member that starts later only takes part once the leader has admitted it.
    */
   async whole(): Promise<void> {
     for (const { name, clientUrl } of this.members) {

@@ -11,8 +11,8 @@ import { freshFiles } from './fresh-files.ts';
 import { selfSigned } from './self-signed.ts';
 
 /**
- * TLS settings of a listener (for clients or for peers): its certificate, the clients it accepts, and how this member
- * calls others with the same certificate.
+ * The TLS settings of a client or peer listener: its certificate, and which clients it accepts. Also has the settings for outgoing calls to
+ * other members, which use the same certificate.
  */
 export interface ListenerSecurity {
   /** Settings for a listen URL; undefined for http. Throws for https without a certificate. */

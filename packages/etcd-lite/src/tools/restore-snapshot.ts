@@ -70,7 +70,8 @@ export async function writeMember(
   const folder = join(dataDir, 'member');
   const snapFolder = join(folder, 'snap');
   for (const made of [dataDir, folder, snapFolder]) await makeDurableFolder(disk, made);
-  // The member's identity is written first: without its checkpoint, a restored member refuses to start.
+  // Write the member's identity before the checkpoint. If the restore is interrupted in between, the member refuses to start, because its
+  // checkpoint is missing.
   await writeFounding(disk, folder, founding);
   const metadata = { ...RESTORED, conf: confOf(cluster.members.map(({ raftId }) => raftId)) };
   const checkpointer = new Checkpointer(disk, snapFolder, clusterId, log);

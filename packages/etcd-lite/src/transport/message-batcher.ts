@@ -7,7 +7,7 @@ type Known = Pick<Status, 'id' | 'conf' | 'progress'>;
 
 /** The longest time that a message is held back. */
 const WAIT_MS = 5;
-/** For this long after a member has sent a request, and after a change of leader, messages are not held back. */
+/** Messages to a member are sent without batching for this long after that member sends a request, or after a leader change. */
 const ASKED_MS = 1000;
 
 /**

@@ -20,7 +20,10 @@ export interface PeerLinkOptions {
   readonly incarnations: Incarnations;
   /** This member's current URLs, which the other members need in order to respond. */
   readonly selfUrls: () => readonly string[];
-  /** Called when a peer reports that this member has lost data, because the peer knows an earlier incarnation that had more data. */
+  /**
+   * Called when a peer reports that this member has lost data. The peer detects this because it knows an earlier incarnation of this
+   * member.
+   */
   readonly onDataLossDetected: () => void;
 }
 

@@ -32,7 +32,10 @@ export class PeerListener {
     return this.#askers.has(raftId);
   }
 
-  /** Answers a Describe request. `asker` is the caller's id if the caller is a founding member without data, and otherwise empty. */
+  /**
+   * Answers a Describe request. If the caller is one of the cluster's initial members and has no data, `asker` is its id. Otherwise `asker`
+   * is empty.
+   */
   async describe(asker: string): Promise<ClusterDescription> {
     if (asker !== '' && this.#opened === undefined) this.#askers.add(asker);
     if (this.#opened !== undefined) return this.#opened.describe();

@@ -30,7 +30,7 @@ export interface PeerServiceOptions {
   readonly changeMembers: (change: string) => Promise<object>;
   readonly isRemoved: (raftId: string) => boolean;
   readonly incarnations: Incarnations;
-  /** Called when the caller knows an earlier incarnation of this member. */
+  /** Called when this member has lost data. This is detected when a calling peer knows an earlier incarnation of this member. */
   readonly onDataLossDetected: () => void;
   /** Reports the URLs at which the caller can be reached. */
   readonly onMet: (raftId: string, urls: readonly string[]) => void;

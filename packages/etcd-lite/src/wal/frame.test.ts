@@ -3,7 +3,7 @@ import { describe, test } from 'node:test';
 import { encodeFrame, frameAt } from './frame.ts';
 
 describe('a record whose header spans two sectors', () => {
-  // These lengths differ from 0 by one bit. Missing data must not look like a changed bit.
+  // The unwritten sector makes the length field read as 0, which differs from 64 by one bit. That must not be mistaken for a bit flip.
   for (const length of [64, 100, 700]) {
     test(`WAL-3 is a torn write if only the second sector was written (${length} bytes)`, () => {
       const first = encodeFrame(Buffer.alloc(488, 1), 0);

@@ -63,9 +63,9 @@ export type FrameAt =
   | { readonly type: 'damaged'; readonly why: string };
 
 /**
- * Classifies the data at `offset` as a valid record, the end of the log (preallocated space is zero-filled), a torn write, or corruption. A
- * record is only considered torn if it is the last one and has whole sectors unwritten. A crash cannot tear an earlier record, because each
- * record is durable before the next is started.
+ * Classifies the data at `offset` as a valid record, the end of the log, a torn write, or corruption. Zeroes mark the end, because segments
+ * are preallocated. A record is only considered torn if it is the last one and has whole sectors unwritten. A crash cannot tear an earlier
+ * record, because each record is durable before the next is started.
  */
 export function frameAt(file: Buffer, offset: number, previous: number): FrameAt {
   const valid = validFrame(file, offset);

@@ -26,9 +26,11 @@ export interface WalTail {
 }
 
 /**
- * Reads the log, starting with the segment that contains entry `after`; earlier ones belong to older checkpoints. For entries up to
- * `after`, only the index and term are kept. Segments are preallocated and then renamed, so each must have at least `segmentBytes`.
- * Throws `WalDamagedError`.
+ * Reads the log, starting with the segment that contains the entry at index `after`. Earlier segments are skipped, because they belong to
+ * older checkpoints. For entries up to `after`, only the index and term are kept.
+ *
+ * Throws `WalDamagedError` if the log is damaged. That includes a segment shorter than `segmentBytes`, because segments are preallocated
+ * before they get their final name.
  */
 export async function readWal(
   disk: Disk,

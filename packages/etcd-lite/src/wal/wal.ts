@@ -137,8 +137,8 @@ export class Wal {
   }
 
   /**
-   * Update the hard state only after the append. If this record started a new segment, that segment's first record must not contain a hard
-   * state that depends on this record's entries.
+   * Updates `#lastHardState`, which must only happen after the append. An append may start a new segment, whose first record repeats the
+   * last hard state. That hard state must not depend on entries that are not written yet.
    */
   #appended({ hardState, entries, snapshot }: Init<WalRecord>): undefined {
     if (hardState !== undefined && hardState !== null) {
@@ -274,8 +274,8 @@ export function isDiskFull(error: unknown): boolean {
 }
 
 /**
- * Preallocates a spare segment. It is only renamed to its final name once it has its full size, so a shorter segment must have been
- * truncated later.
+ * Preallocates a spare segment, which is renamed to its final name only after it has its full size. Recovery can therefore treat a shorter
+ * segment as truncated.
  */
 async function createSpare(disk: Disk, folder: string, segmentBytes: number): Promise<void> {
   const file = await disk.open(join(folder, SPARE_NAME), { create: true, truncate: true });

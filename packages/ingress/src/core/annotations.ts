@@ -31,7 +31,10 @@ export function isCanary(annotations: Annotations): boolean {
   return flag(annotations, 'canary') === true;
 }
 
-/** Reports whether this path causes all paths of its host to be treated as regular expressions, as in ingress-nginx. */
+/**
+ * Reports whether the annotations enable regular expressions, through `use-regex` or a `rewrite-target` that differs from `path`. As in
+ * ingress-nginx, this affects all paths of the host.
+ */
 export function usesRegex(annotations: Annotations, path: string): boolean {
   return flag(annotations, 'use-regex') === true || (value(annotations, 'rewrite-target') ?? path) !== path;
 }

@@ -67,7 +67,8 @@ export function compileRoutes(sources: RouteSources): RouteTable {
       for (const { path = '/', pathType, backend } of http?.paths ?? []) {
         const match = pathMatch(path, pathType, regexHosts.has(host));
         if (match === undefined) {
-          // Fail closed: requests for the invalid path would otherwise match a shorter path, which may be unprotected.
+          // If the invalid path has access control, block its whole host. Its requests would otherwise match a shorter path, which may be
+          // unprotected.
           if (shared.access !== undefined) closedHosts.add(host);
           continue;
         }
@@ -147,8 +148,8 @@ export function isOurs(
 }
 
 /**
- * Collects the canary backends. A canary with its own access control is marked `isGuarded`, and receives no requests if the main Ingress
- * has no access control.
+ * Collects the backends of canary Ingresses. `isGuarded` marks a canary that has its own access control annotations. Such a canary only
+ * receives requests if the main Ingress also has access control.
  */
 function canariesOf(ingresses: readonly DeepReadonly<Ingress>[], sources: RouteSources) {
   const found = new Map<string, Canary & { readonly isGuarded: boolean }>();

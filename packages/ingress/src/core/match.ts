@@ -26,8 +26,8 @@ export function chooseRoute(table: RouteTable, { host, path: written }: RequestF
 }
 
 /**
- * Normalizes a path as backends do, so that no alternative spelling of a protected path is routed to an unprotected one. Decodes
- * safe characters, collapses repeated slashes, and resolves `.` and `..`.
+ * Normalizes a path as backends do: decodes safe characters, collapses repeated slashes, and resolves `.` and `..`. Otherwise a client
+ * could spell a protected path differently and match an unprotected route.
  */
 function normalPath(path: string): string {
   if (!/%|\/[./]/.test(path)) return path;

@@ -1,8 +1,8 @@
 import { table } from './plain-text.ts';
 
 /**
- * Asks the scheduler why a pod is on its node. The request is an entry in a ConfigMap that the scheduler watches. The scheduler answers
- * with another entry, which the client removes. This is the client side, used by the dashboard and `kubelab why`.
+ * Asks the scheduler why a pod is on its node, for the dashboard and `kubelab why`. The client adds a request entry to a ConfigMap that the
+ * scheduler watches. The scheduler adds its answer as another entry, which the client reads and removes.
  */
 export interface PlacementTable {
   readonly pod: string;

@@ -86,10 +86,16 @@ const NODE_STAGES: readonly (readonly [StageId, string])[] = [
   ['services', 'Services updated'],
 ];
 
-/** A fault record that is older than this belongs to an earlier fault, or comes from a machine with a different clock. */
+/**
+ * The maximum age of a fault record that is still used. An older record belongs to an earlier fault, or comes from a machine with a
+ * different clock.
+ */
 const NOTICED_WITHIN_MS = 3000;
 
-/** Returns the time since a command injected this member's fault, so that the dashboard and the command measure from the same moment. */
+/**
+ * Returns the time since a CLI command injected a fault into this member. The dashboard uses it to measure recovery from the same moment as
+ * the command.
+ */
 export function faultAgeMs(
   member: string,
   noted: { readonly member: string; readonly atMs: number } | undefined,

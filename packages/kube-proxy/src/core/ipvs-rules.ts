@@ -5,8 +5,9 @@ import { type RuleSet, setOfKeys } from './ruleset.ts';
 export const IPVS_TABLES = { IPv4: 'ip kube-ipvs', IPv6: 'ip6 kube-ipvs' } as const;
 
 /**
- * Compiles the nftables rules for IPVS mode, where upstream uses iptables and ipsets. IPVS only chooses the endpoint, so these rules
- * masquerade, enforce source ranges, and refuse connections that match no virtual server. Only the number of source range rules varies.
+ * Compiles the nftables rules that IPVS mode needs, because IPVS itself only chooses the endpoint. The rules masquerade, enforce source
+ * ranges, and refuse connections that match no virtual server. Only the source range rules grow with the number of Services. Upstream uses
+ * iptables and ipsets for this.
  */
 export function compileIpvsRules(
   servers: readonly VirtualServer[],
@@ -37,8 +38,8 @@ export function compileIpvsRules(
     `${destination} @masqueraded ${MASQUERADE}`,
     ...(bridgeBypass ? [`${ip} saddr ${clusterCidr} ${destination} @virtual-servers ${MASQUERADE}`] : []),
   ];
-  // The node's own connections use the Service's address as their source, so source ranges are checked against the node's addresses,
-  // and the connections are masqueraded so that replies come back.
+  // Connections from the node itself have the Service's address as their source. Source ranges are therefore checked against the node's
+  // addresses instead. These connections are also masqueraded, so that replies return to the node.
   const output = [
     'type nat hook output priority -100;',
     ...guarded
@@ -46,7 +47,8 @@ export function compileIpvsRules(
       .map(({ match }) => `${match} drop`),
     `${destination} @virtual-servers ${MASQUERADE}`,
   ];
-  // Without these rules, the node's own servers would answer on the other ports of a Service's address.
+  // Reject traffic to a Service address that matches no virtual server. The address is bound to the node, so the node's own servers would
+  // otherwise answer.
   const refuse = [
     `${destination} @virtual-servers return`,
     `${ip} daddr @bound-addresses reject`,

@@ -32,7 +32,8 @@ export function virtualServers(
         targets,
         service,
       });
-    // A virtual server uses the same real servers for all clients. Without a local endpoint, use all endpoints so that pods can connect.
+    // Use all endpoints if this node has no local one, so that pods can still connect. IPVS cannot choose different endpoints for pods and
+    // external clients.
     const external = service.external.length > 0 ? service.external : service.everywhere;
     for (const address of service.addresses) add('cluster-ip', address, service.port, service.internal);
     for (const address of service.externalAddresses) add('external', address, service.port, external);
@@ -43,8 +44,8 @@ export function virtualServers(
 }
 
 /**
- * Returns the virtual server addresses that the node must bind, because IPVS only sees packets addressed to the node itself. IPVS-2:
- * `externalIPs` in the node's own network are not bound, because they belong to a neighbour, which would become unreachable from the node.
+ * Returns the Service addresses that the node must bind, because IPVS only sees packets addressed to the node itself. IPVS-2: `externalIPs`
+ * in the node's own subnet are not bound. Such an address belongs to a neighbouring machine, which the node could then no longer reach.
  */
 export function boundAddresses(
   servers: Iterable<VirtualServer>,

@@ -29,7 +29,7 @@ export interface PolicyInput {
 
 /** The standard labels of CoreDNS pods, which policies select. */
 const DNS_LABELS = { 'k8s-app': 'kube-dns' };
-/** The ingress controller runs on the nodes too, with the same addresses. */
+/** The labels that policies use to select the ingress controller, which runs on the nodes with the same addresses as cluster DNS. */
 const INGRESS_LABELS = { 'k8s-app': 'kubelab-ingress' };
 
 type Direction = 'ingress' | 'egress';
@@ -135,8 +135,8 @@ class PolicyCompiler {
       known.push(
         'icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert, nd-router-solicit, nd-router-advert } accept',
       );
-    // There are two base chains, because "accept" only ends one of them and a connection has to be allowed for both its sender and its
-    // receiver.
+    // Use separate base chains for the sender's egress rules and the receiver's ingress rules. Both must allow a connection, and "accept"
+    // only ends the current base chain.
     this.#chains.set('from-pods', [
       'type filter hook forward priority -20;',
       ...known,
@@ -147,15 +147,16 @@ class PolicyCompiler {
       ...known,
       `${ip} daddr vmap @ingress-pods`,
     ]);
-    // A pod may always connect to its own node. Cluster DNS on the node is an exception, because policies treat it as pods.
+    // Apply egress policies to DNS queries sent to this node, because policies treat cluster DNS as pods. All other connections from a pod
+    // to its own node are allowed.
     this.#chains.set('to-dns', [
       // IPVS rewrites the destination at priority 99, so this chain must run after that.
       `type filter hook input priority ${hasIpvs ? 110 : -20};`,
       ...known,
       `${ip} daddr @dns-servers meta l4proto { tcp, udp } th dport 53 ${ip} saddr vmap @egress-pods`,
     ]);
-    // A node may always connect to its own pods, which it does from the bridge's address or through a Service. The ingress controller
-    // connects from the node's address, so policies apply to it as they do to the ingress controllers of other nodes.
+    // Apply ingress policies to this node's ingress controller, as to those of other nodes. It connects from the node's address. The node's
+    // other connections to its pods are always allowed: they come from the bridge's address or go through a Service.
     this.#chains.set('from-ingress', [
       'type filter hook output priority -10;',
       ...known,

@@ -13,8 +13,8 @@ export interface ProxySettings {
   readonly clusterCidr: string;
   readonly serviceCidr: string;
   /**
-   * True if traffic between two pods on this node crosses the bridge without passing nftables (no br_netfilter). Replies would not
-   * be translated back, so these connections are masqueraded.
+   * True if traffic between two pods on this node bypasses nftables, because br_netfilter is missing. Service connections between such pods
+   * are then masqueraded, because their replies would otherwise miss the reverse NAT.
    */
   readonly bridgeBypass: boolean;
 }
@@ -201,8 +201,9 @@ function addExternal(
 }
 
 /**
- * Distributes connections evenly at random. With session affinity, each endpoint has a chain that remembers its clients. Without affinity,
- * the addresses are inlined in the rule, because nft reads all chains before every change and gets slow if there are many.
+ * Returns rules that distribute connections evenly at random. With session affinity, each endpoint has a chain that remembers its clients.
+ * Without affinity, one rule lists all addresses. This keeps the number of chains low, which matters because nft reads all chains before
+ * every change.
  */
 function spread(
   targets: readonly Target[],

@@ -2,7 +2,10 @@ import { compileRules, knownRules, type PortRules, type ProxySettings } from './
 import { diffScript, type MapSpec, type RuleSet } from './ruleset.ts';
 import type { ServicePort } from './services.ts';
 
-/** The name of the only set whose elements several Services can share, because a pod can be an endpoint of several Services. */
+/**
+ * The name of the hairpin set. It is the only set in which Services can share elements, because a pod can be an endpoint of several
+ * Services.
+ */
 const SHARED_SET = 'itself';
 
 /**
@@ -22,7 +25,8 @@ export function changeScript(
   if (gone.length + come.length === 0) return '';
   const kept = after.filter((port) => old.has(port)).map((port) => knownRules(port, settings));
   const changed = [...gone, ...come].map((port) => knownRules(port, settings));
-  // If two Services have the same external address, the last one in the list wins, so the rules of all ports must be compared.
+  // Compare the rules of all ports if a changed port has the same external address as an unchanged one. In such a conflict, the last
+  // Service in the list wins.
   if (shareKeys(kept, new Set(changed.flatMap(keysOf))))
     return diffScript(table, compileRules(before, settings), compileRules(after, settings));
   const elsewhere = sharedEndpoints(kept, new Set(changed.flatMap(({ endpoints }) => endpoints)));

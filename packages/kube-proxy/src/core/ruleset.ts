@@ -41,9 +41,9 @@ export function fullScript(table: string, rules: RuleSet): string {
 }
 
 /**
- * Returns a script that applies the difference between two tables. It is empty if they are equal (RULES-1: a second sync changes nothing).
- * RULES-2: objects exist before they are referenced and are not deleted while referenced. Chains are declared first, and elements and rules
- * that refer to a chain are removed before the chain.
+ * Returns a script that applies the difference between two tables. RULES-1: the script is empty if they are equal, so a second sync changes
+ * nothing. RULES-2: no command refers to a missing object. New chains are declared first, and a chain is only deleted after the rules and
+ * elements that refer to it.
  */
 export function diffScript(table: string, before: RuleSet, after: RuleSet): string {
   const added: string[] = [];

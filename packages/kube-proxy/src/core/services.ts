@@ -108,7 +108,8 @@ function isProxied(service: DeepReadonly<Service>): boolean {
 }
 
 /**
- * Returns the name of the Service whose traffic goes to this slice, or '' if the slice is labelled as headless and so is only used for DNS.
+ * Returns the name of the EndpointSlice's Service. Returns '' if the slice has the headless label, because such slices are only used for
+ * DNS.
  */
 export function proxiedServiceOf({ metadata: { labels = {} } }: DeepReadonly<EndpointSlice>): string {
   return 'service.kubernetes.io/headless' in labels ? '' : (labels[SERVICE_NAME_LABEL] ?? '');
@@ -175,8 +176,8 @@ interface Place {
 }
 
 /**
- * Filters endpoints by their topology hints. PROXY-4: hints are only used if every ready endpoint has one and at least one hint matches
- * this node, or else its zone. A client therefore always has an endpoint.
+ * Filters endpoints by their topology hints, trying node hints first and then zone hints. PROXY-4: a kind of hint is only used if every
+ * ready endpoint has one and at least one matches this node. Filtering therefore never leaves a client without endpoints.
  */
 function nearest(candidates: readonly Candidate[]): readonly Candidate[] {
   const ready = candidates.filter(isEndpointReady);

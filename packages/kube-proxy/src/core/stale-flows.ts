@@ -26,8 +26,8 @@ export function changedUdp(before: readonly ServicePort[], after: readonly Servi
 }
 
 /**
- * PROXY-5: parses the output of `conntrack -L` and returns the stale flows, which the kernel would keep sending to an address that is not
- * an endpoint of their Service. Flows that differ only in their client are returned once.
+ * PROXY-5: parses the output of `conntrack -L` and returns the stale UDP flows. A flow is stale if the kernel still sends it to an address
+ * that is not an endpoint of its Service. Flows that differ only in their client are returned once.
  */
 export function staleFlows(listing: string, endpoints: UdpEndpoints): UdpFlow[] {
   const stale = new Map<string, UdpFlow>();

@@ -2,8 +2,8 @@ import { builtInContainer } from '@kubelab/api/pods';
 import type { PodObject } from './types.ts';
 
 /**
- * If a container represents one of the node's built-in components, returns a copy of the pod in which that container runs `image`, which
- * only waits. The rest of the spec applies as usual, so the pod's probes report the state of that component.
+ * Returns a copy of the pod in which the container that represents a built-in node component runs the idle placeholder `image`. The rest of
+ * the spec is unchanged, so the pod's probes report the state of that component. Other pods are returned as they are.
  */
 export function withPlaceholder(pod: PodObject, image: string): PodObject {
   const name = builtInContainer(pod);

@@ -45,8 +45,8 @@ export function fitCapabilities(request: Request, available: readonly string[]):
   const without = (given: readonly string[], names: readonly string[]) =>
     given.filter((name) => !names.includes(plainName(name)));
   const named = missing.filter((name) => added.includes(name));
-  // If the container asks to drop a default capability, it stays in the drop list even if the node seems to lack it, because the runtime
-  // may have more capabilities than the kubelet.
+  // Capabilities that the node lacks need not be dropped, except for the runtime's default ones. The runtime may have more capabilities
+  // than the kubelet, so it could still grant those.
   const needNoDrop = missing.filter((name) => !DEFAULTS.includes(name));
   return {
     lists: {

@@ -30,7 +30,7 @@ export interface ContainerStatusInput {
   readonly previous: DeepReadonly<ContainerStatus> | undefined;
   /** The contents of each run's terminationMessagePath, by container id. */
   readonly terminationMessages: ReadonlyMap<string, string>;
-  /** Regular containers have a different waiting reason until all init containers have completed. */
+  /** True once all init containers have completed. Until then, regular containers report a different waiting reason. */
   readonly isInitialized: boolean;
   /** True if the pod has terminated. In that case, containers that no longer exist keep their last status. */
   readonly isFinished: boolean;
@@ -48,8 +48,8 @@ export function containerStatus(input: ContainerStatusInput): ContainerStatus {
   const run = input.runs[0];
   if (run === undefined) return statusWithoutRun(input);
   const status = statusOfRun(input, run);
-  // Report the container as terminated if its pod has finished. A runtime can still list a container as running if it exited on its own
-  // while it was being stopped.
+  // If the pod has finished, report the container as terminated even if the runtime lists it as running. That can happen when a container
+  // exits on its own while it is being stopped.
   return input.isFinished && run.state === 'running'
     ? { ...status, state: endedState(status), ready: false, started: false }
     : status;

@@ -47,8 +47,8 @@ export function podDns({
   const { dnsConfig, dnsPolicy = 'ClusterFirst', hostNetwork = false } = pod.spec;
   const isClusterFirst =
     dnsPolicy === 'ClusterFirstWithHostNet' || (dnsPolicy === 'ClusterFirst' && !hostNetwork);
-  // If the node is itself a container, its name server is often on a loopback address, which pods cannot reach. Such pods use cluster DNS
-  // instead, which forwards queries to that server.
+  // Pods cannot reach a name server on the node's loopback address, which is common if the node is itself a container. In that case they
+  // use cluster DNS, which forwards queries to that server.
   const isOutOfReach =
     !hostNetwork &&
     nodeDns.servers.length > 0 &&

@@ -1,7 +1,7 @@
 /**
- * Finds the output that a client missed before it attached. `logged` is the log from shortly before the live output started, and `live` is
- * the live output so far. They end at nearly the same point, but either can lag slightly. Returns the prefix of `logged` that is not in
- * `live`. `hasEnded` means that neither will grow any more.
+ * Returns the output that a client missed before it attached, which is the prefix of `logged` that is not in `live`. `live` is the output
+ * since the client attached. `logged` is the container's log, starting shortly before that. Both end at nearly the same point, but either
+ * can lag slightly. `hasEnded` means that neither will grow any more.
  */
 export function missedOutput(
   logged: Buffer,
@@ -33,7 +33,8 @@ function overlap(logged: Buffer, live: Buffer): number {
 const NEWLINE = 0x0a;
 
 /**
- * Returns the length of the part of `logged` that precedes `live`. It allows for the newline that ends a log even if the output has none.
+ * Returns the length of the part of `logged` that precedes `live`. A log ends with a newline even if the output did not, so this extra
+ * newline is ignored.
  */
 function lengthBefore(logged: Buffer, live: Buffer): number {
   const hasAddedNewline = logged.at(-1) === NEWLINE && live.at(-1) !== NEWLINE;

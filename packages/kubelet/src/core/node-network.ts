@@ -81,8 +81,8 @@ export interface RulesInput {
   readonly nodeIps: readonly string[];
   readonly hostPorts: readonly HostPort[];
   /**
-   * True if the rules also apply to traffic between pods on the same node (`bridge-nf-call-iptables`). If they do not, requests must be
-   * masqueraded with the node's address, or responses would reach the client pod without reverse NAT.
+   * True if traffic between pods on the same node passes through these rules (`bridge-nf-call-iptables`). If false, such requests must be
+   * masqueraded with the node's address. Otherwise responses would reach the client pod without reverse NAT.
    */
   readonly isBridgeFiltered: boolean;
 }

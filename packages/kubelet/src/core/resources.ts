@@ -20,7 +20,7 @@ const OOM_GUARANTEED = -997;
 /** The priority value of the `system-node-critical` PriorityClass. */
 const NODE_CRITICAL_PRIORITY = 2_000_001_000;
 
-/** The resources of the whole node. The kernel refuses a quota that exceeds that of the node's own cgroup. */
+/** The resources of the whole node. They cap CPU quotas, because the kernel rejects a quota larger than that of the node's own cgroup. */
 export interface NodeSize {
   readonly cpuMillis: number;
   readonly memoryBytes: number;

@@ -59,8 +59,8 @@ export function canRestartAll(pod: PodObject): boolean {
 }
 
 /**
- * If a `RestartAllContainers` rule has matched, returns the runs that must be removed before the pod starts again. Otherwise returns
- * undefined. The condition in the last status keeps the restart going after the run that caused it has been removed.
+ * Returns the container runs to remove before the pod starts again, or undefined if no `RestartAllContainers` rule has matched. The run
+ * that matched is removed too, so the pod condition in `previous` is used to tell that the restart is still in progress.
  */
 export function runsToRestart(
   pod: PodObject,

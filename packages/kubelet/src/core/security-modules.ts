@@ -5,7 +5,7 @@ import type { ContainerSpec, PodObject } from './types.ts';
 
 export const NO_FEATURES: EngineFeatures = { appArmor: false, seLinux: false, userNamespaces: false };
 
-/** Returns the reason to reject a container that would run with fewer restrictions on this node than it requires. */
+/** Returns the reason to reject a container if this node cannot provide the user namespace or AppArmor profile that it requires. */
 export function securityModuleProblem(
   pod: PodObject,
   container: ContainerSpec,

@@ -29,7 +29,10 @@ export interface ImageManagerOptions extends Pick<KubeletContext, 'runtime' | 'c
 }
 
 const PARALLEL_PULLS = 3;
-/** A failed pull is checked again after this time, so that the container's reason becomes ImagePullBackOff. */
+/**
+ * The delay after a failed pull until the pod is synced again. That sync changes the container's waiting reason from ErrImagePull to
+ * ImagePullBackOff.
+ */
 const BACK_OFF_SHOWS_AFTER_MS = 1_000;
 
 /** Matches the rate limit errors of registries. */
@@ -45,7 +48,10 @@ export class ImageManager {
   readonly #backoff = new Backoff();
   readonly #lastFailures = new Map<string, { readonly atMs: number; readonly message: string }>();
   readonly #fetching = new Map<string, Promise<unknown>>();
-  /** Maps each loaded image's id in its source to its id in the engine. The ids differ if the two use different image stores. */
+  /**
+   * For each loaded image name, the image's id in its source and in the container engine. The ids differ if the source and the engine use
+   * different image stores.
+   */
   readonly #loadedFrom = new Map<string, { readonly sourceId: string; readonly id: string }>();
   readonly #slots: Semaphore;
 
@@ -94,7 +100,8 @@ export class ImageManager {
   }
 
   /**
-   * For the pull policy `Always`: checks whether the engine's image is up to date by comparing it with the first source that has the image.
+   * Reports whether the container engine's copy of the image is up to date, for the pull policy `Always`. The copy is compared with the
+   * first source that has the image.
    */
   async #isCurrent(image: string, present: ImageInfo): Promise<boolean> {
     for (const source of this.#options.sources) {
@@ -195,7 +202,7 @@ export class ImageManager {
     return failures;
   }
 
-  /** Tries all matching secrets until one is accepted. Without any, pulls anonymously. */
+  /** Pulls the image, trying each matching image pull secret until one works. If none matches, pulls anonymously. */
   async #pull(request: ImageRequest): Promise<void> {
     const { runtime } = this.#options;
     const [first, ...others] = credentialsFor(request.image, await this.#dockerConfigs(request));

@@ -5,7 +5,10 @@ import type { Readable } from 'node:stream';
 import { archiveNames, withTag } from '../core/image-names.ts';
 import type { KubeletFlags } from '../flags.ts';
 
-/** The `loaded` scope only includes images that were loaded into the lab, which are treated as present on every node. */
+/**
+ * Which images a lookup covers. `loaded` covers only images that were loaded into the lab. Those images are treated as present on every
+ * node.
+ */
 export type ImageScope = 'all' | 'loaded';
 
 /** Provides images as `docker save` archives. */

@@ -109,7 +109,8 @@ export class LogFiles {
 
   async #removeOldFolders(): Promise<void> {
     const { workers } = this.#options;
-    // List the folders before the pods. A pod is known before its folder exists, so a new pod's folder is never mistaken for a leftover.
+    // List the log folders first and the pods second. The kubelet knows a pod before its folder exists, so this order never deletes a new
+    // pod's folder as a leftover.
     const names = await readdir(this.#podDir).catch(() => []);
     if (!workers.knowsAllPods) return; // LOG-1
     const uids = new Set([

@@ -44,7 +44,7 @@ export interface RemovedPod {
 
 /** The file that stores the `RemovedPod` information next to the pod's logs. */
 const POD_FILE = 'pod.json';
-/** The log of a single run may use at most 1/RUN_SHARE of the space. Only its last lines are kept. */
+/** The log of one container instance may use at most 1/RUN_SHARE of the total space. A longer log is cut to its last lines. */
 const RUN_SHARE = 4;
 const BLOCK_BYTES = 512;
 

@@ -21,8 +21,8 @@ const MANIFEST_BYTES_MAX = 4 * 1024 * 1024;
 const HTTP_TIMEOUT_MS = 10_000;
 
 /**
- * Reads the static pod manifests once before resolving, and again after every change. As in Kubernetes, if a file becomes invalid, its pod
- * keeps running until the next periodic check, so a partially written file does not terminate the pod.
+ * Reads the static pod manifests, and then watches them for changes. Resolves after the first read. If a file becomes invalid, its pod
+ * keeps running until the next periodic check, as in Kubernetes. A partially written file therefore does not terminate the pod.
  */
 export async function watchManifests(options: ManifestOptions, signal: AbortSignal): Promise<void> {
   const found = new Map<string, readonly PodObject[]>();

@@ -25,8 +25,8 @@ const POLL_MS = 100;
 const STATUS_MS = 2000;
 
 /**
- * Returns the shutdown grace periods. Without `--shutdown-grace-period`, pods are only terminated when the node shuts down, not when just
- * the kubelet stops.
+ * Returns the shutdown grace periods. If `--shutdown-grace-period` is not set, a node shutdown uses default periods, and stopping only the
+ * kubelet leaves the pods running.
  */
 export function shutdownPeriods(flags: KubeletFlags, isNodeShutdown: boolean): ShutdownPeriods {
   const totalMs = flags['shutdown-grace-period'];
@@ -44,7 +44,7 @@ export async function shutDown(deps: ShutdownDeps, periods: ShutdownPeriods): Pr
   workers.isClosed = true;
   const before = workers.admitted();
   await endPods(deps, periods);
-  // The node reports its shutdown last, because controllers would start evicting the pods if the Node became NotReady earlier.
+  // Report the shutdown only after the pods have terminated. If the Node became NotReady earlier, controllers would start evicting them.
   reporter.update({ isShuttingDown: true });
   // The wait has a timeout, because the API server may be down, for example if it was one of this node's static pods.
   const written = Promise.all(before.map(({ metadata }) => statuses.flush(metadata.uid)));

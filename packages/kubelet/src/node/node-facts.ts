@@ -130,7 +130,7 @@ function sizeOf(quantities: Quantities): NodeSize {
   return { cpuMillis: cpu, memoryBytes: memory };
 }
 
-/** Folders that pods may mount, because control plane pods and volume drivers need them in kubeadm's layout. */
+/** Exceptions to `ownPaths`: pods may mount these folders. In kubeadm's layout, control plane pods and volume drivers need them. */
 const SHARED_WITH_PODS = new Set(['/etc/kubernetes', '/var/lib/kubelet', '/var/lib/kubelet/pki']);
 
 /** Returns the paths that pods may not mount: the engine's socket, and every folder that holds the node's state or keys. */

@@ -10,11 +10,11 @@ const RENEW_SHARE = 0.25;
 /** The longest timeout for a renewal on a slow machine. */
 const TIMEOUT_MS_MAX = 10_000;
 /**
- * The timeout is this multiple of the duration of recent slow renewals. On a busy machine it is better to wait for a slow renewal than to
- * abort and repeat it.
+ * The timeout for a Lease renewal is this factor times the duration of the slowest recent renewal. On a busy machine, waiting for a slow
+ * renewal is better than aborting and repeating it.
  */
 const TIMEOUT_FACTOR = 4;
-/** The decay factor for the slowest recent duration, applied at each renewal. */
+/** At each renewal, the remembered slowest duration is multiplied by this factor, so that it decays. */
 const MEMORY_SHARE = 0.8;
 
 export interface NodeLeaseOptions extends Pick<KubeletContext, 'client' | 'clock' | 'log' | 'nodeName'> {

@@ -37,7 +37,10 @@ type Addition = Pick<NodeStatusInput, 'devices' | 'volumesInUse'>;
 
 /** An unchanged status is still written at this interval, for clients that check the heartbeat times of its conditions. */
 const HEARTBEAT_MS = 5 * 60_000;
-/** After a kubelet restart, a Ready node stays Ready for this long while the runtime is contacted, so that its pods are not moved. */
+/**
+ * How long a restarted kubelet waits for the runtime before it updates a Ready node's status. The node stays Ready meanwhile, so its pods
+ * are not moved.
+ */
 const RUNTIME_WAIT_MS = 5_000;
 const PLUGIN_POLL_MS = 1_000;
 const RETRY_MS_MIN = 200;
@@ -148,7 +151,8 @@ export class NodeReporter {
         await this.#reportOnce();
       } catch (err) {
         log.warn('failed to update the node status', { err: errorMessage(err) });
-        // A deliberately deleted Node is not registered again until the kubelet restarts or someone else creates it.
+        // NotFound means that someone deleted the Node on purpose. Do not register it again until the kubelet restarts or someone else
+        // creates the Node.
         if (isStatus(err, 'NotFound')) {
           await this.#pause.take(clock, updateMs, signal);
           continue;
@@ -285,8 +289,8 @@ function wholeAddresses(addresses: NodeStatus['addresses'] = []): object {
 }
 
 /**
- * Returns null for each of the Node's allocatable extended resources. A patch leaves omitted fields unchanged, so a removed resource has to
- * be set to null explicitly.
+ * Returns patch entries that set each of the Node's allocatable extended resources to null. A patch can only remove a resource this way,
+ * because it leaves omitted fields unchanged.
  */
 function withdrawn(node: NodeObject | undefined): Record<string, null> {
   const names = Object.keys(extendedResources({ capacity: node?.status?.allocatable }));
@@ -306,7 +310,7 @@ function kubeletFields(node: NodeObject | undefined, usesCniPlugin: boolean): No
     allocatable,
     conditions,
     daemonEndpoints,
-    // Older API servers drop this field, so fill it in to avoid treating its absence as a change.
+    // Older API servers drop `declaredFeatures`. Fill it in, so that the missing field does not look like a status change.
     declaredFeatures: status.declaredFeatures ?? [...DECLARED_FEATURES],
     images: status.images,
     nodeInfo,

@@ -172,7 +172,8 @@ export class PodCgroups {
     for (const [folder, own] of Map.groupBy(files, ([file]) => dirname(file))) {
       const isNew = (await mkdir(join(this.#mount, folder), { recursive: true })) !== undefined;
       for (const [file, value] of own) {
-        // Lowering a limit can block until memory is freed. A new cgroup uses no memory, so it is written synchronously.
+        // Write synchronously only if the cgroup is new and so uses no memory. In an existing cgroup, lowering a limit can block until
+        // memory is freed.
         if (isNew) writeFileSync(join(this.#mount, file), value);
         else await writeFile(join(this.#mount, file), value);
       }

@@ -32,7 +32,10 @@ export async function loadOptionalParts(
   return parts;
 }
 
-/** Determines which parts the node needs. A manager is needed if one of its flags is set, or if it has a state file to check. */
+/**
+ * Determines which optional parts the node needs. The CPU and memory managers are each needed if one of their flags is set, or if they have
+ * a state file to check.
+ */
 function needsOf({ facts, flags, folder }: PartContext): Needs {
   const isSet = (prefix: string) =>
     Object.entries<KubeletFlagSpec>(kubeletFlags).some(

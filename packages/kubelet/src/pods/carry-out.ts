@@ -21,7 +21,10 @@ import type { Waker } from './waker.ts';
 /** The key under which retries are scheduled for work on the whole pod, as opposed to one container. */
 const WHOLE_POD = '';
 const NETWORK_RETRY_MS = 2000;
-/** Restarts of all containers have no back-off, so this pause keeps a pod that fails immediately from overloading the node. */
+/**
+ * The pause after a `RestartAllContainers` restart. Such restarts have no back-off, so a pod that fails immediately could otherwise
+ * overload the node.
+ */
 const RESTART_ALL_PAUSE_MS = 1000;
 
 export interface Worker {
@@ -43,8 +46,8 @@ export async function carryOut(worker: Worker, plan: PodPlan, before: PodRuntime
     view.reportStatus(before);
     return false;
   }
-  // Prepare the sandbox, the volumes, the images and the objects for the environment concurrently. The runtime loads the pause image for
-  // the first sandbox, so a container that uses that image has to wait for it.
+  // Prepare the sandbox, volumes, images, and the ConfigMaps and Secrets for environment variables concurrently. A container that uses the
+  // pause image waits for the sandbox, because the runtime loads that image when it creates the first sandbox.
   const hasPauseImage = Promise.withResolvers<void>();
   const imageOf = async ({ container: { spec } }: StartAction) => {
     if (spec.image === PAUSE_IMAGE) await hasPauseImage.promise;
@@ -134,7 +137,10 @@ async function waitsForNetwork({ deps, view, waker }: Worker, plan: PodPlan): Pr
   return true;
 }
 
-/** Reports the status of a pod that cannot start yet, unless it was already reported before the attempt. */
+/**
+ * Reports the status of a pod that cannot start yet. If `reportsProgress` is set, does nothing, because the status was reported before the
+ * start attempt.
+ */
 function waiting({ deps, view }: Worker, runtime: PodRuntime): false {
   if (!deps.reportsProgress) view.reportStatus(runtime);
   return false;

@@ -348,7 +348,7 @@ for (const source of ['sidecar', 'prepare', 'web']) {
   test(`RestartAllContainers: when ${source} exits, the pod starts again in the same sandbox`, async () => {
     kubelet = await startTestKubelet();
     const runtime = kubelet.runtime as HollowRuntime;
-    // The rule also matches the exit code of the containers that are killed for the restart.
+    // This rule also matches the exit code of containers that the kubelet kills as part of the restart.
     const restartPolicyRules = [
       { action: 'RestartAllContainers', exitCodes: { operator: 'NotIn', values: [0] } },
     ];

@@ -41,7 +41,7 @@ export class PodManager {
       serviceEnv: ({ metadata, spec }) =>
         serviceEnv(services.list(), metadata.namespace ?? '', spec.enableServiceLinks ?? true),
     };
-    // Excludes the pods that represent the node's own processes.
+    // Exclude pods that only represent the lab's own processes in the API.
     const fieldSelector = `spec.nodeName=${nodeName},spec.schedulerName!=${MEMBERS_SCHEDULER}`;
     this.#pods = informers.filtered(Pod, { fieldSelector });
     this.#pods.addHandler({
@@ -66,7 +66,7 @@ export class PodManager {
     const workers = [...this.#workers.values()].filter(({ pod }) => isStaticPod(pod));
     for (const worker of workers) if (!this.#static.has(worker.uid)) worker.remove(worker.pod);
     for (const [uid, pod] of this.#static) {
-      // A changed manifest defines a new pod with the same name, which starts when the previous one is gone.
+      // A changed manifest defines a new pod with the same name but a new uid. Do not start the new pod until the old one is gone.
       const isHeld = workers.some(
         (worker) => worker.uid !== uid && worker.pod.metadata.name === pod.metadata.name,
       );
@@ -114,7 +114,7 @@ export class PodManager {
     this.#deps.reporter.update({ runtimeVersion });
   }
 
-  /** Handles a periodic relist: workers whose state differs run again, and containers without a pod are removed. */
+  /** Handles a periodic relist. Resyncs each pod whose cached state differs from the runtime's, and removes containers that have no pod. */
   #onStates(states: readonly StateEntry[]): void {
     const running = Map.groupBy(
       states.filter(({ isRunning }) => isRunning),
@@ -183,7 +183,7 @@ export class PodManager {
   async #findOrphans(): Promise<void> {
     const found = groupByPod(await this.#deps.runtime.listPods());
     for (const [uid, runtime] of found) {
-      // MANAGER-1: until the pods have been listed from the API, only a static pod can be identified as an orphan.
+      // MANAGER-1: skip regular pods until the pod informer has synced. Before that, only static pods can be identified as orphans.
       if (!this.#deps.workers.hasSynced && !isStaticUid(uid)) continue;
       if (!this.#workers.has(uid) && this.#known !== undefined) this.#removeOrphan(uid, runtime);
     }

@@ -212,8 +212,8 @@ export class PodWorker implements WorkerHandle {
     if (plan.isFinished) return this.#end(runtime);
     if (plan.restartAll !== undefined) return restartAll(worker, plan.restartAll, runtime);
     const hasWork = plan.newSandbox !== undefined || plan.start.length > 0 || plan.kill.length > 0;
-    // Report the status before the work starts, to show that the kubelet has seen the pod, what the pod is waiting for, and how removed
-    // containers exited.
+    // Report the status before carrying out the plan. This shows that the kubelet has seen the pod and what the pod is waiting for. It also
+    // records how containers exited before they are removed.
     const isNews = this.#deps.reportsProgress && (!view.hasReportedStatus || plan.newSandbox !== undefined);
     if (isNews || !hasWork) view.reportStatus(runtime);
     if (hasWork) await this.#carryOut(worker, plan, runtime);
@@ -265,7 +265,8 @@ export class PodWorker implements WorkerHandle {
     const { clock, volumes } = this.#deps;
     if (!(this.pod.spec.volumes ?? []).some(volumes.skipsFiles ? isClaimed : isFromApi)) return;
     const leftMs = this.#refreshedAtMs + REFRESH_MS - clock.monotonic();
-    // Containers may be waiting for an annotation to appear in their files, so a changed pod is refreshed immediately.
+    // Refresh immediately if the pod's labels or annotations have changed. A container may be waiting for an annotation to appear in its
+    // volume.
     const fields = changeableFields(this.pod);
     if (leftMs > 0 && fields === this.#shownFields) {
       this.#waker.after(leftMs);
@@ -285,7 +286,7 @@ export class PodWorker implements WorkerHandle {
       counts.set(name, count);
       if (count > RUNS_KEPT && state !== 'running') await this.#deps.runtime.removeContainer(id);
     }
-    // An old sandbox is removed together with the last container run in it.
+    // Remove each old sandbox that no longer has any containers.
     const { containers = [], sandboxes = [] } = this.#view.runtime ?? {};
     for (const { id } of sandboxes.slice(1)) {
       if (!containers.some(({ sandboxId }) => sandboxId === id))
@@ -330,7 +331,8 @@ export class PodWorker implements WorkerHandle {
     const grace =
       metadata.deletionGracePeriodSeconds ?? spec.terminationGracePeriodSeconds ?? GRACE_SECONDS_DEFAULT;
     const running = runtime.containers.filter(({ state }) => state === 'running');
-    // After a kubelet restart, the pod has no probes or status yet. Reporting the status starts them before the pod is stopped.
+    // After a kubelet restart, the pod's probes are not running yet and no status has been reported. Report the status before stopping the
+    // pod, because that starts the probes.
     const isServing = running.some(({ name }) =>
       spec.containers.some((container) => container.name === name),
     );

@@ -82,7 +82,7 @@ export async function resizeContainers(worker: Worker, runtime: PodRuntime): Pro
     view.resizing = {};
     view.reportStatus(runtime);
   }
-  // Containers that must restart are stopped first, so that their memory does not count in the next pass.
+  // First stop the containers that need a restart for the resize. Their memory usage then does not count in the next sync.
   const restarts = changes.filter(({ needsRestart }) => needsRestart);
   for (const { record, spec } of restarts)
     await killContainer(worker, { record, spec, reason: 'resized' }, runtime);

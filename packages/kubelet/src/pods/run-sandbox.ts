@@ -7,8 +7,8 @@ import type { ContainerRecord, PodSandboxConfig } from '../runtime/types.ts';
 import type { PodDeps } from './deps.ts';
 
 /**
- * Creates a new sandbox. Containers in an earlier one are stopped. The last run of each is kept, so that its log is still available after a
- * node restart.
+ * Creates a new sandbox, and stops the containers in any earlier sandbox. The last instance of each container is kept, so that its log is
+ * still available after a node restart.
  */
 export async function runSandbox(
   deps: PodDeps,

@@ -225,7 +225,7 @@ function checkSecurityModules(
 ): void {
   const problem = securityModuleProblem(pod, spec, features);
   if (problem !== undefined) throw new ConfigError(problem);
-  // SELinux labels have no effect without SELinux, so charts that set them can run on every node.
+  // Without SELinux, the labels are ignored instead of rejected, so that Helm charts that set them can run on every node.
   if (seLinuxOptions(pod, spec) !== undefined && !features.seLinux)
     deps.event(
       pod,
@@ -299,7 +299,7 @@ export async function postStart(deps: PodDeps, input: StartInput, record: Contai
  * the error message names that path.
  */
 function profilePath({ facts, flags }: PodDeps, name: string): string {
-  // Users put profiles in the standard folder, so a kubelet with its own `--root-dir` also looks there.
+  // Users put seccomp profiles in the standard kubelet folder, so search that folder even if `--root-dir` points elsewhere.
   const folders = [facts.pluginDir ?? flags['root-dir'], flags['root-dir']];
   const paths = folders.map((folder) => join(folder, 'seccomp', name));
   return paths.find((path) => existsSync(path)) ?? paths[0] ?? name;

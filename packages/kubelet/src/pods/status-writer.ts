@@ -124,7 +124,8 @@ export class StatusWriter {
       if (!isStatus(error, 'Conflict')) throw error;
       const { name, namespace, uid, resourceVersion } = known.metadata;
       const current = await this.#deps.client.get(Pod, { name, namespace }).catch((refusal: unknown) => {
-        // A kubelet may only read the pods of its own node, so Forbidden means that the name now belongs to a pod on another node.
+        // Treat Forbidden as the original conflict. A kubelet may only read its own node's pods, so Forbidden means that a pod on another
+        // node now has this name.
         throw isStatus(refusal, 'Forbidden') ? error : refusal;
       });
       if (current.metadata.uid !== uid || current.metadata.resourceVersion === resourceVersion) throw error;
@@ -134,7 +135,8 @@ export class StatusWriter {
 
   async #patch(pod: PodObject, status: PodStatus): Promise<Pod> {
     const { name, namespace, uid, resourceVersion } = pod.metadata;
-    // A merge patch replaces the whole list, so it is only valid for the resourceVersion that the other conditions were read from.
+    // A merge patch replaces the whole conditions list, including other clients' conditions. The patch therefore requires the
+    // resourceVersion from which those were read.
     const conditions = mergeConditions(status.conditions, pod.status?.conditions);
     const cleared = Object.fromEntries(CLEARABLE.map((field) => [field, status[field] ?? null]));
     return this.#deps.client.patch(

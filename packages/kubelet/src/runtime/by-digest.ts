@@ -1,6 +1,6 @@
 /**
- * Image archives contain no digests, so a loaded image cannot be found by its digest. As a workaround, the image is also tagged in this
- * repository, with the digest as its tag.
+ * The repository under which loaded images get an extra tag that contains their digest. Image archives contain no digests, so a loaded
+ * image could not otherwise be found by digest.
  */
 const DIGEST_REPOSITORY = 'kubelab.dev/by-digest';
 

@@ -368,8 +368,8 @@ export interface ImageInfo {
 }
 
 /**
- * The credentials for a registry. The server address is omitted on purpose, because a runtime ignores the credentials if it parses that
- * address as a host other than the image's registry.
+ * The credentials for a registry. They deliberately have no server address. A runtime would ignore the credentials if the host that it
+ * parses from that address differed from the image's registry.
  */
 export interface RegistryCredentials {
   readonly username: string;

@@ -61,7 +61,7 @@ export async function runForLog(
   }
   const { containers } = await runtime.listPods(pod.metadata.uid);
   const runs = runsOf(containers, name).filter(({ startedAtMs }) => startedAtMs !== undefined);
-  // The previous instance is the one in `lastState`, even while the container is waiting to restart.
+  // For `--previous`, use the container instance that `lastState` names, even while the container is waiting to restart.
   const status = containerStatusesOf(pod.status).find((each) => each.name === name);
   const lastId = status?.lastState?.terminated?.containerID;
   const [newest, older] = runs;

@@ -26,7 +26,10 @@ export interface LabVolumesOptions {
   readonly sharedDir?: string | undefined;
 }
 
-/** Removes the folders that the Node's annotation lists, and then removes only those entries from the annotation. */
+/**
+ * Deletes the volume folders listed in the Node's `REMOVE_FOLDERS` annotation. Then removes their entries from the annotation, and keeps
+ * any others.
+ */
 export async function cleanFolders(
   client: KubeClient,
   volumes: LabVolumes,
@@ -74,7 +77,8 @@ export class LabVolumes {
       return join(folder, DEVICE_FILE);
     }
     if (groupId !== undefined) await chown(folder, 0, groupId);
-    // The mode is only set if the folder is new or the pod has an fsGroup, because an earlier pod may have changed the mode on purpose.
+    // Set the mode only if the folder is new or the pod has an fsGroup. Otherwise keep it, because an earlier pod may have changed it on
+    // purpose.
     if (made !== undefined || groupId !== undefined)
       await chmod(folder, groupId === undefined ? 0o777 : 0o2777);
     return folder;

@@ -79,8 +79,8 @@ function decoded(data: Readonly<Record<string, string>> | undefined, encoding: B
 }
 
 /**
- * Builds a credential file. If the pod's user or group is known, the mode is 0600 so that nobody else can read it. The atomic writer adds
- * group read access.
+ * Builds a credential file. If the pod's user or fsGroup is known, the mode is 0600, so that other users cannot read it. With an fsGroup,
+ * `atomic-writer.ts` later adds group read access.
  */
 function credentialFile(pod: PodObject, text: string, defaultMode: number): ProjectedFile {
   const { userId, groupId } = ownersOf(pod);

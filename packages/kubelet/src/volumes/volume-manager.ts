@@ -40,8 +40,8 @@ export interface VolumeManagerOptions extends Omit<ClaimedVolumesOptions, 'nfs' 
   readonly rootDir: string;
   readonly sources: PayloadSources;
   /**
-   * Whether the node has its own mount namespace. If not, nothing is mounted: secret, tmpfs and NFS volumes are plain folders, and only the
-   * owner can access the folder for secrets.
+   * Whether the node has its own mount namespace. If not, the kubelet mounts nothing, so secret, tmpfs and NFS volumes are plain folders.
+   * The folder for secrets is then accessible only to its owner.
    */
   readonly hasOwnMounts?: boolean;
   /** If true, volume data from the API, such as ConfigMaps, is checked but not written to disk, and containers get no mounts. */
@@ -141,7 +141,7 @@ export class VolumeManager {
     return folder;
   }
 
-  /** Removes the folders that a Node annotation lists, which belong to deleted volumes of the lab's built-in storage classes. */
+  /** Removes the folders of deleted volumes of the lab's built-in storage classes. An annotation on the Node lists these folders. */
   async removeFolders(node: NodeObject): Promise<void> {
     const { client, labVolumes } = this.#options;
     if (labVolumes !== undefined) await cleanFolders(client, labVolumes, node);
@@ -202,8 +202,8 @@ export class VolumeManager {
         containerPath: mount.mountPath,
         readOnly: mount.readOnly === true || isAlwaysReadOnly(pod, mount.name),
         recursiveReadOnly: recursionOf(mount.recursiveReadOnly),
-        // Unmounts on the node must propagate into the container. Otherwise the container would keep the engine's own mounts busy, and the
-        // engine could not remove them.
+        // If the hostPath contains protected paths, use `rslave` so that unmounts on the node propagate into the container. Otherwise the
+        // container would keep the container engine's own mounts busy, and the engine could not remove them.
         propagation: covers.length > 0 && propagation === 'private' ? 'rslave' : propagation,
       });
       mounts.push(...covers);
@@ -376,7 +376,7 @@ async function subPathIn(volume: string, subPath: string): Promise<string> {
   }
   const path = join(volume, subPath);
   const root = await realpath(volume);
-  // Symlinks in the existing part are resolved first, so that nothing is created outside of the volume.
+  // Resolve symlinks in the longest existing prefix of the path first, so that no folder is created outside the volume.
   let existing = path;
   let real = await realpath(existing).catch(() => undefined);
   while (real === undefined) {

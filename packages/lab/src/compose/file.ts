@@ -29,8 +29,8 @@ import {
 const IMAGE = 'kubelab:latest';
 const ENGINE_SOCKET = `\${DOCKER_SOCKET:-/var/run/docker.sock}:/var/run/docker.sock`;
 /**
- * Compose fails if the engine lacks a requested capability. So users can override each capability that only pods need with an environment
- * variable.
+ * Users can override each of these capabilities with a `KUBELAB_CAP_<name>` variable, because Compose fails if the engine lacks a requested
+ * capability. Only pods need them.
  */
 const OPTIONAL_CAPABILITIES = POD_CAPABILITIES.map((name) => `\${KUBELAB_CAP_${name}:-${name}}`);
 
@@ -97,9 +97,9 @@ function initService() {
 }
 
 /**
- * Returns the service for `docker compose run --rm kubectl get nodes`. Its profile prevents `up` from starting it. It has no dependencies,
- * because Compose would restart members that were killed on purpose. Its working directory is the project folder, so that `-f` finds files
- * there.
+ * Returns the Compose service for `docker compose run --rm kubectl get nodes`. The `tools` profile keeps `docker compose up` from starting
+ * it. It has no `depends_on`, because Compose would then restart components that were killed on purpose. It runs in the project folder, so
+ * that `kubectl -f` finds files there.
  */
 function kubectlService(plan: LabPlan): Service {
   const servers = membersOf(plan, 'lb').map((balancer) => `--server=https://${inside(balancer, 'rest')}`);
@@ -125,8 +125,8 @@ function fromShell(names: readonly string[]): Record<string, null> {
 }
 
 /**
- * Returns a member's command with Compose variables for the host ports, so that nodes reach the registry at the same address as the host
- * does.
+ * Returns a member's command, with the default host ports replaced by Compose variables. Nodes then reach the registry at the same address
+ * as the host, even if its port is overridden.
  */
 function commandOf(plan: LabPlan, member: MemberPlan): string[] {
   return memberCommand(plan, member, CONTAINER_PATHS).map((word) =>

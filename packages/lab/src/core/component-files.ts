@@ -1,7 +1,7 @@
 /**
- * Host files that control plane components read and write at the same paths as in a kubeadm cluster. A component in a container mounts the
- * files at those paths. A plain process cannot mount them, so its flags point to links in its data folder, which
- * `folder/component-files.ts` creates. Pure.
+ * Handles host files that control plane flags refer to, using the same paths as a kubeadm cluster. A component in a container mounts the
+ * files at those paths. A plain process cannot mount them, so its flags point to symlinks in its data folder instead.
+ * `folder/component-files.ts` creates the symlinks. Pure.
  */
 import { posix } from 'node:path';
 import { describeMember } from './description.ts';

@@ -42,8 +42,8 @@ export function componentOf(kind: MemberKind): string {
 }
 
 /**
- * Returns the image of a control-plane pod. With kubeadm's layout, it is named and tagged after the component, because administrators
- * expect to read and edit that name. The image itself is empty.
+ * Returns the image of a control-plane pod. The image is always empty. With kubeadm's layout, it has the component's name and version,
+ * because administrators expect to read and edit those in the manifest.
  */
 export function memberImage({ layout }: Pick<LabPlan, 'layout'>, kind: MemberKind): string {
   const tag = kind === 'etcd' ? '3.5.21-0' : KUBERNETES_VERSION.replace(/\+.*/, '');
@@ -62,8 +62,8 @@ export function manifestFile(plan: Pick<LabPlan, 'members' | 'layout'>, member: 
 }
 
 /**
- * Returns a fixed pod CIDR for a control-plane node, whose engine starts before an API server could assign one. It is taken from the end of
- * the cluster CIDR, because other nodes' CIDRs are allocated from the beginning.
+ * Returns a fixed pod CIDR for a control-plane node. The node's container engine starts before an API server could assign one. The range is
+ * taken from the end of the cluster CIDR, because other nodes get theirs from the beginning.
  */
 export function fixedPodCidr(clusterCidr: string, nodeIndex: number): string {
   const parts = splitList(clusterCidr).flatMap((cidr) => {
@@ -94,8 +94,8 @@ export interface MemberProgram {
 
 /**
  * Returns the CPU request of a control-plane pod. The default is larger than kubeadm's, so that components keep their leases on a busy
- * machine. Killercoda's much smaller requests are used in two cases: in lessons, whose scripts may expect them, and if the defaults would
- * take more than half of the node's CPU.
+ * machine. Lessons use the much smaller requests of Killercoda's clusters, because their scripts may expect those values. The small
+ * requests are also used if the defaults would take more than half of the node's CPU.
  */
 export function cpuRequest(plan: LabPlan, member: MemberPlan): string {
   const { host = '' } = member;

@@ -110,7 +110,8 @@ export function describeMember(plan: LabPlan, member: MemberPlan): MemberDescrip
     runsAs: host === undefined ? ownUnit : 'static-pod',
     program: upstreamProgram(plan, kind),
     canStopAlone: ownUnit === 'process' || process === undefined,
-    // A light lab skips leader election, because it never gets more replicas, and renewing Leases would be most of its work when idle.
+    // A light lab skips leader election, because it never gets additional replicas. Lease renewals would otherwise be most of the lab's
+    // work while it is idle.
     leadsUnelected: plan.light === true && isElected && membersOf(plan, kind).length === 1,
   };
 }
@@ -161,8 +162,8 @@ export interface LabDescription extends DriverCapabilities, RequiredCapabilities
   /** The API servers create the RBAC roles for the lab's members. Otherwise `up` creates the roles before it starts those members. */
   readonly hasBuiltInRoles: boolean;
   /**
-   * Whether pods that are bound to a nonexistent node are kept. The pods that represent the control plane rely on this, but upstream's pod
-   * garbage collector deletes them.
+   * Whether the cluster keeps pods that are bound to a nonexistent node. Upstream's pod garbage collector deletes them. The pods that
+   * represent the lab's control plane are bound this way.
    */
   readonly keepsPodsWithoutNode: boolean;
   /** The type of the key that signs service account tokens. An EC key is much faster to generate. */

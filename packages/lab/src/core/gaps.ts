@@ -14,7 +14,10 @@ const EFFECTS = {
   root: 'block volumes, NFS mounts and ipvs mode are not available',
 } as const;
 
-/** `iptables` is only reported if `nftables` is missing too. `root` means the machine's root user, not a user namespace's. */
+/**
+ * An optional kernel feature. `iptables` is only reported as missing if `nftables` is missing too. `root` means root on the host, not root
+ * in a user namespace.
+ */
 export type Feature = keyof typeof EFFECTS;
 
 export interface Gap {

@@ -52,7 +52,10 @@ export function parseLinks(data: Readonly<Record<string, string>> = {}): NodeLin
   });
 }
 
-/** The name of the ConfigMap in kube-system that holds the `JoinInfo`. `NODE_ACCOUNTS` lists a joined node's service accounts. */
+/**
+ * The name of the ConfigMap in kube-system that holds the `JoinInfo`. Below, `NODE_ACCOUNTS` lists the service accounts that a joined node
+ * uses.
+ */
 export const JOIN_CONFIG = 'kubelab-join';
 export const NODE_ACCOUNTS = {
   'kube-proxy': 'kube-proxy',

@@ -1,6 +1,9 @@
 /** Defines the add-ons for clusters created by `kubelab kind`. Labs created by `kubelab up` always run all built-in components. Pure. */
 
-/** kind's workloads in `kube-system`. While a pod of one of these workloads is on a node, the node runs kubelab's equivalent component. */
+/**
+ * The workloads that kind runs in `kube-system`. A node runs kubelab's equivalent of a workload for as long as one of that workload's pods
+ * is on the node.
+ */
 export const KIND_WORKLOADS = ['coredns', 'kube-proxy', 'kindnet'] as const;
 /** The add-ons that other labs have but kind does not. `ingress` includes the Gateway API. */
 export const KIND_EXTRAS = ['ingress', 'load-balancer', 'metrics'] as const;

@@ -45,8 +45,8 @@ const FILES: Readonly<Record<Part, Readonly<Record<string, string>>>> = {
 };
 
 /**
- * Returns the member's files under `/etc/kubernetes`. A second API server on the same node has none there, because the names would collide
- * with those of the first. It uses its own folder instead.
+ * Returns the member's files under `/etc/kubernetes`. Only the first member of each kind on a node has files there, because the names would
+ * collide. A second API server, for example, uses its own folder instead.
  */
 function ownFiles(plan: LabPlan, member: MemberPlan): Readonly<Record<string, string>> {
   const { kind } = member;
@@ -118,7 +118,10 @@ export function kubeadmCommand(plan: LabPlan, member: MemberPlan, { config }: Me
   };
 }
 
-/** Returns the flags that kubeadm sets but other labs leave at their defaults, and the flags that need different values in a static pod. */
+/**
+ * Returns the extra flags for kubeadm's layout. Some are flags that kubeadm sets and other labs leave at their defaults. The rest need
+ * different values in a static pod.
+ */
 function addedFlags(plan: LabPlan, member: MemberPlan, kubeconfig: string | undefined) {
   // The engine assigns a container's address, so only the kubelet knows it.
   const address = member.address ?? '$(HOST_IP)';

@@ -142,7 +142,7 @@ function apiserverFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): 
     'tls-private-key-file': `${pki}/apiserver.key`,
     'service-cluster-ip-range': plan.serviceCidr,
     'service-account-issuer': issuer,
-    // An address that the engine assigns is not in the server's certificate, so use the issuer's URL instead.
+    // Use the issuer's URL if the container engine assigns the API server's address. That address is not in the serving certificate.
     'service-account-jwks-uri': member.address === undefined ? `${issuer}/openid/v1/jwks` : undefined,
     'service-account-key-file': `${pki}/sa.pub`,
     'service-account-signing-key-file': `${pki}/sa.key`,
@@ -197,8 +197,8 @@ function lbFlags(plan: LabPlan, member: MemberPlan, { config }: MemberPaths): st
 }
 
 /**
- * Returns the `--listen` addresses for the API. A listener on 0.0.0.0 conflicts with any other listener on the same port, so if a component
- * already uses the port, the host's addresses are listed individually.
+ * Returns the load balancer's addresses for `--listen`. If that flag is 0.0.0.0 and another component uses the same port, returns the
+ * host's individual addresses instead. A listener on 0.0.0.0 would conflict with that component.
  */
 function apiAddresses({ listen, members }: LabPlan, port: number | undefined): readonly string[] {
   if (listen === undefined) return [];
@@ -231,8 +231,8 @@ function nodePortForwards(plan: LabPlan): string[] {
 
 /** Returns the flags for a member that takes part in leader election, followed by the flags in `own`. */
 function leaderFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths, own: FlagValues): string[] {
-  // Use upstream's longer timeouts for a single replica. It has no standby to take over, and short timeouts would needlessly cost it its
-  // Lease on a busy machine.
+  // With a single replica, use upstream's longer leader election timeouts. Short timeouts could make it lose its Lease on a busy machine,
+  // and there is no standby to take over.
   const isAlone = membersOf(plan, member.kind).length === 1;
   const { leaderElection } = isAlone ? clocksOf('kubernetes') : clocksOfLab(plan);
   return flagList({
@@ -299,8 +299,8 @@ function addonSettings(plan: LabPlan) {
     // In a kind cluster, `kube-dns` is an ordinary Service that selects the CoreDNS pods.
     'cluster-dns-ip': hasKindObjects(plan) ? '' : plan.dnsIp,
     'cluster-domain': plan.clusterDomain,
-    // With the docker driver, the engine chooses the IPv4 network. In other labs, load balancers get their addresses from the end of the
-    // members' network.
+    // LoadBalancer Services get addresses from the end of the members' network. The docker driver is the exception, because there the
+    // container engine chooses the IPv4 network.
     'load-balancer-range': hasExtra(plan, 'load-balancer') ? balancerRanges(plan) : undefined,
     'gateway-api': hasPodNetwork && hasExtra(plan, 'ingress') ? true : undefined,
     // Upstream's API server grants the controllers' permissions only to their service accounts.
@@ -321,7 +321,10 @@ function publishedWebPorts(plan: LabPlan): string | undefined {
   return web === undefined || webTls === undefined ? undefined : `${web}:${webTls}`;
 }
 
-/** Returns the port forward from the `127.0.0.1:PORT` addresses in image names to the lab's registry, as `LISTEN,…=TARGET`. */
+/**
+ * Returns the port forward to the lab's registry, in the form `LISTEN,…=TARGET`. It listens on each `127.0.0.1:PORT` address that image
+ * names may contain.
+ */
 export function registryForward(images: MemberPlan | undefined): string | undefined {
   const port = images?.published.registry;
   if (images === undefined || port === undefined) return undefined;

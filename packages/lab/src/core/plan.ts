@@ -78,7 +78,7 @@ export interface LabBasics extends LabOptions, KindAddons {
 }
 
 export interface LabPlan extends LabBasics, PartChoices {
-  /** Replaces `name` in the names of containers and namespaces, if a lab in another home folder already uses that name. */
+  /** Used instead of `name` to name containers and namespaces. Set if a lab in another home folder already has the same name. */
   readonly nameOnMachine?: string | undefined;
   /** True if the nodes are hollow only because no other driver worked when the lab was created. */
   readonly isFallback?: boolean | undefined;

@@ -136,8 +136,8 @@ export function extendPlan(plan: LabPlan, request: LabRequest, allocate: Allocat
     node: hosts + request.nodes,
     dashboard: 1,
   };
-  // With a fixed pod CIDR, a node is Ready as soon as it registers, which halves its API writes. This is only done in a new lab, where no
-  // pod CIDR is in use yet.
+  // In a large lab, give nodes fixed pod CIDRs. A node is then Ready as soon as it registers, which halves its API writes. Only do this in
+  // a new lab, where no pod CIDR is in use yet.
   const fixesPodCidrs = isNew && request.nodes > NODES_MAX && request.network === undefined;
   const added = MEMBER_KINDS.flatMap((kind) => {
     const have = countOf(plan, kind);

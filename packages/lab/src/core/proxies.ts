@@ -40,8 +40,8 @@ export function proxyVariables(proxies: Proxies): Record<string, string> {
 }
 
 /**
- * Returns `NO_PROXY` variables that exempt the lab's own addresses and names. Go programs would otherwise send all traffic except loopback
- * through the proxy in `env`.
+ * Returns `NO_PROXY` variables that exempt the lab's own addresses and names from the proxy set in `env`. Without them, Go programs would
+ * send all traffic except loopback through that proxy.
  */
 export function bypassProxy(
   plan: Pick<LabPlan, 'memberCidr' | 'clusterCidr' | 'serviceCidr' | 'clusterDomain'>,
@@ -64,7 +64,10 @@ export function withoutLoopback({ httpProxy, httpsProxy, noProxy }: Proxies): Pr
 const HOST_OF_VM = 'host.docker.internal';
 const LOOPBACK_HOST = /(?<=^|\/\/|[@=,])(?:localhost|127(?:\.\d+){3}|\[::1\])(?=$|[/,]|:\d+(?:$|[/,]))/gm;
 
-/** Rewrites the loopback hosts in a URL, a list of hosts or an npmrc for a container in a virtual machine. */
+/**
+ * Replaces loopback hosts with `HOST_OF_VM`, so that a container in a virtual machine can reach them. `text` is a URL, a host list or an
+ * npmrc.
+ */
 export function seenFromVm(text: string): string {
   return text.replace(LOOPBACK_HOST, HOST_OF_VM);
 }

@@ -3,8 +3,8 @@ import type { DriverName, MemberKind } from './plan.ts';
 /** In a lab with up to this many nodes, each node has its own process, which users can find with `ps` and send signals to. */
 const OWN_PROCESSES_MAX = 5;
 /**
- * With this many nodes per process, a thousand nodes can use four cores. If one process crashes, the share of unhealthy nodes stays below
- * the threshold at which evictions slow down.
+ * The number of hollow nodes that share a process. A thousand nodes can then use four cores. If one process crashes, too few nodes become
+ * unhealthy to trigger the reduced eviction rate.
  */
 const NODES_PER_PROCESS = 250;
 

@@ -3,8 +3,8 @@ import { type LabPlan, membersOf, type Timings } from './plan.ts';
 /** The timings of a lab. Values are in seconds unless the name says otherwise. */
 export interface Clocks {
   /**
-   * etcd's heartbeat interval. Members detect a dead peer from its broken connection, so a lab can send fewer heartbeats, which halves
-   * etcd's idle work. etcd requires at least five heartbeats per election timeout.
+   * etcd's heartbeat interval. A lab can use a longer interval, because etcd members detect a dead peer from its broken connection. This
+   * halves etcd's idle work. etcd requires at least five heartbeats per election timeout.
    */
   readonly storeHeartbeatMs: number;
   readonly storeElectionMs: number;
@@ -79,7 +79,8 @@ export function clocksOf(timings: Timings): Clocks {
 
 /** Returns a lab's timings. They are slowed down if the lab has more than 100 nodes. */
 export function clocksOfLab(plan: LabPlan): Clocks {
-  // Slow down the heartbeat of a single etcd member. It has no peers, and the heartbeat timer would cause most of a light lab's wake-ups.
+  // If etcd has a single member, slow down its heartbeat. The member has no peers, and its heartbeat timer would cause most of the CPU
+  // wake-ups in a light lab.
   if (plan.timings === 'light' && membersOf(plan, 'etcd').length === 1)
     return { ...clocksOf('light'), storeHeartbeatMs: 1000, storeElectionMs: 5000 };
   const slowdown = Math.min(SLOWDOWN_MAX, Math.ceil(membersOf(plan, 'node').length / RENEWALS_PER_SECOND));

@@ -7,9 +7,9 @@ const ONLY_OURS: ReadonlySet<string> = new Set([
   'grpc-port',
   'member-logs-endpoint',
   'leader-elect-identity',
-  // This flag is always added for upstream's controller manager, below.
+  // `upstreamFlags` always adds this flag to upstream's controller manager.
   'use-service-account-credentials',
-  // Upstream's programs accept only one address, so they use the load balancer's address from the kubeconfig.
+  // Upstream's programs accept only one address in `--master`. Without the flag, they use the load balancer's address from the kubeconfig.
   'master',
   // The member `addons-1` runs the controllers that use these flags.
   'cluster-dns-ip',

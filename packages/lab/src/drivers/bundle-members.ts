@@ -49,8 +49,8 @@ async function runBundler(hash: string): Promise<void> {
   try {
     await promisify(execFile)(process.execPath, words);
   } catch (error) {
-    // Bundling can fail because npm skips the bundler if NODE_ENV is production, or because the checkout is read-only. Child processes
-    // inherit this variable, so they run from source instead.
+    // Set this variable so that child processes inherit it and run from source. Bundling can fail if the checkout is read-only, or if npm
+    // did not install the bundler because NODE_ENV was `production`.
     process.env['KUBELAB_SOURCES'] = '1';
     const { stderr = '' } = error as { readonly stderr?: string };
     process.stderr.write(

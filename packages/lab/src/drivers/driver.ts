@@ -43,7 +43,10 @@ export interface TerminalOptions {
 export interface Driver {
   /** Prepares the networks, volumes and images that all members need. `tell` prints a progress message. */
   prepare(lab: DriverLab, tell: (line: string) => void): Promise<void>;
-  /** Waits for the lab's engine, if it has one, and returns the engine's current time. A virtual machine's clock lags after a sleep. */
+  /**
+   * Waits for the lab's container engine, if there is one. Returns the engine's current time, because a virtual machine's clock lags behind
+   * after the host has slept.
+   */
   wake?(tell: (line: string) => void): Promise<number>;
   /** Starts these members in this order. Running members are left alone. */
   start(lab: DriverLab, members: readonly MemberPlan[], options?: StartOptions): Promise<void>;

@@ -35,8 +35,8 @@ export async function podFiles(lab: DriverLab, member: MemberPlan, program: PodP
   if (lab.plan.layout === 'kubeadm') return kubeadmPodFiles(lab, member, program);
   const { paths, folders, variables } = program;
   const words = memberCommand(lab.plan, member, paths);
-  // A member without a fixed address advertises `$(HOST_IP)`, because a node in a container has several addresses, and only its kubelet
-  // knows which one the cluster uses.
+  // An API server without a fixed address advertises `$(HOST_IP)`. A node in a container has several addresses, and only the kubelet knows
+  // which one the cluster uses.
   const hasAddress = member.address !== undefined;
   if (member.kind === 'apiserver' && !hasAddress) words.push('--advertise-address=$(HOST_IP)');
   const env = Object.entries({ PATH, ...variables }).map(([name, value]) => ({ name, value }));
@@ -77,8 +77,8 @@ async function kubeadmPodFiles(lab: DriverLab, member: MemberPlan, program: PodP
 }
 
 /**
- * Writes a launcher script that is named after the upstream program but starts kubelab's component. The script runs Node.js through a link
- * with the same name, so that administrators and drivers can find the process by that name in `ps`.
+ * Writes a launcher script that has the upstream program's name, such as `kube-apiserver`, but starts kubelab's component. The script runs
+ * Node.js through a symlink with that name too, so that administrators and drivers can find the process in `ps`.
  */
 async function writeLauncher(
   { folder }: DriverLab,

@@ -164,7 +164,7 @@ export abstract class ProcessDriver implements Driver {
     // Other systems lack GNU tar and find. They only have hollow nodes, whose pods write no files.
     if (process.platform !== 'linux') return [];
     const local = async (name: string, path: string) => {
-      // Treat only a missing folder as empty on error, so that an unreadable folder is not saved as empty.
+      // If the folder cannot be read, treat it as empty only on ENOENT. Otherwise an unreadable folder would be saved as empty.
       const isEmpty = await readdir(path).then(
         (entries) => entries.length === 0,
         (error: NodeJS.ErrnoException) => error.code === 'ENOENT',

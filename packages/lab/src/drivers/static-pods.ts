@@ -38,9 +38,9 @@ export interface PodFiles {
 }
 
 /**
- * Starts a member by putting its manifest into the folder that its kubelet watches. Missing and outdated files are written, and those that
- * the user has edited are kept. The digests of all generated versions are recorded to detect edits, because a reset may
- * bring back an older one.
+ * Starts a member by writing its static pod manifest to the folder that the kubelet watches. Writes missing and outdated files, but keeps
+ * files that the user has edited. A file counts as edited if it matches no version that kubelab has generated. The digests of all versions
+ * are recorded, because a reset may restore an older one.
  */
 export async function placePodFiles(
   lab: DriverLab,
@@ -74,7 +74,8 @@ export async function placePodFiles(
   const earlier = await readFile(join(lab.folder.config(member.name), 'manifest.json'), 'utf8').catch(
     () => undefined,
   );
-  // The mode is world-readable. Editors keep a file's mode, so the host's user can still read a manifest that root has edited on the node.
+  // Make the manifest world-readable, so that the host's user can still read it after root has edited it on the node. Editors preserve the
+  // mode.
   await place(`${MANIFESTS}/${name}`, manifest, 0o644, earlier);
   await rm(node.stopMark, { force: true });
 }
@@ -92,7 +93,7 @@ export async function moveManifestAway(lab: DriverLab, member: MemberPlan, onNod
   await node.move(`${MANIFESTS}/${name}`, name);
 }
 
-/** Returns the members whose manifests were moved away or deleted on their nodes, rather than by `moveManifestAway`. */
+/** Returns the members whose manifests the user has moved or deleted on the node. Manifests that `moveManifestAway` moved do not count. */
 export async function withoutManifests(lab: DriverLab): Promise<MemberPlan[]> {
   const found: MemberPlan[] = [];
   for (const member of lab.plan.members.filter(({ host }) => host !== undefined)) {
@@ -130,8 +131,8 @@ class NodeConfig {
   }
 
   /**
-   * Returns undefined if the file is missing. A file that this machine cannot or must not read is returned as empty, so that it counts as
-   * edited.
+   * Reads a file, or returns undefined if it is missing. Returns an empty string if it is unreadable or not a regular file, so that it
+   * counts as edited.
    */
   async read(file: string): Promise<string | undefined> {
     try {

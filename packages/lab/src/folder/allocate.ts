@@ -45,7 +45,7 @@ export async function claimPlan(
     const plan = current === undefined ? withOwnName(made, others) : made;
     const claim = claimOf(folder.path, plan);
     await writeClaim(claim);
-    // The lab's existing ports are not checked against other labs, because its clients already use them.
+    // Check only the newly claimed ports for conflicts. The lab keeps its existing ports, because its clients already use them.
     const added: Claim = {
       ...claim,
       ports: claim.ports.filter((port) => had?.ports.includes(port) !== true),
@@ -106,8 +106,8 @@ async function allocator(
       published.length,
     taken,
   );
-  // Never use the default ports for a kind cluster: kind uses no well-known ports, and scripts for kind often start their own registry on
-  // port 5000.
+  // For a kind cluster, treat the default ports as taken. kind itself uses no well-known ports, and scripts for kind often start their own
+  // registry on port 5000.
   const isFree = async (port: number) =>
     request.kindCluster === undefined && !taken.has(port) && (await canListen(port));
   const [isApiPortFree, isPagePortFree, isRegistryPortFree] = await Promise.all(

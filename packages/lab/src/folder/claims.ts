@@ -23,7 +23,7 @@ export interface Claim {
 
 /** One folder for all users, because `$TMPDIR` may differ between labs. */
 const CLAIMS_FOLDER = process.env.KUBELAB_CLAIMS ?? '/tmp/kubelab-claims';
-/** A claim is written before the lab's state file. It stays valid without that file for this long. */
+/** How long a claim stays valid without the lab's state file. A new lab writes its claim before that file. */
 const PENDING_MS = 60_000;
 
 export function claimOf(folder: string, plan: LabPlan): Claim {

@@ -51,8 +51,8 @@ export async function writeComponentFiles({ folder, plan }: DriverLab): Promise<
 }
 
 /**
- * Returns the host path that a process should use instead of `path`. If the file refers to other mounted files, it is copied to `copy` with
- * those references rewritten. Otherwise the user's original file is used, so that the component sees changes to it.
+ * Returns the host path that a component should read instead of `path`. Normally this is the user's original file, so that the component
+ * sees changes to it. A file that refers to other mounted files is copied to `copy` instead, with those references rewritten.
  */
 async function usableFile(path: string, copy: string, place: Place, depth = 0): Promise<string | undefined> {
   const mount = mountAt(place.mounts, path);

@@ -60,8 +60,8 @@ export function withMachineSettings(host: unknown, settings: EngineSettings): En
 }
 
 /**
- * Returns the environment variables for the node's engine. The proxies come from the settings, or else from the node's environment, as
- * under Compose. `ownNetworks` bypass the proxies. Pure.
+ * Returns the environment variables for the node's container engine. Proxies come from the settings. If the settings have none, as under
+ * Compose, they come from `inherited`. `ownNetworks` are added to `NO_PROXY`. Pure.
  */
 export function engineEnvironment(
   { env = {} }: EngineSettings,

@@ -11,8 +11,8 @@ import { hasCode, replaceFile } from '../files.ts';
 const STATE_FILE = 'lab.json';
 const COPY_FILE = 'lab.copy.json';
 /**
- * The entries that kubelab creates in a lab's folder, and the only ones that it removes. The state is removed last, because it marks the
- * folder as a lab's.
+ * The files and folders that kubelab creates in a lab's folder. It removes no others. The state file is removed last, because it identifies
+ * the folder as a lab.
  */
 const OWN_ENTRIES = [
   'supervisor.sock',

@@ -5,9 +5,10 @@ import { errorMessage } from '@kubelab/component-base';
 import { hasCode } from '../files.ts';
 
 /**
- * Recursively changes the folder's owner to the owner of `model`, and returns the first error, if any. A folder that a virtual machine
- * shares with its host may reject the change, but belongs to the host's user anyway. With a rootless engine, root maps to the user, so
- * nothing has to change.
+ * Recursively changes the owner of `folder` to the owner of the path `model`. Returns the first error, if any.
+ *
+ * The change may fail in a folder that a virtual machine shares with its host, but such a folder already belongs to the host's user. With a
+ * rootless engine nothing has to change, because root maps to the user.
  */
 export async function giveToOwnerOf(model: string, folder: string): Promise<string | undefined> {
   const { uid, gid } = await stat(model);

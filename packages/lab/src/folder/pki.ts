@@ -17,8 +17,8 @@ export async function ensurePki(lab: Lab, membersNowMs = Date.now()): Promise<bo
   const { ensureLabPki, labPkiExpiry, RENEW_BEFORE_MS } = await import('@kubelab/pki');
   // Certificates have to be valid by both the host's and the members' clock.
   const nowMs = Math.min(membersNowMs, Date.now());
-  // In the Compose lab, the `init` service creates the certificates, but it does not run when kubelab starts the members. So renew them
-  // here if they expire soon.
+  // In the Compose lab, only renew certificates that expire soon. Its `init` service normally creates them, but does not run when kubelab
+  // starts the members.
   if (!describeLab(plan).managesMembers) {
     const { leavesMs } = await labPkiExpiry(folder.path, labPkiPlan(plan));
     if (leavesMs - nowMs >= RENEW_BEFORE_MS) return false;
@@ -46,8 +46,8 @@ export function labPkiPlan(plan: LabPlan): PkiPlan {
       addresses: [
         ...memberAddresses(plan, member),
         ...(member.kind === 'apiserver' ? (plan.listen?.names ?? []) : []),
-        // Upstream etcd requires a peer's certificate to include the connection's source address. On a single machine, the source address
-        // equals the destination address, so each certificate lists all etcd addresses.
+        // List all etcd addresses in each certificate. Upstream etcd requires a peer's certificate to include the connection's source
+        // address, and on a single machine that is the same as the destination address.
         ...(member.kind === 'etcd' && member.program !== undefined
           ? membersOf(plan, 'etcd').flatMap(({ address }) => address ?? [])
           : []),

@@ -9,7 +9,7 @@ export interface TarRules {
   readonly file: string;
   readonly entriesMax: number;
   readonly bytesMax: number;
-  /** Reports whether the entry is pod data, which may be a device or a link to any path. Only pods follow such links. */
+  /** Reports whether the entry is pod data. Pod data may be a device or a link to any path, because only pods follow such links. */
   readonly isOfPods?: (name: string) => boolean;
   /** Whether entries other than pod data may be symbolic links, provided that they point inside the archive. */
   readonly mayLinkInside?: boolean;

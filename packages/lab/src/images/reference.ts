@@ -10,8 +10,8 @@ export function normalizeImage(name: string): string {
 }
 
 /**
- * Reports whether the image that an engine found for `name` is actually a different image, judging by its tags. For example, podman finds
- * `localhost/web:1` for `web:1`. Digests and ids always match exactly.
+ * Reports whether the engine resolved `name` to a different image, whose `tags` do not include that name. For example, podman resolves
+ * `web:1` to `localhost/web:1`. Always false for a digest or an id, which match exactly.
  */
 export function isOtherImage(name: string, tags: readonly string[]): boolean {
   if (/@|^(sha256:)?[0-9a-f]{12,64}$/.test(name) || tags.length === 0) return false;

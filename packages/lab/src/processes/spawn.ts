@@ -50,7 +50,10 @@ export function spawnProcess(
   };
 }
 
-/** Signals all descendants of a process. This reaches the pods of a node without a cgroup, which are in process groups of their own. */
+/**
+ * Signals all descendants of a process. On a node without a cgroup, this is how the pods are reached, because they have their own process
+ * groups.
+ */
 function signalDescendants(pid: number, signal: NodeJS.Signals): void {
   // Ignore read errors, because a process may exit at any time.
   const children = (attempt(() => readdirSync(`/proc/${pid}/task`)) ?? []).flatMap(

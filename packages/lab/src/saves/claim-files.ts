@@ -11,9 +11,10 @@ type Digests = Readonly<Record<string, string>>;
 export type DigestsByPlace = Readonly<Record<string, Digests>>;
 
 /**
- * A script that prints a digest of each volume. It first moves back any volume that a killed reset left in its staging folder. A reset
- * passes its own staging folder as `$1`, and the script removes all others. A save passes no `$1` and removes none, because the save may be
- * part of a reset that has already staged its files.
+ * A script that prints a digest of each volume. First, it recovers any volume that a killed reset left in a staging folder.
+ *
+ * A reset passes its own staging folder as `$1`, and the script removes all other staging folders. A save omits `$1`, and the script
+ * removes none, because the save may be part of a reset that has already staged its files.
  */
 const DIGESTS = `[ -e "$0" ] || exit 0
 cd "$0" || exit 2
@@ -30,9 +31,11 @@ for volume in pvc-*; do
   find "$volume" -type s -o -type d -printf '%p %m %U %G\\0' -o -printf '%p %y %m %U %G %s %T@ %l\\0' | sort -z | sha256sum
 done`;
 /**
- * Replaces each `+volume` with its staged copy, and removes each `-volume`. A block volume's loop device is detached first, because it
- * would keep the old file open. `mv --exchange` needs coreutils 9.5. Without it, the script uses two renames, and `DIGESTS` recovers if it
- * is killed between them.
+ * A script that replaces each `+volume` argument with its staged copy, and removes each `-volume`. It first detaches a block volume's loop
+ * device, which would keep the old file open.
+ *
+ * It swaps with `mv --exchange`, which needs coreutils 9.5, and falls back to two renames. If it is killed between the renames, the
+ * `DIGESTS` script recovers the volume.
  */
 const SWAP = `trap '' INT TERM HUP
 cd "$0" && staging=$1 && shift && mkdir -p "$staging/old" || exit 2
@@ -72,8 +75,8 @@ export interface ChangedVolumes {
 }
 
 /**
- * Restores the volumes of one save. Disposing of it removes unused staged files.
- * RESET-4: a volume has either all of its old files or all of the saved ones, because they are unpacked beside it and renamed into place.
+ * Restores the volumes of one save. Disposing this object removes unused staged files. RESET-4: each volume is restored atomically, because
+ * its saved files are unpacked into a staging folder and then renamed into place.
  */
 export class VolumeRestore implements AsyncDisposable {
   readonly #saved: DigestsByPlace;

@@ -7,8 +7,8 @@ import { isRunning } from '../processes/start-time.ts';
 
 const TOUCH_MS = 1000;
 /**
- * A lock holder is considered dead if it has not touched the lock file for this long, because the pid of a holder in a container cannot be
- * checked.
+ * A lock is stale if its holder has not touched the lock file for this long. Checking the holder's pid would not work for a holder in a
+ * container.
  */
 const SILENCE_MS = 15_000;
 const POLL_MS = 50;

@@ -60,8 +60,8 @@ export async function restoreConfigurations(
     }),
   );
   const restored = nodes.filter((_, index) => changes[index] !== '').map(({ name }) => name);
-  // Update the manifests and certificates that the lab has regenerated since the save, and start the members that were down at the time of
-  // the save.
+  // Start the static pods of the restored nodes. This updates manifests and certificates that were regenerated since the save, and starts
+  // members that were down when the save was made.
   const hosted = plan.members.filter(({ host }) => restored.includes(host ?? ''));
   if (hosted.length > 0) await driver.start(lab, hosted);
   // If etcd now has a different data folder, its revision may be lower than before. Restart the API clients, because their watches would

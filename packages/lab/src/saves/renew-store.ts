@@ -80,10 +80,12 @@ export async function findEtcdProblem(
 }
 
 /**
- * Kills etcd and its clients, and replaces the data of the etcd members with the saved objects. The caller restarts them.
- * Pods and nodes are carried over from the old data, so that the following reset only terminates the pods that differ. Returns false if no
- * member could provide them.
- * The new revisions are higher than any that a client may have seen, and all earlier ones count as compacted.
+ * Rebuilds etcd from the saved objects. It kills etcd and its clients, which the caller must restart.
+ *
+ * Pods and nodes are taken from the old data instead, so that the following reset only terminates the pods that differ from the save.
+ * Returns false if no etcd member could provide them.
+ *
+ * The new revisions are higher than any that a client may have seen. All earlier revisions count as compacted.
  */
 export async function renewStore(
   lab: OpenLab,
@@ -101,7 +103,7 @@ export async function renewStore(
   const remains = last?.isDone === false ? undefined : await remainsOf(store);
   const afterRevision =
     Math.max(saved.revision, last?.revision ?? 0, remains?.revision ?? 0) + REVISIONS_BEYOND;
-  // Events need an etcd lease, so the reset writes them later.
+  // Leave out Events, because they need an etcd lease. The reset writes them later.
   const replaced = remains === undefined ? [EVENTS] : [EVENTS, PODS, NODES];
   const objects = [...saved.objects].filter(([key]) => !replaced.some((prefix) => key.startsWith(prefix)));
   const keys = [...objects, ...(remains?.objects ?? [])].map(([key, { value }]) => ({

@@ -30,8 +30,8 @@ export interface ResetLabOptions {
 }
 
 /**
- * Resets a lab to a save, from any state. Before anything is lost, it validates the save, starts the members, unpacks the volumes and saves
- * the current state.
+ * Resets a lab to a save, from any state. Before it discards anything, it validates the save, starts the members, unpacks the volumes and
+ * saves the current state for an undo.
  */
 export async function resetLab(
   opened: OpenLab,
@@ -93,8 +93,8 @@ export async function resetLab(
     return outcome;
   };
 
-  // If a node's configuration was edited, that may be why etcd is down. So etcd is checked after the configuration is restored, and is only
-  // checked here as well if the undo save needs it.
+  // An edited node configuration may be why etcd is down, so in that case etcd is checked after the configuration is restored. Check it
+  // here only if no node was edited, or if the current state has to be saved for an undo.
   const edited = await changedNodes(lab, save.configurations);
   let fault = edited.length > 0 && undo === undefined ? undefined : await findEtcdProblem(lab, store);
   const changesMore = changed.length + later.length + removedNodes(lab, save).length + edited.length > 0;

@@ -66,8 +66,8 @@ const POLL_MS_MAX = 250;
 const ENDPOINTS_MS = 30_000;
 
 /**
- * Restores the objects and the volume data through a working etcd. It only compares the current state with the saved one, so the next reset
- * completes one that was killed at any point.
+ * Restores the objects and the volume data. etcd must be working. A reset depends only on the differences between the current and the saved
+ * state, so if it is killed at any point, the next reset finishes the work.
  */
 export class Reset {
   readonly #options: ResetOptions;
@@ -184,8 +184,8 @@ export class Reset {
   }
 
   /**
-   * Stops the controllers during the reset. They would act on a half-restored cluster, and they remember deleted uids. The scheduler only
-   * has to stop if the save contains an unscheduled pod.
+   * Stops the controllers during the reset, because they would act on a half-restored cluster and they remember deleted uids. Also stops
+   * the scheduler if the save contains an unscheduled pod.
    */
   async #holdControllers(): Promise<void> {
     const { site, store, saved } = this.#options;
@@ -201,7 +201,8 @@ export class Reset {
     const { saved, revived, sinceMs } = this.#options;
     const nodes = revived.filter(({ name }) => saved.has(NODES + name));
     const { revision, objects } = this.#live;
-    // A newer revision also counts as a renewal, because the clock of the engine's virtual machine may lag behind the host's.
+    // A newer etcd revision also shows that the Lease was renewed. `renewTime` alone is unreliable, because the clock of the engine's VM
+    // may lag behind the host's.
     const hasRenewed = (lease: Stored | undefined) =>
       (lease?.revision ?? 0) > revision ||
       Date.parse(objectOf<Lease>(lease)?.spec?.renewTime ?? '') > sinceMs;
@@ -230,7 +231,7 @@ export class Reset {
         await files.swap(changed);
         return handles.size;
       }
-      // These pods may change other volumes until they have terminated, so the comparison is repeated.
+      // Terminate these pods and then compare the volumes again, because the pods may change other volumes before they exit.
       for (const key of users) this.#restart.add(key);
       await this.#clear();
     }

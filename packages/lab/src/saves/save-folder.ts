@@ -226,8 +226,8 @@ export class SaveFolder {
   }
 
   /**
-   * Removes the data folders of saves that were replaced, deleted or never finished. If a save's file is unreadable, there is no way to
-   * tell which folder it uses, so only the folders in `known` are removed.
+   * Removes the data folders of saves that were replaced, deleted or never finished. If any save's metadata file is unreadable, it removes
+   * only the folders in `known`, because that save could be using any of the others.
    */
   async #sweep(...known: readonly unknown[]): Promise<void> {
     const used = new Set<unknown>();

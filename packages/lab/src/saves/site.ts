@@ -5,7 +5,10 @@ import type { Place } from './volume-archive.ts';
 import type { SaveFolder } from './save-folder.ts';
 import type { GatewayAccess } from './store-gateway.ts';
 
-/** The view of a lab that saves and resets need. The CLI and the supervisor know the plan; the image server only knows the containers. */
+/**
+ * The operations that saves and resets need from a lab. The CLI and the supervisor implement them with the lab's plan. The image server has
+ * no plan, and uses the lab's containers.
+ */
 export interface Site {
   readonly saves: SaveFolder;
   access(): Promise<GatewayAccess>;

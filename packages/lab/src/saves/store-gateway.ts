@@ -42,7 +42,7 @@ const REQUESTS_AT_ONCE = 8;
 export const keyBytes = (key: string) => Buffer.from(key, 'latin1').toString('base64');
 export const keyText = (bytes: string) => Buffer.from(bytes, 'base64').toString('latin1');
 
-/** A client for etcd's JSON gateway. It is used instead of the gRPC client, which takes longer to load than a new lab takes to save. */
+/** A client for etcd's JSON gateway. Saves use it because loading the gRPC client alone would take longer than saving a new lab. */
 export class StoreGateway implements Disposable {
   readonly urls: readonly string[];
   readonly #agent: Agent;

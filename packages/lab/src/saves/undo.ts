@@ -1,7 +1,6 @@
 /**
- * Saves the current state before a reset, so that the reset can be undone.
- * RESET-5: `before-reset` is never overwritten with the state left by an unfinished reset, or while a reset to `before-reset` may still
- * have to be repeated.
+ * Saves the current state as `before-reset`, so that a reset can be undone. RESET-5: that save is never overwritten with the state left by
+ * an unfinished reset. It is also kept until a reset to `before-reset` has finished, because that reset may have to be repeated.
  */
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -28,8 +27,8 @@ export interface Target {
 }
 
 /**
- * A marker file that exists until a reset has finished. During an undo, it contains the name of the save that is renamed to `before-reset`
- * at the end.
+ * A marker file that exists while a reset is unfinished. When the reset is an undo, the file names the save that will become the new
+ * `before-reset`.
  */
 const UNFINISHED = '.unfinished';
 

@@ -1,6 +1,6 @@
 /**
- * Decides which `kubelab` commands a lesson may run on the user's machine. Pure. LEARN-2: they act only on the lesson's lab, and take no
- * files or URLs. Anything that is not listed here is rejected.
+ * Decides which `kubelab` commands a lesson may run on the user's machine. Pure. LEARN-2: the allowed commands act only on the lesson's
+ * lab, and take no files or URLs. All other commands are rejected.
  */
 import { LESSON_NODES } from '@kubelab/lab/plan';
 

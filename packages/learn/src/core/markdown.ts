@@ -16,11 +16,14 @@ const DROPPED =
 const UNWRAPPED =
   /^(div|span|center|font|u|s|small|big|mark|section|article|figure|figcaption|picture|tfoot|button|form)$/;
 
-/** Markdown allows no text after a closing fence, so `{{exec}}` is moved into the block, after this private-use character. */
+/**
+ * A private-use character that marks an annotation such as `{{exec}}` inside a code block. Annotations are moved there, because Markdown
+ * allows no text after a closing fence.
+ */
 const MARK = '\ue000';
 const MARKED_FENCE = /^([ \t>]*)(`{3,}|~{3,})[ \t]*\{\{([\w ]*)\}\}.*$/gm;
 const MARK_LINE = new RegExp(`\\n?[ \\t]*${MARK}([\\w ]*)\\n?$`);
-/** Without an empty line after such a tag, the following Markdown would be parsed as HTML. */
+/** Matches HTML tags that need an empty line after them. Without it, the following Markdown would be parsed as HTML. */
 const TAG_LINE = /^(.*<\/summary>|[ \t]*<(?:br ?\/?|\/?details)>)[ \t]*$/gim;
 
 export function parseMarkdown(text: string): TextNode[] {

@@ -64,7 +64,7 @@ const BEFORE_IMAGE = [
 const IMAGE_NAME = /["']?([a-z0-9][\w./:@-]{0,200})(?=["'\s,}]|$)/;
 const IMAGE = new RegExp(`(?:${BEFORE_IMAGE.join('|')})${IMAGE_NAME.source}`, 'gm');
 const BEFORE_URL = /(?:(?:curl|wget|git clone|repo add)\b[^\n|;]{0,200}?|-[fk] ['"]?)/;
-/** A URL without a path usually points to a server that the lesson has set up itself. */
+/** Matches a public URL with a path. A URL without a path usually points to a server that the lesson has set up itself. */
 const PUBLIC_URL = /https:\/\/([\w.-]{1,100}\.(?!(?:local|localhost|internal|svc)\b)[a-z]{2,10})\/\w/;
 const DOWNLOAD = new RegExp(BEFORE_URL.source + PUBLIC_URL.source, 'g');
 const ASSET = /(?<=[ =])(?:\.\/)?(assets\/[\w./-]{1,200})/g;

@@ -33,8 +33,8 @@ export function helpIn(text: readonly TextNode[], help: Help): TextNode[] {
 }
 
 /**
- * Returns the commands that a learner would run: code marked `{{exec}}`, and the shell blocks and manifests in a solution. If a step marks
- * no code outside its <details> elements, all its blocks are used. Hints are always skipped.
+ * Returns the commands that a learner would run: code marked `{{exec}}`, and the shell blocks and manifests in a solution. If all of a
+ * step's marked code is inside <details> elements, or it has none, unmarked blocks are used too. Hints are always skipped.
  */
 export function commandsIn(text: readonly TextNode[], kind: Page['kind'] = 'step'): string[] {
   const isFolded = ({ tag }: TextElement) => tag === 'details';
@@ -65,8 +65,8 @@ export function commandsIn(text: readonly TextNode[], kind: Page['kind'] = 'step
 }
 
 /**
- * Guesses the file name for a manifest in the text. If the preceding command opens a file in an editor and a later command uses that file,
- * returns that file. Otherwise returns the file that the next commands apply without creating it first.
+ * Guesses which file the learner would save a manifest to. The first choice is a file that the preceding command opens in an editor, if a
+ * later command uses it. The second choice is a file that the next code block applies but does not create.
  */
 function fileFor(before: string, later: readonly string[]): string | undefined {
   const [, edited] = EDITED_FILE.exec(before) ?? [];

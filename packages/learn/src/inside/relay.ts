@@ -1,6 +1,6 @@
 /**
- * Runs on the lesson's first node, connected to the tutor through stdin and stdout. It multiplexes the clients of its socket: it adds a
- * client's ID to each of its JSON lines, and routes the tutor's replies by that ID.
+ * Relays messages between clients on the lesson's first node and the tutor, the host process that serves lessons. Clients connect to a
+ * socket, and the tutor is on stdin and stdout. Each JSON line gets its client's ID, which is used to route the replies.
  */
 import { rmSync } from 'node:fs';
 import { createServer, type Socket } from 'node:net';

@@ -13,7 +13,8 @@ import { addTrusted } from '../records.ts';
 import type { ViewFeed } from './view-feed.ts';
 
 /**
- * Handles a button in the lesson pane. The button is a `kubelab learn` subcommand or a lesson name. Returns false if the step is not done.
+ * Handles a button press in the lesson pane. `button` is a `kubelab learn` subcommand or a lesson name. Returns false if the step's check
+ * fails.
  */
 export type Press = (
   pressed: { readonly button: string; readonly skips: boolean },

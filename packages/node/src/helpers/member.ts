@@ -61,8 +61,8 @@ export const helpers: ComponentOptions<typeof flags> = {
 type Context = ComponentContext<typeof flags>;
 
 /**
- * Runs each helper while the node has a pod that represents it. For example, a kindnet pod represents the helper that enforces
- * NetworkPolicies.
+ * Runs each helper only while its stand-in pod is on this node. For example, the helper that enforces NetworkPolicies runs while the node
+ * has a kindnet pod.
  */
 async function followPods(context: Context): Promise<void> {
   const { builtInPods, networkPolicies } = await import('@kubelab/kube-proxy');

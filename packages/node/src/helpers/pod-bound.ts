@@ -2,8 +2,8 @@
 export type RunHelper = (signal: AbortSignal) => Promise<void>;
 
 /**
- * Runs a helper for as long as the node has a pod that represents it. A new pod restarts the helper, and the removal of the last pod stops
- * it. Several pods on one node share the helper, because it listens on the node's address.
+ * Ties a helper, such as DNS, to its stand-in pods on this node. The helper restarts when a new pod appears, and stops when the last pod is
+ * removed. All of these pods share one helper, because it listens on the node's address.
  */
 export class PodBoundHelper {
   readonly #run: RunHelper;

@@ -60,8 +60,8 @@ exec -a "$0" ${[program.command, ...program.args].map(quoted).join(' ')} "$@"
 }
 
 /**
- * The flags that have no field in `config.yaml`. Only these are set in the environment, which overrides that file and would hide the user's
- * edits to it.
+ * The flags that have no field in `config.yaml`, and are passed in the environment instead. Other flags must not be, because the
+ * environment overrides that file and would hide the user's edits.
  */
 const OWN_FLAGS = new Set([
   'node-ip',

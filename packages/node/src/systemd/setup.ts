@@ -62,8 +62,8 @@ export async function installPodNetwork(podCidr: string): Promise<void> {
 }
 
 /**
- * Stores `/etc/kubernetes` and the machine ID on the volume, so that they persist when the node's container is replaced. The journal's
- * folder is named after the machine ID.
+ * Stores `/etc/kubernetes` and the machine ID on the node's volume, so that they persist when its container is replaced. The machine ID
+ * matters because journald names its log folder after it.
  */
 async function keepOnVolume(data: string): Promise<void> {
   const id = join(data, 'machine-id');

@@ -22,8 +22,8 @@ GlobalKnownHostsFile /etc/ssh/ssh_known_hosts ${SSH_FOLDER}/known_hosts
 };
 
 /**
- * Returns the file with sshd's listen addresses, excluding link-local ones. The addresses may change at every boot, so the file is outside
- * `/etc/ssh`, which a reset restores.
+ * Returns the file that lists sshd's listen addresses, excluding link-local ones. It is outside `/etc/ssh`, because a reset restores that
+ * folder and the addresses may change at every boot.
  */
 export function sshAddressFiles(addresses: readonly NetworkInterfaceInfo[]): Files {
   const lines = addresses

@@ -30,8 +30,8 @@ type CallKind = 'read' | 'write';
 
 const REQUEST_TIMEOUT_MS = 10_000;
 /**
- * The timeout of a read's first attempt, which doubles with each retry. It starts short enough to move on from a hung member, and grows
- * long enough for a large list.
+ * The timeout of a read's first attempt. It is short, so that the client quickly moves on from a hung member. It doubles with each retry,
+ * so that a large list can still finish.
  */
 const READ_ATTEMPT_MS = 4000;
 /** If a member has not responded to any call for this long, it is considered suspect and new calls are sent to the next member. */

@@ -10,8 +10,8 @@ export interface EtcdUser {
 
 const LOGIN_TIMEOUT_MS = 5000;
 /**
- * Errors after which a new token may help: the old one has expired or belongs to an earlier auth revision, or authentication was enabled in
- * the meantime.
+ * The errors that a new token may fix. They mean that the token has expired, that it belongs to an earlier auth revision, or that
+ * authentication has since been enabled.
  */
 const STALE = [
   'etcdserver: invalid auth token',

@@ -1,8 +1,8 @@
 import type { Int64 } from '../wire.ts';
 
 /**
- * etcd's messages as the codecs decode them: every field is present and in camelCase, and absent messages are `null`. Revisions, indexes,
- * counts and sizes are safe integers; ids may be any 64-bit value (`Int64`), so they can only be compared and passed on.
+ * The types of etcd's decoded messages. Every field is present and in camelCase, and an absent nested message is `null`. Revisions,
+ * indexes, counts and sizes are safe integers. Ids may be any 64-bit value (`Int64`), so only compare them or pass them on.
  */
 export type LeaseId = Int64;
 export type MemberId = Int64;

@@ -23,7 +23,10 @@ export class Answer implements Sender {
   #isQueued = false;
   #isAwaitingDrain = false;
   #isLingering = false;
-  /** The size of the response sent by `reply`, which flow control does not limit. Streamed messages are limited by `hasRoom` instead. */
+  /**
+   * The size of the response sent by `reply`. It is tracked because flow control does not limit it. Streamed messages are limited by
+   * `hasRoom` instead.
+   */
   #replyBytes = 0;
 
   constructor(stream: ServerHttp2Stream, connection: Connection, onDrain: () => void) {

@@ -33,8 +33,8 @@ type Serve = (
 /** The flow-control window for incoming data, shared by all calls on the connection. */
 const WINDOW_BYTES = 8 * 1024 * 1024;
 /**
- * Once a client has this many bytes of unread responses, its new calls must wait. Calls that arrive in the same event loop iteration all
- * start, because their response sizes are not known yet.
+ * The limit on a client's unread response bytes. Once it is reached, the client's new calls wait. It can be exceeded, because calls that
+ * arrive in the same event loop iteration all start before their response sizes are known.
  */
 const UNREAD_BYTES_MAX = 64 * 1024 * 1024;
 
@@ -162,7 +162,7 @@ export interface Identity {
 /** Reads the client's address and certificate. Called once per connection, because a socket loses this information when it closes. */
 function identityOf(socket: Socket | TLSSocket): Identity {
   const peer = `${socket.remoteAddress ?? ''}:${socket.remotePort ?? 0}`;
-  // Check the value, because an HTTP/2 session exposes its socket as a proxy on which `in` does not work.
+  // Test the value of `authorized` rather than using the `in` operator, which does not work on the socket proxy of an HTTP/2 session.
   const secure = socket as Partial<TLSSocket>;
   if (secure.authorized !== true) return { peer, certificate: undefined, commonName: undefined };
   const { CN } = secure.getPeerCertificate?.().subject ?? {};

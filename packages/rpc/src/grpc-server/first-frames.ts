@@ -1,12 +1,14 @@
 /**
- * A workaround for etcd's Go client before 3.5, which Debian's and Ubuntu's `etcdctl` use. For calls to a single member, it sends a whole
- * URL as `:authority`, such as `http://10.0.0.1:2379`. Go's servers accept that, but nghttp2 resets the stream before Node sees it. So this
- * class rewrites a connection's first headers before nghttp2 gets them, replacing the two slashes with dashes. Dashes are valid there and
- * have the same length, also when Huffman-encoded.
+ * Repairs the invalid `:authority` header that etcd's Go client sends before version 3.5. Debian's and Ubuntu's `etcdctl` use that client.
+ * For calls to a single member, it sends a whole URL, such as `http://10.0.0.1:2379`. Go's servers accept that, but nghttp2 resets the
+ * stream before Node sees it.
  *
- * Go's gRPC sends no headers until it has the server's SETTINGS, which would normally come from nghttp2. So this class sends an empty
- * SETTINGS frame first, and hides the client's acknowledgement from nghttp2, which then sends its own. It only does this for clients that
- * start with nothing but an empty SETTINGS frame, as Go does.
+ * This class replaces the two slashes with dashes in a connection's first headers, before nghttp2 reads them. Dashes are valid there and
+ * have the same length, even when Huffman-encoded.
+ *
+ * Go's gRPC client only sends headers after it has received the server's SETTINGS, which normally come from nghttp2. So this class sends an
+ * empty SETTINGS frame itself, and hides the client's acknowledgement from nghttp2. nghttp2 sends its own SETTINGS afterwards. This only
+ * applies to clients that start with just an empty SETTINGS frame, as Go's does.
  */
 export class FirstFrames {
   /** Everything received since the preface. */

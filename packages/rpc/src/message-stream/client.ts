@@ -50,8 +50,8 @@ export class MessageStream {
     this.#options = options;
     this.#connecting = connectSocket(options.url, options.tls, 'http/1.1');
     this.#connecting.on('error', (error) => this.#end(error));
-    // Create the request only after the socket has connected. Otherwise, creating it would dominate the cost of retrying an unreachable
-    // address.
+    // Create the HTTP request only after the socket has connected. Otherwise, building requests would be most of the cost of retrying an
+    // unreachable address.
     this.#connecting.on(isSecure(options.url) ? 'secureConnect' : 'connect', () => this.#ask());
     this.#keepalive = setInterval(() => this.#ping(), options.keepaliveTimeMs);
   }

@@ -19,7 +19,9 @@ const affinityTo = (zone: string) => [
   },
 ];
 const TAINTS = [[], [], [{ key: 'x', effect: 'NoSchedule' }], [{ key: 'x', effect: 'PreferNoSchedule' }]];
-/** Each entry changes one input of a plugin, so that a plugin whose `dependsOn` omits it returns a stale result. */
+/**
+ * Each entry changes one plugin input. If a plugin's `dependsOn` omits that input, the plugin returns a stale result and the test fails.
+ */
 const CHANGES: readonly PodOptions[] = [
   ...['0', '100m', '500m', '1500m'].map((cpu) => ({ cpu })),
   ...['0', '1Gi', '3Gi'].map((memory) => ({ memory })),

@@ -41,7 +41,8 @@ function rememberingScore(plugin: ScorePlugin): ScorePlugin {
 type Judge<T> = (node: NodeInfo) => T;
 
 function createMemory<T>(): (needs: unknown, cluster: ClusterView, judge: Judge<T>) => Judge<T> {
-  // Both lists are indexed by node position. A result is only valid for the node state stored with it, so nodes may be reordered.
+  // `states` and `results` are indexed by node position. Reordering the nodes is safe, because a result is only reused if its stored state
+  // is the node's current one.
   let last = { inputKey: '', states: [] as (object | undefined)[], results: [] as (T | undefined)[] };
   return (needs, { nodes }, judge) => {
     if (needs === undefined) return judge;

@@ -1,6 +1,6 @@
 /**
- * Counts the matching pods in each topology domain. Spreading needs this for every pod, although only one node changes between two
- * pods of a Deployment. So `countByDomain` caches its sums and only recounts changed nodes.
+ * Counts the matching pods in each topology domain. Topology spreading needs these counts for every pod that is scheduled. Only one node
+ * changes between two pods of a Deployment, so `countByDomain` caches its sums and only recounts the changed nodes.
  */
 import type { NodeInfo } from './node-info.ts';
 import type { AnyPod } from './pod-info.ts';

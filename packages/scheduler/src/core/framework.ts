@@ -1,7 +1,9 @@
 /**
- * The plugin framework; a plugin is also called a rule. It has upstream's extension points (PreFilter, Filter, Score, PreBind,
- * Bind), but PreFilter and Filter are one function: it is called once for each pod, computes any cluster-wide state, and returns a
- * function that checks a single node.
+ * The scheduler's plugin framework. Plugins are also called rules. The extension points are upstream's: PreFilter, Filter, Score, PreBind
+ * and Bind.
+ *
+ * Unlike upstream, PreFilter and Filter are one function, `filter`. It runs once for each pod, computes any cluster-wide state, and returns
+ * a function that checks a single node.
  */
 import type {
   CSIDriver,
@@ -39,8 +41,8 @@ export type NodeFilter = (node: NodeInfo) => Rejection | undefined;
 export interface Rule {
   readonly name: string;
   /**
-   * An optional optimization: the pod's inputs to this plugin, as JSON data. Pods with equal inputs share their results for
-   * unchanged nodes (`alike-pods.ts`). Returns undefined if the result for this pod also depends on other cluster state.
+   * Returns the parts of the pod that this plugin depends on, as JSON data. This is an optional optimization: pods with equal values share
+   * their results for unchanged nodes (`alike-pods.ts`). Returns undefined if the result for this pod also depends on other cluster state.
    */
   readonly dependsOn?: (pod: PodInfo) => unknown;
 }
@@ -52,8 +54,8 @@ export interface FilterPlugin extends Rule {
    */
   readonly wakesOn: readonly ClusterEvent[];
   /**
-   * True if the plugin's result depends only on the node itself. When a node changes but the plugin still rejects it for a pod, that pod is
-   * not requeued (upstream's queueing hints).
+   * True if the plugin's result depends only on the node itself. A node change then does not requeue a pod if the plugin still rejects that
+   * node, as with upstream's queueing hints.
    */
   readonly isNodeLocal?: boolean;
   /**
@@ -152,7 +154,7 @@ export interface BindPlugin {
   bind(pod: AnyPod, nodeName: string): Promise<void>;
 }
 
-/** The arguments of DefaultPreemption: how many nodes with possible victims are compared before the best one is taken. */
+/** The arguments of DefaultPreemption. They set how many candidate nodes preemption compares before it chooses the best one. */
 export interface PreemptionSearch {
   readonly minCandidateNodesPercentage?: number;
   readonly minCandidateNodesAbsolute?: number;

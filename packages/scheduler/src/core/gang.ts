@@ -32,7 +32,8 @@ export interface TopologyDomain {
 }
 
 /**
- * Checks whether the group has reached its `minCount`, counting both the `waitingCount` unscheduled pods and the pods already on `nodes`.
+ * Checks whether the group has at least `minCount` pods. It counts the group's unscheduled pods (`waitingCount`) and those already on
+ * `nodes`.
  */
 export function gangStateOf(
   key: string,

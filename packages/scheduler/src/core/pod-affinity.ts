@@ -59,7 +59,7 @@ export function termMatches(term: AffinityTerm, other: AnyPod, objects: Namespac
 /** A namespace that is not in the cache yet counts as one without labels, which an empty selector still matches. */
 const NO_NAMESPACE = {};
 
-/** Counts by topology key and value. The Map's keys are texts such as `zone=a`. */
+/** Keeps a count for each topology domain. Domains are keyed by `topologyKey=value`, such as `zone=a`. */
 export class TopologyCounts {
   readonly #counts = new Map<string, number>();
 

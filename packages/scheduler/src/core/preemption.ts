@@ -31,7 +31,10 @@ export interface Candidate {
 
 export type PreemptionPlan = Candidate | { readonly nodeName?: undefined; readonly message: string };
 
-/** Upstream's defaults for how many candidate nodes are compared. Each candidate costs one filter run per pod that could be removed. */
+/**
+ * Upstream's defaults for how many candidate nodes to compare. The number is limited because, on each candidate, the filters run once for
+ * every possible victim.
+ */
 const CANDIDATES_PERCENTAGE = 10;
 const CANDIDATES_MIN = 100;
 
@@ -93,8 +96,8 @@ function victimsOn(
   const verdict = check(trial, pod, input);
   if (verdict !== undefined) return verdict;
 
-  // Start with all lower-priority pods removed, then add back as many as still fit: first those whose budget would be violated, then the
-  // others by importance.
+  // All lower-priority pods are now removed. Add them back one by one, keeping each if the incoming pod still fits. Try the pods whose
+  // eviction would violate a disruption budget first, then the others by importance.
   const { violating, others } = splitByBudgets(lesser, input.cluster.objects);
   const victims: PodInfo[] = [];
   let violationCount = 0;
@@ -133,7 +136,8 @@ function splitByBudgets(pods: readonly PodInfo[], objects: ClusterObjects) {
 }
 
 /**
- * Runs the filters on the trial copy of a node. The copy also replaces the node in the cluster view, so that cluster-wide plugins see it.
+ * Runs the filters on `trial`, a copy of the node with some pods removed. The copy also replaces the node in the cluster view, so that
+ * cluster-wide plugins see it.
  */
 function check(trial: NodeInfo, pod: PodInfo, { profile, cluster, nominations }: PreemptionInput) {
   const nodes = cluster.nodes.map((node) => (node.name === trial.name ? trial : node));
@@ -152,8 +156,8 @@ function startOf({ pod }: PodInfo): number {
 }
 
 /**
- * Prefers the candidate that does the least harm: the fewest violated budgets, then the lowest priority of the most important victim, the
- * lowest sum of priorities, the fewest victims, and the victims that started last.
+ * Orders candidate nodes by least harm. The criteria, in order, are: fewest violated disruption budgets, lowest priority of the most
+ * important victim, lowest sum of victim priorities, fewest victims, and latest victim start time.
  */
 function compareCandidates(a: Candidate, b: Candidate): number {
   const highest = ({ victims }: Candidate) => victims[0]?.priority ?? Number.NEGATIVE_INFINITY;

@@ -72,7 +72,7 @@ export class SchedulingQueue {
     this.#put(isGated(pod) ? 'gated' : 'active', queued);
   }
 
-  /** Called when the pod has changed. `mayFitNow` is true if the change may help it fit, which a status change does not. */
+  /** Updates a queued pod. `mayFitNow` is true if the change may make the pod schedulable. It is false for a status change. */
   update(pod: AnyPod, mayFitNow: boolean, nowMs: number): void {
     const info = podInfoOf(pod);
     const known = this.#all.get(info.key);
@@ -94,7 +94,7 @@ export class SchedulingQueue {
     this.#flush(nowMs);
     const priority = Math.max(...this.#active.keys());
     let next = this.#active.get(priority)?.values().next().value;
-    // If no other pod is active, a pod that may fit does not have to wait for the end of its back-off.
+    // If the active queue is empty, take a pod from the backoff queue early. Skip pods whose last attempt ended in an error.
     next ??= this.#backoff.values().find(({ isError }) => !isError);
     if (next === undefined) return undefined;
     this.delete(next.info.key);

@@ -103,7 +103,10 @@ export function runFilters(node: NodeInfo, filters: readonly PreparedFilter[]): 
   return undefined;
 }
 
-/** Like `runFilters`, but the pod must also fit when the node's nominated pods of equal or higher priority are added. */
+/**
+ * Like `runFilters`, but also reserves room for pods that are nominated to this node. Only nominated pods of equal or higher priority
+ * count.
+ */
 export function runFiltersWithNominated(
   pod: PodInfo,
   node: NodeInfo,

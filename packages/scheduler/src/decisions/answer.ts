@@ -4,10 +4,11 @@ import { errorMessage } from '@kubelab/component-base';
 import type { PlacementTable } from './explain.ts';
 
 /**
- * The protocol for asking the scheduler about a pod. A client adds the entry `ask-<id>: default/web-1` to one ConfigMap, the
- * scheduler replaces it with `answer-<id>`, and the client removes that. Only users who may write to the ConfigMap can ask, the
- * scheduler needs no open port, and the idle cost is one watch. Upstream's bootstrap role for the scheduler already allows access to
- * this ConfigMap.
+ * The ConfigMap through which clients ask the scheduler about a pod. A client adds the entry `ask-<id>: default/web-1`. The scheduler
+ * replaces it with `answer-<id>`, which the client then removes.
+ *
+ * With this design, only users who may write to the ConfigMap can ask. The scheduler needs no open port, and the only idle cost is one
+ * watch. Upstream's bootstrap role for the scheduler already allows access to this ConfigMap.
  */
 export const QUESTIONS = { namespace: 'kube-system', name: 'kube-scheduler' } as const;
 const ASK = 'ask-';

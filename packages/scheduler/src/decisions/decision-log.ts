@@ -2,7 +2,7 @@ import type { PodInfo } from '../core/pod-info.ts';
 import type { NodeInfo } from '../core/node-info.ts';
 import type { RuleScores, Verdict } from '../core/select-node.ts';
 
-/** The result of one attempt to schedule a pod. If no node was found, the rules' verdicts are computed on demand. */
+/** The result of one attempt to schedule a pod. If no node was found, the filter plugins' verdicts are computed later, on demand. */
 export interface Decision {
   readonly info: PodInfo;
   readonly timeMs: number;
@@ -10,7 +10,7 @@ export interface Decision {
   /** A sentence that explains why the pod waits, if the cause is not a node filter. */
   readonly obstacle?: string | undefined;
   readonly refused?: readonly (readonly [node: string, verdict: Verdict])[];
-  /** The nodes that were compared. Each rule has its scores in this order. */
+  /** The names of the nodes that were scored. Each entry in `rules` lists its scores in the same order. */
   readonly compared?: readonly string[];
   readonly rules?: readonly RuleScores[];
 }

@@ -22,7 +22,7 @@ export interface NodeRow {
   readonly name: string;
   /** The rules that reject the pod, each with its reasons; empty if the pod would fit. */
   readonly refusedBy: readonly { readonly rule: string; readonly reasons: readonly string[] }[];
-  /** The weighted score by each rule that compared the fitting nodes. */
+  /** This node's weighted score from each score plugin, keyed by plugin name. */
   readonly scores?: Readonly<Record<string, number>> | undefined;
   readonly total?: number | undefined;
 }

@@ -18,7 +18,9 @@ export function whyUntried(pod: AnyPod, isOurs: boolean): string | undefined {
     : `It waits until resource claims are created from its templates: ${claims.join(', ')}.`;
 }
 
-/** Returns why an attempt failed, if running the profile's filters again would not reveal the cause. */
+/**
+ * Explains a failed scheduling attempt whose cause is not one of the profile's filters, such as waiting for preempted pods to terminate.
+ */
 export function obstacleOf(
   { preFilter, verdicts }: Diagnosis,
   rules: ReadonlySet<string>,

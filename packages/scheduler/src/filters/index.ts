@@ -12,7 +12,10 @@ import { volumeBinding } from './volume-binding.ts';
 import { volumeRestrictions } from './volume-restrictions.ts';
 import { volumeZone } from './volume-zone.ts';
 
-/** In upstream's order: cheap filters with unresolvable rejections come first, because only a node's first rejection is reported. */
+/**
+ * The filter plugins, in upstream's order. The order matters, because only a node's first rejection is reported. Cheap filters whose
+ * rejections preemption cannot resolve come first.
+ */
 export const filters: readonly FilterPlugin[] = [
   nodeUnschedulable,
   nodeName,

@@ -13,7 +13,8 @@ export const interPodAffinity: FilterPlugin = {
     const near = new TopologyCounts();
     const far = new TopologyCounts();
     countMatches(pod, cluster, near, far);
-    // Allow the first pod of a group that has affinity to itself: no other pod matches yet, but the pod matches its own terms.
+    // If no existing pod matches the affinity terms but this pod matches them itself, allow it. Otherwise the first pod of such a group
+    // could never be scheduled.
     const isFirst = near.isEmpty && affinity.every((term) => termMatches(term, pod.pod, cluster.objects));
 
     return (node) => {

@@ -34,8 +34,8 @@ export function nodeAffinityWith(added: DeepReadonly<NodeAffinity> = {}): Filter
 export const nodeAffinity = nodeAffinityWith();
 
 /**
- * Returns the nodes that the pod's affinity selects by `metadata.name`, as DaemonSet pods do. Returns undefined if any term also allows
- * other nodes.
+ * Returns the node names that the pod's required affinity selects with `metadata.name`. DaemonSet pods use this form. Returns undefined if
+ * any term does not restrict the node name.
  */
 function namedNodes({ spec }: AnyPod): ReadonlySet<string> | undefined {
   const required = spec.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution;

@@ -7,8 +7,8 @@ import type { PodInfo } from '../core/pod-info.ts';
 export const nodeResourcesFit = nodeResourcesFitWith();
 
 /**
- * Creates the NodeResourcesFit filter. It skips the extended resources listed by name (`ignored`) or by the part before the slash
- * (`ignoredGroups`), so that an extender can check them.
+ * Creates the NodeResourcesFit filter. It can skip extended resources, so that an extender can check them instead. `ignored` lists full
+ * resource names, and `ignoredGroups` lists prefixes (the part before the slash).
  */
 export function nodeResourcesFitWith(
   ignored: readonly string[] = [],
@@ -20,7 +20,7 @@ export function nodeResourcesFitWith(
     name: 'NodeResourcesFit',
     wakesOn: ['NodeAdd', 'NodeAllocatable', 'AssignedPodDelete', 'AssignedPodUpdate'],
     isNodeLocal: true,
-    // Extended resources are not cached, because they also depend on the DRA drivers.
+    // Do not cache the result for a pod that requests extended resources, because it also depends on the DRA drivers.
     dependsOn: ({ requests }) =>
       Object.keys(requests).some((name) => name.includes('/')) ? undefined : requests,
     filter(pod, { objects }) {
@@ -41,7 +41,7 @@ export function nodeResourcesFitWith(
   };
 }
 
-/** Returns the requests without the extended resources that DRA drivers provide on this node. The device filter checks those instead. */
+/** Returns the requests, minus any extended resources that DRA drivers provide on this node. The DynamicResources filter checks those. */
 export function withoutDevices(
   requests: ResourceAmounts,
   node: NodeInfo,

@@ -12,7 +12,7 @@ export interface OptionalPart {
   /** The filter plugin to add. It is inserted ahead of the filter named by `before`, to match upstream's order. */
   readonly filter: { readonly plugin: FilterPlugin; readonly before: string };
   readonly score?: { readonly plugin: ScorePlugin; readonly weight: number };
-  /** Registers with the informers, and calls `happened` when waiting pods may fit now. */
+  /** Registers event handlers with the informers. They call `happened` when a change may make pending pods schedulable. */
   start(
     deps: ControllerDeps,
     happened: (event: ClusterEvent) => void,

@@ -1,8 +1,8 @@
 import { SCORE_MAX, type ScorePlugin } from '../core/framework.ts';
 
 /**
- * Prefers nodes whose resources would be used more evenly with the pod than without it, so that no resource is stranded. The score
- * is between 50 and 100, and 75 if the pod changes nothing.
+ * Prefers nodes on which the pod would make resource usage more balanced, so that no resource is stranded. Scores range from 50 to 100. A
+ * score of 75 means that the balance does not change.
  */
 export function balancedAllocationOf(resources: readonly string[]): ScorePlugin {
   return {

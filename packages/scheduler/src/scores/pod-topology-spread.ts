@@ -31,8 +31,8 @@ interface SpreadInput {
   readonly cluster: ClusterView;
   readonly nodes: readonly NodeInfo[];
   /**
-   * Whether to skip nodes that lack any topology key. True for explicit constraints; upstream's defaults must also work on nodes without
-   * zones.
+   * Whether to skip nodes that are missing one of the constraints' topology labels. It is false for upstream's default constraints, which
+   * must also work on nodes without zones.
    */
   readonly needsAllKeys: boolean;
 }

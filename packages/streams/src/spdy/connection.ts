@@ -210,7 +210,7 @@ export class SpdyConnection {
     const stream = this.#streams.get(streamId);
     this.#consumed += payload.length;
     if (this.#consumed >= UPDATE_BYTES_MIN) {
-      // The session's window is always kept open, because each stream has its own window and a limited buffer.
+      // Always replenish the session's flow-control window. This is safe because each stream has its own window and a limited buffer.
       this.#post(windowUpdateFrame(0, this.#consumed));
       this.#consumed = 0;
     }
@@ -311,8 +311,8 @@ export class SpdyStream extends Duplex {
   }
 
   /**
-   * Call this when the other end has reset the stream. Go's servers end all their streams this way, so data that arrived earlier can still
-   * be read.
+   * Handles a reset of the stream by the other end. After a CANCEL reset, buffered data stays readable, because Go servers end all their
+   * streams this way.
    */
   reset(status: number): void {
     this.#isReset = true;

@@ -40,8 +40,8 @@ interface PodList {
 }
 
 /**
- * Keeps the pods that represent the lab's members up to date. It writes when a member changes, and when a watch reports that another client
- * has changed such a pod. When idle it holds one connection.
+ * Keeps the pods that represent the lab's members up to date. It writes a pod when its member changes, or when a watch shows that another
+ * client has changed the pod. When idle, it holds one connection.
  */
 export class MemberPods {
   readonly #options: MemberPodsOptions;
@@ -110,7 +110,8 @@ export class MemberPods {
       const before = pod?.status?.containerStatuses === undefined ? this.#statuses.get(name) : pod.status;
       if (pod !== undefined && !isSamePod(pod, wanted.pod)) {
         await this.#delete(name);
-        // The pod is recreated in the next pass, because `kubectl delete` hangs if the pod reappears before its watch has started.
+        // Wait until the next pass to recreate a pod that a user deleted. `kubectl delete` hangs if the pod reappears before kubectl has
+        // started watching it.
         if (pod.metadata.deletionTimestamp !== undefined) {
           this.#isStale = true;
           continue;

@@ -65,7 +65,10 @@ interface FollowedList<T> {
   apply(items: readonly T[]): Promise<void>;
 }
 
-/** Lists the objects, applies them, and repeats both after the first watch event. Returns a function that stops it. */
+/**
+ * Lists the objects and passes them to `list.apply`. It then watches them, and lists again after any event. Returns a function that stops
+ * the loop.
+ */
 function followList<T>({ api, clock, log }: Connection, list: FollowedList<T>): () => void {
   const { url } = list;
   let pauseMs = list.pauseMs.min;

@@ -28,8 +28,9 @@ type Context = ComponentContext<typeof flags>;
 const CONTROL_PATHS = /^\/(v1\/(lab|members|saves|back)|containerLogs|stats)\b/;
 
 /**
- * The `kubelab images` process. In a container lab, the engine restarts the members. The supervisor's remaining tasks need the engine's
- * socket, which only the image server has. So they run in the image server's process, and the control service uses the same port.
+ * The `kubelab images` process, which is both the image server and the supervisor of a container lab. The container engine restarts the
+ * members. The supervisor's other tasks run here because they need the engine's socket, which only the image server has. The control
+ * service shares the image server's port.
  */
 export const containerSupervisor: ComponentOptions<typeof flags> = {
   ...images,

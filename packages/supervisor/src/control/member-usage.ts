@@ -46,8 +46,8 @@ export class MemberMeter {
   }
 
   /**
-   * Returns the process's resource usage since the newest sample that is old enough. On the first call there is no earlier sample, so it
-   * takes two samples a short time apart.
+   * Returns the process's CPU and memory usage. CPU is averaged since an earlier sample, preferably one at least `WINDOW_MS` old. The first
+   * call has no earlier sample, so it takes two samples a short time apart.
    */
   async #usageOf(pid: number): Promise<Omit<Usage, 'members'> | undefined> {
     const known = this.#samples.get(pid);

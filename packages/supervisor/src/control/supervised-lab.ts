@@ -18,8 +18,8 @@ import { MemberMeter } from './member-usage.ts';
 import { storeOfFolder } from './store-status.ts';
 
 /**
- * How often to check which upstream components are leaders. This requires reading a long metrics page, so it is done less often than the
- * dashboard polls.
+ * How often to check which upstream components are leaders. The check reads a long metrics page, so it runs less often than the dashboard
+ * polls.
  */
 const LEADERS_MS = 2000;
 

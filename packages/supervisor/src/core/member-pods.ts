@@ -1,7 +1,8 @@
 /**
- * The pods in `kube-system` that represent the lab's members, as mirror pods represent kubeadm's control plane. Pure.
- * A node's kube-proxy and DNS are bound to that node. The control plane runs outside the nodes, so its pods name a node that has no Node
- * object. All of them are mirror pods, which `kubectl drain` skips, and they tolerate every NoExecute taint.
+ * Builds the pods in `kube-system` that represent the lab's members, much as mirror pods represent kubeadm's control plane. Pure.
+ *
+ * A node's kube-proxy and DNS pods are bound to that node. The control plane runs outside the nodes, so its pods have a `nodeName` for
+ * which no Node object exists. All these pods are mirror pods, so `kubectl drain` skips them. They tolerate every NoExecute taint.
  */
 import { rfc3339 } from '@kubelab/component-base';
 import type { ShownMember } from '@kubelab/lab';
@@ -9,7 +10,10 @@ import type { ContainerStateTerminated, ContainerStatus, NewObject, Pod, PodStat
 import { describeLab, hasKindObjects, type LabPlan, memberCommand, type MemberKind } from '@kubelab/lab/plan';
 import type { KeptProcess } from '@kubelab/lab/processes';
 
-/** The scheduler name of these pods, which also selects them. It is copied from `@kubelab/api`, which the supervisor does not load. */
+/**
+ * The `schedulerName` of the pods that represent members. It is also used to select these pods. The value is duplicated from
+ * `@kubelab/api`, because the supervisor does not load that package.
+ */
 export const MEMBERS_SCHEDULER = 'kubelab-members';
 
 /** The `nodeName` of the control plane's pods. Without a node name, tools would treat these pods as unscheduled. */
@@ -65,8 +69,8 @@ export function kindControlPlanes(members: readonly ShownMember[]): string[] {
 }
 
 /**
- * Returns the pods that represent a member. `kindNodes` is only set for a kind cluster, where control plane pods are named after those
- * nodes, as with kubeadm, and node components run as ordinary pods instead of mirror pods.
+ * Returns the pods that represent a member. `kindNodes` lists the control plane nodes, and is only set for a kind cluster. There, control
+ * plane pods are named after those nodes, as with kubeadm. Nodes get no mirror pods there, because their components run as ordinary pods.
  */
 export function podsOfMember(
   member: ShownMember,
@@ -115,8 +119,8 @@ function podNameOf(
 }
 
 /**
- * For a built-in container of a kind cluster, the API server requests the log as `<container>-<node>`. This maps such containers to the
- * component names in their log lines.
+ * Maps the built-in containers of a kind cluster to the component names in their log lines. The API server requests their logs under the
+ * name `<container>-<node>`.
  */
 const LOG_NAMES = Object.entries({ coredns: 'dns', 'kindnet-cni': 'network-policies' });
 

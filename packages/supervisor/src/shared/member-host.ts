@@ -10,7 +10,10 @@ const CLEAN_UP_MS = 3000;
 
 /** etcd starts first, then the API servers, then all other members. */
 const EARLY = ['etcd-lite', 'apiserver'];
-/** How long a member waits for its dependencies to start. The wait is limited because they may be waiting for members that are down. */
+/**
+ * How long a member waits for its dependencies to start. There is a limit because a dependency may itself be waiting for a member that is
+ * down.
+ */
 const TURN_MS = 10_000;
 
 /** Runs members in this process. To the process manager, each member looks like a separate process. */
@@ -32,8 +35,8 @@ export class MemberHost {
   }
 
   /**
-   * Waits for the members that this one depends on. Otherwise its first request would fail, and the retry backoff would take longer than
-   * this wait.
+   * Waits until this member's dependencies have started. Otherwise the member's first request would fail, and the retry backoff would take
+   * longer than this wait.
    */
   async #turnOf({ words: [component = ''] }: SharedSpec): Promise<void> {
     const earlier = EARLY.includes(component) ? EARLY.slice(0, EARLY.indexOf(component)) : EARLY;
@@ -46,7 +49,10 @@ export class MemberHost {
     for (const member of this.#members) member.readCutFile();
   }
 
-  /** Handles SIGUSR2, and makes an uncaught error stop only the member that threw it. Errors from other code go to `fatal`. */
+  /**
+   * Installs process-wide handlers for SIGUSR2 and uncaught errors. An uncaught error stops only the member that threw it. Errors that
+   * belong to no member go to `fatal`.
+   */
   takeOverProcess(fatal: MemberScope['fatal']): void {
     process.on('SIGUSR2', () => this.readCutFiles());
     const end = (msg: string) => (err: unknown) => (MemberScope.current()?.fatal ?? fatal)(msg, err);
@@ -80,7 +86,7 @@ class HostedMember implements RunningProcess {
       .run(() => this.#start(load, turn))
       .catch((err: unknown) => this.#fail('start failed', err));
     this.ended = this.#end.promise.then(async (how) => {
-      // Stop again after the start has finished, because a start that is in progress may register more things to stop.
+      // Call `#stopParts` now, and again once startup has finished, because a startup in progress may register more stop handlers.
       const stopped = this.#scope.run(() =>
         Promise.all([this.#stopParts(), this.started.then(this.#stopParts)]),
       );

@@ -27,7 +27,7 @@ export const sharedProcess: ComponentOptions<typeof flags> = {
     const host = new MemberHost(clock);
     host.takeOverProcess(fatal);
     if (flags.members !== undefined) {
-      // The container of a light lab restarts its members itself, and they all share one log.
+      // In a light lab's container, this process restarts its members itself, and they all share one log.
       const manager = new ProcessManager((_, { shared }) => host.start(must(shared)), clock, log);
       onStop(() => manager.stopAll());
       for (const [name, words] of Object.entries(JSON.parse(flags.members) as MemberCommands)) {

@@ -74,8 +74,8 @@ function* validateCronJob({ spec }: CronJob, old?: CronJob): Errors {
 }
 
 /**
- * Validates the schedule. `TZ` and `CRON_TZ` are rejected unless the stored schedule already has one, because older Kubernetes versions
- * accepted them.
+ * Validates the schedule. `TZ` and `CRON_TZ` are rejected in new schedules. An update may use them if the stored schedule already does,
+ * because older Kubernetes versions accepted them.
  */
 function* validateSchedule(schedule: string | undefined, timeZone: string | undefined, old = ''): Errors {
   const path = 'spec.schedule';
@@ -113,8 +113,9 @@ const ABBREVIATED = [
 const WORDS = /^(US|[A-Z][a-z]{3,})(\/[A-Z][a-z][\w-]*)*$/;
 
 /**
- * Whether the IANA database has a zone with exactly this name. `Intl` is more lenient: it ignores case, and accepts offsets such as
- * `+02:00` and Java names such as `PST`. It only reports the spelling of canonical names, so aliases are checked by pattern.
+ * Whether the IANA database has a zone with exactly this name. `Intl` alone is too lenient: it ignores case, and accepts offsets such as
+ * `+02:00` and Java names such as `PST`. `Intl` reports the correct spelling only for canonical names, so aliases are checked against
+ * patterns.
  */
 function isTimeZone(name: string): boolean {
   if (!/^[A-Z]/.test(name) || name.startsWith('SystemV/')) return false;

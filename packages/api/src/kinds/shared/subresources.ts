@@ -14,8 +14,8 @@ export function isReport(subresource: string | undefined): subresource is 'statu
 }
 
 /**
- * Discards changes to the metadata. Unlike with `statusIgnores`, the client is still recorded as the field manager of those fields, as in
- * upstream.
+ * Discards the client's changes to the metadata. As in upstream, the client still becomes the field manager of those fields.
+ * `statusIgnores`, in contrast, also prevents that ownership.
  */
 export function keepMetadata({ metadata }: KubeObject, old: KubeObject): void {
   for (const field of CLIENT_METADATA) Object.assign(metadata, { [field]: old.metadata[field] });

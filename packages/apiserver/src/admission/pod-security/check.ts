@@ -73,7 +73,10 @@ export function contextsOf(pod: PodLike): AnyContext[] {
   return [pod.spec, ...containersOf(pod)].map(({ securityContext }) => securityContext ?? {});
 }
 
-/** Finds the pod or containers whose profile type is neither RuntimeDefault nor Localhost, and returns them with those types. */
+/**
+ * Finds security contexts whose profile type is neither RuntimeDefault nor Localhost. Returns where they are (the pod or its containers)
+ * and the types that they set.
+ */
 export function forbiddenProfiles(pod: PodLike, field: 'appArmorProfile' | 'seccompProfile') {
   const isBad = ({ [field]: profile }: AnyContext) =>
     profile?.type !== undefined && profile.type !== 'RuntimeDefault' && profile.type !== 'Localhost';

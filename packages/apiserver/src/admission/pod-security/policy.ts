@@ -35,8 +35,8 @@ export interface PodSecurityDefaults {
 }
 
 /**
- * Reads the labels of a namespace. An invalid label is reported as an error, and is treated as `restricted` for `enforce` and as
- * `privileged` for the other modes.
+ * Reads the Pod Security policy from a namespace's labels. Invalid labels are returned in `errors`. An invalid level counts as `restricted`
+ * for `enforce`, and as `privileged` for `audit` and `warn`.
  */
 export function policyOf(
   labels: Labels | undefined,

@@ -59,7 +59,7 @@ function* resourceErrors(resources: readonly string[], at: string): Generator<Fi
   if (resources.length > 1 && resources.includes('*/*'))
     yield invalid(at, resources, "if '*/*' is present, must not specify other resources");
   const plain = resources.filter((name) => name !== '' && !name.includes('/'));
-  // Like upstream, only check the last entry that has no subresource.
+  // Like upstream, report this only if the last entry without a subresource is not `*`.
   if (plain.includes('*') && plain.at(-1) !== '*')
     yield invalid(at, resources, "if '*' is present, must not specify other resources without subresources");
 }

@@ -32,8 +32,8 @@ export function hooksOf(configurations: readonly Configuration[]): Hook[] {
 const conditionsOf = oncePer((webhook: AnyWebhook) => compileAll(environmentOf({}), webhook.matchConditions));
 
 /**
- * Returns the request converted to the API version that the webhook's rules match, or undefined if the webhook does not apply. Throws 403
- * if the match conditions cannot be evaluated and the failure policy is not Ignore.
+ * Returns the request, converted to the API version that the webhook's rules match. Returns undefined if the webhook does not apply. If the
+ * match conditions cannot be evaluated, throws 403, except with `failurePolicy: Ignore`.
  */
 export async function matchingView(
   { webhook }: Hook,

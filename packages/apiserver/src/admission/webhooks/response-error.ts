@@ -24,8 +24,8 @@ const TEXTS: Readonly<Record<number, string>> = {
 const TEXT_LENGTH_MAX = 2048;
 
 /**
- * Builds the error that upstream's client would return. It uses the Status in the response if there is one, and includes the body text if
- * the code alone is not informative.
+ * Builds the error that upstream's client would return for a failed response. If the body is a Status, its message is used. Otherwise the
+ * message depends on the status code, and includes the body text for some codes.
  */
 export function responseError(code: number, contentType: string, body: string): ResponseError {
   const isText = contentType === '' || contentType.startsWith('text/');

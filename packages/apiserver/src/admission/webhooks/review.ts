@@ -32,8 +32,8 @@ export function reviewOf(attributes: Attributes, version: string, uid: string): 
 }
 
 /**
- * Returns the error message that Go's JSON decoder would report for a field of the wrong type. Without this check, such a response would be
- * treated as a denial.
+ * Checks the field types of a webhook's response, and returns the message that Go's JSON decoder would give for a wrong one. Without this
+ * check, a malformed response would count as a denial.
  */
 export function decodingProblem(answer: unknown): string | undefined {
   if (typeOf(answer) !== 'object' && answer !== null) return mismatch(answer, 'value', 'v1.AdmissionReview');

@@ -171,7 +171,7 @@ export const componentRoles: readonly BootstrapRole[] = [
   },
   approver('kube-apiserver-client'),
   approver('kube-apiserver-client-kubelet'),
-  // Used by `--approve-kubelet-serving-certificates`, which approves requests that only name the node's own addresses.
+  // Used by `--approve-kubelet-serving-certificates`, which approves a certificate request only if all of its addresses belong to the node.
   { ...approver('kubelet-serving'), subjects: [user('system:kube-controller-manager')] },
   approver('legacy-unknown'),
   {

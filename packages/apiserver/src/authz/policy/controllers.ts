@@ -11,7 +11,7 @@ const WITHOUT_EVENTS: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * One role for each controller, with upstream's rules, so that kubelab's and upstream's controller managers both work with either API
+ * One role for each controller. The rules match upstream's, so kubelab's and upstream's controller managers both work with either API
  * server. Permissions that only kubelab's controllers need are in separate roles.
  */
 export const controllerRoles: readonly BootstrapRole[] = [

@@ -4,7 +4,10 @@ import { allow, group } from './rule.ts';
 
 export { uncovered } from '../rules.ts';
 
-/** A binding to either a new role of the same name or an existing upstream role. */
+/**
+ * A binding to add to upstream's API server. It binds either an existing upstream role (`role`) or a new role with the binding's name
+ * (`rules`).
+ */
 export interface AddedBinding {
   readonly name: string;
   readonly namespace?: string | undefined;
@@ -33,7 +36,7 @@ export function additionsToUpstream(): AddedBinding[] {
   return [
     ...all.flatMap(({ name = '', namespace, rules, subjects = [] }): AddedBinding[] => {
       if (OWN.test(name)) return [{ name, namespace, rules, subjects }];
-      // Use another name, because upstream's `system:kube-dns` role only allows reading Services and Endpoints.
+      // kubelab's DNS server gets a separate role, because upstream's `system:kube-dns` role only allows reading Services and Endpoints.
       if (name === 'system:kube-dns') return [{ name: 'kubelab:dns', namespace, rules, subjects }];
       return UNBOUND.has(name) ? [{ name: `kubelab:${name.split(':').at(-1)}`, role: name, subjects }] : [];
     }),

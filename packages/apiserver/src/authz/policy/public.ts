@@ -49,7 +49,7 @@ export const publicRoles: readonly BootstrapRole[] = [
       allow('create').of('authentication.k8s.io', 'tokenreviews'),
       allow('create').of('authorization.k8s.io', 'subjectaccessreviews'),
     ],
-    // These components use reviews to check who may read their metrics.
+    // These components create TokenReviews and SubjectAccessReviews to check who may read their metrics.
     subjects: ['system:kube-proxy', 'system:kube-dns', 'kubelab:ingress'].map(user),
   },
   {

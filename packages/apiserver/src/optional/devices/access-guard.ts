@@ -1,6 +1,6 @@
 /**
- * Field-level authorization for devices (upstream: `pkg/registry/resource/utils.go`). It covers admin access to devices that are in use,
- * and the individual parts of a claim's status.
+ * Field-level authorization for devices (upstream: `pkg/registry/resource/utils.go`). Checks requests for admin access to devices that are
+ * in use, and writes to each part of a ResourceClaim's status.
  */
 import {
   type AllocatedDeviceStatus,

@@ -6,7 +6,7 @@ import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
 import { xsalsa20poly1305 } from '@noble/ciphers/salsa.js';
 
 export interface Cipher {
-  /** `context` is the value's etcd key. Some ciphers authenticate it, so that a value cannot be moved to another key. */
+  /** `context` is the value's etcd key. Some ciphers use it as authenticated data, so that a value cannot be moved to another etcd key. */
   encrypt(value: Uint8Array, context: string): Uint8Array;
   /** Throws if the encryption key is wrong or the value was changed. */
   decrypt(value: Uint8Array, context: string): Uint8Array;

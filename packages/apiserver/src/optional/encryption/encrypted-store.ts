@@ -40,7 +40,10 @@ export class EncryptedStore implements Store {
     return this.#plugins().every(({ failure }) => failure === undefined);
   }
 
-  /** Switches to new keys. If some values were unreadable before, watches are ended so that the cache reloads. */
+  /**
+   * Switches to new encryption keys. If the old keys could not decrypt some values, closes the watches so that the cache reloads those
+   * values.
+   */
   useTransformer(transformer: ValueTransformer): void {
     this.#transformer = transformer;
     if (!this.#hasUnreadable) return;
@@ -73,7 +76,8 @@ export class EncryptedStore implements Store {
     const closed: StoreWatchHandlers['onClosed'] = (reason, error) => {
       if (this.#watches.delete(opened)) handlers.onClosed(reason, error);
     };
-    // The last pending delivery. Later events wait for it, so that they stay in order while a KMS plugin decrypts an event's key.
+    // The most recent delivery that is still pending. Later events wait for it, so that events stay in order while a KMS plugin decrypts
+    // the encryption key for one of them.
     let waiting: Promise<void> | undefined;
     const inOrder = (deliver: () => void, prepared?: Promise<unknown>): void => {
       if (waiting === undefined && prepared === undefined) return deliver();

@@ -202,8 +202,8 @@ function idOf({ keyId, encryptedDekSource }: Pick<EncryptedObject, 'keyId' | 'en
 }
 
 /**
- * Returns a cipher that prefixes each value with random bytes, and derives the value's key from those bytes and the seed with HKDF-Expand
- * (SHA-256).
+ * Returns a cipher that uses a different key for each value. The key is derived from the seed and some random bytes with HKDF-Expand
+ * (SHA-256). The random bytes are stored before the ciphertext.
  */
 function seededCipher(seed: Uint8Array): Cipher {
   const keyFor = (info: Uint8Array) => createHmac('sha256', seed).update(info).update(Buffer.of(1)).digest();

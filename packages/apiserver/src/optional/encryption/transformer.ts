@@ -81,7 +81,7 @@ export class ValueTransformer {
     const keyName = `key "${name}" of provider ${provider}`;
     if (key?.cipher === undefined) throw unreadable(storeKey, `no ${keyName} is configured`);
     const plain = attempt(() => key.cipher?.decrypt(value.subarray(key.prefix.length), storeKey));
-    // An unauthenticated cipher can succeed with a wrong key, but the result will not be a JSON object.
+    // A cipher without an integrity check may not fail with a wrong key, so check that the result starts like a JSON object.
     if (plain?.[0] !== OPENING_BRACE)
       throw unreadable(storeKey, `${keyName} is not the key that it was encrypted with`);
     const isReplaced = key.kms?.isOutdated(value.subarray(key.prefix.length)) === true;
@@ -99,7 +99,7 @@ export class ValueTransformer {
       const keys = this.#keys.get(storeKey.slice(0, end + 1));
       if (keys !== undefined) return keys;
     }
-    // Check for a custom resource key, such as `/registry/example.com/widgets/…`. No other keys contain a group with a dot.
+    // Check for a custom resource's etcd key, such as `/registry/example.com/widgets/…`. Only these keys contain an API group with a dot.
     const [, , group = '', resource = ''] = storeKey.split('/');
     if (!group.includes('.')) return [];
     const keys = this.#keysOf({ group, resource });

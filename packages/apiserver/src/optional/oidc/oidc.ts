@@ -135,7 +135,7 @@ export class OidcTokens implements TokenAuthenticator {
         throw new errors.JWSSignatureVerificationFailed();
       },
     );
-    // The library also applies the leeway to `exp`, but upstream does not.
+    // Check `exp` again without leeway, as upstream does. The JWT library applies the clock skew leeway to `exp` too.
     if ((payload.exp ?? 0) * 1000 <= this.#clock.now()) throw new ClaimError('the token has expired');
     return payload;
   }

@@ -64,7 +64,7 @@ const RULES: Readonly<Record<Part, Readonly<Record<string, FlagRule>>>> = {
   'controller-manager': {
     ...SERVING('10257', '/etc/kubernetes/controller-manager.conf'),
     'cluster-name': NO_EFFECT,
-    // No cloud controllers are built in, so upstream runs the same controllers with either value.
+    // Accept both an empty value and `external`. Upstream has no built-in cloud controllers, so it runs the same controllers in both cases.
     'cloud-provider': always(['', 'external'], (setting) => setting.fail('expected external')),
   },
 };

@@ -28,8 +28,8 @@ const SECTIONS: Readonly<Record<string, readonly string[]>> = {
 
 const ADDS_FLAG = /^\/spec\/containers\/0\/(command|args)\/-$/;
 /**
- * Changes to these fields have no effect. Names only identify what to patch, and resource requests do not matter because the control plane
- * takes no resources from a node.
+ * Matches the static pod fields for which a patch has no effect. Names only identify what to patch. Resource requests do not matter,
+ * because the control plane takes no resources from a node.
  */
 const WITHOUT_EFFECT =
   /^\/(apiVersion|kind|metadata\/name(space)?|spec\/containers\/\d+\/(name|resources\/requests(\/.*)?))$/;

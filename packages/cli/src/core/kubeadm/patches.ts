@@ -70,8 +70,8 @@ export function applyPatches(
     const version = String(documents[kind]['apiVersion']);
     if (patch.apiVersion === '' || patch.apiVersion === version)
       result[kind] = applyPatch(result[kind], patch, tell);
-    // Projects that test several Kubernetes versions repeat a patch for each kubeadm version, so a skipped patch is only reported if no
-    // other patch matches.
+    // Report this skipped patch only if no other patch for the same kind targets the current kubeadm version. Projects that test several
+    // Kubernetes versions repeat a patch for each kubeadm version.
     else if (!patches.some((other) => other.kind === kind && other.apiVersion === version))
       skip(`it targets ${patch.apiVersion}, but ${kind} uses ${version}; remove its version to apply it`);
   }
@@ -90,7 +90,7 @@ function applyPatch(document: Tree, patch: Patch, tell: (notice: string) => void
     }
   }
   const hasLists = String(document['apiVersion']).endsWith('v1beta4');
-  /** A merge patch replaces lists, but kind merges flags by name and adds to `certSANs`. */
+  /** Merges flags by name and appends to `certSANs`, as kind does. A plain merge patch would replace these lists. */
   const withMergedLists = (target: unknown, changes: Tree, at: string): Tree => {
     const entries = Object.entries(changes).flatMap(([key, value]): [string, unknown][] => {
       const old = isTree(target) ? target[key] : undefined;

@@ -66,8 +66,8 @@ export const ignored =
     setting.ignore(why);
 
 /**
- * Returns a rule for a setting that kubelab does not support. It accepts `values`, which match kubelab's fixed behaviour, and calls
- * `otherwise` for any other value.
+ * Returns a rule for a setting whose behaviour is fixed in kubelab. `values` are the values that match that behaviour, and are accepted.
+ * Any other value is passed to `otherwise`.
  */
 export const always =
   (values: readonly string[], otherwise: Rule): Rule =>

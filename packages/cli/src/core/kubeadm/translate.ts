@@ -47,7 +47,8 @@ export function kubeadmSettings(input: KubeadmInput, tell: Tell): KubeadmSetting
   const generated = generateDocuments({ ...input, version: chooseVersion(input, tell) });
   const shared = applyPatches(generated, input.patches, tell);
   const ofFirst = applyPatches(shared, first.patches, tell);
-  // `kubeadm init` uploads the settings of the cluster, the kubelets and kube-proxy, and the other nodes download them.
+  // Use the first node's patched settings for the cluster, the kubelets and kube-proxy. `kubeadm init` uploads these, and the other nodes
+  // download them.
   const uploaded = { generated, patched: ofFirst, tell };
   /** Each node applies its `patches.directory` to the settings that it downloaded. */
   const withFolder = (node: PatchedNode, registration: Tree): Comparison => {

@@ -35,7 +35,7 @@ const OWN_PKI: Readonly<Record<Part, RegExp | undefined>> = {
 const FILE_FLAG = /(file|-path|(?<!^runtime)-config|^config)$/;
 const SYSTEM_CERTIFICATES = '/etc/ssl/certs/ca-certificates.crt';
 
-/** Holds the audit log if the kind file only writes it to the node, and not to the host. */
+/** The lab folder for the audit log. It is used if the kind file does not mount the log's path from the host. */
 const AUDIT_FOLDER = { hostPath: 'data/audit', isInLab: true, readOnly: false } as const;
 const AUDIT_MOUNT: NodeMount = { ...AUDIT_FOLDER, containerPath: '/var/log/kubelab-audit' };
 
@@ -65,8 +65,8 @@ export interface MountedComponent {
 }
 
 /**
- * Returns the mounts for the files that a component's flags refer to. Throws a usage error if the component would not find such a file in
- * kind either.
+ * Returns the mounts for the files that a component's flags refer to. Throws a usage error if a flag refers to a file that would be missing
+ * in kind too.
  */
 export function mountFiles(
   part: Part,
@@ -131,8 +131,8 @@ function requireOwnFile(part: Part, path: string, setting: Setting, volumes: rea
 }
 
 /**
- * Mounts the log's folder so that the node sees rotated files. If the folder has other contents,
- * as /var/log does, only the log file is mounted.
+ * Returns the mount that shows the audit log on the node. Normally it mounts the whole folder, so that rotated files are visible too. For a
+ * shared folder such as /var/log, it mounts only the log file.
  */
 function auditLogOnNode(path: string, extraMounts: readonly NodeMount[]): NodeMount {
   const folder = posix.dirname(path);

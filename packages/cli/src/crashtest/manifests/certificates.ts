@@ -1,4 +1,7 @@
-/** Issues the certificates that the manifests expect from cert-manager, or from a Job that does not run in a crash test. */
+/**
+ * Issues the certificates that the operator's manifests need. Normally cert-manager or a Job would issue them, but neither runs in a crash
+ * test.
+ */
 import type { KubeObject, Secret, Service } from '@kubelab/api';
 import { realClock } from '@kubelab/component-base';
 import { createAuthority, issueCertificate } from '@kubelab/pki';
@@ -21,7 +24,7 @@ const base64 = (text: string) => Buffer.from(text).toString('base64');
 export const isOfCertManager = ({ apiVersion }: KubeObject) =>
   apiVersion?.startsWith('cert-manager.io/') === true;
 
-/** Returns the Secrets that the manifests lack, and writes their CA into the objects that need it. */
+/** Returns the certificate Secrets that the manifests lack. Also writes the issuing CA's certificate into the objects that need it. */
 export async function provideCertificates(
   objects: readonly KubeObject[],
   { workload, namespace }: OperatorSpec,
@@ -55,7 +58,7 @@ export async function provideCertificates(
     `${name}.${namespace}.svc.cluster.local`,
   ]);
   const requestedCount = secrets.length;
-  // The operator may create an optional Secret itself, but a pod cannot start without a required one.
+  // Only provide required Secrets, because the pod cannot start without them. The operator may create an optional one itself.
   for (const { name: volume, secret: { secretName: name, optional } = {} } of spec?.volumes ?? [])
     if (
       name !== undefined &&

@@ -172,8 +172,8 @@ export class Installation {
         ({ spec }) => spec.schedulerName === SCHEDULER,
       );
     });
-    // Operators store their Pod's name, so replace the Pod with one that has the same name in every lab. The deletion cost makes the
-    // ReplicaSet keep the replacement.
+    // Replace the Pod with one that has the same name in every lab, because operators store their Pod's name. The `pod-deletion-cost`
+    // annotation makes the ReplicaSet keep the replacement.
     const { generateName, labels, ownerReferences } = first.metadata;
     const annotations = { ...first.metadata.annotations, 'controller.kubernetes.io/pod-deletion-cost': '1' };
     const metadata = { name: `${generateName}local`, namespace, labels, annotations, ownerReferences };

@@ -11,8 +11,8 @@ import { buildRoot, type Mount } from './root-folder.ts';
 export const LOOPBACK = '127.0.0.1';
 
 /**
- * A script that keeps the namespaces alive, like a pod's pause container. It passes its parent process a socket that listens in the new
- * network namespace, and connects the sockets that it receives from the parent to the operator's ports.
+ * A script that keeps the Linux namespaces alive, like a pod's pause container. It opens a listening socket in the new network namespace
+ * and passes that socket to its parent process. It also receives sockets from the parent, and connects them to the operator's ports.
  */
 const HOLDER = `
 const net = require('node:net');
@@ -26,7 +26,7 @@ export class Isolation implements Disposable {
   /** The reason why the operator's mount namespace could not be created. See `whyNoNetwork` for its network namespace. */
   whyNoMounts: string | undefined;
   whyNoNetwork: string | undefined;
-  /** The port to which the operator's connections to `apiPort` are relayed. */
+  /** The API proxy's port. The operator's connections to `apiPort` are relayed to it. */
   proxyPort = 0;
   apiPort = 0;
   readonly #stack = new DisposableStack();

@@ -34,7 +34,8 @@ export async function createPod(options: Options, stack: DisposableStack): Promi
   const isolation = stack.use(new Isolation());
   // If the lab runs real pods, default to the host network, because only the host has routes to them.
   const wantsOwnNetwork = !(hostNetwork ?? runsPods);
-  // Use port 443 unless the operator needs it, because some clients expect the API server at kubernetes.default.svc:443.
+  // Serve the API on port 443, because some clients expect it at kubernetes.default.svc:443. Use a free port if the operator itself listens
+  // on 443.
   await isolation.open(wantsOwnNetwork, servesPort(manifests.objects, 443) ? 0 : 443);
   const why = isolation.whyNoMounts ?? isolation.whyNoNetwork;
   if (jobs > 1 && !isolation.hasOwnNetwork)

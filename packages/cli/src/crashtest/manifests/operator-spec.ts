@@ -54,7 +54,8 @@ export function findOperator(
       `use --deployment with one of: ${[...new Set(all.map(({ id }) => id))].join(', ')}`,
     );
   const { workload, container } = chosen;
-  // Manifests written for "kubectl apply -n" mention their namespace only in the role bindings for their service account.
+  // Find the operator's namespace in the role bindings for its service account. Manifests written for "kubectl apply -n" mention it only
+  // there.
   const bound = objects
     .flatMap((object) => (object as ClusterRoleBinding).subjects ?? [])
     .find(
@@ -81,7 +82,7 @@ export function commandLine(
   // A local command such as "python main.py" also replaces the words that follow the container's program, up to the first flag.
   const firstFlag = command.findIndex((word) => word.startsWith('--'));
   const kept = end === 1 ? command.slice(1) : firstFlag === -1 ? [] : command.slice(firstFlag);
-  // A subcommand that the user has typed is not repeated.
+  // If the container's arguments start with the subcommand that the user has already typed, drop the duplicate.
   const added = [...kept, ...args].filter((word, index) => index > 0 || end === 1 || word !== local[end - 1]);
   return [...local.slice(0, end), ...added, ...local.slice(end)];
 }

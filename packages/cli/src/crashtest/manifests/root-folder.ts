@@ -34,8 +34,8 @@ function canonical(path: string): string {
 }
 
 /**
- * Fills the empty folder `root` with mount points, and returns the mounts in the format of fstab. The `needed` paths of the host stay
- * visible even below a volume or a private folder.
+ * Creates mount points in the empty folder `root`, and returns the mounts in fstab format. The host paths in `needed` stay visible, even if
+ * a volume or a `PRIVATE` folder would hide them.
  */
 export function buildRoot(root: string, volumes: readonly Mount[], needed: readonly string[]): string {
   const mounts = new Map(volumes.map((mount) => [canonical(mount.target), mount]));
@@ -49,7 +49,8 @@ export function buildRoot(root: string, volumes: readonly Mount[], needed: reado
   const hasMountPoint = (path: string) =>
     mounts.has(path) && isFolder(path) === isFolder(mounts.get(path)?.source ?? '');
   const hostPaths: string[] = [];
-  // Mount points cannot be created on the host, so a host folder that lacks one is recreated under `root`, entry by entry.
+  // Recreates a host folder under `root`, entry by entry. This is needed when a mount point is missing from the folder, because nothing may
+  // be created on the host.
   const mirror = (folder: string) => {
     mkdirSync(join(root, folder), { recursive: true });
     for (const entry of attempt(() => readdirSync(folder, { withFileTypes: true })) ?? []) {
@@ -76,8 +77,8 @@ export function buildRoot(root: string, volumes: readonly Mount[], needed: reado
     const point = join(folder, relative(outer, target));
     if (!existsSync(point)) mkdirSync(isFolder(source) ? point : dirname(point), { recursive: true });
     if (!existsSync(point)) writeFileSync(point, '');
-    // Read-only mounts also set nosuid and nodev, because in a user namespace a remount fails if it would drop a restriction that the host
-    // has set.
+    // Read-only mounts also set nosuid and nodev. The host's mount may have these flags, and in a user namespace a remount fails if it
+    // would drop them.
     return `${escaped(source)} ${escaped(join(root, target))} none rbind${isReadOnly ? ',ro,nosuid,nodev' : ''} 0 0\n`;
   });
   return lines.join('');
@@ -93,8 +94,8 @@ export function neededPaths({ words, env: { HOME = '', PATH = '' } }: Launch): s
 }
 
 /**
- * Returns a warning that lists the volumes that are unavailable without a mount namespace. Throws if the operator could write to a host
- * folder in place of a volume.
+ * Returns a warning that lists the volumes that cannot be mounted without a mount namespace. Throws if the operator's writes to one of
+ * these volumes could end up in a host folder.
  */
 export function explainMissing(mounts: readonly Mount[], why: string): string {
   const isWritable = (path: string): boolean =>

@@ -66,8 +66,8 @@ export class Routes {
   }
 
   /**
-   * Returns checks that the operator serves its webhooks, keyed by the message to show if they fail. APIServices are not checked, because
-   * an unavailable one does not block other requests.
+   * Returns checks that verify that the operator serves its webhooks. Each key is the message to show if that check fails. APIServices are
+   * not checked, because an unavailable APIService does not block other requests.
    */
   checks(objects: readonly KubeObject[]): Map<string, () => Promise<boolean>> {
     const checks = new Map<string, () => Promise<boolean>>();

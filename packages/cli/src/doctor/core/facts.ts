@@ -7,7 +7,7 @@ export interface Facts {
   readonly engine: Engine;
   /** Whether the user wants to try an unsupported container engine. */
   readonly triesAnyEngine?: boolean | undefined;
-  /** `missing` lists the tools that `up` would install. */
+  /** The netns driver's probe. `missing` lists the tools that `up` would install. */
   readonly netns: NetnsProbe;
   /** Set if the engine is running in a threaded cgroup, in which nodes cannot run. */
   readonly threaded?: Obstacle | undefined;
@@ -27,7 +27,7 @@ export interface Facts {
   /** The Compose lab's ports that are in use by programs other than kubelab. */
   readonly takenPorts: readonly number[];
   readonly firewall: FirewallFacts;
-  /** Present if the engine is rootless, or if a non-root user has no running engine. */
+  /** The user's subordinate IDs. Only set if the engine is rootless, or if a non-root user has no running engine. */
   readonly subordinateIds?: SubordinateIds | undefined;
   readonly selinux?: 'enforcing' | 'permissive' | undefined;
   /** The proxy environment variables, unmodified. */
@@ -56,7 +56,10 @@ export interface KernelFacts {
   readonly filtersBridges?: boolean | undefined;
   /** The entries of `MODULES` that are neither built into the kernel nor installed. */
   readonly missingModules?: readonly string[] | undefined;
-  /** True in a container or a user namespace, or without installed modules. The user cannot load modules or set kernel arguments there. */
+  /**
+   * True if the user cannot load kernel modules or set kernel arguments: in a container, in a user namespace, or if no modules are
+   * installed.
+   */
   readonly isFixed?: boolean | undefined;
 }
 
@@ -89,7 +92,7 @@ export const MODULES = [
   'nft_fib_ipv4',
 ];
 
-/** `wrong` prevents a lab from working, `warning` affects a part of it, and `note` is informational. */
+/** The severity of a check's result. `wrong`: a lab cannot work. `warning`: part of a lab is affected. `note`: for information only. */
 export type Level = 'ok' | 'note' | 'warning' | 'wrong';
 
 export interface Row {

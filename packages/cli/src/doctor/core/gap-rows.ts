@@ -12,7 +12,10 @@ import {
 import { type Facts, fine, MODULES, type Verdict } from './facts.ts';
 import { asRoot } from './kernel-rows.ts';
 
-/** Returns the missing kernel features, as found by the test node if the driver has one, or else derived from the kernel's files. */
+/**
+ * Returns those of `features` that the kernel lacks. If the driver was probed with a test node, that result is used. Otherwise the result
+ * is derived from the kernel's files.
+ */
 function gapsOf(
   { netns, kernel }: Facts,
   driver: DriverCapabilities,
@@ -40,7 +43,7 @@ function warning(gaps: readonly Gap[], mend: string): Verdict | undefined {
 export function cgroups(facts: Facts, driver: DriverCapabilities): Verdict | undefined {
   const { cgroupVersion, controllers, isFixed } = facts.kernel;
   const gaps = gapsOf(facts, driver, 'cgroups', 'cpu', 'memory');
-  // Only the memory controller is commonly turned off at boot.
+  // Only the memory cgroup controller is commonly disabled by a kernel argument.
   const isOff =
     isFixed !== true &&
     controllers?.includes('memory') === false &&
@@ -88,7 +91,7 @@ export function modules(facts: Facts, driver: DriverCapabilities): Verdict | und
       : asRoot('modprobe br_netfilter', facts, driver);
   const loaded = ['br_netfilter', ...(missingModules === undefined ? [] : MODULES)].join(', ');
   const gaps = gapsOf(facts, driver, 'br_netfilter');
-  // Without nftables, NetworkPolicies are not enforced between nodes either.
+  // Without nftables, NetworkPolicies also fail between nodes, so the usual fix is not enough.
   const hasPolicies = gapsOf(facts, driver, 'nftables').length === 0;
   return (
     warning(gaps, hasPolicies ? mend : 'test NetworkPolicies on another machine') ??

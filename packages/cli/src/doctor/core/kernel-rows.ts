@@ -3,7 +3,10 @@ import { type DriverCapabilities, hasSecurityOption, isWsl } from '@kubelab/lab/
 import { type Facts, fine, type Verdict } from './facts.ts';
 
 const GIB = 2 ** 30;
-/** An idle default lab uses about 700 MB with its container engines (bench/README.md). A 4 GiB machine reports somewhat less than 4 GiB. */
+/**
+ * Memory thresholds. An idle default lab uses about 700 MB, including its container engines (bench/README.md). `MEMORY_GOOD_BYTES` is below
+ * 4 GiB because a 4 GiB machine reports somewhat less.
+ */
 const MEMORY_MIN_BYTES = 1.5 * GIB;
 const MEMORY_GOOD_BYTES = 3.5 * GIB;
 const DISK_MIN_BYTES = 2 * GIB;

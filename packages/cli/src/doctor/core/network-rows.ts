@@ -40,8 +40,8 @@ export function firewall(facts: Facts, driver: DriverCapabilities): Verdict | un
   const policy = /^-P FORWARD (\w+)/m.exec(forward)?.[1];
   const programs = active.length === 0 ? 'neither ufw nor firewalld' : active.join(' and ');
   const found = `${programs}; ${policy === undefined ? 'the FORWARD policy is unknown' : `FORWARD policy ${policy}`}`;
-  // The firewall only matters for a rootful engine: the netns driver adds the rules that it needs, and a rootless engine has its own
-  // network namespace.
+  // The firewall only matters for a rootful container engine. The netns driver adds its own firewall rules, and a rootless engine has its
+  // own network namespace.
   if (!driver.needsEngine || engine.state !== 'running' || isRootless(facts, driver)) return fine(found);
   if (policy === 'DROP' && !/-j (DOCKER|ACCEPT)/.test(forward)) {
     return {

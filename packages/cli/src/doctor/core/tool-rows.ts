@@ -33,7 +33,8 @@ export function engine(facts: Facts, driver: DriverCapabilities): Verdict {
   const isNeeded = !driver.usesHostPrograms && !wantsHollowNodes(facts);
   const isTried = facts.triesAnyEngine === true && refusalOf(engine) !== undefined;
   const level = isNeeded ? (isTried ? 'warning' : 'wrong') : 'note';
-  // Starting an engine does not help if nested containers are not allowed, and is unnecessary if the test node works.
+  // Only suggest starting a container engine if that would help. It does not help if nested containers are not allowed, and is unnecessary
+  // if the netns driver's test node works.
   const isAdvised = facts.netns.isRestricted !== true && (facts.netns.gaps ?? []).length === 0;
   if (engine.state !== 'running')
     return {

@@ -23,7 +23,7 @@ const UNSUPPORTED: Readonly<Record<string, string>> = {
   build: 'kubelab does not use node images',
   completion: "it is only available for kubelab's own commands",
 };
-/** Until the command is known, all flags except these are assumed to take a value. */
+/** The flags that take no value. While the command is still being identified, every other flag is assumed to take one. */
 const WITHOUT_VALUE = ['-q', '--quiet', '-h', '--help', '--version'];
 
 export function isCommand(path: string): path is CommandName {
@@ -43,7 +43,7 @@ export function readCall(argv: readonly string[]): Call {
   return { path, flags, words };
 }
 
-/** Reports whether `--quiet` is set. This also works for an invalid command line, because the flag suppresses that error message too. */
+/** Reports whether `--quiet` is set. It works even if the command line is invalid, because `--quiet` also suppresses the usage error. */
 export function isQuiet(argv: readonly string[]): boolean {
   try {
     return readCall(argv).flags.quiet === true;

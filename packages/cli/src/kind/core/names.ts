@@ -22,7 +22,8 @@ export function contextOf(cluster: string): string {
 
 /** Returns the lab name for a kind cluster. Lab names must be short and have no dots, so some cluster names are abbreviated. */
 export function labNameOf(cluster: string): string {
-  // Network namespaces are named LAB and LAB-NODE, so a lab name that ends like a node name could collide with another lab.
+  // Also abbreviate a cluster name that ends like a node name. Network namespaces are named LAB and LAB-NODE, so such a name could collide
+  // with a node of another lab.
   const fits = FITS_LAB_NAME.test(cluster) && !isNodeName(cluster);
   return `kind-${fits ? cluster : abbreviate(cluster, 17)}`;
 }

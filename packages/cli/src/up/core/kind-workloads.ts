@@ -31,8 +31,8 @@ export function corednsDeployment(hasPodNetwork: boolean): NewObject<Deployment>
       strategy: { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: 1 } },
       template: template(DNS_LABELS, {
         ...spec,
-        // Use the host network, because the DNS server listens on the node's address. Hollow nodes are the exception: their loopback
-        // address cannot be an endpoint.
+        // Use the host network, because the DNS server listens on the node's address. On hollow nodes that is a loopback address, which
+        // cannot be an endpoint, so they do not use the host network.
         hostNetwork: hasPodNetwork,
         dnsPolicy: 'Default',
         priorityClassName: 'system-cluster-critical',
@@ -40,7 +40,8 @@ export function corednsDeployment(hasPodNetwork: boolean): NewObject<Deployment>
           { key: 'CriticalAddonsOnly', operator: 'Exists' },
           { key: CONTROL_PLANE, effect: 'NoSchedule' },
         ],
-        // Prefer control-plane nodes. kind starts CoreDNS before the workers join, so tests expect DNS to survive the loss of a worker.
+        // Prefer control-plane nodes, because tests written for kind expect DNS to survive the loss of a worker. kind starts CoreDNS before
+        // the workers join.
         affinity: {
           nodeAffinity: {
             preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, preference: onControlPlane }],
@@ -99,7 +100,7 @@ function podSpec(name: string, container: string, httpGet: Probe['httpGet']): Po
         // `command` and `args` must exist, because scripts append flags to them with JSON patches.
         command: [name],
         args: ['--v=0'],
-        // A closed port fails at once. The timeout is long, so that a busy node does not lose its DNS endpoint.
+        // The timeout is long, so that a busy node does not lose its DNS endpoint. The probe still fails at once if the port is closed.
         readinessProbe: { httpGet, periodSeconds: 1, timeoutSeconds: 10, failureThreshold: 1 },
       },
     ],

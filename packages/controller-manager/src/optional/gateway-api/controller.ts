@@ -25,8 +25,8 @@ const INSTALLED = 'gateway.kubelab.dev/definitions-installed';
 /** Increment this whenever a definition changes. An outdated CRD would silently drop new fields, including access controls. */
 export const EDITION = 3;
 /**
- * The field manager is kubectl's, so that a later `kubectl apply --server-side` of upstream's definitions replaces these without a
- * conflict.
+ * Use kubectl's field manager name, so that a user can later replace these CRDs with upstream's using `kubectl apply --server-side`,
+ * without a conflict.
  */
 const FIELD_MANAGER = 'kubectl';
 

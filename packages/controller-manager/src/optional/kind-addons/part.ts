@@ -13,7 +13,7 @@ type Workload = DeepReadonly<DaemonSet | Deployment>;
 export const kindAddons: readonly Registration[] = [
   {
     name: 'addon-edit-reporter',
-    // The reporter only records events, and this existing service account is allowed to do that.
+    // Reuse an existing service account that may record events, because that is all the reporter writes.
     account: 'daemon-set-controller',
     make: (deps, { flags }) => (flags['kind-addons'] ? addonEditReporter(deps) : undefined),
   },

@@ -89,7 +89,9 @@ export interface Injection {
   killOperator(): void;
   /** Reports whether a watch starts from a revision older than the change at `fault.at`. */
   isBehind(watch: ApiRequest): boolean;
-  /** Waits until it is known whether the pending events of a watch trigger the fault, and returns the phase. */
+  /**
+   * Returns the fault's phase for a watch. If the watch has pending events, first waits until it is known whether they trigger the fault.
+   */
   phaseFor(watch: ApiRequest, isStart: boolean): Promise<Phase>;
   /** Waits before an event or a list is delivered. The trial counts this as activity. */
   delayEvent(ms: number): Promise<void>;
@@ -124,7 +126,10 @@ export interface FaultHooks {
   onCachedList?(request: ApiRequest): void;
   /** Called when a watch starts and before each batch of its events. */
   onEvents?(watch: ApiRequest, isStart: boolean): Promise<Delivery>;
-  /** Called while the fault is armed, when the cluster is quiet after `fault.until` or after the workload. */
+  /**
+   * Called when the cluster has stopped changing and the fault has not been triggered yet. This is checked after the change `fault.until`
+   * and after the workload.
+   */
   onQuiet?(): void;
   /** If true, the operator is not restarted while the fault is active. */
   readonly keepsOperatorDown?: boolean;

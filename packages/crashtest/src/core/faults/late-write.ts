@@ -9,8 +9,8 @@ export interface LateWrite {
   readonly at: Moment;
   readonly subresource: string;
   /**
-   * The number of earlier operator writes to this object. The count identifies the target write, because its changed fields are not known
-   * in advance.
+   * The number of earlier operator writes to this object. The fault uses this count to recognize the write to delay, because the fields
+   * that a write changes are not known in advance.
    */
   readonly earlierWrites: number;
 }

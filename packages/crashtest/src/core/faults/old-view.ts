@@ -1,6 +1,6 @@
 /**
- * Restarts the operator at the change `until`, or after the workload if there is none. The operator is then served the stale cluster state
- * from before the change `at`.
+ * Restarts the operator and then serves it stale cluster state, from just before the change `fault.at`. The restart happens at the change
+ * `fault.until`, or after the workload if `until` is not set.
  */
 import type { Span } from '../run.ts';
 import { changeText } from '../words.ts';

@@ -2,7 +2,10 @@
 import type { Moment } from '../run.ts';
 import { type FaultType, RANK } from './fault-type.ts';
 
-/** `at` is the workload's last step. It places the trial in the plan, and does not trigger the fault. */
+/**
+ * The `restart` fault. Its `at` field is the workload's last step, which only positions the trial in the plan and does not trigger the
+ * restart.
+ */
 export const restart: FaultType<{ readonly type: 'restart'; readonly at: Moment }> = {
   inRun: ({ lastStep: at }) =>
     at === undefined ? [] : [{ fault: { type: 'restart', at }, rank: RANK.first }],

@@ -49,7 +49,8 @@ export const slowList: FaultType<SlowList> = {
     };
     let delay: Promise<void> | undefined;
     return {
-      // Use `onMoment`, because `onCommitted` is called a round trip later, when another goroutine or thread may have finished the work.
+      // To kill the operator during the workload, use `onMoment`. `onCommitted` is called a round trip later, and by then another goroutine
+      // or thread of the operator may have finished the work.
       ...(fault.isSettled ? { onQuiet: kill } : { onMoment: kill }),
       async beforeRequest({ verb, resource, query }) {
         // A watch without a starting `resourceVersion` is treated as a list, because it also returns the existing objects.
@@ -73,8 +74,9 @@ async function untilIdle(injection: Injection): Promise<void> {
 }
 
 /**
- * Ranks the watched resources that have objects. Custom resources that rarely change come first, because they usually hold configuration.
- * Ties go to the resource that the operator lists last, because an operator often waits only for its first lists.
+ * Ranks the resources whose list could be delayed: those that the operator watches and that have objects. Custom resources that rarely
+ * change come first, because they usually hold configuration. In a tie, the resource that the operator lists last comes first, because an
+ * operator often waits only for its first lists.
  */
 function listedResources({ run }: Outcome): { resource: string; rank: number }[] {
   const watched = [...run.reads].flatMap((read) => /^watch (.*)/.exec(read)?.[1] ?? []);

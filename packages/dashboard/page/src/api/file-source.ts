@@ -18,7 +18,8 @@ export async function fileSource(packed: string): Promise<Source> {
         method === 'GET' ? answerFrom(replay, path, accept) : refusal(405, 'A recording cannot be changed.');
       return { code, text: JSON.stringify(body) };
     },
-    // Streams never end, because their readers would reopen them. A log delivers all its lines at once, and a watch has no events.
+    // A log stream delivers all its lines at once, and a watch delivers no events. Neither stream ever ends, because the UI would then
+    // reopen it.
     open(_, url, { onData }) {
       const [path = '', search] = url.split('?');
       const { namespace, name, subresource } = parseApiPath(path) ?? {};

@@ -64,8 +64,8 @@ function LessonTerminal({
     const closing = new AbortController();
     void opened.then(({ terminal }) => {
       terminal.attachCustomKeyEventHandler((event) => !isPasteKey(event));
-      // Ask for confirmation before leaving the page while the terminal's alternate screen is active. That screen means that an editor is
-      // open, and leaving would kill its shell and lose unsaved changes.
+      // Ask for confirmation before leaving the page if an editor is open in the terminal, because leaving would kill the shell and lose
+      // unsaved changes. An active alternate screen indicates an open editor.
       const ask = (event: Event) =>
         void (terminal.buffer.active.type === 'alternate' && event.preventDefault());
       addEventListener('beforeunload', ask, { signal: closing.signal });

@@ -9,8 +9,8 @@ import { useStore } from '../api/store.ts';
 
 const REFRESH_MS = 5000;
 /**
- * The refresh delay for each API request that the last result needed. Finding an object's dependents requires listing many kinds, so such
- * results are refreshed less often.
+ * The refresh interval grows by this much for each API request that the last diagnosis made. Diagnoses that look for an object's dependents
+ * list many kinds, so they are refreshed less often.
  */
 const REFRESH_MS_PER_READ = 400;
 
@@ -66,7 +66,7 @@ export function Explained({ subject }: { subject: Subject }) {
 }
 
 /**
- * Diagnoses an object. Returns undefined if the object does not exist and there is no explanation, because the object's page already
+ * Diagnoses an object. Returns undefined if the object does not exist and the diagnosis cannot explain why. The object's page already
  * reports that it is missing.
  */
 async function diagnosisOf(...question: Parameters<typeof gather>): Promise<Diagnosis | undefined> {

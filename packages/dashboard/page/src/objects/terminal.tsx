@@ -21,7 +21,7 @@ export function Terminal({ pod }: { pod: AnyObject }) {
   const box = useRef<HTMLDivElement>(null);
   const wait = whyToWait(pod, container);
   const wanted = `${round} ${namespace}/${name}/${container}`;
-  // The text of an open terminal stays readable after its container has ended.
+  // Keep the terminal open after its container has exited, so that the text stays readable.
   const isOpen = opened === wanted;
   useEffect(() => {
     if (wait === undefined) setOpened(wanted);

@@ -16,7 +16,10 @@ export function Saving({ at, onClose }: Props) {
   const [name, setName] = useState(() => `at-${new Date().toTimeString().slice(0, 8).replaceAll(':', '')}`);
   const [isBusy, setBusy] = useState(false);
   const [problem, setProblem] = useState('');
-  /** True once the user has been warned that the name is taken, or that no undo save can be made. The next submit proceeds anyway. */
+  /**
+   * True once the user has seen a warning: either the name is taken, or the current state cannot be saved for undo. The next submit
+   * proceeds despite the warning.
+   */
   const [isWarned, setWarned] = useState(false);
   const act = async () => {
     const path =

@@ -19,8 +19,8 @@ export interface Guarded {
 // (server/etcdserver/apply/auth.go).
 
 /**
- * Checks that the user may perform the request in a log entry. The check runs at apply time instead of at proposal time, because only the
- * log orders the request relative to a change that forbids it (AUTH-3).
+ * Checks that the user may perform the request in a log entry. The check runs when the entry is applied, not when it is proposed. Only the
+ * log determines whether a concurrent permission change came before the request (AUTH-3).
  */
 export function checkRequest(guarded: Guarded, request: InternalRequest): void {
   if (!guarded.auth.enabled) return;

@@ -13,7 +13,10 @@ interface Interval {
   readonly end: KeyText;
 }
 
-/** Sorted, with no overlapping or adjacent intervals. A range that spans two of them therefore includes a gap that is not covered. */
+/**
+ * Key intervals that are sorted and neither overlap nor touch. A range that spans two intervals is therefore never fully covered, because
+ * there is a gap between them.
+ */
 export type MergedRanges = readonly Interval[];
 
 /** The combined permissions of all of a user's roles. */

@@ -14,7 +14,10 @@ const HEALTH_INTERVAL_MS = 5000;
 /** etcd's `readyPercentThreshold`. */
 const READY_SHARE = 0.9;
 
-/** Throws unless a quorum would still exist before the new member starts, like etcd's `mayAddMember`. */
+/**
+ * Checks that a member can be added, like etcd's `mayAddMember`. Throws if the enlarged cluster would have no quorum until the new member
+ * starts.
+ */
 export function checkAdd(members: ReplicatedMembers, isLearner: boolean, connections: Connections): void {
   const voters = members.voters();
   const startedCount = voters.filter(isStarted).length;
@@ -28,7 +31,10 @@ export function checkAdd(members: ReplicatedMembers, isLearner: boolean, connect
   }
 }
 
-/** Throws unless enough of the remaining members have started to form a quorum, like etcd's `mayRemoveMember`. */
+/**
+ * Checks that a member can be removed, like etcd's `mayRemoveMember`. Throws if too few of the remaining members have started to form a
+ * quorum.
+ */
 export function checkRemove(members: ReplicatedMembers, raftId: string, connections: Connections): void {
   if (members.get(raftId)?.isLearner === true) return;
   const voters = members.voters();
@@ -40,7 +46,10 @@ export function checkRemove(members: ReplicatedMembers, raftId: string, connecti
   if (activeCount - 1 < 1 + Math.floor((voters.length - 1) / 2)) throw new EtcdError('unhealthy');
 }
 
-/** Throws unless the started members, including the promoted learner, form a quorum, like etcd's `mayPromoteMember`. */
+/**
+ * Checks that a learner can be promoted, like etcd's `mayPromoteMember`. Throws if the started members, including that learner, would not
+ * form a quorum.
+ */
 export function checkPromote(members: ReplicatedMembers): void {
   const voters = members.voters();
   if (1 + voters.filter(isStarted).length < quorum(1 + voters.length))

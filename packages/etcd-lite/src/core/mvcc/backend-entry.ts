@@ -3,9 +3,10 @@ import { isTombstone, type KeyVersion } from './key-version.ts';
 import { KEY_VALUE_TAGS } from './wire-key-value.ts';
 
 /**
- * The format of a version in etcd's database, from which etcd's hashes are computed too. The key is the revision: both of its numbers as
- * eight bytes, most significant first, separated by `_`; a `t` at the end marks a deletion. The value is the `mvccpb.KeyValue` in protobuf,
- * with fields in ascending order and without zeroes.
+ * The format of a key version in etcd's database. etcd also computes its hashes from this format.
+ *
+ * The database key is the revision: the main and sub revision as 8 big-endian bytes each, separated by `_`. A trailing `t` marks a
+ * deletion. The value is a protobuf `mvccpb.KeyValue`, with fields in ascending order and zero values omitted.
  */
 export const REVISION_BYTES = 17;
 const SEPARATOR = '_'.charCodeAt(0);

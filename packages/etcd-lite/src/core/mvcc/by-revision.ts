@@ -7,9 +7,10 @@ const RUN_VERSIONS = 1024;
 const SLICE_VERSIONS = 4096;
 
 /**
- * Returns the versions that `select` picks from each key's history, in the order in which they were written. The store is ordered by key,
- * so they have to be sorted. The generator yields periodically, so that other work can run. Compaction waits until the last key has been
- * visited; `select` must omit versions written after the generator started.
+ * Returns the versions that `select` picks from each key's history, sorted by revision (the store itself is ordered by key). Compaction
+ * waits until the last key has been visited.
+ *
+ * The generator yields periodically so that other work can run. `select` must omit versions that were written after the generator started.
  */
 export function* versionsByRevision(
   store: MvccStore,

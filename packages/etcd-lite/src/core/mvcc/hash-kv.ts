@@ -15,9 +15,11 @@ export interface KeyValueHash {
 const BUCKET = Buffer.from('key');
 
 /**
- * etcd's `HashKV`: CRC-32C over the bucket name and all entries up to the revision, in revision order. Members with the same compacted
- * revision get the same hash, and so does a real etcd. Of the versions that survived compaction, it includes only those that would also
- * survive a compaction at the requested revision. Yields periodically. Throws if the revision is compacted or in the future.
+ * Computes etcd's `HashKV`: a CRC-32C of the bucket name and all entries up to `revision`, in revision order. Members with the same
+ * compacted revision get the same hash, and so does a real etcd. A version that survived the last compaction is hashed only if it would
+ * also survive a compaction at `revision`.
+ *
+ * Yields periodically. Throws if `revision` is compacted or in the future.
  */
 export function* hashKv(store: MvccStore, revision: number): Generator<undefined, KeyValueHash> {
   const { compactRevision } = store;
@@ -36,8 +38,8 @@ export function* hashKv(store: MvccStore, revision: number): Generator<undefined
 }
 
 /**
- * Selects the versions to hash. Of a key's versions at or below the compacted revision, only the newest is selected, and only if it is not
- * a deletion and is still current at `hashRevision`. As in etcd, nothing is omitted if no key exists at `hashRevision`.
+ * Selects the versions to hash. At or below the compacted revision, only a key's newest version can be selected. That version is skipped if
+ * it is a deletion, or if it is no longer current at `hashRevision`. As in etcd, nothing is omitted if no key exists at `hashRevision`.
  */
 function* selectVersions(store: MvccStore, hashRevision: number) {
   const { compactRevision } = store;

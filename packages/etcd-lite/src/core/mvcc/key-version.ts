@@ -21,10 +21,10 @@ export interface VersionRecord extends KeyValue {
 type Numbers = WireNumbers & Pick<VersionRecord, 'sub'>;
 
 /**
- * One change of one key. `version` 0 is a deletion (a tombstone), which has a key and a revision and nothing else.
+ * One change of one key. If `version` is 0, the change is a deletion (a tombstone), which has only a key and a revision.
  *
- * It is kept in a slab, encoded as the `mvccpb.KeyValue` that clients get: answers, events and checkpoints copy these bytes, which is much
- * cheaper than encoding them each time. `key` and `value` are decoded on demand.
+ * The data is stored in a slab (a shared block of memory), already encoded as the `mvccpb.KeyValue` that clients receive. Responses, events
+ * and checkpoints copy these bytes, which is much cheaper than encoding them each time. `key` and `value` are decoded on demand.
  */
 export class KeyVersion extends WireForm implements VersionRecord, Tenant {
   readonly history: KeyHistory;
@@ -151,8 +151,8 @@ export class KeyVersion extends WireForm implements VersionRecord, Tenant {
   /** Called when the version was removed from its history. */
   release(slabs: Slabs): void {
     this.#isGone = true;
-    // Drop the link to the previous version. The slab still references this version, so the link would keep an older slab alive, and
-    // through it all earlier slabs.
+    // Clear `previous` so that older slabs (shared memory blocks) can be freed. This version is still referenced by its own slab, so the
+    // link would keep an older slab alive, and through it all earlier ones.
     this.previous = undefined;
     slabs.release(this.#slab, this.#length);
   }
@@ -236,8 +236,8 @@ export class KeyHistory {
 }
 
 /**
- * A read at `revision` needs the newest version at or before that revision. A tombstone is only needed if it is at exactly that revision,
- * because a watch may start there and must see the deletion.
+ * Reports whether compaction must keep `newest`, the key's newest version at or before `revision`. A value is kept for reads at `revision`.
+ * A tombstone is kept only if it is at exactly `revision`, because a watch may start there and must see the deletion.
  */
 function isNeededAt(newest: KeyVersion, revision: number): boolean {
   return !isTombstone(newest) || newest.modRevision === revision;

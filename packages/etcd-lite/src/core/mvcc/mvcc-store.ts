@@ -45,7 +45,7 @@ export class MvccStore {
   #bytes = 0;
   /** Number of `walk()` calls in progress. Sweeping waits for them. */
   #walkers = 0;
-  /** Position in the log that the sweep after a compaction has reached; undefined if no sweep is due. */
+  /** The position in the change log that the cleanup after a compaction has reached. Undefined if no cleanup is pending. */
   #sweptTo: number | undefined;
 
   get revision(): number {
@@ -286,8 +286,8 @@ export class MvccStore {
   }
 
   /**
-   * Drops compacted versions for the next batch of log entries. Scanning the log is enough, because it lists every key that was changed up
-   * to the compacted revision, and other keys have no versions to drop.
+   * Drops the compacted versions of the keys in the next batch of the change log. The log lists every key that changed up to the compacted
+   * revision, so other keys have nothing to drop.
    */
   #sweepLog(from: number): void {
     const revision = this.#compactRevision;

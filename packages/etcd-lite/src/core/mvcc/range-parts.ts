@@ -16,9 +16,11 @@ export function checkRangeStream(request: RangeRequest): void {
 }
 
 /**
- * Yields a Range response in parts, all at one revision: the requested one, or the newest when the stream starts. The store may change
- * between parts. As in etcd, the last part carries the header, `more` and `count`, and a compaction past the revision ends the stream with
- * `compacted`.
+ * Yields a Range response in parts. All parts are read at one revision, even if the store changes between them: the requested revision, or
+ * else the newest when the stream starts.
+ *
+ * As in etcd, the last part carries the header, `more` and `count`. If the revision is compacted in the meantime, the stream ends with the
+ * `compacted` error.
  */
 export function* rangeParts(store: MvccStore, request: RangeRequest): Generator<Init<RangeResponse>> {
   const { keysOnly, countOnly } = request;

@@ -42,7 +42,10 @@ export function withoutValue(kv: KeyVersion): KeyValue {
   return { key, createRevision, modRevision, version, value: EMPTY_BYTES, lease };
 }
 
-/** As in etcd, without a sort order the limit is applied in key order, even if the result is then sorted by another target. */
+/**
+ * Reports whether the limit is applied in ascending key order. As in etcd, this includes requests without a `sortOrder`, even if the result
+ * is then sorted by another `sortTarget`.
+ */
 export function hasKeyOrder({ sortOrder, sortTarget }: RangeRequest): boolean {
   return sortOrder === SortOrder.NONE || (sortTarget === SortTarget.KEY && sortOrder === SortOrder.ASCEND);
 }

@@ -32,11 +32,11 @@ const SLAB_BYTES = 256 * 1024;
 const SHARED_BYTES_MAX = 32 * 1024;
 
 /**
- * Memory for the store's content, outside the JavaScript heap. A Buffer per value would cost several hundred bytes of overhead and garbage
- * collection time, whereas a value in a slab costs two numbers.
+ * Stores values in slabs: shared blocks of memory outside the JavaScript heap. A value in a slab costs two numbers, whereas a Buffer per
+ * value would cost several hundred bytes and garbage collection time.
  *
- * A slab is freed when nothing in it is needed. To keep a few remaining values from pinning a nearly empty slab, `moveOne` moves them to
- * another one, so slabs stay at least about half full.
+ * A slab is freed once none of its values is needed. `moveOne` moves the remaining values out of a sparse slab so that it can be freed too.
+ * Slabs therefore stay at least about half full.
  */
 export class Slabs {
   #current = new Slab(Buffer.alloc(0));

@@ -138,7 +138,10 @@ export class WatchHub {
     for (const watcher of synced) if (watcher.nextRevision <= revision) this.#fallBehind(watcher);
   }
 
-  /** Called before the state is replaced. A synced watcher's position is not tracked while it keeps up, so this records it. */
+  /**
+   * Called before the store's state is replaced. Updates `nextRevision` of every synced watcher, because that field is not maintained while
+   * a watcher keeps up.
+   */
   beforeRestore(): void {
     const next = this.#store().revision + 1;
     const synced = [...this.#syncedRanges, ...[...this.#syncedKeys.values()].flatMap((set) => [...set])];

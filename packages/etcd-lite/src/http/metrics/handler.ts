@@ -21,7 +21,10 @@ async function makeRegistry(families: readonly Family[]): Promise<Registry> {
   return registry;
 }
 
-/** Creates a metric for the registry, which only needs a name and `get`. The library's metric classes would keep separate counts. */
+/**
+ * Wraps a metric family for the prom-client registry, which only needs a name and `get`. prom-client's own metric classes are not used,
+ * because they would keep separate counts.
+ */
 function asMetric({ name, help, type, read }: Family): Metric {
   const get = () =>
     Promise.resolve({

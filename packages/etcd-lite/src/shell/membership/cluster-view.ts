@@ -63,9 +63,11 @@ export class ClusterView {
   }
 
   /**
-   * Records the address that a connecting member reports. The local log may not have that address yet, because the caller may have been
-   * added or moved after the last entry applied here, or restarted at a new address before the member list was updated. If the caller is
-   * the leader, this member has to respond to it in order to receive the missing entries. (etcd instead responds on the incoming stream.)
+   * Records the peer URLs that a connecting member reports. This member needs them to respond: if the caller is the leader, it only sends
+   * missing log entries after a response. (etcd instead responds on the incoming stream.)
+   *
+   * The local log may not have these URLs yet. The caller may have been added or moved after the last entry applied here, or restarted at a
+   * new address before the member list was updated.
    */
   met(raftId: string, urls: readonly string[]): void {
     if (raftId === this.raftId) return;

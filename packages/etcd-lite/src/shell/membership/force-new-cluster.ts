@@ -5,9 +5,10 @@ import { changeEntry, proposedChange } from '../../core/members/member-change-co
 import { type MemberChange, ReplicatedMembers } from '../../core/members/replicated-members.ts';
 
 /**
- * Implements `--force-new-cluster`: returns the log entries that make this member the only member, for use after the others are permanently
- * lost. All log entries are treated as committed, because some were acknowledged and it is no longer possible to tell which. `before` is
- * the member list at the start of the log.
+ * Implements `--force-new-cluster`, which is used after the other members are permanently lost. Returns the log entries that make this
+ * member the only one. `before` is the member list at the start of the log.
+ *
+ * All existing log entries are treated as committed, because it is no longer possible to tell which of them were acknowledged.
  */
 export function entriesToBeAlone(initial: InitialState, before: ReplicatedMembers, self: string): Entry[] {
   const members = new ReplicatedMembers(before.all(), before.removed);

@@ -6,8 +6,8 @@ import { type MemberRecord, ReplicatedMembers } from '../../core/members/replica
 import type { InitialCluster } from './initial-cluster.ts';
 
 /**
- * How a member first started. It is written once, to `founding.json` next to the log, and from then on determines the member's identity
- * instead of the flags.
+ * The record of how a member first started. It is written once, to `founding.json` next to the log. From then on, the member takes its
+ * identity from this record and not from the flags.
  */
 export interface Founding {
   readonly clusterId: number;
@@ -21,7 +21,10 @@ export interface Founding {
   readonly hasLog?: boolean;
   /** The position just before the first entry of the member's log. */
   readonly first: { readonly index: number; readonly term: number };
-  /** The member does not vote in any term up to this one, except for `vote`, because it may have lost the record of an earlier vote. */
+  /**
+   * In terms up to this one, the member votes only for the candidate in `vote`. It may already have voted in those terms and lost the
+   * record.
+   */
   readonly term: number;
   readonly vote: string | undefined;
   /** The cluster's first members; for a member that joined later, the members at that time. */

@@ -72,8 +72,9 @@ export class JoinRequests {
   }
 
   /**
-   * True if the member is not known to have started, and entries of the current term were committed without it. In that case, a quorum of
-   * the other members has every entry that was ever committed.
+   * True if the member has no client URLs and no acknowledged entries, so it is not known to have started. Entries of the current term must
+   * also have been committed, so that a quorum of the other members has every committed entry. The second of two voters is exempt from this
+   * condition.
    */
   #hasNeverVoted({ raftId, clientUrls }: MemberRecord): boolean {
     const { progress, commit, term } = this.#options.raft.status();

@@ -62,8 +62,9 @@ export function makeJoin(
 }
 
 /**
- * Starts a member that has no data and `--initial-cluster-state=new`. Polls the other members to determine whether the cluster is new or
- * this member has lost its data. Waits while too few members respond, since the cluster could not commit anything then anyway.
+ * Starts a member that has no data and `--initial-cluster-state=new`. Either the cluster is new or this member has lost its data, so it
+ * polls the other members to find out. It keeps waiting while too few members respond, because the cluster could not commit anything then
+ * anyway.
  */
 export async function joinAsNew(options: JoinOptions): Promise<Founding> {
   const { cluster, clock, log, call, hasAsked } = options;
@@ -129,9 +130,9 @@ export async function joinExisting(options: JoinOptions): Promise<Founding> {
     }
     const voterCount = members.filter(({ isLearner }) => !isLearner).length;
     const isSecondVoter = !self.isLearner && voterCount === 2 && self.clientUrls.length === 0;
-    // The second voter may start without a leader, because the first voter has every entry that this member may have acknowledged. With
-    // three voters that is not safe: the responding voter may have missed an entry that the other two committed, and the member that lost
-    // its data could help elect it.
+    // In a cluster of two voters, this member may start without a leader: the other voter has every entry that this member may have
+    // acknowledged. With three voters this is unsafe. The voter that responds may lack an entry that the other two committed, and this
+    // member, having lost its data, could help elect that voter.
     if (step.kind === 'wait' && isSecondVoter) {
       return newcomer(options, clusterId, { raftId: self.raftId, term, vote: self.raftId, members });
     }
@@ -169,7 +170,8 @@ async function tryJoin(
   const { name, peerUrls } = cluster.self;
   const request: JoinRequest = { raftId, name, peerUrls };
   for (const url of leaderUrls) {
-    // The URL is this member's own: it was the leader before it lost its data, and the others have not noticed yet that it stopped.
+    // Skip the request if the leader's URL is this member's own. This member was the leader before it lost its data, and the others have
+    // not noticed yet that it stopped.
     if (peerUrls.includes(url)) return undefined;
     try {
       const joined = await call<JoinResponse>(url, 'Join', request, JOIN_TIMEOUT_MS);

@@ -144,8 +144,8 @@ export class MembershipManager {
   }
 
   /**
-   * CONF-8: stops this member because its peers know an earlier incarnation of it that had more data. If it kept running, it could
-   * contradict that incarnation's votes and acknowledgements.
+   * CONF-8: stops this member because it has lost data: its peers know an earlier incarnation of it that had more. If it kept running, it
+   * could contradict the votes and acknowledgements that it sent before the loss.
    */
   stopAfterDataLoss(): void {
     const { fatal, cluster } = this.#host.options;

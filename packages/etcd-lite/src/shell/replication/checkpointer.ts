@@ -21,8 +21,8 @@ export interface Restored {
 }
 
 /**
- * The number of checkpoints to keep: the newest, and one as a fallback. For a large state only the newest is kept, because two checkpoints
- * and the log since the older one take three times the size of the state.
+ * The number of checkpoints to keep: the newest, and one as a fallback. A large state gets no fallback, because of the disk space: two
+ * checkpoints plus the log since the older one take three times the size of the state.
  */
 const KEPT = 2;
 const KEPT_OF_LARGE = 1;
@@ -106,8 +106,7 @@ export class Checkpointer {
         if (isDiskFull(error)) await writer.discard();
         throw error;
       }
-      // Do not record this checkpoint as the newest if a newer snapshot was restored in the meantime, because that snapshot must not be
-      // deleted.
+      // Record this checkpoint as the newest only if no newer snapshot was restored during the write. Such a snapshot must not be deleted.
       if (metadata.index > (this.#newest?.index ?? 0)) {
         this.#newest = metadata;
         this.#bytes = writer.bytes;

@@ -60,8 +60,8 @@ export class Leadership {
   }
 
   /**
-   * Called when the connection to another member has closed. If that was the leader, waiting for its heartbeats would waste time: this
-   * member forgets the leader and requests (pre-)votes, which the others only grant if they have lost the leader too.
+   * Called when the connection to another member has closed. If that member was the leader, this member forgets it and requests (pre-)votes
+   * without waiting for missed heartbeats. The other members only grant their votes if they have lost the leader too.
    */
   peerDisconnected(raftId: string): void {
     if (raftId !== this.#leader || this.#isLeader) return;
@@ -71,9 +71,9 @@ export class Leadership {
   }
 
   /**
-   * Campaigns soon after startup without waiting for an election timeout, because there is no leader if all members start together.
-   * If there is a leader, the voters reject the campaign and this member gets the leader's next heartbeat. In a single-member cluster,
-   * it campaigns immediately.
+   * Starts an election soon after startup, without waiting for an election timeout, because there is no leader if all members start
+   * together. If a leader exists, the voters reject the request, and this member learns of the leader from its next heartbeat. In a
+   * single-member cluster, the election starts immediately.
    */
   findLeader(isAlone = false): void {
     if (isAlone) this.#options.campaign();

@@ -23,7 +23,10 @@ export interface LogKeeperOptions {
 const MiB = 1024 * 1024;
 /** Limits for applied entries in memory: beyond `max`, the oldest are dropped until `kept` remain. */
 const MEMORY = { max: 12 * MiB, kept: 4 * MiB };
-/** Limits for a member without followers. Its entries are dropped while they are still in V8's young generation, which is very cheap. */
+/**
+ * Limits for the log entries kept in memory by a member without followers. They are low so that entries are dropped while still in V8's
+ * young generation, where garbage collection is very cheap.
+ */
 const MEMORY_ALONE = { max: MiB / 2, kept: MiB / 4 };
 /** The maximum size of the entries retained for lagging followers. A follower that is further behind is sent a snapshot. */
 const MEMORY_FOR_FOLLOWERS_MAX = 64 * MiB;
@@ -37,8 +40,8 @@ interface Mark {
 
 /**
  * Decides how much of the log to retain, and when to write a checkpoint. On disk, it retains everything after the newest checkpoint. In
- * memory, it retains only what other members may need soon, because all entries since the checkpoint could take half as much memory as the
- * state itself.
+ * memory, it retains only the entries that other members may need soon. Keeping all entries since the checkpoint could take half as much
+ * memory as the state itself.
  */
 export class LogKeeper {
   readonly #options: LogKeeperOptions;
@@ -84,8 +87,8 @@ export class LogKeeper {
   }
 
   /**
-   * Returns a checkpoint that is recent enough for the in-memory log to continue from it. It is sent to a member that needs entries that
-   * are no longer in memory.
+   * Returns a checkpoint to send to a member that needs entries that are no longer in memory. The checkpoint is recent enough that there is
+   * no gap between it and the in-memory log.
    */
   async snapshot(): Promise<SnapshotSource | undefined> {
     const { checkpointer, raft } = this.#options;
@@ -108,8 +111,8 @@ export class LogKeeper {
     const { checkpointer, snapshotCount, stateBytes } = this.#options;
     const { newest, bytes } = checkpointer;
     if (this.#writing !== undefined || applied - (newest?.index ?? 0) < snapshotCount) return false;
-    // Do not rewrite a large state for a few small changes, because that would dominate disk I/O. But do replace a large checkpoint once
-    // compaction has made the state small.
+    // Require the new log entries to reach half the size of the last checkpoint, because frequent rewrites of a large state would dominate
+    // disk I/O. If compaction has made the state smaller than that checkpoint, use the state's size instead.
     return this.#bytesSinceCheckpoint >= Math.min(bytes, stateBytes()) / 2;
   }
 

@@ -31,8 +31,8 @@ export interface RaftNodeOptions {
   readonly reads: (reads: readonly ReadState[]) => void;
   readonly leadership: (state: SoftState) => void;
   /**
-   * Called when there is a new leader. Requests proposed during the call are included in the leader's first appends, or in this round's
-   * messages to it.
+   * Called when there is a new leader. Requests proposed during the call are sent without delay: a leader includes them in its first
+   * appends, and a follower in its messages to the leader in this round.
    */
   readonly leaderKnown: () => void;
   /** Called just before each round, so that requests from this event loop iteration can still be included. */
@@ -98,14 +98,17 @@ export class RaftNode {
     else this.wake();
   }
 
-  /** Like `wake`, but does not wait for the end of this event loop iteration, because no client is served during a leader change. */
+  /**
+   * Processes Raft's new input in a microtask. Unlike `wake`, it never waits for the end of this event loop iteration. It is meant for
+   * leader changes, during which no client is served.
+   */
   runSoon(): void {
     queueMicrotask(() => this.#round());
   }
 
   /**
-   * Schedules a round, because Raft has new input. Concurrent requests share a round, and so a write, at the end of the current event loop
-   * iteration. A single request gets its round within the iteration, so that its response is sent immediately.
+   * Schedules a round of processing, because Raft has new input. With concurrent requests, the round runs at the end of this event loop
+   * iteration, so that they share one disk write. For a single request, it runs in a microtask, so that the response is sent immediately.
    */
   wake(): void {
     if (this.#isAwake || this.#isStopped) return;
@@ -173,10 +176,11 @@ export class RaftNode {
   }
 
   /**
-   * The second half of the loop: write, send the messages that had to wait for the write, restore, apply, advance. It never rejects.
+   * The second half of the Raft loop. For each Ready, it writes to disk, sends the messages that waited for the write, restores any
+   * snapshot, applies entries and calls `advance`. It never rejects.
    *
-   * It only awaits steps that are still pending, so on a fast disk a single client's write is persisted, committed, applied and answered in
-   * one event loop iteration. `#isDriving` becomes false as soon as no Ready is left, so that the next round starts the loop again.
+   * It only awaits steps that are still pending. On a fast disk, a single client's write is therefore persisted, committed, applied and
+   * answered in one event loop iteration. `#isDriving` becomes false as soon as no Ready is left, so that the next round restarts the loop.
    */
   async #drive(): Promise<void> {
     const { raft, send, restore } = this.#options;

@@ -5,7 +5,10 @@ import { EtcdError } from '../../core/errors.ts';
 export interface ReadsOptions {
   readonly clock: Clock;
   readonly timeoutMs: number;
-  /** The first read context number. It keeps responses to requests from before a restart from being mistaken for new ones. */
+  /**
+   * The starting value for the context numbers that identify read-index requests. It prevents a response to a request from before a restart
+   * from being matched to a new request.
+   */
   readonly firstContext: number;
   readonly readIndex: (context: string) => ReadOutcome;
   readonly applied: () => number;

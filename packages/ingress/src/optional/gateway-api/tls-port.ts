@@ -37,8 +37,8 @@ export class TlsPort {
   }
 
   /**
-   * Handles the connection according to its SNI host name. Returns false, without reading from the connection, if all host names on this
-   * port are handled the same way.
+   * Takes over the connection and routes it by its SNI host name. If the port has no TLS stream listener and requires no client
+   * certificates, returns false without reading from the connection.
    */
   takeByName(socket: Socket): boolean {
     const listeners = this.#options.listeners();

@@ -151,7 +151,8 @@ export class GatewayWatcher {
   }
 
   /**
-   * Updates the watches immediately. The ports and the status are updated after a delay, during which another node may write the status.
+   * Starts or stops watches immediately, and schedules an update of the ports and the status. The update is delayed, so that another node
+   * may write the status first.
    */
   #lookSoon(): void {
     const hasGateway = this.#hasGateway();

@@ -37,8 +37,9 @@ export class Cleaner {
   readonly #texts = new TextCache<string>();
 
   /**
-   * `objects` must include every version of every object, because a Secret's value may appear in an object that is older than the Secret.
-   * Values that are part of a name or of one of the `publicWords` are not searched for, because the recording shows them anyway.
+   * Collects the Secret values to redact. `objects` must include every version of every object, because a value may appear in an object
+   * that is older than its Secret. A value is not redacted if it occurs in a name or in `publicWords`, because the recording shows those
+   * anyway.
    */
   constructor(objects: readonly object[], publicWords: readonly string[] = []) {
     const known = knownValuesOf(objects.filter(isSecret));
@@ -141,8 +142,8 @@ export class Cleaner {
     if (spans.length === 0) return text;
     let [kept, from] = ['', 0];
     for (const [start, end] of spans) {
-      // Also remove preceding backslashes. Base64 after `\n` appears to start with the `n`, and a leftover backslash would break the
-      // surrounding JSON.
+      // Also remove any backslashes before the match. If base64 follows the escape `\n`, the match starts at the `n`, and the leftover
+      // backslash would make the surrounding JSON invalid.
       let cut = start;
       while (cut > from && bytes[cut - 1] === '\\') cut--;
       kept += bytes.slice(from, cut) + replace(bytes.slice(cut, end));

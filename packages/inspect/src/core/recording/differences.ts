@@ -36,8 +36,9 @@ export function pathText(path: readonly string[]): string {
 const ENTRY_AGE_MS_MAX = 3000;
 
 /**
- * Returns the field manager that made the write, according to `managedFields`. Its timestamps have a resolution of one second, so a manager
- * that writes twice in a second is identified by its ownership of a changed field. Returns undefined for deletions, bindings and resets.
+ * Returns the field manager that made the write, which is normally the one whose `managedFields` timestamp changed. Timestamps have a
+ * resolution of one second, so a second write may not change them. In that case, returns a manager that owns a changed field. Returns
+ * undefined for deletions, bindings and lab resets.
  */
 export function managerOf(
   before: RecordedObject | undefined,

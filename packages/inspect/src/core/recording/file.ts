@@ -39,8 +39,8 @@ export function packRecording(
 }
 
 /**
- * Shrinks the history or the logs, whichever is larger, by at most half, so that neither displaces the other. Returns undefined if nothing
- * is left to drop.
+ * Shrinks the recording by dropping part of its history or its logs, whichever is larger. Each call drops at most half, so that neither
+ * crowds out the other. Returns undefined if nothing is left to drop.
  */
 function shortened(recording: Recording, share: number, logShare: number): Recording | undefined {
   const { history, logs, traces } = recording;

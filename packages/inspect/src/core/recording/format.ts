@@ -63,7 +63,10 @@ export interface Version {
   readonly cells?: readonly Cell[] | undefined;
 }
 
-/** A cell that shows an age stores its start time, because its text depends on the moment being viewed. */
+/**
+ * A table cell. An age is stored as its start time (`since`) with the surrounding text, because the age depends on the point in the
+ * recording that is being viewed.
+ */
 export type Cell = string | number | boolean | null | readonly [before: string, since: string, after: string];
 
 export interface RecordedFault {

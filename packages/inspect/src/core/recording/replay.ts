@@ -116,8 +116,8 @@ export class Replay {
         ({ members, operation }) => members.includes(name) || operation === 'reset',
       );
       const member: Member = { name, kind, state: 'running', isCut: false };
-      // A backup or a Compose folder can contain faults from an earlier lab. If all of a member's faults predate the recording, its final
-      // state is used instead.
+      // If all of a member's faults predate the recording, ignore them and use its final state. They may come from an earlier lab, through
+      // a backup or a Compose folder.
       if (own.length > 0 && own.every(({ atMs }) => atMs < this.startMs)) return { ...member, state, isCut };
       for (const { atMs, operation } of own) if (atMs <= timeMs) Object.assign(member, EFFECTS[operation]);
       return member;

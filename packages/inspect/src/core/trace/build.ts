@@ -101,8 +101,8 @@ export function buildTrace(
 
 function spansOfEffects(effects: readonly (readonly [Step, Write])[], writes: Writes): Span[] {
   const spans = new Map<string, Span>();
-  // Add each span only once. All writes of one controller pass refer to the same watch event, and work is reported again if its write was
-  // rejected.
+  // Add each span only once. Duplicates occur because all writes of one reconcile refer to the same watch event, and because a component
+  // reports its work again after a rejected write.
   const add = (span: Span) => spans.has(span.id) || spans.set(span.id, span);
   const refusalCounts = new Map<string, number>();
   for (const [step, cause] of effects) {
@@ -250,8 +250,8 @@ function notesOf(root: Write, members: readonly Write[], writes: Writes): string
 }
 
 /**
- * Returns a note if a lab reset deleted the object. A reset records no steps, so without the note the trace of an earlier write would look
- * current.
+ * Returns a note for the user if the object was probably deleted by a lab reset. A reset records no trace steps, so without the note the
+ * object would appear to still exist.
  */
 function deletionNotes(
   root: Write,

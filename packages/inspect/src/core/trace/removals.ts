@@ -1,9 +1,9 @@
 import type { Step } from './data.ts';
 
 /**
- * A request that removes a pod writes twice: it sets the deletionTimestamp, and then deletes the pod. Controllers react to either write, so
- * the two are merged into one step. That step gets the first revision, which is older than all reactions, and `revisionOf` maps the second
- * revision to the first.
+ * Merges the two writes of a pod deletion request into one step. The request first sets the deletionTimestamp and then deletes the pod, and
+ * controllers may react to either write. The merged step has the first revision, so that it is older than all reactions. `revisionOf` maps
+ * the second revision to the first.
  */
 export function joinRemovals(steps: readonly Step[]): {
   readonly steps: Step[];

@@ -23,14 +23,14 @@ export interface Write extends Step {
 }
 
 /**
- * How a write without a stated cause is linked: to the last change of the same object, to the last change of its owner, or to the custom
- * resource that was most recently sent to the writer.
+ * How the cause of a write was inferred if the client did not report it. The cause is the last change of the same object (`object`), the
+ * last change of its owner (`owner`), or the last custom resource event sent to the client (`watch`).
  */
 export type Inference = 'object' | 'owner' | 'watch';
 
 type Sent = Step & { readonly sent: number };
 
-/** The verb for a write that is only known by its revision, which was seen in a later write or in the current object. */
+/** The placeholder verb for a write that was not recorded. Only its revision is known, from a later write or from the current object. */
 export const UNKNOWN = 'unknown';
 
 export class Writes {
@@ -40,7 +40,10 @@ export class Writes {
   /** The writes that are not merely consequences of an earlier write to the same object. */
   readonly #changes = new Set<Write>();
   readonly #inferred = new Map<Step, { readonly revision: number; readonly by: Inference }>();
-  /** The watch events sent to each user, oldest first. The JavaScript client uses different user agents for watches and writes. */
+  /**
+   * The watch events sent to each user, oldest first. They are keyed by user, because the JavaScript client uses different user agents for
+   * watches and writes.
+   */
   readonly #sent: ReadonlyMap<string, readonly Sent[]>;
   readonly #resets: readonly Reset[];
 
@@ -136,7 +139,7 @@ export class Writes {
     this.#byRevision.set(revision, { ...object, verb: UNKNOWN, revision, user: '', server: '', atMs: 0 });
   }
 
-  /** TREE-1: only writes without a trace header are linked by inference, and their lines are marked. */
+  /** TREE-1: infers the causes of writes that have no trace header, and of no others. Inferred links are marked in the output. */
   #infer(): void {
     // A client counts as an object's controller if it reacts to the object or creates one of its dependents. Updating a dependent is not
     // enough to make a client the owner's controller.
@@ -148,7 +151,8 @@ export class Writes {
     for (const write of this.all) {
       const pair = `${writerOf(write)} ${write.uid}`;
       if (write.verb === 'create') creators.set(write.uid, writerOf(write));
-      // An operator such as kopf may keep its progress in annotations, and write nothing else to the object.
+      // Also count a client as a controller if it changes the metadata of an object that it watches but did not create. Operators such as
+      // kopf may write only annotations.
       if (write.change === 'metadata' && watchers.has(pair) && creators.get(write.uid) !== writerOf(write))
         controllers.add(pair);
       if (write.verb === 'create' && write.owner !== undefined)
@@ -159,7 +163,8 @@ export class Writes {
     const lastChanges = new Map<string | undefined, Write>();
     const reacts = (write: Write) => {
       if (write.change !== 'metadata' || write.note !== undefined) return isReaction(write);
-      // Users also edit labels and annotations, and a user who once removed a finalizer looks like a controller.
+      // A metadata change needs extra checks to count as a controller's reaction. Users also edit labels and annotations, and a user who
+      // once removed a finalizer looks like a controller.
       const last = lastChanges.get(write.uid);
       return (
         controls(write, write) &&
@@ -176,8 +181,8 @@ export class Writes {
       const sent = this.at(
         this.#sent.get(write.user)?.findLast((step) => step.sent < write.revision)?.sent ?? 0,
       );
-      // Writes to the watched resource itself are not linked, because a test often runs in the same program as its operator and changes the
-      // objects that the operator watches.
+      // Only treat the watch event as the cause if the write is to a different resource. A test often runs in the same program as its
+      // operator, and itself changes the objects that the operator watches.
       return [
         sent !== undefined && sent.resource !== write.resource && controls(write, sent) ? sent : undefined,
         'watch',

@@ -83,8 +83,8 @@ export function whyEnded(
   if (end.reason === 'StartError' || end.reason === 'ContainerCannotRun')
     return because('start', `${who} cannot run its command.`, [ended], 'Correct `command`, or the image.');
   const kill = findEvent(own, ['Killing'], /failed (liveness|startup) probe/);
-  // Repeated events are eventually dropped, so an event from an earlier run is also used if the exit code shows that the container was
-  // killed.
+  // Attribute the exit to the kill event if the event is from this run, or if the exit code shows a kill. An older event must be accepted
+  // in that case, because repeated events are eventually dropped.
   if (kill && (KILLED.has(end.exitCode) || (kill.lastTimestamp ?? '') >= (end.startedAt ?? ''))) {
     const probe = kill.message?.includes('liveness') === true ? 'Liveness' : 'Startup';
     const failure = findEvent(own, ['Unhealthy'], new RegExp(`^${probe} probe`));

@@ -11,8 +11,9 @@ function isBuiltIn({ group }: Kind): boolean {
 }
 
 /**
- * Finds an object's dependents by listing each kind, because the API has no index of owners. If `breadth` is `likely`, only the usual kinds
- * are listed for a built-in owner. For a custom resource, other custom resources, autoscalers, budgets and volumes are listed too.
+ * Finds an object's dependents by listing each kind, because the API has no index of owners. With `breadth` set to `likely`, it only lists
+ * the kinds in `USUAL`. If the owner is a custom resource, it also lists custom resources, HorizontalPodAutoscalers, PodDisruptionBudgets
+ * and PersistentVolumes.
  */
 export async function dependentsOf(
   owner: AnyObject,

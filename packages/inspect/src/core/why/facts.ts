@@ -108,7 +108,10 @@ export function because(
   return { cause, answer, evidence: evidence.filter((line) => line !== undefined), ...advice };
 }
 
-/** Prefixes the explanation of an awaited object with a sentence about the waiting one. Intermediate objects become evidence. */
+/**
+ * Builds the explanation for an object that is waiting for another one. The answer is `sentence`, followed by the root cause from `inner`.
+ * Any objects in between are listed as evidence.
+ */
 export function through(
   sentence: string,
   inner: Explanation,

@@ -46,7 +46,10 @@ function isClassOf({ metadata, spec }: Ingress, one: IngressClass): boolean {
     : nameOf(one) === name;
 }
 
-/** For NetworkPolicies, the lab's own controller counts as a pod in kube-system. The pods of other controllers are unknown. */
+/**
+ * Checks whether NetworkPolicies block the Ingress's backends. kubelab's ingress controller is treated as a pod in kube-system. For other
+ * controllers, the client is unknown.
+ */
 async function checkBackendPolicies(ingress: Ingress, classes: readonly IngressClass[], look: Lookup) {
   const isOwn = classes.some((one) => isClassOf(ingress, one) && one.spec?.controller === OWN_CONTROLLER);
   const client: Client | undefined = isOwn

@@ -118,7 +118,8 @@ function isOutdated({ object: pod, owner }: Known<Pod, Related>): boolean {
   }
   const generation = owner.metadata.annotations?.['deprecated.daemonset.template.generation'];
   if (generation !== undefined) return (labels['pod-template-generation'] ?? generation) !== generation;
-  // A Deployment never changes the template of a ReplicaSet, so any difference comes from admission.
+  // Skip the comparison if the owner is itself controlled. A Deployment never changes a ReplicaSet's template, so any difference from the
+  // pod comes from admission.
   if (controllerOf(owner) !== undefined) return false;
   const essence = ({ nodeSelector, containers }: Pod['spec']) =>
     JSON.stringify([

@@ -55,7 +55,8 @@ export const rolloutRules: Rules<Workload, Related> = {
     const pods = (await look.list<Pod>(PODS, query)).filter(ownedBy(...owners));
     const active = pods.filter(isPodActive);
     const { isComplete, wanted } = progressOf(kind, workload);
-    // Evicted pods remain after they have been replaced. Only a StatefulSet or DaemonSet has to remove them before replacing them.
+    // Evicted pods still exist after they have been replaced, so ignore them once enough pods are active. StatefulSets and DaemonSets are
+    // exceptions, because they must delete such pods before replacing them.
     const relevant = isComplete
       ? active
       : pods.filter(

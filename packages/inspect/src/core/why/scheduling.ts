@@ -102,8 +102,8 @@ export function whyUnscheduled(facts: Known<Pod, Unscheduled>, claim?: Explanati
 }
 
 /**
- * Explains a deadlocked rolling update, in which the new pod cannot be scheduled until an old pod is removed, but no old pod may be removed
- * first.
+ * Explains a deadlocked rolling update. The new pod cannot be scheduled until an old pod is removed, but the rollout does not allow
+ * removing an old pod first.
  */
 function whyOldPodsBlock(
   facts: Known<Pod, Unscheduled>,

@@ -31,7 +31,10 @@ interface Related {
   pods: readonly Pod[];
   /** True if the Service is being examined as another object's backend, in which case it does not need an external address. */
   isBackend: boolean;
-  /** The effect of NetworkPolicies. It is not computed if the Service is a backend, because then only one port and one client matter. */
+  /**
+   * The effect of NetworkPolicies on the Service. Not computed if the Service is being examined as another object's backend, because then
+   * only one port and one client matter.
+   */
   policy: Finding | undefined;
 }
 
@@ -142,8 +145,8 @@ function whyWrongPort(facts: Known<Service, Related>): Explanation | undefined {
 }
 
 /**
- * Explains why a Service has no endpoints. `pod` is the explanation for the newest selected pod that is not ready, or for the workload if
- * there are no pods.
+ * Explains why a Service has no endpoints. `pod` explains the problem of the newest selected pod that is not ready. If the Service selects
+ * no pods, `pod` explains the problem of the workload instead.
  */
 function whyNoEndpoints(facts: Known<Service, Related>, pod?: Explanation): Explanation {
   const { object: service, slices = [], pods = [] } = facts;

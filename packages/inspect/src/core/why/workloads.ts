@@ -29,7 +29,7 @@ export async function workloadWith(
 ): Promise<Facts | undefined> {
   const isCandidate = (workload: Workload) => {
     const { template } = workload.spec?.jobTemplate?.spec ?? workload.spec ?? {};
-    // Use the owner instead of its ReplicaSets and Jobs, which may have outdated templates.
+    // Skip ReplicaSets and Jobs that another workload owns, because their templates may be outdated.
     const hasOwner = WORKLOADS.some(({ kind }) => kind === controllerOf(workload)?.kind);
     return template !== undefined && !hasOwner && isWanted(template);
   };
@@ -43,8 +43,8 @@ export async function workloadWith(
 }
 
 /**
- * Explains missing pods in terms of the workload that should create them. `lack` is the start of the answer, and `problem` is the
- * workload's problem. Returns undefined unless `facts.awaited` came from `workloadWith`.
+ * Explains that pods are missing because of the workload that should create them. `lack` is the start of the answer, and `problem` is the
+ * workload's problem. `facts.awaited` must be a workload found by `workloadWith`; otherwise the result is undefined.
  */
 export function whyWorkloadLacksPods(
   { awaited }: Facts,

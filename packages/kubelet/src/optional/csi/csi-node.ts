@@ -5,8 +5,8 @@ import type { CsiDriver } from './driver.ts';
 type NodeRef = { readonly name: string; readonly uid: string };
 
 /**
- * Creates the CSINode for a registered Node, even if it has no drivers yet. An existing CSINode keeps its list, because its drivers
- * register again after a kubelet restart and still have volumes attached.
+ * Creates the CSINode for a registered Node, even if there are no drivers yet. The driver list of an existing CSINode is left unchanged.
+ * After a kubelet restart, those drivers still have volumes attached and will register again.
  */
 export async function ensureCsiNode(
   client: KubeClient,

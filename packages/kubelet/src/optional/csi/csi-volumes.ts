@@ -80,7 +80,10 @@ const ATTACH_POLL_MS = 200;
  */
 export class CsiVolumes {
   readonly #options: CsiVolumesOptions;
-  /** The mount points that this process has published. If the driver requires republishing, the value is the function that does it. */
+  /**
+   * The mount points that this process has published. The value is a function that republishes the volume, or undefined if the driver does
+   * not require that.
+   */
   readonly #published = new Map<string, (() => Promise<void>) | undefined>();
   /** The operation in progress for each driver and volume handle, so that staging and unstaging never overlap. */
   readonly #busy = new Map<string, Promise<unknown>>();

@@ -36,7 +36,7 @@ export function createPart(context: PartContext): OptionalPart {
     try {
       await ensureCsiNode(client, metadata, drivers.list());
     } catch (err) {
-      // This is retried at the next change to the Node, which includes its own heartbeats.
+      // Reset the uid, so that the next change to the Node retries this. A heartbeat also counts as a change.
       ownerOfCsiNode = undefined;
       log.warn('failed to update the CSINode', { err });
     }

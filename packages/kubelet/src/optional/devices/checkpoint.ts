@@ -10,7 +10,10 @@ export interface Allocation {
   readonly grant: DeviceGrant;
 }
 
-/** The file has upstream's format without its checksum, because some tools read it to show which pod has which device. */
+/**
+ * The device checkpoint file. It uses upstream's format, because some tools read it to show which pod has which device. Upstream's checksum
+ * is omitted.
+ */
 interface CheckpointFile {
   readonly Data: {
     readonly PodDeviceEntries:

@@ -16,7 +16,7 @@ export interface ClaimManagerOptions extends Pick<KubeletContext, 'client' | 'cl
 /** A claim whose devices are being prepared, or are prepared, on this node. */
 interface PreparedClaim extends ClaimName {
   readonly podUids: readonly string[];
-  /** null while the call to the driver is pending. */
+  /** Devices by driver name; null while its call is pending. */
   readonly drivers: Readonly<Record<string, readonly PreparedDevice[] | null>>;
 }
 
@@ -100,7 +100,7 @@ export class ClaimManager {
     return new Set([...(await this.#load()).values()].flatMap(({ podUids }) => podUids));
   }
 
-  /** Call this when the pod has terminated. Throws if a driver fails to release devices that only this pod used. */
+  /** Releases a terminated pod's claims. Devices that no other pod uses are unprepared. Throws if a driver fails to do that. */
   async release(podUid: string): Promise<void> {
     const state = await this.#load();
     const own = () => [...state.values()].filter(({ podUids }) => podUids.includes(podUid));

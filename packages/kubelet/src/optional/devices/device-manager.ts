@@ -72,7 +72,7 @@ export class DeviceManager {
     } catch (error) {
       log.warn('failed to read the device checkpoint', { err: errorMessage(error) });
     }
-    // Plugins watch the folder, and register again when the kubelet creates a new socket.
+    // Remove the old sockets. Plugins watch this folder, and register again when the kubelet creates its new socket.
     for (const entry of await readdir(folder, { withFileTypes: true }))
       if (entry.isSocket()) await rm(join(folder, entry.name), { force: true });
     const server = new GrpcServer();
@@ -184,7 +184,7 @@ export class DeviceManager {
     this.#allocations = [...this.#allocations, { podUid, container, resource, deviceIds, grant }];
   }
 
-  /** Returns the plugin's preferred devices, or undefined if it has no preference that can be satisfied. */
+  /** Returns the devices that the plugin prefers. Returns undefined if it has no preference, or if its preference cannot be satisfied. */
   async #preferred(
     plugin: DevicePlugin,
     free: readonly string[],

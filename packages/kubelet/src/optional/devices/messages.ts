@@ -28,7 +28,7 @@ export interface Device {
   readonly topology?: { readonly nodes: readonly { readonly ID: number }[] } | null;
 }
 
-/** A device as the pod resources API shows it: once for each of its NUMA nodes. */
+/** A device entry in the pod resources API. A device gets one entry for each of its NUMA nodes. */
 export interface ShownDevice {
   readonly resourceName: string;
   readonly deviceIds: readonly string[];

@@ -7,7 +7,10 @@ const CHECK_INTERVAL_MS = 5_000;
 /** A driver that is upgraded or restarted within this time keeps its ResourceSlices. */
 const GRACE_PERIOD_MS = 30_000;
 
-/** Deletes this node's ResourceSlices of drivers that no longer run, so that no pod is scheduled to devices that cannot be prepared. */
+/**
+ * Deletes a DRA driver's ResourceSlices for this node once the driver no longer runs. Otherwise pods could be scheduled to devices that
+ * cannot be prepared.
+ */
 export function deleteStaleSlices(
   { client, clock, log, nodeName }: Pick<KubeletContext, 'client' | 'clock' | 'log' | 'nodeName'>,
   drivers: () => readonly Pick<DraDriver, 'name' | 'isReachable'>[],

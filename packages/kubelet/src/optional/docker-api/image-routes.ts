@@ -176,7 +176,7 @@ async function userOfImage(engine: NodeEngine, { id, names }: NodeImage) {
   return users.find(({ state }) => state === 'running') ?? users[0];
 }
 
-/** Removes unused images: those without a name, or with `dangling=false` all of them. */
+/** Removes unused images that have no name. With the filter `dangling=false`, removes all unused images. */
 async function prune({ engine, query, reply }: Exchange): Promise<void> {
   const filters = parseFilters(query.get('filters'), ['dangling', 'label', 'until']);
   const all = (filters['dangling'] ?? []).some((value) => /^(0|f|false)$/i.test(value));

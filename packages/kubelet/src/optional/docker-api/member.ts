@@ -19,7 +19,7 @@ const flags = {
   },
   'run-dir': {
     type: 'string',
-    // Pods that mount the node's folders cannot reach this socket, just as they cannot reach the runtime's own socket.
+    // A socket in this folder is out of reach for pods that mount the node's folders, just like the runtime's own socket.
     default: '/run/containerd',
     description: 'the folder in which the API’s socket is created',
   },

@@ -70,7 +70,10 @@ export function parseReservedMemory(text: string): ReadonlyMap<number, MemoryAmo
   );
 }
 
-/** Divides the node's memory evenly among its NUMA nodes. Throws unless their reservations add up to the node's reservation. */
+/**
+ * Divides the node's memory evenly among its NUMA nodes. Throws if the sum of the per-NUMA-node reservations differs from the node's
+ * reserved memory.
+ */
 function numaMemory(
   topology: CpuTopology,
   facts: NodeFacts,

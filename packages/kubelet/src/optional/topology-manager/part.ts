@@ -61,7 +61,8 @@ export class TopologyManager implements OptionalPart {
 
   /** Allocates the exclusive resources of the pod's containers. If the pod is rejected, they are all released. */
   async admit(pod: PodObject): Promise<Refusal | undefined> {
-    // Also release this pod's old assignments, because the kubelet may have admitted it before a restart without starting it.
+    // Release the assignments of terminated pods, and of this pod too. Before a restart, the kubelet may have admitted this pod without
+    // starting it.
     for (const podUid of [...this.endedPods(), pod.metadata.uid]) this.#forget(podUid);
     const refusal = this.#assign(pod);
     if (refusal === undefined) await this.#commit();

@@ -27,8 +27,8 @@ export class Ctr {
   }
 
   /**
-   * Returns the leading arguments of a `ctr images` command. Since 2.0, ctr delegates the work to containerd and prints progress unless it
-   * is passed `--local`, which 1.6 does not support.
+   * Returns the leading arguments of a `ctr images` command, with `--local` if ctr supports it. Without that flag, ctr 2.0 and later
+   * delegates the work to containerd and prints progress. ctr 1.6 does not have the flag.
    */
   async #images(verb: 'import' | 'export' | 'tag' | 'push'): Promise<string[]> {
     const flags =

@@ -54,7 +54,7 @@ export function containerd({ options, client, inventory }: DialectContext, plain
   };
   return {
     ...criImages(client, ctr, clock),
-    // Through CRI, containerd 1.6 can hang if a command exits without reading a large input.
+    // Bypass CRI if there is no TTY. A CRI exec can hang containerd 1.6 if the command exits without reading a large input.
     async exec(id, args, tty, io) {
       if (tty) return plain.exec(id, args, tty, io);
       type Info = { runtimeSpec?: { process?: ProcessSpec } };

@@ -1,6 +1,7 @@
 /**
- * CRI can neither import nor rename an image, so a loaded image keeps the name under which it was pulled from the kubelet. That alias
- * contains the image's own name: `127.0.0.1:10260/docker.io/library/web:1`. Pure.
+ * Converts between image names and aliases such as `127.0.0.1:10260/docker.io/library/web:1`. CRI cannot import images, so the runtime
+ * pulls a loaded image from a registry in the kubelet, under an alias. The image keeps that alias, because CRI cannot rename images either.
+ * Pure.
  */
 import { ARCHIVE_REGISTRY } from '@kubelab/component-base/default-networks';
 import { registryOf, withTag } from '../../core/image-names.ts';

@@ -98,7 +98,7 @@ export async function readLog(
   try {
     if (options.tailLines !== undefined) {
       const ends = await skipToTail(parts, options.tailLines, format);
-      // Stop at the current end of the log, because lines written from now on would exceed the requested number.
+      // Without `follow`, stop at the current end of the log. Reading lines that are written later would return more lines than requested.
       if (!options.follow) for (const [i, part] of parts.entries()) part.end = ends[i] ?? 0;
     }
     while (!signal.aborted) {
@@ -161,7 +161,7 @@ async function inodeOf(path: string): Promise<number | undefined> {
 /** Opens the log files that are newer than `last`. If `last` was deleted, all remaining files are newer. */
 async function newerParts(path: string, last: LogPart | undefined, format: LogFormat): Promise<LogPart[]> {
   const present = await inodeOf(path);
-  // During a rotation, the runtime keeps writing to the old file.
+  // No new log file exists yet. During a rotation, the runtime keeps writing to the old file.
   if (present === undefined || present === last?.inode) return [];
   const parts = await openParts(path, format);
   const known = parts.findIndex(({ inode }) => inode === last?.inode) + 1;

@@ -53,8 +53,8 @@ export async function pipeSession(url: string, io: StreamIo, tty: boolean): Prom
 }
 
 /**
- * Opens a connection to a port of the pod. The runtime only reports a connection error after the data stream has ended, so the returned
- * stream does not end until the error stream has been read.
+ * Opens a connection to a port of the pod. The returned stream does not end until the runtime's error stream has been read. The runtime
+ * only reports a connection error there after the data stream has ended.
  */
 export async function forwardPort(url: string, port: number): Promise<Duplex> {
   const { socket, head } = await upgrade(url, PORT_FORWARD_PROTOCOL);

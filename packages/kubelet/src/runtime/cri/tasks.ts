@@ -93,7 +93,8 @@ export class Tasks {
           this.#call('ResizePty', { ...place, width, height }).catch(() => undefined); // the command has just exited
         });
         const { exitStatus } = await this.#call<{ exitStatus: number }>('Wait', place);
-        // A background process may keep the pipes open. Output that waits for a slow client is still delivered.
+        // Wait only briefly for the pipes to close, because a background process may keep them open. Wait longer if a slow client is still
+        // reading.
         const ended = Promise.all(ends).then(() => true);
         const isWaiting = () => outputs.some(({ socket }) => socket.readable && socket.isPaused());
         while (!(await Promise.race([ended, delay(OUTPUT_GRACE_MS, false, { ref: false })])))

@@ -23,8 +23,8 @@ export async function cgroupFolders(membership: string, root: string): Promise<M
   mountsByRoot.set(root, mounts);
   const folders = new Map<string, string>();
   for (const [, names = '', path = ''] of membership.matchAll(/^\d+:([^:\n]*):(.+)$/gm)) {
-    // The node's cgroup is derived from the kubelet's. With cgroup v2, the kubelet is in a leaf cgroup next to the containers, and with
-    // systemd it is in its unit's cgroup, so these suffixes are removed.
+    // Derive the node's cgroup from the kubelet's by removing a suffix. With systemd, the suffix is the kubelet's unit. With cgroup v2, it
+    // is `/init`, the kubelet's leaf cgroup next to the containers.
     const own = path.replace(/\/system\.slice(\/kubelet\.service)?$/, '');
     const cgroup = names === UNIFIED ? own.replace(/\/init$/, '') : own;
     for (const name of names.split(',')) {

@@ -11,8 +11,9 @@ type Counted = Omit<ContainerStats, 'network'>;
 const NANOSECONDS_A_TICK = 10_000_000;
 
 /**
- * Reads the kernel's counters for a process's cgroup and its descendants, because the engine would take a second per container. Returns
- * undefined if the process has exited or no longer belongs to the container. `root` is the folder that contains `proc` and `sys`.
+ * Reads the kernel's counters for a process's cgroup and its descendants. Asking the container engine instead would take a second per
+ * container. Returns undefined if the process has exited or no longer belongs to the container. `root` is the folder that contains `proc`
+ * and `sys`.
  */
 export async function cgroupStats(
   pid: number,

@@ -12,7 +12,7 @@ export function sandboxOptions(
   config: PodSandboxConfig,
   image: string,
   node: string,
-  /** The engine's default OOM score is 0, which may be lower than a rootless node is allowed to set. */
+  /** The lowest OOM score that the node may set. On a rootless node, it may be above the engine's default of 0. */
   oomScoreMin = 0,
 ): ContainerCreateOptions {
   const { pod, namespaces, dns, domainname } = config;

@@ -18,9 +18,9 @@ export interface SandboxPlace {
 }
 
 /**
- * Connects to ports of pods as `localhost` inside the pod's network namespace, which also reaches servers that only listen there. If the
- * server listens on the pod's own address, the connection is direct. Otherwise, a connector inside the namespace opens the socket and
- * passes it on.
+ * Connects to a pod's ports for port forwarding. It first tries the pod's IP address directly. If that fails, a helper process
+ * (`Connector`) in the pod's network namespace connects to `localhost` and passes the socket back. This also reaches servers that only
+ * listen on `localhost`.
  */
 export class PodPorts {
   readonly #place: (sandboxId: string) => Promise<SandboxPlace>;

@@ -25,8 +25,8 @@ export function limitedCapabilities(status: string, lastNumber: number): readonl
 }
 
 /**
- * Returns the settings to use instead of `Privileged` if Docker would request capabilities that the node lacks, because the kernel rejects
- * such a request. Returns undefined if `Privileged` works.
+ * Returns container settings to use instead of `Privileged`, or undefined if `Privileged` works. It does not work if Docker would request
+ * capabilities that the node lacks, because the kernel rejects that request.
  */
 export async function privilegedReplacement(engineVersion: string): Promise<HostConfig | undefined> {
   if (Number.parseInt(engineVersion, 10) >= LIMITING_VERSION) return undefined;

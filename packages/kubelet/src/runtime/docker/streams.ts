@@ -51,7 +51,8 @@ export async function attach(engine: Engine, id: string, io: StreamIo): Promise<
 
 /** Copies in both directions until the engine ends its side or the client disconnects. */
 async function pipeSession(connection: Duplex, tty: boolean, io: StreamIo): Promise<void> {
-  // Only the engine ends the session. The end of stdin half-closes the connection; an error means that the client has disconnected.
+  // Only the container engine ends the session. When stdin ends, the connection is only half-closed. An error means that the client has
+  // disconnected.
   io.stdin?.pipe(connection);
   connection.on('error', () => undefined);
   try {

@@ -123,8 +123,8 @@ const SUMMED = [
 ] as const satisfies readonly (keyof ContainerStats)[];
 
 /**
- * Sums the samples of a pod's containers, which share one network. If there are no samples, returns a zero sample at `emptyAtMs`, or
- * undefined if that is not given.
+ * Sums the samples of a pod's containers. Network counters are not added up, because the containers share one network. Without samples,
+ * returns a zero sample with the time `emptyAtMs`, or undefined if `emptyAtMs` is not given.
  */
 export function sumOf(samples: readonly Sample[], emptyAtMs?: number): Sample | undefined {
   const [first] = samples;

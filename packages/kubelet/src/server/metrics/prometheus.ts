@@ -159,8 +159,8 @@ const INTERFACE = [
 ] as const;
 
 /**
- * Builds the metrics for `/metrics/cadvisor`. Container series have the container's name, pod series have an empty `container` label, and
- * the node is `/`.
+ * Builds the metrics for `/metrics/cadvisor`. The `container` label holds the name for a container's series, and is empty for a pod's
+ * series. The node's series have the id `/`.
  */
 export function cadvisorMetrics(
   node: Sample | undefined,

@@ -14,8 +14,8 @@ export const POD_CAPABILITIES: readonly string[] = [
 ];
 
 /**
- * Capabilities that are added only if the engine has them. Sandboxed engines often lack SYS_RESOURCE, and the others need Linux 5.9 and
- * Docker 23.
+ * Capabilities that are added only if the container engine has them. Sandboxed engines often lack SYS_RESOURCE. PERFMON, BPF and
+ * CHECKPOINT_RESTORE need Linux 5.9 and Docker 23.
  */
 const WHERE_AVAILABLE = ['SYS_RESOURCE', 'PERFMON', 'BPF', 'CHECKPOINT_RESTORE'];
 

@@ -63,8 +63,8 @@ export function joinsKindNetwork({ isOnKindNetwork }: LabPlan, { kind }: MemberP
 }
 
 /**
- * Reports whether the member needs the lab's subnet to tell the lab's network apart from its other networks. For example, sshd must not
- * listen on another network that the user connects the node to.
+ * Reports whether the member must be told the lab's subnet. It uses the subnet to distinguish the lab's network from its other networks.
+ * For example, sshd must not listen on another network that the user connects the node to.
  */
 export function needsSubnet(plan: LabPlan, member: MemberPlan): boolean {
   return joinsKindNetwork(plan, member) || (member.kind === 'node' && describeLab(plan).hasSystemd);
@@ -110,8 +110,8 @@ function deviceWords({ isPodman = false, isRootless = false }: ContainerContext)
 }
 
 /**
- * SELinux denies containers access to host folders and to the engine's socket. Relabelling would change the user's files, and does not help
- * with the socket. Engines without SELinux ignore this option.
+ * The security option that disables SELinux labeling, which denies containers access to host folders and the engine's socket. Relabeling
+ * instead would change the user's files, and would not help with the socket. Engines without SELinux ignore this option.
  */
 export const WITHOUT_SELINUX_LABEL = 'label=disable';
 
@@ -131,8 +131,8 @@ function containerWords(plan: LabPlan, member: MemberPlan, context: ContainerCon
   const sharing = sharingWith(plan, member);
   const labels = [...context.labels, `${LABELS.member}=${name}`];
   const joinsKind = joinsKindNetwork(plan, member);
-  // The engine's DNS also resolves host names. On the shared `kind` network, the host name `apiserver-1` would also resolve to the API
-  // servers of other clusters, so the unique container name is used.
+  // On the shared `kind` network, use the unique container name as the host name. The engine's DNS resolves host names too, so
+  // `apiserver-1` would also resolve to other clusters' API servers.
   const hostname = joinsKind && member.kind !== 'node' ? containerName(plan, member) : name;
   const words = [
     ['--name', containerName(plan, member), '--hostname', hostname],
@@ -260,7 +260,7 @@ export function sharedVolumeName(plan: LabPlan): string {
 
 /** Returns the arguments for the extra host mounts and published ports in the node's configuration. */
 function extras({ node }: MemberPlan, context: ContainerContext): string[] {
-  // The node mounts one of its data folders over /var/log, so mounts below /var/log are placed in that folder.
+  // Move mounts below /var/log into the node's data folder, because the node mounts a part of that folder over /var/log.
   const placed = (node?.mounts ?? []).map((mount) => ({
     ...mount,
     containerPath: holdsPodLogs(mount.containerPath)

@@ -296,7 +296,7 @@ export class DockerDriver implements Driver {
   }
 
   async hold(lab: DriverLab, members: readonly MemberPlan[]): Promise<() => Promise<void>> {
-    // This avoids `start`, which would first check whether the members' image has to be rebuilt.
+    // Call `holdContainers` directly. Restarting through `start` would first check whether the members' image has to be rebuilt.
     if (!members.some(isHosted))
       return holdContainers(
         members.map((member) => containerName(lab.plan, member)),

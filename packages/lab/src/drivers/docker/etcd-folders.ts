@@ -1,7 +1,7 @@
 /**
- * Preserves etcd data folders that a user has restored from a snapshot, when a node's container is replaced. They are not on a volume, so
- * etcd would otherwise start empty. During the replacement they are stored as archives in the host folder `aside`, and are never unpacked
- * there.
+ * Preserves etcd data folders when a node's container is replaced. Folders that a user has restored from a snapshot are not on a volume, so
+ * etcd would otherwise start empty. During the replacement, they are stored as archives in the host folder `aside`. They are never unpacked
+ * on the host.
  */
 import { mkdir, readdir, rename, rm } from 'node:fs/promises';
 import { join, posix } from 'node:path';
@@ -11,7 +11,7 @@ import { docker } from './engine.ts';
 
 /** Copies the etcd folders out of a stopped container. If this throws, the caller must not remove the container. */
 export async function setEtcdFoldersAside(container: string, aside: string): Promise<void> {
-  // If the container has never run, an earlier replacement failed. The archives from that attempt still exist and must be kept.
+  // A container that has never run is left over from a failed replacement. Return early to keep the archives from that attempt.
   if ((await docker('inspect', '--format', '{{.State.Status}}', container)).trim() === 'created') return;
   // This calls `run` directly, because on a busy machine `docker diff` can exceed the timeout of the `docker()` helper.
   const added: string[] = (await run(['docker', 'diff', container])).match(/(?<=^A ).+/gm) ?? [];

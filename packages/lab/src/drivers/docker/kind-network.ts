@@ -16,7 +16,9 @@ export async function kindNetworkObstacle(nodes: readonly string[]): Promise<str
   return taken === undefined ? undefined : `Docker already has a container named ${taken}`;
 }
 
-/** Creates the network with IPv6 if possible, because the real kind would use it too. Like kind, kubelab never removes it. */
+/**
+ * Creates the `kind` network, with IPv6 if possible, because kind itself would use the same network. Like kind, kubelab never removes it.
+ */
 export async function ensureKindNetwork(labNetwork: string): Promise<void> {
   const exists = async () => (await networkMtu(KIND_NETWORK)) !== undefined;
   if (await exists()) return;

@@ -17,7 +17,7 @@ function endpointFile(folder: LabFolder): string {
   return folder.data('engine-endpoint');
 }
 
-/** Records the lab's engine, unless it is rootful Docker. */
+/** Records the engine's endpoint in the lab's folder. Skipped for rootful Docker. */
 export async function prepareEngine(lab: DriverLab, { isPodman, isRootless }: EngineKind): Promise<void> {
   if (!isPodman && !isRootless) return;
   const file = endpointFile(lab.folder);

@@ -23,7 +23,7 @@ export async function ensureNetwork(lab: DriverLab): Promise<void> {
   const smallest = Math.min(USUAL_MTU, ofEngine ?? USUAL_MTU, wayOut?.mtu ?? USUAL_MTU);
   const mtu = hasIpv6(lab.plan) ? Math.max(IPV6_MTU_MIN, smallest) : smallest;
   if (present !== undefined) {
-    // The engine only removes the network if no member is running. The members join the new one when they start.
+    // Remove the network if its MTU is too large. That only succeeds if no member is running. Members join the new network when they start.
     if (present <= mtu || (await tryDocker('network', 'rm', network)) === undefined) return;
   }
   await docker(

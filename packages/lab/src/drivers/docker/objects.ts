@@ -97,7 +97,7 @@ export async function imageInUse(plan: LabPlan): Promise<string | undefined> {
   return (await tryDocker('inspect', '--format', '{{.Image}}', `${machineName(plan)}-images-1`))?.trim();
 }
 
-/** Removes all objects of this lab, or of an orphaned lab with the same name, and returns their number. */
+/** Removes this lab's containers, volumes and networks, and those of an orphaned lab with the same name. Returns how many were removed. */
 export async function removeObjects(folder: LabFolder): Promise<number> {
   const ours = (await allObjects()).filter(
     (object) => object.folder === folder.path || (object.lab === folder.name && isOurs(object, folder)),
@@ -111,13 +111,13 @@ export async function removeObjects(folder: LabFolder): Promise<number> {
   return ours.length;
 }
 
-/** Reports whether the object belongs to the lab in this folder, or to a lab that no longer exists in its folder. */
+/** Reports whether the Docker object belongs to the lab in `folder`, or is orphaned because its own lab's `lab.json` no longer exists. */
 function isOurs(object: LabObject, folder: LabFolder): boolean {
   return object.folder === folder.path || !existsSync(join(object.folder, 'lab.json'));
 }
 
 /**
- * Gives the user ownership of files that containers have written to the lab's folder as root, such as an interrupted upload or a
+ * Makes the user the owner of files that containers wrote to the lab's folder as root. Examples are an interrupted upload and a
  * control-plane node's `/etc/kubernetes`. Only root can change owners, so this runs in a container.
  */
 export async function takeFilesBack({ path }: LabFolder, labImage: string | undefined): Promise<void> {

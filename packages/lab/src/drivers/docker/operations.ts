@@ -35,8 +35,9 @@ const RULES =
   'add rule inet kubelab_cut in iifname "eth*" drop; add rule inet kubelab_cut out oifname "eth*" drop';
 
 /**
- * Cuts a container off from the network. A node must keep its address, which its kubelet has reported to the cluster, so firewall rules
- * isolate it. Other members are found by name, so they are disconnected and may get a new address later.
+ * Cuts a container off from the network. A node is isolated with firewall rules, because it must keep the address that its kubelet has
+ * reported. Other containers are disconnected from the network. They may get a new address later, which is harmless because they are
+ * reached by name.
  */
 export async function cutContainer(
   container: string,
@@ -98,8 +99,9 @@ function inspect(container: string, format: string): Promise<string> {
 }
 
 /**
- * Records which containers are cut off. The engine does not know this for a node, whose packets are dropped inside its container. The
- * marker files are in the lab's images folder, which both the command line and the control service can access.
+ * Records which containers are cut off from the network, using marker files. The engine cannot report this for a node, because the node's
+ * packets are dropped inside its container. The files are in the lab's images folder, which both the CLI and the control service can
+ * access.
  */
 export class CutMarks {
   readonly #folder: string;

@@ -51,8 +51,9 @@ export async function findEngine(waitMs = ANSWER_MS, tell?: (line: string) => vo
 }
 
 /**
- * Finds the engine for a new lab. If the system's Docker is stopped or denies access, and the user has chosen no other engine, it tries
- * rootless Docker, rootless podman and rootful podman. DOCKER_HOST points to the first that works for the rest of this process.
+ * Finds the container engine for a new lab. If the system's Docker is stopped or denies access, it tries rootless Docker, rootless podman
+ * and rootful podman. This fallback is skipped if the user has chosen an engine. DOCKER_HOST is set to the first engine that works, for the
+ * rest of this process.
  */
 export async function discoverEngine(waitMs = ANSWER_MS, tell?: (line: string) => void): Promise<Engine> {
   const engine = await findEngine(waitMs, tell);

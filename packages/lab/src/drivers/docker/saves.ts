@@ -36,9 +36,9 @@ export async function holdContainers(
 ): Promise<() => Promise<void>> {
   const [first] = containers;
   if (first === undefined) return () => Promise.resolve();
-  // `docker kill --signal` would disable the container's restart policy.
+  // Send the signal with `docker exec`, because `docker kill --signal` would disable the restart policy.
   const signal = (name: string) => docker('exec', first, 'sh', '-c', `kill -s ${name.slice('SIG'.length)} 1`);
-  // The command fails for a container that has just exited, but still kills the others.
+  // Ignore errors from `docker kill`. It fails if one container has just exited, but still kills the others.
   await (isShared ? signal(CONTROLLER_SIGNALS.kill) : tryDocker('kill', ...containers));
   return async () => {
     await Promise.all(

@@ -138,7 +138,7 @@ export class NetnsDriver extends ProcessDriver {
   override async reconnect(lab: DriverLab, member: MemberPlan): Promise<void> {
     if (member.kind !== 'node') return super.reconnect(lab, member);
     const link = lab.plan.joined?.link;
-    // Set up the link of a remote node again, because an interface loses its routes when it goes down.
+    // A remote node needs its link to the lab set up again, because an interface loses its routes when it goes down.
     if (link === undefined) await run(portCommand(lab.plan, member, true));
     else await prepareRemoteNode(lab.plan, member, link);
     await rm(lab.folder.cutFile(member.name), { force: true });
@@ -152,7 +152,8 @@ export class NetnsDriver extends ProcessDriver {
   ): Promise<readonly string[]> {
     const pid = (await super.status(lab)).get(node.name)?.pid;
     if (pid === undefined) throw new Error(`${node.name} is not running`);
-    // The path uses /run, because /var/run is a link that would resolve to the host's own engine.
+    // Reach the node's Docker socket through /proc/<pid>/root. The path must use /run, because the /var/run symlink would lead to the
+    // host's engine.
     return ['docker', '-H', `unix:///proc/${await firstProcess(pid)}/root${socket}`, ...args];
   }
 
@@ -183,7 +184,7 @@ export class NetnsDriver extends ProcessDriver {
   async destroy(lab: DriverLab): Promise<void> {
     const { plan } = lab;
     await this.stopAll(lab);
-    // Earlier versions allowed labs with the same name in two home folders. The namespaces may then belong to the other lab.
+    // Do not delete network namespaces that belong to another lab. Earlier versions allowed labs with the same name in two home folders.
     if (await isOfOtherLab(plan)) return;
     for (const node of membersOf(plan, 'node')) {
       await killRemainingProcesses(nodeNamespace(plan, node));
@@ -204,8 +205,8 @@ export class NetnsDriver extends ProcessDriver {
 }
 
 /**
- * Two labs with different homes that start at the same time do not see each other's plans. This check keeps the second one from joining the
- * first one's network.
+ * Throws if another lab has already created the host interface for this lab's subnet. That can happen if labs in different home folders
+ * start at the same time, because they do not see each other's plans.
  */
 async function requireOwnUplink(plan: LabPlan): Promise<void> {
   const names = networkNames(plan);
@@ -217,8 +218,8 @@ async function requireOwnUplink(plan: LabPlan): Promise<void> {
 }
 
 /**
- * Reports whether another lab with the same name owns the network namespaces. That is the case if their bridge is not connected to this
- * lab's host interface.
+ * Reports whether this lab's network namespaces belong to another lab with the same name. They do if the bridge in them is not connected to
+ * this lab's host interface.
  */
 async function isOfOtherLab(plan: LabPlan): Promise<boolean> {
   if (plan.joined !== undefined) return false;
@@ -244,8 +245,8 @@ async function linkOf(ip: readonly string[], name: string): Promise<Link | undef
 }
 
 /**
- * Throws if another running lab uses this lab's network namespaces, and deletes them if that lab is stopped. Earlier versions allowed labs
- * with the same name in different home folders. Only one such lab can run at a time, and it recreates the namespaces when it starts.
+ * Handles network namespaces that belong to another lab with the same name, which earlier versions allowed in different home folders.
+ * Throws if the other lab is running. Otherwise deletes the namespaces, which the other lab recreates when it starts.
  */
 async function requireOwnNamespaces({ folder, plan }: DriverLab): Promise<void> {
   if (!(await isOfOtherLab(plan))) return;
@@ -286,7 +287,7 @@ async function detachLoopDevices(lab: DriverLab, node: MemberPlan): Promise<void
   const own = (await readdir(join(data, 'files')).catch(() => [])).map((name) => join(data, 'files', name));
   const listed = await tryRun(['losetup', '--list', '--noheadings', '--output', 'NAME,BACK-INO,BACK-FILE']);
   for (const [, device = '', inode, file = ''] of listed?.matchAll(/^(\S+) +(\d+) +(.+?) *$/gm) ?? []) {
-    // After the node has exited, the kernel reports a file's path relative to the root of its mount.
+    // Try each mounted folder as a prefix. Once the node has exited, the kernel reports the backing file's path relative to its mount.
     const paths = [data, join(data, 'plugins'), ...own].map((folder) => join(folder, file));
     const found = await Promise.all(paths.map((path) => stat(path, { bigint: true }).catch(() => undefined)));
     if (file.startsWith(`${data}/`) || found.some((each) => String(each?.ino) === inode))
@@ -294,7 +295,7 @@ async function detachLoopDevices(lab: DriverLab, node: MemberPlan): Promise<void
   }
 }
 
-/** Removes mount points that a node of an earlier version made on the machine. Folders that are in use or not empty are kept. */
+/** Removes the mount points that nodes created on the host in earlier kubelab versions. Folders that are in use or not empty are kept. */
 async function removeMadeFolders(lab: DriverLab, node: MemberPlan): Promise<void> {
   const list = await readFile(join(lab.folder.data(node.name), 'made-folders'), 'utf8').catch(() => '');
   for (const line of list.split('\n').filter(Boolean)) {

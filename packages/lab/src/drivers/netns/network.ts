@@ -86,7 +86,7 @@ export function nodeCommands(plan: LabPlan, node: MemberPlan): string[][] {
 export function addressCommands(plan: LabPlan, node: MemberPlan): string[][] {
   const inNode = ['-n', nodeNamespace(plan, node)];
   const gateway = hostAddress(plan, 1);
-  // Members that run as pods of this node keep their own addresses.
+  // Also add the addresses of the members that run as static pods on this node, because each has its own.
   const members = [node, ...hostedBy(plan, node.name)];
   const commands = [
     ...members.map(({ address }) => ['ip', ...inNode, 'address', 'replace', `${address}/24`, 'dev', 'eth0']),
@@ -112,9 +112,10 @@ export function portCommand(plan: LabPlan, node: MemberPlan, isJoined: boolean):
 const LOCAL_INTERFACES = ['lo', 'kubelab*', 'docker0', 'br-*'];
 
 /**
- * Returns the host's nftables rules. Nodes reach external networks through the host, but other machines cannot open connections to the
- * lab's addresses. `--listen`, published ports and the links of joined nodes are unaffected, because they use the host's addresses. The
- * rules are in a separate table, so that they can be removed completely, and so that a drop is final even if the host's firewall accepts
+ * Returns the host's nftables rules. They let nodes reach external networks through the host, and stop other machines from connecting to
+ * the lab's addresses. They do not affect `--listen`, published ports or the links of joined nodes, which all use the host's addresses.
+ *
+ * The rules have their own table, so that they can be removed completely. This also makes a drop final, even if the host's firewall accepts
  * the packet.
  */
 export function hostRules(plan: LabPlan): string {
@@ -155,7 +156,7 @@ export function hostRules(plan: LabPlan): string {
   return [...rules('ip', plan.memberCidr), ...six].join('\n');
 }
 
-/** A test rule that distinguishes a kernel without nftables from one that rejects `hostRules` for another reason. */
+/** A minimal ruleset that tests for nftables support. If `hostRules` fails but this is accepted, the failure has another cause. */
 export const NFT_TRIAL =
   'add table ip kubelab; add chain ip kubelab out { type nat hook postrouting priority 100; }; ' +
   'add rule ip kubelab out ct status dnat masquerade';
@@ -196,8 +197,8 @@ export function iptablesHostRules(plan: LabPlan) {
 }
 
 /**
- * Returns the commands that route the host's traffic for pods and Services through a node, and keep it off the default route. If several
- * labs use the same networks, traffic goes to the first lab. The host's existing routes take precedence.
+ * Returns the commands that add host routes to the pod and Service CIDRs via `node`, so that this traffic does not take the default route.
+ * If several labs use the same CIDRs, the first lab gets the traffic. The host's existing routes take precedence.
  */
 export function routeCommands(
   plan: LabPlan,

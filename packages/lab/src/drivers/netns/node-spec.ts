@@ -9,7 +9,7 @@ import { kubelabCommand } from '../../self.ts';
 import type { DriverLab } from '../driver.ts';
 import { nodeNamespace } from './network.ts';
 
-/** `own-files.sh` creates this file on a node once the node's view of the host is limited to the program folders. */
+/** A marker file that `own-files.sh` creates on a node after it has hidden all of the host's files except the program folders. */
 export const ALLOWLIST_MARK = '/run/kubelab/allowlist';
 
 const INIT = fileURLToPath(new URL('init.sh', import.meta.url));
@@ -36,7 +36,7 @@ export function nodeProcess(lab: DriverLab, node: MemberPlan): ProcessSpec {
   const cgroup = nodeCgroup(lab, node);
   const paths = { config: folder.config(node.name), data: folder.data(node.name) };
   const entry = kubelabCommand([...memberCommand(plan, node, paths), `--cgroup-parent=/${cgroup}`]);
-  // Hide the lab's folder, except from control-plane nodes, which need the files of the members that run on them.
+  // Hide the lab's folder from worker nodes. Control-plane nodes need it, because it holds the files of their static pods.
   const hidden = controlPlaneNodes(plan).has(node.name) ? '' : folder.path;
   const start = nodeEntry({
     name: node.name,

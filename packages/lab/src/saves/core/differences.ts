@@ -1,7 +1,9 @@
 /**
- * Computes the writes that restore the saved objects in etcd. Pure. RESET-1: a single write never changes the uid under a key. The object
- * with the other uid is deleted first, as watchers expect. RESET-2: an unchanged pod keeps running, and status that members report about
- * themselves is never rolled back.
+ * Computes the writes that restore the saved objects in etcd. Pure.
+ *
+ * RESET-1: no write changes the uid stored under a key. If the live object has a different uid, it is deleted first, as watchers expect.
+ *
+ * RESET-2: an unchanged pod keeps running, and the status that members report about themselves is never rolled back.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { EndpointSlice, KubeObject, Lease, Node, PersistentVolume, Pod } from '@kubelab/api';
@@ -91,12 +93,15 @@ export function keysOf({ writes, ending, starting }: Differences): string[] {
   return [...new Set([...ending, ...[...writes.flat(), ...starting].map(({ key }) => key)])];
 }
 
-/** Controllers and kubelets recompute the status of built-in kinds. A user may have written the status of a node or custom resource. */
+/**
+ * Matches the keys of built-in kinds, whose status is recomputed by controllers and kubelets. Nodes and custom resources are excluded,
+ * because a user may have written their status.
+ */
 const HAS_DERIVED_STATUS = /^\/registry\/(?!minions\/)([^./]+|[^/]+\.k8s\.io)\//;
 
 /**
- * Reports whether a reset would discard anything worth saving for an undo. Statuses and Leases are ignored, because they change right after
- * a reset, and a second reset must not overwrite the first reset's undo save.
+ * Reports whether a reset would discard changes, so that the current state should be saved for an undo. Statuses and Leases are ignored,
+ * because they change right after a reset. Otherwise, a second reset would overwrite the state that the first one saved.
  */
 export function losesWork(saved: Objects, live: Objects, nodes: ReadonlySet<string>): boolean {
   const found = differences({ saved, live, nodes, restart: new Set(), created: new Set() });
@@ -190,7 +195,10 @@ function amendment(key: string, then: Stored, now: Stored, nodes: ReadonlySet<st
   return isDeepStrictEqual(wanted, found) ? [] : [{ key, value, ifRevision: now.revision }];
 }
 
-/** Merges the fields that running components report into the saved object. Returns undefined if the object has no such fields. RESET-2 */
+/**
+ * Returns the saved object with the live values of the fields that running components report, such as a pod's status. Returns undefined if
+ * the object has no such fields (RESET-2).
+ */
 function withReports(
   key: string,
   saved: KubeObject,

@@ -7,8 +7,8 @@ import { isLeftAlone, LEASES, objectOf, type Objects, PODS, under, valueOf } fro
 const RANDOM_PART = /(_.*|-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12})$/s;
 
 /**
- * Clears holders that ran in pods which are gone, so that the next leader does not have to wait for the Lease to expire.
- * `ended` and `starting` are the keys of the pods that the reset has removed and is about to create.
+ * Returns the writes that release the Leases held by pods that are gone, so that the next leader does not have to wait for them to expire.
+ * `ended` has the keys of the pods that the reset has removed, and `starting` those of the pods that it is about to create.
  */
 export function releasedLeases(
   live: Objects,

@@ -68,7 +68,7 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
     | { readonly pod: AnyPod; readonly plan: PodPlan | string | undefined; readonly madeMs: number }
     | undefined;
 
-  /** `onReady` is called when devices first become allocatable, and when the taint rules change. */
+  /** `onReady` is called when the CEL library has loaded, which makes allocation possible, and whenever a DeviceTaintRule changes. */
   constructor(deps: LedgerDeps, onReady: () => void) {
     const { informers, client, clock } = deps;
     this.#deps = deps;
@@ -224,7 +224,10 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
     return this.planFor(pod) !== undefined;
   }
 
-  /** Called synchronously when the pod's node is chosen, so that its devices are reserved before any request is awaited. */
+  /**
+   * Reserves the pod's devices and writes the allocations to its claims. It is called synchronously once the node is chosen, so the devices
+   * are reserved before any API request is awaited.
+   */
   async preBind(pod: AnyPod, nodeName: string, signal: AbortSignal, node: AnyNode): Promise<void> {
     const plan = this.planFor(pod);
     if (plan === undefined) return;
@@ -304,8 +307,8 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
   }
 
   /**
-   * Called if no node fits. Deallocates one claim if it ties the pod to unsuitable nodes and no other pod uses it. Returns
-   * upstream's text for the event.
+   * Called if no node fits the pod. Deallocates one claim whose existing allocation ruled out a node, provided that no other pod uses the
+   * claim. Returns upstream's message for the event.
    */
   deallocateFor(pod: AnyPod): string {
     const { plan } = this.#plan?.pod === pod ? this.#plan : { plan: undefined };

@@ -50,8 +50,8 @@ export function* validateHorizontalPodAutoscaler(
 }
 
 /**
- * Requires an API group in `scaleTargetRef.apiVersion`, except for ReplicationController, the only scalable kind in the core group. An
- * unchanged target is always accepted.
+ * Requires an API group in `scaleTargetRef.apiVersion`. ReplicationController is exempt, because it is the only scalable kind in the core
+ * group. An unchanged target is always accepted.
  */
 function* validateTargetGroup(
   target: CrossVersionObjectReference | undefined,

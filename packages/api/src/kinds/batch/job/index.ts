@@ -60,7 +60,8 @@ function defaultJob(job: Job): void {
   spec.suspend ??= false;
   spec.podReplacementPolicy ??= spec.podFailurePolicy === undefined ? 'TerminatingOrFailed' : 'Failed';
   spec.manualSelector ??= false;
-  // The job and its template share one labels object, so the job also gets the labels generated for the template.
+  // A Job without labels uses the same labels object as its pod template. Labels that are generated for the template therefore apply to the
+  // Job too.
   const labels = spec.template?.metadata?.labels;
   if (labels !== undefined && Object.keys(job.metadata.labels ?? {}).length === 0)
     job.metadata.labels = labels;

@@ -30,7 +30,8 @@ export function generateJobSelector(job: Job): void {
     'batch.kubernetes.io/controller-uid': job.metadata.uid,
     ...job.spec.selector.matchLabels,
   };
-  // The Job's labels default to the template's labels. Repeat that default here, because the generated labels were added after defaulting.
+  // Copy the template's labels to a Job that has none of its own. Defaulting already does this, but it ran before the generated labels were
+  // added.
   if (sharesLabels || Object.keys(job.metadata.labels ?? {}).length === 0)
     job.metadata.labels = { ...template.metadata.labels };
 }

@@ -1,7 +1,7 @@
 /**
- * Validates the status of jobs. Third-party controllers can manage jobs (`spec.managedBy`), and clients rely on certain guarantees: a
- * finished job stays finished, and its counters and times are consistent. A rule only applies if a write changes one of its fields, because
- * the stored status may predate the rule.
+ * Validates Job status. Clients rely on a finished Job staying finished, and on consistent counters and times. This must also hold when a
+ * third-party controller manages the Job (`spec.managedBy`). Each rule only runs if the write changes a field that it checks, because the
+ * stored status may predate the rule.
  */
 import { duplicate, type FieldError, invalid, OMITTED, required, withPaths } from '../../../field-errors.ts';
 import type { Job, JobStatus } from '../../../generated/types.ts';

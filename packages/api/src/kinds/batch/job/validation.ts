@@ -153,7 +153,8 @@ function* validateCompletionsUpdate(spec: JobSpec, old: JobSpec): Errors {
 }
 
 /**
- * Rejects changes to the pod template, except to scheduling constraints and resources while the job is suspended and has no active pods.
+ * Rejects changes to the pod template. While the Job is suspended and has no active pods, its scheduling constraints and resources may
+ * still change.
  */
 function* validateTemplateUpdate(spec: JobSpec, old: Job): Errors {
   if (semanticEqual(spec.template, old.spec.template)) return;

@@ -34,8 +34,8 @@ export const certificateSigningRequestRules: KindRules<CertificateSigningRequest
 };
 
 /**
- * Signers cannot change an Approved or Denied condition, so the stored one is restored. If a signer adds or removes such a condition, that
- * change is kept so that validation reports it.
+ * Undoes a signer's edits to Approved and Denied conditions by restoring the stored ones. An added or removed condition is not undone, so
+ * that validation reports it.
  */
 function keepDecisions<T extends { type: string }>(conditions: readonly T[], before: readonly T[]): T[] {
   const kept = [...conditions];
@@ -49,8 +49,8 @@ function keepDecisions<T extends { type: string }>(conditions: readonly T[], bef
 }
 
 /**
- * Limits a write to the `approval` subresource to metadata and conditions of any type; the signer's certificate is preserved. Validation
- * prevents a decision from being reversed.
+ * Discards all changes in a write to the `approval` subresource except those to metadata and conditions of any type. The stored certificate
+ * is kept. Validation separately rejects reversing an approval or denial.
  */
 function keepToApproval(csr: CertificateSigningRequest, old: CertificateSigningRequest): void {
   const conditions = csr.status?.conditions;

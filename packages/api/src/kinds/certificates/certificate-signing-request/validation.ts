@@ -113,7 +113,10 @@ function* validateConditions(csr: CertificateSigningRequest, old: CertificateSig
       yield forbidden(field, `updates may not remove a condition of type "${type}"`);
 }
 
-/** Checks that only approvers approve or deny a request, and that only signers set the certificate, and only once. */
+/**
+ * Checks that only approvers approve or deny a request. Also checks that only signers set the certificate, and that it never changes
+ * afterwards.
+ */
 function* validateCertificate(
   csr: CertificateSigningRequest,
   old: CertificateSigningRequest,

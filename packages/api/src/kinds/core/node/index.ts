@@ -33,8 +33,8 @@ function defaultNode(node: Node): void {
 }
 
 /**
- * Drops `spec.configSource` and `status.config` unless the stored node has them, because kubelets no longer read their configuration from
- * the API.
+ * Drops `spec.configSource` and `status.config`, because kubelets no longer read their configuration from the API. A field that the stored
+ * node already has is not dropped.
  */
 function dropNodeConfig(node: Node, old?: Node): void {
   if (old?.spec?.configSource === undefined) delete node.spec?.configSource;

@@ -54,7 +54,7 @@ export function defaultPersistentVolumeClaim(
 
 const DATA_SOURCES = new Set(['/PersistentVolumeClaim', 'snapshot.storage.k8s.io/VolumeSnapshot']);
 
-/** Silently drops a `dataSource` whose kind only `dataSourceRef` supports. This does not apply to claim templates. */
+/** Sets the defaults of a claim that is not a template. Silently drops a `dataSource` whose kind is only valid in `dataSourceRef`. */
 function defaultStandaloneClaim(claim: PersistentVolumeClaim): void {
   const { dataSource, dataSourceRef } = claim.spec ?? {};
   const isAlone = dataSource !== undefined && dataSourceRef === undefined;

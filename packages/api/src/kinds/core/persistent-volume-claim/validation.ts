@@ -50,8 +50,8 @@ function takesClassFromAnnotation(claim: PersistentVolumeClaim, old: PersistentV
 }
 
 /**
- * Reports whether the immutable part of the spec is unchanged. Only the fields that the volume binder sets, and the size and attributes
- * class of a bound claim, may change.
+ * Reports whether the immutable part of the spec is unchanged. The fields that the volume binder sets are mutable. A bound claim may also
+ * change its size and its VolumeAttributesClass.
  */
 function isUnchanged(claim: PersistentVolumeClaim, old: PersistentVolumeClaim): boolean {
   const isBound = claim.status?.phase === 'Bound';

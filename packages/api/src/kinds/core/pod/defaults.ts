@@ -21,8 +21,8 @@ export function defaultPod(pod: Pod): void {
 }
 
 /**
- * Keeps the stored pod-level requests if an update differs from them only by defaults. Older kubelab versions set fewer defaults, and
- * adding the missing ones would be rejected as a change to the spec.
+ * Restores the stored pod-level requests if an update only adds defaults to them. Pods stored by older kubelab versions lack some defaults.
+ * Adding those would count as a change to the spec, and the update would be rejected.
  */
 export function keepStoredPodLevelRequests({ spec }: Pod, old: Pod): void {
   const { resources } = old.spec;
@@ -37,7 +37,10 @@ function requestWhatIsLimited(resources: ResourceRequirements | undefined): void
   resources.requests = { ...resources.limits, ...resources.requests };
 }
 
-/** If a pod has pod-level limits, its requests default to the sum of its containers' requests, or else to those limits. */
+/**
+ * Defaults the pod-level requests of a pod that has pod-level limits. Each defaults to the containers' total request, or to the limit if
+ * they request none.
+ */
 function defaultPodLevelRequests(spec: PodSpec): void {
   const { resources, initContainers } = spec;
   if (resources === undefined || Object.keys(resources.limits ?? {}).length === 0 || hasBadAmounts(spec))

@@ -49,8 +49,8 @@ function isPastGrace({ metadata }: SeenPod, nowMs: number): boolean {
 }
 
 /**
- * Returns the pod's total requests or limits. This is the larger of two sums: all containers plus sidecars, or any one init container plus
- * the sidecars before it. Pod-level resources take precedence.
+ * Returns the pod's total requests or limits. The total is the peak of two phases. While running, the pod uses all containers plus
+ * sidecars. While starting, it uses one init container plus the sidecars before it. Pod-level resources override the result.
  */
 function podTotal({ spec, status }: SeenPod, side: Side): MutableResourceList {
   const statuses = [...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? [])];

@@ -1,6 +1,6 @@
 /**
- * A pod with scheduling gates has no node yet, so its placement can still be restricted further by node selector and node affinity. Its pod
- * affinity cannot be changed, because `matchLabelKeys` may have merged label values into it.
+ * Validates updates to a pod with scheduling gates. It has no node yet, so its node selector and node affinity may still be narrowed. Its
+ * pod affinity cannot change, because `matchLabelKeys` may have merged label values into the selectors.
  */
 import { invalid } from '../../../field-errors.ts';
 import type { NodeAffinity, NodeSelectorTerm, PodSpec } from '../../../generated/types.ts';
@@ -39,8 +39,8 @@ function* validateNodeAffinityUpdate(now: NodeAffinity | undefined, old: NodeAff
 }
 
 /**
- * Whether `term` only adds requirements to `old`. An empty term must stay empty: it matches no node, so adding a requirement would allow
- * more nodes.
+ * Whether `term` only adds requirements to `old`. If `old` is empty, `term` must be empty too. An empty term matches no node, so adding a
+ * requirement would allow more nodes.
  */
 function isNarrowed(term: NodeSelectorTerm, old: NodeSelectorTerm): boolean {
   const wasEmpty = (old.matchExpressions ?? []).length + (old.matchFields ?? []).length === 0;

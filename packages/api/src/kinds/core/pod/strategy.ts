@@ -16,8 +16,8 @@ export function firstPodStatus(pod: Pod): Pod['status'] {
 }
 
 /**
- * When a pod is created, adds its values for the labels in `matchLabelKeys` and `mismatchLabelKeys` to the label selectors. The scheduler
- * and other clients then only need to read the selectors.
+ * Merges `matchLabelKeys` and `mismatchLabelKeys` into a new pod's label selectors, using the pod's own label values. The scheduler and
+ * other clients then only need to read the selectors.
  */
 export function mergeLabelKeys({ metadata, spec }: Pod): void {
   const { podAffinity, podAntiAffinity } = spec.affinity ?? {};

@@ -39,8 +39,8 @@ interface Summary {
 }
 
 /**
- * Returns the Status column: normally `reason`, which comes from the containers, but `Terminating` or `Unknown` can replace it while the
- * pod is being deleted.
+ * Returns the Status column. This is normally `reason`, which is derived from the container states. A pod that is being deleted may show
+ * `Terminating` or `Unknown` instead.
  */
 function statusOf(pod: Pod, reason: string): string {
   if (pod.metadata.deletionTimestamp === undefined) return reason;

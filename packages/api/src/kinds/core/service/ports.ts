@@ -78,7 +78,8 @@ export function nodePortRangeError(
 }
 
 /**
- * Returns the error for a Service that requests the already allocated node port `port`, or undefined if the Service does not request it.
+ * Returns the error for a Service that requests node port `port`, which is already allocated. Returns undefined if the Service does not use
+ * that port.
  */
 export function takenNodePortError(spec: ServiceSpec | undefined, port: number): FieldError | undefined {
   const index = (spec?.ports ?? []).findIndex(({ nodePort }) => nodePort === port);

@@ -52,7 +52,10 @@ function deviceCounts({ spec }: Claim): Map<string, number> {
   return totals;
 }
 
-/** Returns the pod whose extended resources this claim covers. Only one claim per pod qualifies, so extra claims cannot bypass a quota. */
+/**
+ * Returns the pod whose extended resource requests this claim was created for. Only one claim per pod gets a result, so that extra claims
+ * cannot bypass a quota.
+ */
 function requestingPod(claim: Claim, related: RelatedObjects) {
   const owner = extendedClaimOwner(claim);
   const pod = owner && related.pod(owner.name);

@@ -36,7 +36,10 @@ import { validateNodeSelector } from '../../shared/pod-template/affinity.ts';
 import * as check from '../checks.ts';
 
 const DEVICES_MAX = 128;
-/** The smaller device limit, which applies if any device has taints, counters or list attributes, because such devices are larger. */
+/**
+ * The maximum number of devices in a slice if any device has taints, counters or list attributes. It is lower than usual, because such
+ * devices are larger.
+ */
 const LARGE_DEVICES_MAX = 64;
 const COUNTER_SETS_MAX = 8;
 const COUNTERS_MAX = 32;

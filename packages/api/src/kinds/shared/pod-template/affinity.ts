@@ -108,8 +108,8 @@ function* validateTerm(term: Partial<PodAffinityTerm>, path: string): Errors {
 }
 
 /**
- * Validates `matchLabelKeys` and `mismatchLabelKeys`. For a pod, these keys have already been merged into the selector, so a key appears in
- * the selector twice if the user's own selector also uses it.
+ * Validates `matchLabelKeys` and `mismatchLabelKeys`. In a pod, these keys have already been merged into the label selector. A key that
+ * appears there twice therefore means that the user's own selector uses it too.
  */
 function* validateLabelKeys(term: Partial<PodAffinityTerm>, path: string): Errors {
   const { labelSelector, matchLabelKeys = [], mismatchLabelKeys = [] } = term;

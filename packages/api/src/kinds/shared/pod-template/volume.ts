@@ -1,6 +1,6 @@
 /**
- * Validates a pod's volumes: their names, the rule that each has exactly one source, and the source types that PersistentVolumes do not
- * support.
+ * Validates a pod's volumes. Each needs a valid name and exactly one source. The checks for source types that only pods can use, and not
+ * PersistentVolumes, are also here.
  */
 import {
   duplicate,
@@ -67,8 +67,8 @@ const SOURCES: SourceRules<Volume> = {
 const SOURCE_NAMES = Object.keys(SOURCES);
 
 /**
- * Validates a pod's volumes and returns the valid ones, which are the only ones that containers may mount. `podName` is used to derive the
- * claim names of ephemeral volumes, and is undefined for templates.
+ * Validates a pod's volumes and returns the valid ones. Containers may only mount those. `podName` is used to derive the claim names of
+ * ephemeral volumes, and is undefined for templates.
  */
 export function* validateVolumes(
   volumes: readonly Volume[],

@@ -151,7 +151,7 @@ function* repeated<T>(
   }
 }
 
-/** Warns about duplicate environment variables, unless the new value extends the earlier one, as in `$(PATH):/more`. */
+/** Warns about duplicate environment variables. There is no warning if the later value extends the earlier one, as in `$(PATH):/more`. */
 function* environmentWarnings({ env }: Container, path: string): Iterable<string> {
   if (env === undefined || env.length < 2) return;
   const seen = new Set<string>();

@@ -81,8 +81,8 @@ function isAttached(name: string, { driver }: Pick<AttachSources, 'driver'>): bo
 }
 
 /**
- * Whether the pod still uses its volumes. A terminating pod uses them until its kubelet has removed it, unless the node is out of
- * service or has been unreachable for too long.
+ * Whether the pod still uses its volumes. A terminating pod normally uses them until its kubelet has removed it. They are released earlier
+ * if the node is out of service or has been unreachable for too long.
  */
 export function holdsVolumes(pod: CachedPod, node: Cached<Node> | undefined, nowMs: number): boolean {
   if (isPodTerminal(pod)) return false;

@@ -58,8 +58,8 @@ export function unusedClaims({ client, informers }: ControllerDeps) {
   }
 
   /**
-   * Whether the claim was generated for a pod that has terminated. The garbage collector would only delete it with the pod, which
-   * may be kept for a long time.
+   * Whether the claim was generated for a pod that has terminated. The garbage collector would not delete such a claim until the pod is
+   * deleted, which may be much later.
    */
   function isLeftBehind({ metadata }: CachedClaim): boolean {
     const owner = metadata.ownerReferences?.find((one) => one.controller === true && one.kind === Pod.kind);

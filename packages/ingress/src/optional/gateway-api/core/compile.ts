@@ -226,7 +226,7 @@ function attach(
   });
   if (places.length === 0)
     return refuse('NoMatchingListenerHostname', "No listener matches the route's host names");
-  // An unsupported route stays attached, so that its requests cannot fall through to another route and bypass a filter.
+  // Keep an unsupported route attached to its listeners. Otherwise its requests could match another route and bypass this route's filters.
   return unsupported === undefined
     ? { accepted: condition('Accepted', true, 'Accepted', 'The route is attached'), places }
     : { ...refuse('UnsupportedValue', `Not supported: ${unsupported}`), places };

@@ -32,8 +32,8 @@ function assignments(name: string, flags: string): RegExp[] {
 }
 
 /**
- * Patterns that match credentials. They run in linear time, because every repetition that can fail is either bounded or cannot restart
- * inside its own match.
+ * Patterns that match credentials. They must run in linear time. Every repetition that can fail therefore either has a length limit, or
+ * cannot start again inside the text that it has already matched.
  */
 const PATTERNS = [
   /(?<value>-----BEGIN [A-Z ]{0,20}PRIVATE KEY[A-Z ]{0,10}-{0,5}(?:[^-]|-(?!----)){0,16384}(?:-----END [A-Z ]{0,40}-----)?)/dg,
@@ -79,7 +79,10 @@ export function credentialSpans(bytes: string): Span[] {
   });
 }
 
-/** Whether a string field is a credential, judging by its key, by the `name` beside a `value`, or by the arguments before it. */
+/**
+ * Reports whether a string field is a credential. The decision is based on the field's key, on the `name` in a `name`/`value` pair, or on
+ * the preceding arguments in a command line.
+ */
 export function isCredentialField(owner: object, key: string, value: string): boolean {
   const isSecret = (name: unknown) =>
     typeof name === 'string' && (SECRET_NAME.test(name) || SECRET_VARIABLE.test(name));

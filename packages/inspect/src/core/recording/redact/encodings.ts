@@ -6,7 +6,10 @@ export interface Encoding {
   readonly pattern: RegExp;
   /** Matches the next line of a wrapped run. Group 1 is its data. */
   readonly continuation?: RegExp;
-  /** Decodes a run once for each possible alignment, because the encoded data may directly follow other characters of the same alphabet. */
+  /**
+   * Decodes a run of encoded characters once for each possible start offset. The real start is unknown, because unrelated characters from
+   * the same alphabet may directly precede the data.
+   */
   readonly decode: (run: string) => readonly string[];
   /** Whether a run that does not decode to text is binary data, rather than a name, a path or a digest. */
   readonly isBlob: (run: string) => boolean;

@@ -76,7 +76,10 @@ export function unescaped(bytes: string, { pattern, requires = '', decode }: Esc
   return bytes.includes(requires) ? bytes.replace(pattern, decode) : bytes;
 }
 
-/** Maps sorted, disjoint spans of `unescaped(bytes, escaping)` to spans of `bytes`. An escape is covered whole or not at all. */
+/**
+ * Maps spans in the unescaped text back to spans in the original `bytes`. The spans must be sorted and disjoint. A resulting span never
+ * splits an escape sequence.
+ */
 export function beforeUnescaping(spans: readonly Span[], bytes: string, escaping: Escaping): Span[] {
   const escapes = bytes.matchAll(escaping.pattern);
   let next = escapes.next().value;

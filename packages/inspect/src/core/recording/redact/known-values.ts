@@ -17,7 +17,10 @@ export class KnownValues {
   readonly #pieces = new Set<string>();
   /** For each hash of four bytes, a bit mask of the lengths of the pieces that start with those bytes. */
   readonly #lengths = new Int32Array(2 ** TABLE_BITS);
-  /** Marks the hash of each piece's first and last four bytes, which rules out most candidates without a lookup in the set. */
+  /**
+   * A filter that rules out most candidate matches without a set lookup. It is indexed by a hash of the first and last four bytes of each
+   * stored piece of a Secret value.
+   */
   readonly #ends = new Uint8Array(2 ** TABLE_BITS);
 
   add(bytes: string): void {

@@ -7,7 +7,7 @@ import { beforeUnescaping, ESCAPINGS, FOLDING, MAYBE_ESCAPED, unescaped } from '
 import type { KnownValues } from './known-values.ts';
 
 /**
- * The total decoded size of a run or line is limited to this multiple of its original size. A run or line that exceeds the limit is
+ * Limits the decoding work for one line or run of encoded data. If all its decodings together exceed this multiple of its size, it is
  * redacted.
  */
 const EFFORT_MAX = 100;
@@ -17,7 +17,7 @@ interface Context {
   readonly isEncoded: boolean;
   /** False if the input is not readable text, such as the result of decoding an ordinary word as base64. */
   readonly isText: boolean;
-  /** False for JSON whose fields were already judged by their names. */
+  /** Whether to search for credential patterns. False for JSON whose fields were already checked by name. */
   readonly findsCredentials: boolean;
   /** Shared by all nested decodings of one run or line. */
   readonly budget?: Budget;
@@ -57,8 +57,8 @@ export class Search {
   }
 
   /**
-   * Decodes the escape formats in every order and searches each result. Most orders produce a text that is already in `seen`, which is
-   * skipped.
+   * Removes the escape formats in every possible order, and searches each result. `seen` holds the texts that were already searched,
+   * because most orders produce the same text.
    */
   #unescaping(bytes: string, context: Context & { readonly budget: Budget }, seen: Set<string>): Span[] {
     return ESCAPINGS.flatMap((escaping) => {
@@ -86,7 +86,8 @@ export class Search {
         if (isUnsafe === undefined) {
           const budget = context.budget ?? budgetFor(run);
           isUnsafe = this.#isUnsafe(run, encoding, budget);
-          // The result is not cached if the budget ran out, because the same run may be harmless elsewhere.
+          // Cache the verdict only if the decoding budget did not run out. With a new budget, the same encoded data may turn out to be
+          // harmless.
           if (budget.bytesLeft >= 0) verdicts.set(run, isUnsafe);
         }
         if (isUnsafe) spans.push(span);

@@ -25,7 +25,7 @@ export interface CpuRequest {
   readonly podUid: string;
   readonly container: string;
   readonly count: number;
-  /** The pod's containers that exit before this one starts, whose CPUs it can reuse. */
+  /** The names of the pod's containers that exit before this container starts. This container can reuse their CPUs. */
   readonly runsOnce: ReadonlySet<string>;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Chooses the same number of CPUs on each of several NUMA nodes, if one node does not have enough of them. Upstream: the option
- * `distribute-cpus-across-numa`.
+ * Spreads a CPU allocation evenly over several NUMA nodes if no single node has enough CPUs. Implements upstream's
+ * `distribute-cpus-across-numa` option.
  */
 import { type CpuSet, sorted } from '../../../core/cpu-set.ts';
 import type { CpuTopology } from '../../topology-manager/core/cpu-topology.ts';

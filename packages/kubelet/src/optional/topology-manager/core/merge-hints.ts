@@ -68,7 +68,7 @@ function isBetter(hint: MergedHint, than: MergedHint, wanted: number): boolean {
   const [count, otherCount] = [nodeCount(hint.nodes), nodeCount(than.nodes)];
   const isNarrower = count < otherCount || (count === otherCount && hint.nodes < than.nodes);
   if (hint.isPreferred || otherCount > wanted) return isNarrower;
-  // A set with fewer than `wanted` nodes is too small, so up to that size larger sets are better.
+  // Prefer the larger set, as long as it has at most `wanted` NUMA nodes. A set with fewer than `wanted` is too small.
   if (count > wanted) return false;
   return count > otherCount || (count === otherCount && isNarrower);
 }

@@ -3,16 +3,16 @@ import { docker } from '../engine.ts';
 import { type Container, kindOf } from './list.ts';
 
 /**
- * The base route metric. It is high, so that the host's other routes take precedence. `netns` labs use the same base but add a smaller
- * offset, so their routes take precedence too.
+ * The base metric for this lab's routes. It is high, so that the host's other routes take precedence. Labs of the `netns` driver add a
+ * smaller offset to the same base, so their routes also take precedence over these.
  */
 const ROUTE_METRIC = 10_000;
 
 type RouteNode = Pick<Container, 'member' | 'address' | 'gateway'> & { readonly state: string };
 
 /**
- * Maintains the host's routes to the pods and Services of a lab of containers. They go through one running node, and fail over to another
- * when it stops. The kernel removes them together with the lab's network.
+ * Maintains the host's routes to the pods and Services of a container-based lab. The routes use one running node as their gateway, and
+ * switch to another if that node stops. The kernel removes them when the lab's network is removed.
  */
 export class ContainerRoutes {
   readonly #networks: readonly string[];

@@ -48,7 +48,10 @@ export function kindOf(member: string): MemberKind | undefined {
   return MEMBER_KINDS.find((kind) => member.startsWith(`${kind}-`));
 }
 
-/** Finds this container's lab. The container's id is part of the paths of files that the engine mounts into it. */
+/**
+ * Finds the lab that this container belongs to. The container's id is read from `/proc/self/mountinfo`, where it appears in the paths of
+ * mounted files.
+ */
 export async function findOwnLab(): Promise<OwnContainer> {
   const mounts = await readFile('/proc/self/mountinfo', 'utf8');
   const id = /[/-]containers\/([0-9a-f]{64})\//.exec(mounts)?.[1];

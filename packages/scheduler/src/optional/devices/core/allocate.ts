@@ -37,7 +37,7 @@ export interface Choice {
   readonly candidate: Candidate;
   /** The share of the device's capacity that this claim consumes. Only set if several claims may use the device. */
   readonly share: Capacity | undefined;
-  /** Whether this choice consumes counters of its pool. Only the first share of a device does. */
+  /** Whether this choice consumes the pool's shared counters. If several claims share a device, only the first one consumes them. */
   readonly needsCounters: boolean;
 }
 
@@ -60,7 +60,10 @@ interface OpenClaim {
   readonly chosen: Choice[];
 }
 
-/** `too-many`: the claim would get more devices than allowed, so trying other devices for earlier requests does not help. */
+/**
+ * The result of a search step. `too-many` means that the claim would exceed its device limit. Choosing other devices for earlier requests
+ * cannot fix that.
+ */
 type Outcome = 'found' | 'none' | 'too-many';
 
 /** Returns the chosen devices for each claim, in claim order, or the reason why the node cannot provide them. */
@@ -143,7 +146,7 @@ class Search {
     const options = open.requests[requestIndex];
     if (options === undefined) {
       const outcome = this.#nextRequest(claimIndex + 1, 0);
-      // Backtracking into an earlier claim cannot change how many devices this claim needs.
+      // Do not pass on `too-many` from the next claim. Choosing other devices for this claim cannot change how many that one needs.
       return outcome === 'too-many' ? 'none' : outcome;
     }
     let result: Outcome = 'too-many';
