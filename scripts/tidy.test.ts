@@ -163,7 +163,7 @@ suite('tidy', () => {
   test('core folders do no I/O and read no clock', () => {
     const banned =
       /from 'node:(fs|net|http|https|http2|tls|dgram|child_process|dns|worker_threads)|Date\.now\(|Math\.random\(|performance\.now\(|setTimeout\(|setInterval\(|process\.(env|argv)/;
-    // Exclude `kinds/core`, which is the core API group rather than a pure core.
+    // Skip `kinds/core`: it is named after the Kubernetes core API group, so the rule for `core` folders does not apply.
     const wrong = sources
       .filter(({ path, text }) => /(?<!kinds)\/core\//.test(path) && banned.test(text))
       .map(({ path }) => path);

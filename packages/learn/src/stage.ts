@@ -138,8 +138,8 @@ export async function* failuresOf(
   yield* failures;
   if (!isBackgroundFirst) yield* await Promise.race([background, after(backgroundMs, [])]);
   else if (failures.length === 0) yield* await foreground;
-  // Limit the wait, because a foreground script often waits for a file that the failed background script would have created in its last
-  // line.
+  // The background script failed. Foreground scripts often wait for a file that the background script creates when it finishes, so use
+  // a timeout to avoid waiting forever.
   else yield* await Promise.race([foreground, after(afterFailureMs, [givenUp])]);
 }
 

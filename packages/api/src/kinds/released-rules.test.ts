@@ -37,7 +37,7 @@ test('rules in the deprecated ReleasedRules format replace the default create, u
   assert.ok(fieldNamesOf(things).has('spec.colour'));
 });
 
-test('a built-in resource that omits the rules field has the same patch behavior and OpenAPI schema', () => {
+test('omitting `rules` from a built-in resource does not change its patch behavior or OpenAPI schema', () => {
   const pods = must(server.findResource('', 'v1', 'pods'));
   const { rules: _rules, ...rest } = pods;
   const bare = rest as server.ServedResource;

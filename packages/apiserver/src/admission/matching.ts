@@ -51,7 +51,7 @@ export async function matchedAs(
   return isSelected ? resource : undefined;
 }
 
-/** Returns the resource version that matches the rules, ignoring selectors. Earlier rules take precedence. */
+/** Returns the requested resource if a rule matches it, or else the first equivalent resource that matches. Ignores selectors. */
 export function matchRules(
   attributes: Attributes,
   { rules, matchPolicy }: Pick<Matching, 'rules' | 'matchPolicy'>,

@@ -4,7 +4,7 @@ import type { Engine, Feature, Gap, LabRequest, Obstacle } from '@kubelab/lab/pl
 
 /**
  * Reports whether the container engine runs as root on this machine's kernel. If so, its containers have the same kernel and privileges as
- * netns driver nodes.
+ * the nodes that the netns driver creates.
  */
 export function sharesKernel(engine: Engine): boolean {
   return engine.state === 'running' && engine.isHere && engine.mode === 'rootful';

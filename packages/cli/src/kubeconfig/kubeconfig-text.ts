@@ -178,7 +178,7 @@ class KubeconfigText {
     const value = this.#pair(name)?.value ?? undefined;
     if (isSeq(value)) return value;
     if ((this.value()[name] ?? undefined) === undefined) return undefined;
-    throw new UsageError(`${this.#file}: ${name}: expected a literal list`);
+    throw new UsageError(`${this.#file}: ${name}: must be a list, without YAML aliases or merge keys`);
   }
 
   #set(key: string, node: unknown): void {

@@ -94,7 +94,7 @@ export async function podLogs(
       if (silence !== undefined) throw new Error(silence);
       return read(path).catch((error: unknown) => {
         if (errorMessage(error).includes('no answer')) silence = 'their nodes do not respond';
-        throw new Error(silence ?? 'their nodes did not return them', { cause: error });
+        throw new Error(silence ?? 'the log requests to their nodes failed', { cause: error });
       });
     };
     for (const { metadata, status = {} } of byNode.get(node) ?? []) {

@@ -51,7 +51,7 @@ export async function openStore(lab: OpenLab, isUp: (member: MemberPlan) => bool
   const running = urls.length === 0 ? undefined : await ofRunning(lab, urls);
   if (running !== undefined) return running;
   if (!describeLab(lab.plan).canReadEtcdFiles)
-    throw new Error("no etcd member responds, and the files of upstream's etcd cannot be read");
+    throw new Error("no etcd member responds, and kubelab cannot read upstream etcd's data files");
   let newest: StoreSource | undefined;
   const problems: string[] = [];
   for (const member of members) {

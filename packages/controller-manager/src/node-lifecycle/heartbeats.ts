@@ -193,7 +193,7 @@ class RepeatedWaits {
   }
 
   add(tookMs: number, nowMs: number): void {
-    // Overlapping requests were delayed by the same stall, so they count once.
+    // Count requests that overlap in time as one sample, because a single stall delays all of them.
     if (nowMs - tookMs < this.#newest.endMs) {
       this.#newest = { tookMs: Math.max(tookMs, this.#newest.tookMs), endMs: nowMs };
       return;

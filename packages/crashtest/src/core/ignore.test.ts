@@ -34,7 +34,7 @@ test('a kind to ignore can be specified by any name that kubectl accepts', () =>
   }
 });
 
-test('an ignored kind name matches once the kind is installed, and still matches after a reset removes the kind', () => {
+test('--ignore resolves a short name once its resource is installed, and remembers it after the resource is removed', () => {
   let installed: DiscoveredResource[] = [];
   const ignores = ignoring(['netpol'], () => installed);
   const results = [[], resources, []].map((each) => ((installed = each), ignores('NetworkPolicy', '')));

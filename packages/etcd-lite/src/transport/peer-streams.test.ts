@@ -114,7 +114,7 @@ describe('connecting to a member', () => {
     await isHeard(speaker(t, NOBODY, { peers: new Map([['b', [NOBODY, url]]]) }), heard);
   });
 
-  test('uses its new URL as soon as that is known', async (t) => {
+  test('uses the new peer URL as soon as the peer list is updated', async (t) => {
     const { url, heard } = await listener(t);
     const peers = speaker(t, NOBODY);
     peers.send([HEARTBEAT]);

@@ -147,7 +147,7 @@ describe('the write-ahead log', () => {
     const disk = await written([entry(1), entry(2)]);
     const { wal } = await open(disk);
     await wal.append({ hardState: { term: 1, vote: 'b', commit: 1 } });
-    // Too large for the rest of the segment. The record replaces entry 2 and commits it at the same time.
+    // This record does not fit in the current segment, so it starts a new one. It both overwrites entry 2 and commits it.
     await wal.append({
       entries: [entry(2, 3, SEGMENT_BYTES - 100)],
       hardState: { term: 3, vote: 'c', commit: 2 },

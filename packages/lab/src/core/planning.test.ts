@@ -30,7 +30,7 @@ test('a restored lab whose registry moves to a new port keeps the old ports as r
   assert.equal(namesOf(relocatePlan(moved, 'again', withRegistryAt(5000))), '127.0.0.1:5000,127.0.0.1:6000');
 });
 
-test('nodes of a restored lab keep their names, and the lab is no longer a kind cluster', () => {
+test('restoring a lab that was created by "kubelab kind" keeps its node names but clears kindCluster', () => {
   const named = { ...request, nodes: 2, kindCluster: 'dev', nodeSettings: [{ name: 'dev-control-plane' }] };
   const moved = relocatePlan(planLab(named, withRegistryAt(5000)), 'copy', withRegistryAt(6000));
   assert.deepEqual(

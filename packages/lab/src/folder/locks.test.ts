@@ -31,7 +31,7 @@ test('a removal waits while another process holds the lock, and continues when t
   assert.deepEqual(awaited, [other.pid]);
 });
 
-test('LOCK-1 only one concurrent command creates a lab, and it can take the removal lock without deadlocking', async () => {
+test('LOCK-1 when commands race to create a lab, only one wins, and it can take the removal lock without deadlock', async () => {
   const folder = { name: 'x', path: `/labs/${randomUUID()}` };
   let exists = false;
   const create = async () => {

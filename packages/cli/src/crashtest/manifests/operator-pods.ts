@@ -44,6 +44,6 @@ export async function createPod(options: Options, stack: DisposableStack): Promi
       why === undefined ? 'add --host-network=false, or use --shard' : 'use --shard on several machines',
     );
   if (wantsOwnNetwork && !isolation.hasOwnNetwork)
-    warn(`the operator uses this machine's ports, because it cannot get its own network: ${why}`);
+    warn(`cannot create a network namespace, so the operator uses the host network: ${why}`);
   return new LocalPod({ ...options, isolation, runsPods });
 }

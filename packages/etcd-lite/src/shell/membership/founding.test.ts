@@ -5,7 +5,7 @@ import { MemoryDisk } from '../../testing/memory-disk.ts';
 import { FoundingDamagedError, foundingOf, readFounding, writeFounding } from './founding.ts';
 import { parseInitialCluster } from './initial-cluster.ts';
 
-describe('the founding record', () => {
+describe("a member's bootstrap record (founding.json)", () => {
   const founding = foundingOf(parseInitialCluster(['a=http://a:2380', 'b=http://b:2380'], 'a', 't'));
   const path = '/data/member/founding.json';
 

@@ -108,8 +108,8 @@ function* validateTerm(term: Partial<PodAffinityTerm>, path: string): Errors {
 }
 
 /**
- * Validates `matchLabelKeys` and `mismatchLabelKeys`. In a pod, these keys have already been merged into the label selector. A key that
- * appears there twice therefore means that the user's own selector uses it too.
+ * Validates `matchLabelKeys` and `mismatchLabelKeys`. By the time a pod is validated, these keys have been added to its label selector.
+ * So if a key appears in the selector twice, the user must also have put it in `labelSelector`.
  */
 function* validateLabelKeys(term: Partial<PodAffinityTerm>, path: string): Errors {
   const { labelSelector, matchLabelKeys = [], mismatchLabelKeys = [] } = term;

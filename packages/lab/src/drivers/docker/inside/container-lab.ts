@@ -21,8 +21,8 @@ import {
 } from './list.ts';
 
 /**
- * A container-based lab as seen from inside its image server, the only member with access to the engine's socket. The lab's plan is not
- * available there, so the lab is identified by the labels on the image server's container.
+ * Gives the image server access to the container-based lab that it runs in. Only the image server can use the container engine's socket.
+ * It does not have the lab's plan, so it identifies the lab by the labels on its own container.
  */
 export class ContainerLab implements RunningLab {
   readonly images: string;
