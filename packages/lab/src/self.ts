@@ -51,7 +51,7 @@ const OWN_OPTIONS: Readonly<Record<string, readonly string[]>> = {
   // A larger young generation, because many nodes may be busy at once.
   'shared-process': ['--max-semi-space-size=16'],
   // A large lab has several of these processes. By default, V8 would let garbage grow each heap up to fourfold.
-  'large-shared-process': ['--max-semi-space-size=8', '--heap-growing-percent=50'],
+  'large-shared-process': ['--max-semi-space-size=4', '--heap-growing-percent=50'],
   // With hundreds of nodes, so many requests are under way that a small heap would spend a third of the time on collecting garbage.
   'large-control-plane': ['--max-semi-space-size=32', '--heap-growing-percent=150'],
 };
