@@ -29,7 +29,7 @@ test('an import cycle is reported once, including cycles through types and dynam
   assert.deepEqual(found(circles, texts), ['a.ts → in/b.ts → c.ts → a.ts']);
 });
 
-test('spreadsOfLiterals reports ...[a, b] and ...{ a }, but allows ...[a, b].map(g)', () => {
+test('spreadsOfLiterals reports a spread of an array or object literal, but not of a call on one', () => {
   const text = ["f({ …{ a: '}', b: { c } }, d });", 'f(…[a, b].map(g), …(x && { a }));', '[…[a,\nb]];'];
   assert.deepEqual(found(spreadsOfLiterals, { 'a.ts': text.join('\n').replaceAll('…', '...') }), [
     'a.ts:1',

@@ -10,7 +10,7 @@ const VARINT = 0;
 const FIXED_64 = 1;
 const LENGTH_DELIMITED = 2;
 
-/** One writer can be reused for all messages, because encoding is synchronous. */
+/** The whole process shares one writer, which is safe because encoding is synchronous. */
 let shared = new ProtobufWriter();
 
 function written(write: (writer: ProtobufWriter) => void): Buffer {
