@@ -1,13 +1,9 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
-import { Namespace, ServiceAccount } from '@kubelab/api';
-import { createClient, loadKubeconfig } from '@kubelab/client';
-import { realClock, realRandom, silentLogger } from '@kubelab/component-base';
-import { eventually } from '@kubelab/component-base/testing';
 import { installedKubectls, TestLab } from './support/lab.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
-import { canRepeat, repeatInNamespace, sessionsOf } from './support/transcript.ts';
+import { canRepeat, repeatSession, sessionsOf } from './support/transcript.ts';
 
 /** Replays the terminal sessions in `tests/kubectl`, which use every kubectl command, with the oldest and newest installed versions. */
 const versions = [...installedKubectls(['1.27', '1.28', '1.29', '1.30', '1.31', '1.32', '1.33'])];
@@ -22,22 +18,6 @@ function unavailable(): string | false {
   return false;
 }
 
-/** Creates and deletes the namespace through the API, which costs much less than starting kubectl. */
-async function withNamespace(lab: TestLab, name: string, run: () => Promise<void>): Promise<void> {
-  const config = await loadKubeconfig(lab.kubeconfig, { userAgent: 'test' });
-  const client = createClient(config, { clock: realClock, random: realRandom, log: silentLogger });
-  try {
-    await client.create(Namespace, { metadata: { name }, spec: {} });
-    // Pods are rejected until their service account exists.
-    const account = { namespace: name, name: 'default' };
-    await eventually('the service account exists', () => client.get(ServiceAccount, account), 60_000);
-    await run();
-    await client.delete(Namespace, { name });
-  } finally {
-    client.close();
-  }
-}
-
 /** Declares a test for each session in these files and each kubectl, within a suite whose lab is up. */
 function testSessions(lab: TestLab, files: readonly string[]): void {
   let count = 0;
@@ -45,8 +25,7 @@ function testSessions(lab: TestLab, files: readonly string[]): void {
     for (const [version, kubectl] of kubectls) {
       if (!canRepeat(session, version)) continue;
       const namespace = `session-${++count}`;
-      test(`kubectl ${version}: ${session.title}`, () =>
-        withNamespace(lab, namespace, () => repeatInNamespace(lab, session, { kubectl, namespace })));
+      test(`kubectl ${version}: ${session.title}`, () => repeatSession(lab, session, { kubectl, namespace }));
     }
 }
 

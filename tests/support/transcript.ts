@@ -2,8 +2,11 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { copyFile, mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { Namespace, ServiceAccount } from '@kubelab/api';
+import { createClient, loadKubeconfig } from '@kubelab/client';
+import { realClock, realRandom, silentLogger } from '@kubelab/component-base';
 import { eventually } from '@kubelab/component-base/testing';
-import { execute, must, ROOT, type TestLab } from './lab.ts';
+import { execute, ROOT, type TestLab } from './lab.ts';
 
 /**
  * Terminal sessions in a text format that tests replay:
@@ -69,23 +72,29 @@ interface Place {
 
 /** Replays a session with this kubectl, in a new namespace and a folder of the same name. */
 export async function repeatSession(lab: TestLab, session: Session, place: Place): Promise<void> {
-  const { namespace } = place;
-  const env = await prepareFolder(lab, place);
-  const begin = `kubectl create namespace ${namespace} && kubectl config set-context --current --namespace=${namespace}`;
-  must(begin, await execute('sh', ['-c', begin], { env }));
-  await runSteps(session, env);
-  await lab.kubectlOk(['delete', 'namespace', namespace, '--wait=false']);
-}
-
-/** Like `repeatSession`, but the namespace must exist, and kubectl only runs for the session's own commands. */
-export async function repeatInNamespace(lab: TestLab, session: Session, place: Place): Promise<void> {
   const env = await prepareFolder(lab, place);
   const config = JSON.parse(await readFile(env.KUBECONFIG, 'utf8')) as {
     contexts: { context: { namespace?: string } }[];
   };
   for (const { context } of config.contexts) context.namespace = place.namespace;
   await writeFile(env.KUBECONFIG, JSON.stringify(config));
-  await runSteps(session, env);
+  await withNamespace(lab, place.namespace, () => runSteps(session, env));
+}
+
+/** Creates and deletes the namespace through the API, which costs much less than starting kubectl. */
+async function withNamespace(lab: TestLab, name: string, run: () => Promise<void>): Promise<void> {
+  const config = await loadKubeconfig(lab.kubeconfig, { userAgent: 'test' });
+  const client = createClient(config, { clock: realClock, random: realRandom, log: silentLogger });
+  try {
+    await client.create(Namespace, { metadata: { name }, spec: {} });
+    // Pods are rejected until their service account exists.
+    const account = { namespace: name, name: 'default' };
+    await eventually('the service account exists', () => client.get(ServiceAccount, account), 60_000);
+    await run();
+    await client.delete(Namespace, { name });
+  } finally {
+    client.close();
+  }
 }
 
 /** Creates a session's folder, and returns the environment for its commands. */
