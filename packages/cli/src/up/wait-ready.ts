@@ -26,8 +26,12 @@ export const READY_MS = 180_000;
 const NODES_PATH = '/api/v1/nodes';
 const NODE_LEASES_PATH = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases';
 
-/** How often to check for crash-looping members. */
-const FAILING_MS = 1000;
+/** The interval between checks for crash-looping members also grows, because with Docker each check runs several commands. */
+const FAILING_POLL = { share: 1 / 5, minMs: 1000, maxMs: 5000 };
+
+function intervalMs({ share, minMs, maxMs }: typeof POLL, startMs: number): number {
+  return Math.min(maxMs, Math.max(minMs, share * (performance.now() - startMs)));
+}
 
 /** The context for waiting on a lab. `tell` reports what is still missing, and the wait fails early if a member is crash-looping. */
 export interface Waiter {
@@ -55,14 +59,14 @@ export async function until(
   while (performance.now() < startMs + waitMs) {
     let missing = await check().catch(reasonOf);
     if (missing === undefined) return;
-    if (performance.now() - lookedMs > FAILING_MS) {
+    if (performance.now() - lookedMs > intervalMs(FAILING_POLL, startMs)) {
       failure = await failing.describe();
       lookedMs = performance.now();
     }
     if (failure !== undefined) missing = `${missing} (${failure})`;
     if (missing !== last) tell(missing);
     last = missing;
-    await delay(Math.min(POLL.maxMs, Math.max(POLL.minMs, POLL.share * (performance.now() - startMs))));
+    await delay(intervalMs(POLL, startMs));
   }
   throw new WaitTimeout(`timed out after ${waitMs / 1000} s waiting for ${what}: ${last}`);
 }
