@@ -5,9 +5,11 @@ import { type Damage, OF_MEMBERS, OF_OBJECTS, OF_THE_API } from './support/damag
 import { SavedLab, WAIT_MS } from './support/saved-lab.ts';
 
 const SEED = Number(process.env.SEED ?? 1);
-const ROUNDS = Number(process.env.ROUNDS ?? 30);
+/** The minimum number of rounds. The test continues until it has used every kind of damage. */
+const ROUNDS = Number(process.env.ROUNDS ?? 10);
+const KINDS = Object.keys({ ...OF_OBJECTS, ...OF_THE_API, ...OF_MEMBERS }).length;
 
-test(`a reset restores the saved objects after each of ${ROUNDS} rounds of random damage`, {
+test(`a reset restores the saved objects after each of ${KINDS} kinds of damage, in random combinations`, {
   timeout: 1_800_000,
 }, async (t) => {
   const lab = new SavedLab('damage');
@@ -28,11 +30,13 @@ test(`a reset restores the saved objects after each of ${ROUNDS} rounds of rando
       return picked;
     });
   let renewalCount = 0;
-  for (let round = 1; round <= ROUNDS; round++) {
+  let round = 0;
+  while (round < ROUNDS || used.size < KINDS) {
+    round++;
     const damages = [
       ...some(OF_OBJECTS, [1, 2, 3, 4]),
-      ...some(OF_THE_API, [0, 0, 0, 1]),
-      ...some(OF_MEMBERS, [0, 0, 1]),
+      ...some(OF_THE_API, [0, 0, 1]),
+      ...some(OF_MEMBERS, [0, 1]),
     ];
     const what = `in round ${round} of SEED=${SEED}: ${damages.map(([name]) => name).join(', ')}`;
     // Ignore errors from all but the first damage step, because an earlier step may have removed an object that a later one needs.
@@ -43,8 +47,5 @@ test(`a reset restores the saved objects after each of ${ROUNDS} rounds of rando
     if (stderr.includes('rebuilding etcd')) renewalCount++;
     await lab.assertContents(saved, what);
   }
-  const all = Object.keys({ ...OF_OBJECTS, ...OF_THE_API, ...OF_MEMBERS });
-  t.diagnostic(
-    `${used.size} of ${all.length} kinds of damage were used; etcd was rebuilt in ${renewalCount} rounds`,
-  );
+  t.diagnostic(`etcd was rebuilt in ${renewalCount} of ${round} rounds`);
 });

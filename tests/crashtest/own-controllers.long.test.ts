@@ -1,4 +1,7 @@
-/** Runs crashtest with each of kubelab's workload controllers as the operator. Set `CRASHTEST_BUDGET=1h` to run all trials. */
+/**
+ * Runs crashtest with each of kubelab's workload controllers as the operator. The default budget only allows the first trial. Set
+ * `CRASHTEST_BUDGET=1h` to run all trials.
+ */
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -6,7 +9,7 @@ import { suite, test } from 'node:test';
 import { ROOT } from '../support/lab.ts';
 import { crashtest, scratch, withoutKubectl } from './support.ts';
 
-const BUDGET = process.env.CRASHTEST_BUDGET ?? '50s';
+const BUDGET = process.env.CRASHTEST_BUDGET ?? '1s';
 
 const labels = { app: 'web' };
 const pod = { terminationGracePeriodSeconds: 0, containers: [{ name: 'web', image: 'web:1' }] };

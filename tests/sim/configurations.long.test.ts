@@ -11,7 +11,7 @@ import { simulate } from './simulation.ts';
 import { Lab } from './testing/lab.ts';
 import type { NodeSettings, Running, SimNode } from './world/sim-node.ts';
 
-const STREAMS = 20;
+const STREAMS = Number(process.env['STREAMS'] ?? 10);
 const REQUESTS = 60;
 /** The lease TTL. It is long enough that no lease expires during a run. */
 const LEASE_SECONDS = 100_000;

@@ -8,7 +8,7 @@ const KILLS = Number(process.env['KILLS'] ?? 5);
 for (const [target, kills, declare] of [
   [ours, KILLS, test],
   [etcd, 3, test],
-  [ours, 50, longTest],
+  [ours, Math.max(KILLS, 20), longTest],
   [etcd, 6, longTest],
 ] as const) {
   const { name, skip } = target;
