@@ -52,21 +52,43 @@ const NETWORK = 'no-nftables no-xt-comment no-br-netfilter';
 const ALL = `threaded-cgroup read-only-cgroups ${NETWORK} user-namespace overlay-root`;
 const ALL_ROWS = ['cgroups', 'userns', 'overlay', 'modules', 'netfilter'];
 
-/** Each case lists the sandbox conditions, the command, the `doctor` rows that show a warning, and the expected startup message. */
-const REAL: readonly (readonly [string, 'up' | 'kind', readonly string[], RegExp | undefined])[] = [
-  ['no-memory-v1', 'up', ['cgroups'], /memory limits are not enforced.*memory cgroup controller/],
-  ['no-controllers-v2', 'kind', ['cgroups'], /CPU requests and limits are not.*\n.*memory limits are not/],
-  ['threaded-cgroup', 'up', ['cgroups'], new RegExp(`${NO_LIMITS}.*"domain threaded"`)],
-  ['read-only-cgroups', 'kind', ['cgroups'], new RegExp(`${NO_LIMITS}.*is not writable`)],
-  ['no-cgroups', 'up', ['cgroups'], new RegExp(`${NO_LIMITS}.*no cgroup file system`)],
-  ['no-nftables', 'kind', ['netfilter'], NO_POLICIES],
-  ['no-nftables no-iptables', 'up', ['netfilter'], /host ports do not work/],
-  ['no-xt-comment', 'up', [], undefined],
-  ['no-br-netfilter', 'kind', ['modules'], /between pods on the same node.*br_netfilter is not loaded/],
-  ['user-namespace', 'up', ['cgroups', 'userns'], /block volumes.*user namespace/],
-  ['overlay-root', 'kind', ['overlay'], /full copy of its image.*overlayfs/],
-  [ALL, 'up', ALL_ROWS, NO_POLICIES],
-  [ALL, 'kind', ALL_ROWS, new RegExp(NO_LIMITS)],
+/**
+ * Each case lists the sandbox conditions, the command, the `doctor` rows that show a warning, and the expected startup messages. Conditions
+ * that affect different rows share a lab.
+ */
+const REAL: readonly (readonly [string, 'up' | 'kind', readonly string[], readonly RegExp[]])[] = [
+  ['no-memory-v1', 'up', ['cgroups'], [/memory limits are not enforced.*memory cgroup controller/]],
+  [
+    'no-controllers-v2 no-nftables',
+    'kind',
+    ['cgroups', 'netfilter'],
+    [/CPU requests and limits are not.*\n.*memory limits are not/, NO_POLICIES],
+  ],
+  [
+    'threaded-cgroup overlay-root',
+    'up',
+    ['cgroups', 'overlay'],
+    [new RegExp(`${NO_LIMITS}.*"domain threaded"`), /full copy of its image.*overlayfs/],
+  ],
+  [
+    'read-only-cgroups no-br-netfilter',
+    'kind',
+    ['cgroups', 'modules'],
+    [
+      new RegExp(`${NO_LIMITS}.*is not writable`),
+      /between pods on the same node.*br_netfilter is not loaded/,
+    ],
+  ],
+  [
+    'no-cgroups no-nftables no-iptables',
+    'up',
+    ['cgroups', 'netfilter'],
+    [new RegExp(`${NO_LIMITS}.*no cgroup file system`), /host ports do not work/],
+  ],
+  ['no-xt-comment', 'up', [], []],
+  ['user-namespace', 'up', ['cgroups', 'userns'], [/block volumes.*user namespace/]],
+  [ALL, 'up', ALL_ROWS, [NO_POLICIES]],
+  [ALL, 'kind', ALL_ROWS, [new RegExp(NO_LIMITS)]],
 ];
 
 interface Diagnosis {
@@ -75,7 +97,7 @@ interface Diagnosis {
 }
 
 suite('a pod with limits answers through its Service', { skip, concurrency: 2 }, () => {
-  for (const [conditions, command, rows, notice] of REAL) {
+  for (const [conditions, command, rows, notices] of REAL) {
     const skip = conditions === 'no-memory-v1' && !existsSync('/sys/fs/cgroup/memory') && 'needs cgroup v1';
     test(`"${command}" runs a reachable pod in a sandbox with these restrictions: ${conditions}`, {
       skip,
@@ -89,8 +111,8 @@ suite('a pod with limits answers through its Service', { skip, concurrency: 2 },
       assert.equal(section('rules left'), '');
       if (conditions === 'no-memory-v1') assert.equal(section('quota'), '100000');
 
-      assert.equal(section('start').split('restricts the lab').length - 1, notice === undefined ? 0 : 1);
-      if (notice !== undefined) assert.match(section('start'), notice);
+      assert.equal(section('start').split('restricts the lab').length - 1, notices.length === 0 ? 0 : 1);
+      for (const notice of notices) assert.match(section('start'), notice);
       const lacksPolicies = /no-nftables|no-br-netfilter/.test(conditions);
       assert.match(section('warnings'), lacksPolicies ? /^NotEnforced: On node .*$/ : /^$/);
 
