@@ -10,12 +10,12 @@ import { playsUnavailable, scriptOf, titleOf, Workspace } from './workspace.ts';
 const skip = playsUnavailable() || (await engineUnavailable());
 
 suite('manual pages that create their own labs', { skip }, () => {
-  for (const play of PLAYS.filter(({ lab }) => lab !== 'usual')) {
+  for (const play of PLAYS.filter(({ lab }) => lab !== 'usual' && lab !== 'engine')) {
     const needsUpstream = play.page === 'docs/upstream.md' && !existsSync(join(ROOT, '.cache/upstream/bin'));
     test(titleOf(play), { skip: needsUpstream && 'Kubernetes is not installed' }, async (t) => {
       const workspace = new Workspace();
       t.after(() => workspace.clear());
-      await workspace.prepare(typeof play.lab === 'object' ? play.lab.own : 'hollow');
+      await workspace.prepare(typeof play.lab === 'object' ? play.lab.own : 'hollow', play.isSmall);
       if (play.lab !== 'none') await workspace.run(scriptOf(play));
       else
         await workspace.run(

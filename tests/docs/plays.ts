@@ -5,9 +5,12 @@ export interface Play {
   readonly page: string;
   /**
    * `usual`: the shared lab with containers, which has a Deployment `web`. `own`: the commands create their own lab with that driver.
-   * `none`: the commands need no lab, and run in a separate network namespace.
+   * `engine`: a small lab next to a Docker engine that has the image `web:1`. `none`: the commands need no lab, and run in a separate
+   * network namespace.
    */
-  readonly lab: 'usual' | { readonly own: 'netns' | 'hollow' } | 'none';
+  readonly lab: 'usual' | 'engine' | { readonly own: 'netns' | 'hollow' } | 'none';
+  /** Whether `up` defaults to one node, one etcd member and one API server, because the page does not depend on the lab's size. */
+  readonly isSmall?: true;
   /** The script starts at the command that matches `from`, and stops before the command that matches `until`. */
   readonly from?: RegExp;
   readonly until?: RegExp;
@@ -29,7 +32,7 @@ export const ELSEWHERE: readonly (readonly [command: RegExp, test: string])[] = 
   [/^npm run test:guest/, 'tests/guest/machine.guest.test.ts'],
   [/^npm install --save-dev/, 'tests/support/package.ts'],
   [/^npm (pack|install)/, 'tests/package.e2e.test.ts'],
-  [/docker-compose\.(dual|mtu)\.yml/, 'tests/compose-ipv6.long.test.ts'],
+  [/docker-compose\.dual\.yml/, 'tests/compose-ipv6.long.test.ts'],
   [/^KUBELAB_CAP_/, 'packages/lab/src/compose/require-engine.test.ts'],
   [/^(\w+=\S+ )?docker compose /, 'tests/compose.e2e.test.ts'],
   [/^(curl .*loadBalancer|\.\/kubelab open svc)/, 'tests/network.e2e.test.ts'],
@@ -51,6 +54,18 @@ export const ELSEWHERE: readonly (readonly [command: RegExp, test: string])[] = 
 const READY = 'kubectl wait --for=condition=Ready --timeout=2m';
 const AVAILABLE = 'kubectl wait --for=condition=Available --timeout=2m';
 
+const DEFINITION = {
+  apiVersion: 'apiextensions.k8s.io/v1',
+  kind: 'CustomResourceDefinition',
+  metadata: { name: 'shops.example.com' },
+  spec: {
+    group: 'example.com',
+    scope: 'Namespaced',
+    names: { plural: 'shops', kind: 'Shop' },
+    versions: [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object' } } }],
+  },
+};
+
 /** The command sequences to test. Those that use the shared lab run in this order. */
 export const PLAYS: readonly Play[] = [
   { page: 'docs/how-kubernetes-works.md', lab: 'usual', after: './kubelab start node-2' },
@@ -67,12 +82,6 @@ export const PLAYS: readonly Play[] = [
   },
   { page: 'docs/networking.md', lab: 'usual', until: /--ip-family/ },
   { page: 'docs/networking.md', lab: 'usual', from: /^kubectl edit/ },
-  {
-    page: 'docs/configuration.md',
-    lab: 'usual',
-    before: "echo 'FROM web:1' >Dockerfile",
-    after: `${AVAILABLE} deployment/loaded deployment/pushed`,
-  },
   { page: 'docs/storage.md', lab: 'usual', after: 'kubectl get pvc data' },
   {
     page: 'docs/custom-resources.md',
@@ -84,15 +93,29 @@ export const PLAYS: readonly Play[] = [
   { page: 'docs/metrics.md', lab: 'usual' },
   { page: 'docs/second-scheduler.md', lab: 'usual', after: `${READY} pod/one` },
   { page: 'docs/nodes.md', lab: 'usual', from: /logs --all/, until: /--node-cpu/ },
-  { page: 'docs/joining.md', lab: 'usual', after: `${READY} node/node-4` },
-  { page: 'docs/upstream.md', lab: 'usual', from: /--apiserver-arg/ },
   { page: 'docs/saves.md', lab: 'usual', after: `${AVAILABLE} deployment/web` },
+  // The README comes last, because it deletes the lab.
+  { page: 'README.md', lab: 'usual' },
+  {
+    page: 'docs/configuration.md',
+    lab: 'engine',
+    before: "echo 'FROM web:1' >Dockerfile",
+    after: `${AVAILABLE} deployment/loaded deployment/pushed`,
+  },
+  {
+    page: 'docs/joining.md',
+    lab: { own: 'hollow' },
+    before: './kubelab up --nodes 3 --etcd 1 --apiservers 1',
+    after: `${READY} node/node-4`,
+  },
   {
     page: 'docs/backup.md',
-    lab: 'usual',
-    after: `kubectl get deployment web; ./kubelab down --name copy`,
+    lab: { own: 'netns' },
+    before: `./kubelab up --light
+      kubectl create deployment web --image=localhost/kubelab-toolbox:1 -- sleep 3600
+      echo '${JSON.stringify(DEFINITION)}' | kubectl create -f -`,
+    after: `${AVAILABLE} deployment/web; ./kubelab down --name copy`,
   },
-  { page: 'README.md', lab: { own: 'netns' } },
   {
     page: 'docs/automation.md',
     lab: { own: 'netns' },
@@ -103,25 +126,26 @@ export const PLAYS: readonly Play[] = [
   {
     page: 'docs/access.md',
     lab: { own: 'hollow' },
+    isSmall: true,
     before: `echo '{"apiVersion": "audit.k8s.io/v1", "kind": "Policy", "rules": [{"level": "Metadata"}]}' >policy.yaml`,
     after: 'grep -q ResponseComplete audit.log',
   },
-  { page: 'docs/custom-resources.md', lab: { own: 'hollow' }, from: /--feature-gates/ },
+  { page: 'docs/custom-resources.md', lab: { own: 'hollow' }, isSmall: true, from: /--feature-gates/ },
   {
     page: 'docs/networking.md',
     lab: { own: 'netns' },
+    isSmall: true,
     from: /--ip-family/,
     until: /^kubectl edit/,
     after: `kubectl get service web -o jsonpath='{.spec.clusterIPs[1]}' | grep ^fd00`,
   },
   { page: 'docs/nodes.md', lab: { own: 'netns' }, until: /logs --all/ },
-  { page: 'docs/nodes.md', lab: { own: 'netns' }, from: /--node-cpu/ },
-  { page: 'docs/upstream.md', lab: { own: 'netns' }, until: /--upstream apiserver/ },
+  { page: 'docs/nodes.md', lab: { own: 'netns' }, isSmall: true, from: /--node-cpu/ },
+  { page: 'docs/upstream.md', lab: { own: 'netns' }, isSmall: true, until: /--upstream apiserver/ },
   {
     page: 'docs/upstream.md',
     lab: { own: 'hollow' },
     from: /--upstream apiserver/,
-    until: /--apiserver-arg/,
     before: 'PATH=$PWD/.cache/upstream/bin:$PATH; ./kubelab up --nodes 1 --etcd 1 --apiservers 1',
   },
   { page: 'docs/operating-the-store.md', lab: 'none', until: /^export ETCDCTL_API/ },

@@ -1,6 +1,7 @@
 /** Runs the manual's commands in a temporary folder. */
+import assert from 'node:assert/strict';
 import { mkdtempSync } from 'node:fs';
-import { rm, symlink, writeFile } from 'node:fs/promises';
+import { readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execute, must, ROOT } from '../support/lab.ts';
@@ -30,10 +31,13 @@ export class Workspace {
   readonly folder = mkdtempSync(join(tmpdir(), 'kubelab-manual-'));
 
   /** Sets up the folder with a launcher that adds `--driver` to `up`. Otherwise, `up` would pick Docker if it is running. */
-  async prepare(driver: string): Promise<void> {
+  async prepare(driver: string, isSmall = false): Promise<void> {
     for (const name of ['package.json', 'packages', 'scripts', 'node_modules', '.cache'])
       await symlink(join(ROOT, name), join(this.folder, name));
+    // The page's own flags come later, so they override these.
+    const size = isSmall ? '--nodes 1 --etcd 1 --apiservers 1' : '';
     const launcher = `#!/bin/sh
+if [ "$1" = up ]; then shift; set -- up ${size} "$@"; fi
 case "$*" in *--driver*) ;; up|"up "*) set -- "$@" --driver ${driver} ;; esac
 exec '${ROOT}/kubelab' "$@"\n`;
     await writeFile(join(this.folder, 'kubelab'), launcher, { mode: 0o755 });
@@ -53,6 +57,17 @@ exec '${ROOT}/kubelab' "$@"\n`;
     };
     const [program, ...words] = [...wrapper, 'bash', '-c', `cd '${this.folder}'\n${PRELUDE}\n${script}`];
     return must('the commands', await execute(program, words, { env, timeoutMs: 900_000 }));
+  }
+
+  /** Starts the lab, and returns a function that replaces the manual's default ports in a script with the ports that the lab uses. */
+  async up(flags: string): Promise<(script: string) => string> {
+    await this.run(`./kubelab up ${flags} 2>&1 | tee up.log`);
+    const printed = await readFile(join(this.folder, 'up.log'), 'utf8');
+    const web = /kubelab\.localhost:(\d+)/.exec(printed)?.[1];
+    const registry = /docker push localhost:(\d+)/.exec(printed)?.[1];
+    assert.ok(web !== undefined && registry !== undefined, printed);
+    return (script) =>
+      script.replaceAll(':6080', `:${web}`).replaceAll('localhost:5000', `localhost:${registry}`);
   }
 
   async clear(): Promise<void> {
