@@ -5,7 +5,7 @@ import { get } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, suite, type TestContext } from 'node:test';
-import { eventually, freePort } from '@kubelab/component-base/testing';
+import { eventually, freePort, isThorough } from '@kubelab/component-base/testing';
 import { DEMO_NAMESPACE } from '@kubelab/ui-common/demo';
 import { addCompanyFiles, writeFreshClone } from './support/clone.ts';
 import { failedVisit } from '../packages/cli/src/demo/visit.ts';
@@ -27,8 +27,13 @@ import { checkReset } from './support/reset-steps.ts';
 import { longTest, prerequisite, test } from './support/story.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
 
-/** Runs `docker compose up` in a fresh clone with Windows line endings. Compose builds the image there with BuildKit. */
+/**
+ * Runs `docker compose up` in a fresh clone with Windows line endings. In the quick tests, Compose builds the image there with BuildKit.
+ * The long tests use the checkout's image instead, and add the override file for a smaller MTU.
+ */
 const PROJECT = ownName('kubelabtest');
+const FILES = ['docker-compose.yml', ...(isThorough ? ['docker-compose.mtu.yml'] : [])];
+const MTU = '1380';
 /** The etcd ports in the Compose file, which are fixed. */
 const STORE_PORTS = [12_379, 12_380, 12_381];
 const kubectlPath = [...installedKubectls(['1.30', '1.31', '1.32', '1.33']).values()].at(-1);
@@ -72,6 +77,7 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
     const socket = (process.env.DOCKER_HOST ?? '').replace('unix://', '');
     const env = {
       HOME: folder,
+      KUBELAB_MTU: MTU,
       KUBELAB_PORT: String(apiPort),
       KUBELAB_DASHBOARD_PORT: String(pagePort),
       KUBELAB_WEB_PORT: String(webPort),
@@ -83,7 +89,8 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
   };
   const composed = (...words: string[]) => {
     const [command = '', ...args] = compose ?? [];
-    return run(command, [...args, '-p', PROJECT, '-f', join(folder, 'docker-compose.yml'), ...words]);
+    const files = FILES.flatMap((file) => ['-f', join(folder, file)]);
+    return run(command, [...args, '-p', PROJECT, ...files, ...words]);
   };
   /**
    * Runs `kubelab` in the Compose project's folder. Its KUBELAB_HOME contains no lab, and it does not get the environment variables that
@@ -119,14 +126,12 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
         return pods.length === count && pods.every((pod) => isTrue('Ready', pod)) ? pods : undefined;
       },
       timeoutMs,
-      200,
     );
   const nodesReady = (count: number) =>
     eventually(
       `${count} nodes are Ready`,
       async () => (await list<Node>('nodes')).filter((node) => isTrue('Ready', node)).length === count,
       120_000,
-      200,
     );
 
   before(async () => {
@@ -138,7 +143,8 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
     registryPort = await freePort();
     await writeFreshClone(folder, '\r\n');
     await addCompanyFiles(folder);
-    await execute('docker', ['rmi', 'kubelab:latest']);
+    if (isThorough) await run(process.execPath, [join(ROOT, 'images/build.ts')]);
+    else await execute('docker', ['rmi', 'kubelab:latest']);
     await writeTestImage(join(folder, 'web.tar'), busybox ?? '');
     await run('docker', ['load', '--input', join(folder, 'web.tar')]);
   });
@@ -202,7 +208,6 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
         'the Service has an address',
         async () => (await kubectl(...service, 'jsonpath={.status.loadBalancer.ingress[0].ip}')) || undefined,
         60_000,
-        200,
       );
       await waysInAnswer('at first');
       const network = await run('docker', [
@@ -218,7 +223,6 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
         'this machine has routes',
         async () => /^10\.96\.0\.0\/16 via/m.test(await routes()),
         60_000,
-        200,
       );
       const clusterIp = await kubectl(...service, 'jsonpath={.spec.clusterIP}');
       const [pod] = await list<Pod>('pods');
@@ -229,6 +233,19 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
       assert.match((await answer(`${pod?.status.podIP}:8080`)) ?? '', /^web-/);
     },
   );
+
+  longTest('with docker-compose.mtu.yml, pods get that MTU and reach a Service on all nodes', async () => {
+    const inPod = (script: string) => kubectl('exec', 'deployment/web', '--', 'sh', '-c', script);
+    assert.equal((await inPod('cat /sys/class/net/eth0/mtu')).trim(), MTU);
+    const clusterIp = await kubectl('get', 'service', 'web', '-o', 'jsonpath={.spec.clusterIPs[*]}');
+    assert.match(clusterIp, /^10\.[\d.]+$/);
+    const script = `for i in $(seq 20); do timeout 3 wget -qO- http://${clusterIp}/cgi-bin/who; done`;
+    await eventually(
+      'all pods answer',
+      async () => new Set((await inPod(script)).match(/^web-\S+/gm)).size === 3,
+      60_000,
+    );
+  });
 
   test('the dashboard container logs its URL, and can kill and start a component of its Compose project', async () => {
     const log = await composed('logs', '--no-color', 'dashboard-1');
@@ -323,13 +340,11 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
           (await demoPods()).filter((pod) => pod.spec.nodeName !== victim && isTrue('Ready', pod)).length ===
           count,
         90_000,
-        200,
       );
       await eventually(
         "the demo's page answers",
         async () => (await failedVisit(webPort)) === undefined,
         30_000,
-        200,
       );
       seconds(t, 'demo healed', startMs);
       const nodes = await composed('run', '--rm', 'kubectl', 'get', 'nodes');
@@ -348,7 +363,7 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
     seconds(t, 'restarted', startMs);
     const service = ['get', 'service', 'web', '-o', 'jsonpath={.status.loadBalancer.ingress[0].ip}'];
     assert.equal(
-      await eventually('the API answers', () => kubectl(...service).catch(() => undefined), 60_000, 200),
+      await eventually('the API answers', () => kubectl(...service).catch(() => undefined), 60_000),
       balancerIp,
     );
   });

@@ -55,7 +55,6 @@ suite('a lab of containers', { skip: await unavailable(), timeout: 1_200_000 }, 
         return alive.length === count && alive.every(isReady) ? alive : undefined;
       },
       60_000,
-      200,
     );
   const fromPod = async (pod: Pod | undefined, url: string) =>
     (

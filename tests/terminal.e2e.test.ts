@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, suite } from 'node:test';
-import { eventually } from '@kubelab/component-base/testing';
+import { eventually, longTest } from '@kubelab/component-base/testing';
 import { DEMO_NAMESPACE } from '@kubelab/ui-common/demo';
 import { COMMANDS } from '../packages/cli/src/commands/index.ts';
 import { ensureImage } from '../packages/lab/src/drivers/docker/image.ts';
 import { checkControl } from './support/control.ts';
 import { reserveEngine, startEngine } from './support/engine.ts';
 import { execute, must, ownName } from './support/lab.ts';
-import { longTest, prerequisite, test } from './support/story.ts';
+import { prerequisite, test } from './support/story.ts';
 import { findBusybox, writeTestImage } from './support/test-image.ts';
 import { TestUser, userUnavailable } from './support/user.ts';
 
@@ -198,9 +198,6 @@ const PREREQUISITES = new Set([
   'down',
 ]);
 
-/** These steps start their own labs, which takes a long time. */
-const LONG = new Set(['learn', 'restore']);
-
 test('this test file covers every kubelab command', () => {
   assert.deepEqual(Object.keys(STEPS).toSorted(), Object.keys(COMMANDS).toSorted());
 });
@@ -224,7 +221,8 @@ suite('commands on the terminal of a non-root user', { skip, timeout: 900_000 },
   });
 
   for (const [command, step] of Object.entries(STEPS)) {
-    if (LONG.has(command)) longTest(command, step);
+    // `learn` starts a large lab of its own, and depends on no other step.
+    if (command === 'learn') longTest(command, step);
     else if (PREREQUISITES.has(command)) prerequisite(command, step);
     else test(command, step);
   }
