@@ -130,6 +130,13 @@ process.once('exit', () => rmSync(images, { recursive: true, force: true }));
 // Remove the listener limit, because each call to `run` adds listeners to the process and its stdout.
 for (const emitter of [process, process.stdout]) emitter.setMaxListeners(0);
 
+if (wanted === 'long') {
+  const { bundleMembers } = await import('@kubelab/lab/processes');
+  const { kubelabCommand } = await import('@kubelab/lab/self');
+  await bundleMembers();
+  process.env.KUBELAB_TEST_ETCD_LITE = kubelabCommand(['etcd-lite']).args.at(-1);
+}
+
 await (wanted === undefined ? runDefault() : runLane(wanted));
 
 process.stdout.write(`${summary.lines().join('\n')}\n`, () => process.exit(summary.hasPassed ? 0 : 1));

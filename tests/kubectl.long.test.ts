@@ -33,7 +33,7 @@ suite('kubectl commands with real containers', { skip: unavailable(), timeout: 1
   const lab = new TestLab('kubectl');
 
   before(async () => {
-    const few = ['--etcd', '1', '--apiservers', '1', '--nodes', '1'];
+    const few = ['--etcd', '1', '--apiservers', '1', '--nodes', '1', '--timings', 'kubernetes'];
     await lab.ok(['up', '--driver', 'netns', '--yes', ...few], { timeoutMs: 240_000 });
     const archive = join(lab.home, 'web.tar');
     await writeTestImage(archive, busybox ?? '');

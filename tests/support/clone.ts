@@ -1,6 +1,6 @@
-import { existsSync } from 'node:fs';
-import { cp, mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { copyFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdir, symlink, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 import { baseImage } from '../../images/base.ts';
 import { readNpmSettings } from '../../images/npm-settings.ts';
 import { privateAuthorities } from '../../packages/lab/src/folder/authorities.ts';
@@ -18,9 +18,11 @@ export async function writeFreshClone(folder: string, lineEnd: '\n' | '\r\n' = '
   const files = must('git ls-files', await execute('git', words)).split('\0');
   for (const file of files.filter((name) => name !== '' && existsSync(join(ROOT, name)))) {
     const target = join(folder, file);
-    await cp(join(ROOT, file), target);
+    // The synchronous calls take a fraction of the CPU time for thousands of small files.
+    mkdirSync(dirname(target), { recursive: true });
+    copyFileSync(join(ROOT, file), target);
     if (lineEnd !== '\n' && !file.endsWith('.png'))
-      await writeFile(target, (await readFile(target, 'utf8')).replaceAll('\n', lineEnd));
+      writeFileSync(target, readFileSync(target, 'utf8').replaceAll('\n', lineEnd));
   }
 }
 

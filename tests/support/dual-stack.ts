@@ -53,7 +53,7 @@ export async function checkIpFamily(
   { family, policy, addresses }: (typeof FAMILIES)[number],
 ): Promise<void> {
   lab.kubectlPath = kubectl ?? 'kubectl';
-  const few = ['--nodes', '2', '--etcd', '1', '--apiservers', '1'];
+  const few = ['--nodes', '2', '--etcd', '1', '--apiservers', '1', '--timings', 'kubernetes'];
   await lab.ok(['up', '--driver', driver, '--ip-family', family, ...few], { timeoutMs: 400_000 });
   const archive = join(lab.home, 'web.tar');
   await writeTestImage(archive, busybox ?? '');

@@ -1,11 +1,13 @@
 import { spawn } from 'node:child_process';
-import { existsSync, mkdtempSync } from 'node:fs';
-import { rm } from 'node:fs/promises';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { keepForFailure } from './kept-logs.ts';
 
 export const ROOT = resolve(import.meta.dirname, '../..');
+
+/** Settings of the Go runtime that save a sixth of the CPU time of a short kubectl command. */
+const CHEAP_KUBECTL = { GOGC: '800', GOMAXPROCS: '1' };
 
 export interface Outcome {
   readonly code: number;
@@ -95,7 +97,7 @@ export class TestLab {
   kubectl(words: readonly string[], options: RunOptions = {}): Promise<Outcome> {
     return execute(this.kubectlPath, ['--kubeconfig', this.kubeconfig, ...words], {
       ...options,
-      env: { KUBECACHEDIR: join(this.home, 'kube-cache'), HOME: this.home, ...options.env },
+      env: { KUBECACHEDIR: join(this.home, 'kube-cache'), HOME: this.home, ...CHEAP_KUBECTL, ...options.env },
     });
   }
 
@@ -113,7 +115,7 @@ export class TestLab {
 
   async remove(): Promise<void> {
     await this.kubelab(['down']);
-    await rm(this.home, { recursive: true, force: true });
+    rmSync(this.home, { recursive: true, force: true });
   }
 }
 

@@ -9,7 +9,9 @@ import { eventually } from '@kubelab/component-base/testing';
 import { EtcdClient } from '@kubelab/rpc/client';
 import { endProcess, freePort } from '@kubelab/rpc/testing';
 
-export const MAIN = fileURLToPath(new URL('../main.ts', import.meta.url));
+/** The long tests start etcd-lite hundreds of times, so their runner points this at the bundle, which starts faster. */
+export const MAIN =
+  process.env['KUBELAB_TEST_ETCD_LITE'] ?? fileURLToPath(new URL('../main.ts', import.meta.url));
 
 const TERMINATION_MESSAGES_LENGTH = 6000;
 
