@@ -13,7 +13,10 @@ import { prerequisite, test } from './support/story.ts';
 import { findBusybox, writeTestImage } from './support/test-image.ts';
 import { TestUser, userUnavailable } from './support/user.ts';
 
-/** Runs every command on a terminal, as a non-root user, in folders with spaces in their names, on a small lab of containers. */
+/**
+ * This suite runs every command in a terminal against a small container lab. It runs as a non-root user and uses folder names that contain
+ * spaces.
+ */
 const LAB = ownName('terminal');
 const JOINED = ownName('joined');
 const LESSONS = ownName('lessons');
@@ -24,7 +27,7 @@ const skip =
   (await reserveEngine());
 
 let user: TestUser;
-/** What `up`, `open` and `token` have printed, for later steps. */
+/** Values printed by the commands `up`, `open` and `token`, saved for later test steps. */
 const seen = { registry: '', page: '', join: '' };
 
 /**
@@ -131,7 +134,8 @@ const STEPS: Readonly<Record<string, () => Promise<unknown>>> = {
   stop: () => typed('lab stop scheduler-1', /stopped/),
   start: () => typed('lab start scheduler-1', /started/),
   async cut() {
-    // Test disconnecting a member from the dashboard first, and then from the CLI, because both write marker files for it.
+    // Cut off a member using the dashboard first, and then using the CLI. Both are tested because both write marker files for a member that
+    // is cut off.
     await checkControl(seen.page, 'scheduler-1');
     await typed('lab cut node-1 && lab status', /node-1.*cut off/);
   },
@@ -222,7 +226,7 @@ suite('commands on the terminal of a non-root user', { skip, timeout: 900_000 },
 
   for (const [command, step] of Object.entries(STEPS)) {
     // `learn` starts a large lab of its own, and depends on no other step.
-    if (command === 'learn') longTest(command, step);
+    if (command === 'learn') longTest(command, async () => void (await step()));
     else if (PREREQUISITES.has(command)) prerequisite(command, step);
     else test(command, step);
   }
