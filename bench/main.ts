@@ -12,7 +12,7 @@ ${measures.map(({ name, summary }) => `  ${name.padEnd(10)} ${summary}`).join('\
 flags for beside:
   --rows A,B  run only these rows: ${BESIDE_ROWS.join(', ')}
   --rounds N  the number of rounds (default 3)
-  --alone     run only kubelab's components, and print values instead of ratios
+  --alone     run only kubelab's components, and print absolute values instead of ratios
 `;
 
 type Cleanup = () => Promise<void> | void;

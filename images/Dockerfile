@@ -1,9 +1,9 @@
-# The image of every lab member: the control plane, and the nodes with their own container engine.
+# The image for all of a lab's containers: the control plane components, and the nodes, which each run their own container engine.
 # It uses only features of the classic builder, so that it works with docker build, BuildKit, and Compose v1 and v2.
 ARG NODE_BASE=node:24-trixie-slim
 
-# Splits the build context into small folders, so that editing a source file does not reinstall everything. Only this stage reads the
-# context, because a fresh clone lacks the files that "npm run images" adds.
+# Splits the build context into small folders, so that editing a source file does not reinstall everything. Only this stage copies from the
+# context directly, because the files that "npm run images" adds are missing in a fresh clone.
 FROM ${NODE_BASE} AS context
 LABEL kubelab.image=context
 WORKDIR /kubelab
@@ -18,13 +18,13 @@ COPY --from=context /sorted/manifests ./
 COPY --from=context /sorted/machine /machine
 ENV NODE_EXTRA_CA_CERTS=/machine/authorities.pem npm_config_userconfig=/machine/npmrc
 
-# The only optional dependency is Node.js, which the base image already has.
+# Optional dependencies are omitted, because the only one is Node.js, which the base image already has.
 FROM npm AS dependencies
 ARG NPM_CONFIG_REGISTRY
 ARG npm_config_registry
 RUN test -d node_modules || npm ci --omit=dev --omit=optional --ignore-scripts --no-audit --no-fund
 
-# Builds the dashboard and the members' bundles, unless the context already contains them.
+# Builds the dashboard and the components' JavaScript bundles, unless the build context already contains them.
 FROM npm AS compiled
 ARG NPM_CONFIG_REGISTRY
 ARG npm_config_registry
@@ -50,7 +50,7 @@ COPY --from=context /kubelab/packages ./packages
 COPY --from=context /kubelab/images/warm.ts /kubelab/images/member.sh ./images/
 COPY --from=compiled /kubelab/packages/dashboard/dist ./packages/dashboard/dist
 COPY --from=compiled /kubelab/.cache/members/image ./.cache/members/current
-# Caches the compiled TypeScript sources in the image, so that members do not compile them at every start.
+# Caches the compiled TypeScript sources in the image, so that components do not compile them at every start.
 ENV NODE_COMPILE_CACHE=/kubelab/.cache
 # One malloc arena for all threads saves memory, because glibc holds on to freed memory in each arena.
 ENV MALLOC_ARENA_MAX=1

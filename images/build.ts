@@ -35,8 +35,8 @@ try {
 }
 
 /**
- * Returns the base image, preferring a `NODE_BASE` that the user set in the shell or in `.env`. Otherwise picks one and updates kubelab's
- * own line in `.env`, leaving other lines unchanged.
+ * Returns the base image. If the user has set `NODE_BASE` in the shell or in `.env`, that value is used. Otherwise this function picks an
+ * image and updates the line that kubelab manages in `.env`. The file's other lines are not changed.
  */
 async function chooseBase(): Promise<string> {
   const text = await readFile(ENV_FILE, 'utf8').catch(() => '');

@@ -8,8 +8,8 @@ import { PageBuild } from '../packages/dashboard/src/server/page-build.ts';
 export const IMAGE_BUNDLES = join(BUNDLES, 'image');
 
 /**
- * Builds the dashboard and the components' JavaScript bundles for the image. Returns a message for each of the two that failed.
- * `npm run images` runs this on the host; other builds run it in a Docker build stage.
+ * Builds the dashboard and the components' JavaScript bundles for the image. Returns an error message for each build that failed.
+ * `npm run images` calls this on the host. Otherwise it runs in a Docker build stage.
  */
 export async function compile(): Promise<string[]> {
   const page = await new PageBuild().finished();
@@ -23,7 +23,7 @@ async function stageBundles(): Promise<boolean> {
   await bundleMembers();
   const name = await readlink(join(BUNDLES, 'current')).catch(() => undefined);
   if (name === undefined || process.env['KUBELAB_SOURCES'] !== undefined) return false;
-  // Bundles that are up to date are not replaced, because another build may be reading them.
+  // Do not replace the staged bundles if they are up to date, because another build may be reading them.
   if ((await stagedName()) === name) return true;
   await rm(IMAGE_BUNDLES, { recursive: true, force: true });
   await cp(join(BUNDLES, name), IMAGE_BUNDLES, { recursive: true });

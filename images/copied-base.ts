@@ -25,7 +25,7 @@ const REQUIRED = [
   'unshare',
 ];
 const OPTIONAL = ['xtables-nft-multi', 'bridge', 'conntrack', 'ipvsadm', 'ctr'];
-/** The terminal and the lesson scripts use these. BusyBox provides an editor. */
+/** The programs that the terminal and the lesson scripts need. No editor is listed, because BusyBox includes one. */
 const FOR_LESSONS = ['bash', 'curl', 'jq', 'kubectl', 'script', 'setpriv', 'timeout'];
 const LINKS: Readonly<Record<string, string>> = {
   iptables: 'xtables-nft-multi',

@@ -12,7 +12,10 @@ const NPM = 'npm@11';
 const KEYRING = '/usr/share/keyrings/debian-archive-keyring.gpg';
 const NPM_MS = 120_000;
 
-/** The settings of a base image for another architecture. The machine must be able to run that architecture's programs. */
+/**
+ * The settings for building a base image for another CPU architecture. The build machine must be able to run programs for that
+ * architecture.
+ */
 export interface ForeignBase {
   /** The Debian architecture name, such as `arm64`. */
   readonly architecture: string;

@@ -63,7 +63,7 @@ export function buildCommand(
     '--build-arg',
     `NODE_BASE=${base}`,
     ...(image.endsWith(SYSTEMD_SUFFIX) ? ['--build-arg', 'NODE_INIT=systemd'] : []),
-    // A builder that runs in a container only exports the image to the engine with `--load`.
+    // Without `--load`, a builder that runs in a container does not export the image to the engine.
     hasBuildKit ? '--load' : '--force-rm',
     ...variables.flatMap(([name]) => ['--build-arg', name]),
     ...(needsMachine ? ['--network', 'host'] : []),

@@ -23,7 +23,7 @@ suite('the base image', () => {
   };
   const chosen = (sources: Partial<BaseSources>) => baseImage(() => undefined, { ...offline, ...sources });
 
-  test('the base image is the public Node.js image, or else is built from Debian packages, or else from host binaries', async () => {
+  test('the base image falls back from the public Node.js image to Debian packages, and then to host binaries', async () => {
     assert.equal(await chosen({ pull: works, bootstrap: works }), PUBLIC_BASE);
     assert.match(await chosen({ bootstrap: works, copy: works }), /^kubelab-base:debian13-/);
     assert.match(await chosen({ copy: works }), /^kubelab-base:[0-9a-f]{12}$/);
@@ -58,7 +58,7 @@ suite("the machine's settings in the build", () => {
     assert.equal(env.http_proxy, 'http://ada:s3cret@proxy:3128');
   });
 
-  test('uses the host network if a proxy or mirror is on loopback', () => {
+  test('the image build uses the host network if a proxy or mirror has a loopback address', () => {
     const isOnMachine = (registry: string, shell = {}) =>
       buildCommand({ ...build, npmUrls: [registry] }, false, shell).words.includes('host');
     assert.equal(isOnMachine('https://npm.example/'), false);

@@ -52,7 +52,10 @@ export function npmrcForBuild(
   return `${[...settings, ...logins].join('\n')}\n`;
 }
 
-/** Writes npm's settings and the private CAs into the checkout, where Compose also finds them. Returns the URLs that npm uses. */
+/**
+ * Writes npm's settings and the private CA certificates to `.cache/machine` in the checkout, so that Compose can use them too. Returns
+ * npm's registry and proxy URLs.
+ */
 export async function writeMachineSettings(): Promise<string[]> {
   const folder = join(import.meta.dirname, '../.cache/machine');
   const { npmrc, authorities } = await readNpmSettings();

@@ -5,8 +5,8 @@ import { BUNDLES } from '../packages/lab/src/main-file.ts';
 import { COMPONENTS, sourceOf } from '../packages/lab/src/self.ts';
 
 /**
- * Runs during the image build. It imports the code of every process once to fill Node's compile cache, so that members start faster.
- * Importing has no other effect, because a main file only starts its component when it is run directly.
+ * Runs during the image build. It imports the code of every component once to fill the Node.js compile cache, so that components start
+ * faster. The imports start nothing, because a main file starts its component only when it is run directly.
  */
 
 /** Modules that the processes import lazily. */

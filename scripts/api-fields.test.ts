@@ -14,7 +14,7 @@ const NOT_PLACES = new Set(['stored-for-others', 'unused-upstream']);
 const NOT_SETTINGS = new Set(['apiVersion', 'kind', 'metadata', 'status']);
 const SHARED_TYPES = ['ObjectMeta', 'DeleteOptions'];
 
-/** Enum fields whose values do not have to appear in any component's code, each with the reason. */
+/** Enum fields that are exempt from the check that each value appears in some component's code. Each entry gives the reason. */
 const UNNAMED_VALUES: Readonly<Record<string, string>> = {
   'ContainerPort.protocol': 'it is passed on to the packet filter or the runtime',
   'HTTPIngressPath.pathType': 'ImplementationSpecific means Prefix',
@@ -83,7 +83,8 @@ function wordsOf(place: string): ReadonlySet<string> {
 test('every API field is listed either as unimplemented (GAPS) or under the component that implements it', () => {
   const missing = settable.filter(({ type, name, id, isSpec }) => {
     if (isSpec || places.has(id)) return false;
-    // Skip a two-valued field if one value is listed as a known gap. The other value is then the default, which needs no implementation.
+    // Skip a field that has only two possible values if one of them is listed in GAPS. The other value is then the default, which needs no
+    // implementation.
     const hasTwoValues =
       definitionOf(type).fields.get(name)?.type === 'boolean' || valuesOf(type, name).length === 2;
     return !gapsOf(type, name).some((gap) => isTotal(gap) || hasTwoValues);
@@ -121,7 +122,7 @@ test("every API field that is listed as implemented by a component appears in th
   );
 });
 
-test("all but at most one value of each implemented API enum appear in the implementing component's code", () => {
+test('the code that implements an API enum mentions all of its values, or all but one', () => {
   const unnamed = listed.flatMap(({ place, type, name, id }) => {
     if (NOT_PLACES.has(place)) return [];
     const [pkg = ''] = place.split('/');

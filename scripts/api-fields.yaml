@@ -1,7 +1,9 @@
-# The fields of the built-in kinds that are not gaps (packages/apiserver/src/unimplemented/gaps.ts). api-fields.test.ts checks this list.
+# Lists every field of the built-in kinds, except the unimplemented fields in packages/apiserver/src/unimplemented/gaps.ts.
+# api-fields.test.ts checks this list.
 #
-# Each key is the package, or the folder in its src/, that acts on the fields as Kubernetes does. Validating, defaulting or printing a
-# field does not count, unless that is its whole purpose. Two keys are special, and also cover all nested fields:
+# Each key names the package (or a folder in its src/) that acts on the listed fields as Kubernetes does. Validating, defaulting or printing
+# a field does not count as acting on it, unless the field has no other purpose. Two keys are special, and their entries also cover all
+# nested fields:
 #   stored-for-others  Kubernetes only stores the field, for clients or add-ons such as CSI sidecars
 #   unused-upstream    Kubernetes 1.36 ignores or rejects the field too
 

@@ -119,7 +119,7 @@ assert.ok(!heading.includes('unreleased'), `CHANGELOG.md needs the heading "## $
 const url = `git+${pathToFileURL(ROOT).href}#${await git('rev-parse', 'HEAD')}`;
 
 checkInstallation('its archive', () => pack(ROOT), flags.driver);
-// The git URL installs the same code as the archive, so this installation is not tested with containers again.
+// Test this installation with hollow nodes only. It has the same code as the archive, which was already tested with the selected driver.
 checkInstallation(
   'its git URL under the oldest supported Node.js',
   async (folder) => {

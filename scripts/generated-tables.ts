@@ -12,7 +12,10 @@ type Rows = readonly (readonly string[])[];
 
 const codes = (names: readonly string[]): string => names.map((name) => `\`${name}\``).join(', ');
 
-/** Reads `api-fields.yaml`, which contains space-separated field names, keyed by component or class and then by type. */
+/**
+ * Reads `api-fields.yaml`. Its top-level keys are components, or special categories such as `stored-for-others`. Each one maps type names
+ * to space-separated field names.
+ */
 export function listedFields(): Record<string, Record<string, string>> {
   return parse(read('scripts/api-fields.yaml')) as Record<string, Record<string, string>>;
 }

@@ -7,7 +7,10 @@ import { test } from 'node:test';
 
 const ROOT = resolve(import.meta.dirname, '..');
 
-/** Removes an optional part by deleting its folder and its lines in `parts.ts`, the reverse of what docs/developing.md describes. */
+/**
+ * Removes an optional part by deleting its folder and its lines in `parts.ts`. This undoes the steps for adding a part in
+ * docs/developing.md.
+ */
 function removePart(folder: string): void {
   const list = join(dirname(folder), 'parts.ts');
   const lines = readFileSync(list, 'utf8').split('\n');

@@ -25,7 +25,10 @@ function quoted(title: RegExp): string {
   return result;
 }
 
-/** Finds a benchmark's result. It takes the last match, because the table that describes the benchmarks has the same first column. */
+/**
+ * Finds a benchmark's result in bench/README.md. It uses the last matching row, because the benchmark is also listed in an earlier table of
+ * descriptions.
+ */
 function measured(name: string): { title: string; result: string } {
   const [title = '', result] =
     rowsOf('bench/README.md').findLast(([first = '']) => first.startsWith(`\`${name}\``)) ?? [];

@@ -106,8 +106,8 @@ async function runLane(lane: Lane, busy?: Promise<void>): Promise<void> {
 }
 
 /**
- * Runs `npm run check`, the unit tests and the smoke test. The smoke test mostly waits, so it runs in parallel with the others. Its lab
- * starts during `npm run check`, which has no timeouts that the extra load could trigger.
+ * Runs `npm run check`, the unit tests and the smoke test. The smoke test spends most of its time waiting, so it runs in parallel with the
+ * other two. The load of starting its lab coincides with `npm run check`, which cannot time out.
  */
 async function runDefault(): Promise<void> {
   const smoke = runInParallel('smoke', 1, [filesOf('smoke', [])]);

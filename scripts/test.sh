@@ -1,6 +1,7 @@
 #!/bin/sh
 # test.sh [LANE] [WORD...]
-# Installs what a lane of the tests needs, and runs it (see run-tests.ts). Without a lane, this is `npm test`.
+# Installs the tools that a lane (a group of tests, see run-tests.ts) needs, and runs its tests. Without a lane, it does what `npm test`
+# does.
 set -e
 cd "$(dirname "$0")/.."
 ./kubelab help >/dev/null   # installs the dependencies and finds the right Node
@@ -15,13 +16,14 @@ lane=${1:-}
 exec 9<scripts/test.sh
 ! command -v flock >/dev/null 2>&1 || flock 9
 
-# The comparison with Kubernetes needs its programs and nothing else.
+# The comparison with Kubernetes needs only the upstream Kubernetes and etcd binaries.
 if [ "$lane" = beside ]; then
   ./scripts/install-upstream.sh || echo "Could not install Kubernetes and etcd: the comparison is skipped"
   exec node scripts/run-tests.ts "$@" 9<&-
 fi
 
-# Programs are given as COMMAND:PACKAGE. Without root or apt, the tests that need a missing one are skipped.
+# Each program is listed as COMMAND:PACKAGE. Without root or apt, missing programs are not installed, and the tests that need them are
+# skipped.
 programs='dockerd:docker.io nft:nftables iptables:iptables ip:iproute2 busybox:busybox-static jq:jq curl:curl chromium:chromium'
 packages=
 if [ "$lane" = e2e ] || [ "$lane" = long ]; then

@@ -86,7 +86,8 @@ suite('tidy', () => {
   });
 
   test('the dashboard is not used as a library', () => {
-    // The supervisor runs the dashboard, and a recording embeds the dashboard's built UI.
+    // Two imports are allowed: the supervisor needs one to run the dashboard, and recordings need the other to embed the dashboard's built
+    // UI.
     const allowed = new Set(['@kubelab/dashboard/member', '@kubelab/dashboard/recording-template']);
     const wrong = everything.flatMap((file) =>
       importsOf(file)
@@ -231,12 +232,13 @@ suite('tidy', () => {
       );
       const own = everything.filter(({ path }) => path.startsWith(`${pkg}/`));
       for (const id of ids) {
-        // Look for the invariant's ID in every file except `.test.ts` files. Test helpers count, because only a test checker can assert an
-        // invariant that spans several members.
+        // Look for the invariant's ID in every file except `.test.ts` files. Test helpers are searched too, because an invariant that spans
+        // several members can only be asserted by such a helper.
         const isAsserted = new RegExp(`\\b${id}\\b`);
         if (!own.some(({ path, text }) => !path.endsWith('.test.ts') && isAsserted.test(text)))
           wrong.push(`${pkg}: ${id} is not in the code`);
-        // Any string in which words follow the invariant's ID counts as a test title. This also finds titles in tables of cases.
+        // Treat a string as a test title if it contains the invariant's ID followed by some words. This also finds titles in table-driven
+        // tests.
         const isTitle = new RegExp(`['"\`][^'"\`\\n]*\\b${id}\\b[^'"\`\\n]* [a-z]+`);
         if (!own.some(({ isTest, text }) => isTest && isTitle.test(text)))
           wrong.push(`${pkg}: ${id} is in no test's title`);

@@ -63,7 +63,7 @@ suite('export and backup', {
   });
   const established = ['wait', '--for=condition=Established', 'crd', '--all', '--timeout=20s'];
 
-  /** Returns the user-created objects, excluding those that every cluster has. */
+  /** Returns the objects that the user created. Objects that exist in every cluster are left out. */
   const contents = async (lab: TestLab) => {
     const kinds = 'deployments,services,configmaps,tabs';
     const { items } = await lab.json<{ items: Item[] }>(['get', kinds, '--namespace=shop']);

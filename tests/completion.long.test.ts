@@ -8,7 +8,7 @@ const needs = async (shell: string) => ({
     ((await findProgram(shell)) === undefined && `${shell} is not installed`),
 });
 
-test('Tab completes in zsh', await needs('zsh'), (t) =>
+test('tab completion works in zsh', await needs('zsh'), (t) =>
   checkCompletion(t, 'zsh -f', 'eval "$(./kubelab completion zsh)"'),
 );
 
@@ -20,6 +20,6 @@ test('Tab completes in zsh with the script in $fpath', await needs('zsh'), (t) =
   ),
 );
 
-test('Tab completes in fish', await needs('fish'), (t) =>
+test('tab completion works in the fish shell', await needs('fish'), (t) =>
   checkCompletion(t, 'fish --no-config', './kubelab completion fish | source'),
 );

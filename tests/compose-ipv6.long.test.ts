@@ -30,8 +30,8 @@ const CASES = [
 
 let isBuilt = false;
 /**
- * Builds the image unless this file has already built it and the engine has it. Each case starts a new engine, and the engines only share
- * images if `KUBELAB_TEST_IMAGES` is set.
+ * Builds the image, unless an earlier test in this file built it and the current engine has it. Each test starts a new engine, and the
+ * engines share images only if `KUBELAB_TEST_IMAGES` is set.
  */
 async function buildImage(env: Record<string, string>): Promise<void> {
   if (isBuilt && (await execute('docker', ['image', 'inspect', 'kubelab:latest'])).code === 0) return;

@@ -93,8 +93,8 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
     return run(command, [...args, '-p', PROJECT, ...files, ...words]);
   };
   /**
-   * Runs `kubelab` in the Compose project's folder. Its KUBELAB_HOME contains no lab, and it does not get the environment variables that
-   * Compose got.
+   * Runs `kubelab` in the Compose project's folder, with a KUBELAB_HOME that contains no lab. The environment variables that the test
+   * passes to Compose are not set.
    */
   const tryKubelab = (...words: string[]) =>
     execute(
@@ -276,22 +276,19 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
     () => checkReset({ kubelab, kubectl }, folder),
   );
 
-  longTest(
-    'kubelab pause, cut, stop and kill work on a Compose lab, and resume, reconnect and start undo them',
-    async () => {
-      await kubelab('pause', 'scheduler-2');
-      assert.equal((await member('scheduler-2'))?.state, 'paused');
-      await kubelab('resume', 'scheduler-2');
-      await kubelab('cut', 'scheduler-2');
-      assert.equal((await member('scheduler-2'))?.isCut, true);
-      await kubelab('reconnect', 'scheduler-2');
-      await kubelab('stop', 'scheduler-2');
-      assert.equal((await member('scheduler-2'))?.state, 'down');
-      assert.match(await kubelab('kill', 'node-3', '--watch'), /^node-3 killed\n.*\d ?m?s/);
-      assert.match(await kubelab('start'), /is ready/);
-      assert.match(await kubelab('labs'), /compose +running/);
-    },
-  );
+  longTest('fault injection commands work on a Compose lab and can be undone', async () => {
+    await kubelab('pause', 'scheduler-2');
+    assert.equal((await member('scheduler-2'))?.state, 'paused');
+    await kubelab('resume', 'scheduler-2');
+    await kubelab('cut', 'scheduler-2');
+    assert.equal((await member('scheduler-2'))?.isCut, true);
+    await kubelab('reconnect', 'scheduler-2');
+    await kubelab('stop', 'scheduler-2');
+    assert.equal((await member('scheduler-2'))?.state, 'down');
+    assert.match(await kubelab('kill', 'node-3', '--watch'), /^node-3 killed\n.*\d ?m?s/);
+    assert.match(await kubelab('start'), /is ready/);
+    assert.match(await kubelab('labs'), /compose +running/);
+  });
 
   test('kubelab down, remove and backup fail on a Compose lab, suggest an alternative, and change no files', async () => {
     const refusals = [

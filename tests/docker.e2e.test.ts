@@ -193,22 +193,25 @@ suite('a lab of containers', { skip: await unavailable(), timeout: 1_200_000 }, 
     assert.equal(await stateOf('scheduler-1'), 'running');
   });
 
-  longTest('Docker restarts a component that crashes, but one that was killed stays down', async () => {
-    const crash = ['exec', `${lab.name}-node-1`, 'sh', '-c', 'kill -9 $(pidof node)'];
-    const startedAt = () => docker('inspect', '--format', '{{.State.StartedAt}}', `${lab.name}-node-1`);
-    const before = await startedAt();
-    await execute('docker', crash);
-    await eventually('node-1 runs again', async () => (await startedAt()) !== before, 20_000);
-    await lab.ok(['kill', 'scheduler-1']);
-    assert.equal(await stateOf('scheduler-1'), 'down');
-    await lab.ok(['start', 'scheduler-1']);
-    assert.equal(await stateOf('scheduler-1'), 'running');
-    await eventually('node-1 is Ready', () => nodeReady('node-1'), 30_000);
-    await readyPods(4);
-  });
+  longTest(
+    'Docker restarts a crashed component, but not one that was stopped with "kubelab kill"',
+    async () => {
+      const crash = ['exec', `${lab.name}-node-1`, 'sh', '-c', 'kill -9 $(pidof node)'];
+      const startedAt = () => docker('inspect', '--format', '{{.State.StartedAt}}', `${lab.name}-node-1`);
+      const before = await startedAt();
+      await execute('docker', crash);
+      await eventually('node-1 runs again', async () => (await startedAt()) !== before, 20_000);
+      await lab.ok(['kill', 'scheduler-1']);
+      assert.equal(await stateOf('scheduler-1'), 'down');
+      await lab.ok(['start', 'scheduler-1']);
+      assert.equal(await stateOf('scheduler-1'), 'running');
+      await eventually('node-1 is Ready', () => nodeReady('node-1'), 30_000);
+      await readyPods(4);
+    },
+  );
 
-  // Do not run this directly after the test that kills the controller manager. A new leader waits to observe the nodes' heartbeats itself
-  // before it marks a node NotReady.
+  // Do not run this test directly after the one that kills the controller manager. A newly elected controller manager must first observe
+  // the nodes' heartbeats for a while before it marks a node NotReady.
   longTest(
     'a node that is cut off becomes NotReady, and stays cut off across a restart until it is reconnected',
     async () => {

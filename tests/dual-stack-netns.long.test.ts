@@ -2,7 +2,9 @@ import { after, suite, test } from 'node:test';
 import { checkIpFamily, FAMILIES, ipFamiliesUnavailable } from './support/dual-stack.ts';
 import { TestLab } from './support/lab.ts';
 
-/** Tests labs with the netns driver whose pods, Services and nodes have IPv6 addresses. They do not use the machine's Docker engine. */
+/**
+ * Tests labs that use the netns driver and give IPv6 addresses to pods, Services and nodes. These labs do not use the host's Docker engine.
+ */
 const skip = ipFamiliesUnavailable();
 
 for (const each of FAMILIES) {

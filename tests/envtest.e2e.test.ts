@@ -130,8 +130,8 @@ suite('kubelab envtest', { concurrency: true, timeout: 240_000 }, () => {
     const token = { token: status.token };
     await assert.rejects(one.clientWith(token).list(Pod), refusedAs('Forbidden'));
     await assert.rejects(other.clientWith(token).list(Pod), refusedAs('Unauthorized'));
-    // Check that the "view" ClusterRole grants nothing, because no aggregation controller runs, and that the metrics API is not served.
-    // Both match Kubernetes.
+    // Check two ways in which envtest must match upstream. The "view" ClusterRole grants nothing, because no aggregation controller runs.
+    // The metrics API is not served.
     await one.admin.raw('create', '/apis/rbac.authorization.k8s.io/v1/clusterrolebindings', {
       metadata: { name: 'reader' },
       roleRef: { kind: 'ClusterRole', name: 'view' },
@@ -150,7 +150,7 @@ suite('kubelab envtest', { concurrency: true, timeout: 240_000 }, () => {
     ]);
   });
 
-  test('with --controllers, Deployments run, garbage is collected and namespaces are deleted', async (t) => {
+  test('--controllers enables Deployments, garbage collection and namespace deletion', async (t) => {
     const { admin, folder, stop } = await startEnvtest(t, await assetsFor('--controllers', '--nodes', '2'));
     // A test can use the nodes as soon as the API server is healthy.
     const nodes = (await admin.list(Node)).items;

@@ -23,7 +23,10 @@ const kubectl = [...kubectls.values()][0];
 /** `npm run test:long` uses a light lab, which runs the same members in one process. */
 const LIGHT = ['--light', '--nodes=3', '--etcd=3', '--apiservers=2', '--timings=lab'];
 const shape = isThorough ? LIGHT : [];
-/** Declares a test that depends on how the members run, and therefore applies to both kinds of lab. */
+/**
+ * Declares a test whose result may depend on whether the components share a process. Such a test runs against both the hollow lab and the
+ * light lab.
+ */
 const labTest = isThorough ? longTest : test;
 
 const isOnPath = (await findProgram('kubectl')) !== undefined;
@@ -200,8 +203,8 @@ suite(isThorough ? 'a light lab with several nodes' : 'a hollow lab', { timeout:
       t.after(() => operator.stop());
       await operator.start();
       await operator.survivesEachApiServer();
-      // Retry until the write is traced. Before its watch reconnects, the operator may see the change through a list request, which traces
-      // do not cover.
+      // Retry until the operator's write appears in the trace. While its watch is still disconnected, the operator may learn of the change
+      // from a list request, and traces do not cover list requests.
       let count = 0;
       const isTraced = async () => {
         await operator.reconciles(`traced ${++count}`);

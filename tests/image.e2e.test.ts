@@ -18,7 +18,10 @@ import {
 } from './support/private-registry.ts';
 import { findBusybox } from './support/test-image.ts';
 
-/** Tests building the node image, and pulling images, in a corporate network. `compose.e2e.test.ts` builds it in a fresh clone. */
+/**
+ * Tests that the node image can be built, and that images can be pulled, in a corporate network. Building the node image in a fresh clone
+ * is tested in `compose.e2e.test.ts`.
+ */
 const busybox = findBusybox();
 const skip = busybox === undefined ? 'no static busybox is installed' : await reserveEngine();
 

@@ -128,7 +128,7 @@ suite('the JavaScript client', { skip: unavailable(), timeout: 600_000 }, () => 
     );
   });
 
-  test('a log is followed until its container exits', async () => {
+  test("the JavaScript client follows a container's log until the container exits", async () => {
     const log = new Sink();
     await new Log(config).log(...place, 'echo', log, { follow: true });
     await eventually('the log has the output', () => log.text.includes('got ping'), 30_000);

@@ -7,7 +7,7 @@ import { ownName } from './support/lab.ts';
 async function checkObjects(caller: KindCaller, name: string): Promise<void> {
   const lines = async (line: string) =>
     (await caller.output(`k() { kubectl -n kube-system "$@"; }; ${line}`)).split('\n').slice(0, -1);
-  // These are the selectors that e2e-framework waits for.
+  // The calls below use the same label selectors that e2e-framework uses to wait for pods.
   const ready = (selector: string) => lines(`k wait --timeout 0 --for condition=Ready pod -l '${selector}'`);
   assert.equal(
     (await ready('component in (etcd,kube-apiserver,kube-controller-manager,kube-scheduler)')).length,

@@ -18,7 +18,7 @@ function unavailable(): string | false {
   return false;
 }
 
-/** Declares a test for each session in these files and each kubectl, within a suite whose lab is up. */
+/** Declares one test for each combination of a session in `files` and a kubectl version. Call this inside a suite that starts `lab`. */
 function testSessions(lab: TestLab, files: readonly string[]): void {
   let count = 0;
   for (const session of files.flatMap(sessionsOf))

@@ -11,7 +11,7 @@ import { longTest, prerequisite, test } from './support/story.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
 import { commandOf, labTraces } from './support/traces.ts';
 
-/** Uses a complete lab of the `netns` driver as a person would: with a real kubectl, real containers and real crashes. */
+/** These tests use a complete lab with the `netns` driver the way a user would: with a real kubectl, real containers and real crashes. */
 const VERSIONS = ['1.30', '1.31', '1.32', '1.33'];
 const kubectls = installedKubectls(VERSIONS);
 const busybox = findBusybox();

@@ -77,7 +77,7 @@ suite('the lesson controls in the dashboard', {
       await shows('[first]');
     });
 
-    test('Tab completes commands, objects and files', async () => {
+    test('the Tab key completes commands, object names and file names', async () => {
       for (const [typed, completed] of [
         ['kubectl desc', 'kubectl describe'],
         ['k get node contr', 'k get node controlplane'],
@@ -227,7 +227,7 @@ suite('the lesson controls in the dashboard', {
     await answering(true, () => button('Again').click());
     await page.locator('.lesson-help').waitFor({ state: 'detached' });
     await button('Next').waitFor();
-    // The resets restarted the controller manager. That is not a fault, so no stopwatch is shown.
+    // Resetting the lab restarted the controller manager. Such a restart does not count as a fault, so no stopwatch is shown.
     assert.equal(await page.locator('.watch.card').count(), 0);
   });
 });

@@ -16,10 +16,11 @@ suite('the lessons that need systemd', { skip: withoutTool('crictl') || (await r
     await stopEngine();
   });
 
-  // Run the lessons in reverse order, so that the lessons after the etcd restore also verify that a reset undoes it.
+  // Run the lessons in reverse order. Other lessons then follow the etcd restore lesson, which also verifies that a reset undoes the
+  // restore.
   for (const lesson of COURSE.filter(needsSystemd).toReversed()) testLesson(lab, lesson, 'docker');
 
-  test("a lesson's commands have limited capabilities and a read-only /proc/sys in its shell, SSH and systemd units", async () => {
+  test('lesson commands get limited capabilities and a read-only /proc/sys in the shell, over SSH and under systemd', async () => {
     await lab.ok(['learn', 'etcd-backup'], { env: WITH_TOOLS });
     const probe = 'grep CapBnd /proc/self/status; test -w /proc/sys/kernel/hostname || echo read-only';
     for (const way of [

@@ -51,7 +51,7 @@ suite('lessons in a lab with containers', { skip: await lessonsUnavailable(), ti
       stdout,
       /green after the solution[^]*FAILED .* green before[^]*1 of 2 lessons passed\n.*idle/,
     );
-    // Each scenario ran on the cluster that its backend specifies.
+    // Check that each scenario ran on the kind of cluster that its `backend` setting asks for.
     assert.match(stdout, /red before: node\/controlplane storageclass\S*\/local-path local-path \(default\)/);
     assert.match(
       stdout,
@@ -81,7 +81,7 @@ suite('lessons in a lab with containers', { skip: await lessonsUnavailable(), ti
     },
   );
 
-  test("a lesson cannot see the host's home folders, variables or disks, and cannot change its kernel or other labs", async () => {
+  test("a lesson is isolated from other labs and from the host's home folders, environment, disks and kernel", async () => {
     const facts =
       'ls -A /home; echo "[$SECRET]"; find /dev -type b; grep -E " /(sys|proc/sys) " /proc/mounts | tail -n 2 | cut -d" " -f4 | cut -c-2';
     assert.equal(must('facts', await inside(facts)), '[]\nro\nro\n');

@@ -16,7 +16,7 @@ suite('the course', { skip: await lessonsUnavailable() }, () => {
   // Each lesson starts from the state that the previous one left, as it does for a learner.
   for (const lesson of COURSE.filter((each) => !needsSystemd(each))) testLesson(lab, lesson, 'netns');
 
-  test('a lesson\'s shell works with the API server down, and "learn again" resets the cluster, files and processes', async () => {
+  test('a lesson\'s shell works while the API server is down, and "learn again" then resets the lab', async () => {
     const learn = (...words: string[]) =>
       lab.kubelab(['learn', '--driver', 'netns', ...words], { timeoutMs: 400_000 });
     const inside = (line: string) => learn('shell', '--', 'bash', '-c', line);
@@ -55,7 +55,7 @@ suite('lessons in a hollow lab', () => {
     );
     symlinkSync(first, join(course, 'link'));
     const QUESTION = /want to continue\? \[y\/N\]/;
-    /** Runs `kubelab learn` on a pseudo-terminal, and types the answer if it asks. */
+    /** Runs `kubelab learn` on a pseudo-terminal, and types `answer` if the command asks for confirmation. */
     const onTerminal = async (answer: string, ...words: string[]) => {
       const line = [join(ROOT, 'kubelab'), 'learn', '--name', lab.name, '--driver', 'hollow', ...words];
       const child = spawn('script', ['-qec', line.map(shellQuote).join(' '), '/dev/null'], {

@@ -28,7 +28,7 @@ export async function startOperator(kubeconfig) {
   return informer;
 }`;
 
-test("the manual's operator tests pass, and leave a recording only if one fails", {
+test('the operator tests from the manual pass, and a recording is saved only when a test fails', {
   timeout: 600_000,
   skip: installedKubectls([]).size === 0 && 'no kubectl is installed',
 }, async (t) => {

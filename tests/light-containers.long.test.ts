@@ -6,7 +6,7 @@ import { must, ownName } from './support/lab.ts';
 import { checkLightLab, WAIT_MS } from './support/light-containers.ts';
 import { TestUser, userUnavailable } from './support/user.ts';
 
-/** Tests light labs of a non-root user who has access to the machine's Docker engine. */
+/** Tests `--light` labs, run by a non-root user who has access to the machine's Docker engine. */
 const noEngine = await reserveEngine();
 
 suite('a user who is not root, at a terminal', {

@@ -12,7 +12,7 @@ import { eventually } from '@kubelab/component-base/testing';
 import { type Header, pack } from 'tar-stream';
 import { execute, ROOT, TestLab } from './support/lab.ts';
 
-/** Exceeds each limit in docs/limits.md. Every process has a small heap, and every attempt has a short time limit. */
+/** These tests exceed each limit in docs/limits.md. They give every process a small heap and every attempt a short timeout. */
 const CAPPED = { env: { NODE_OPTIONS: '--max-old-space-size=256' }, timeoutMs: 60_000 };
 const MIB = 2 ** 20;
 
@@ -84,7 +84,7 @@ suite('input that exceeds a limit is rejected', () => {
   }
   const create = (resource: string, object: object) => ask(`POST ${resource}`, JSON.stringify(object));
 
-  test('kubelab up rejects too many nodes or API servers, a long name, and an oversized or alias-bomb config file', async () => {
+  test('kubelab up rejects flags and config files that exceed its limits', async () => {
     const up = ['up', '--driver=hollow', '--name=other'];
     assert.equal(await refuses([...up, '--nodes=1001'], '', /1000/), 2);
     for (const driver of [[], ['--driver=netns'], ['--driver=docker']])

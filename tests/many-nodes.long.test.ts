@@ -13,7 +13,7 @@ suite(`a lab that grows to ${NODES} hollow nodes`, { timeout: 600_000 }, () => {
   after(() => lab.remove());
   const pidOf = async (node: string) => (await lab.status()).members.find(({ name }) => name === node)?.pid;
 
-  test("scaling up to many hollow nodes gives each a podCIDR, adds two processes, and tunes the controllers' heap", async () => {
+  test('scaling up to many hollow nodes gives each node its own podCIDR, and adds only two processes', async () => {
     await lab.up(1);
     await lab.up(NODES);
     const { items } = await lab.client.list(Node);

@@ -90,7 +90,7 @@ suite('Prometheus', { skip: unavailable(), timeout: 600_000 }, () => {
           return (await execute('curl', [...words, `https://${labels.instance}/metrics`])).stdout;
         }),
       );
-      // The API server itself also accepts callers without credentials, but they have no permissions.
+      // The API server allows anonymous requests but grants them no permissions, so it returns 403 instead of 401.
       const anonymous = labels.job === 'apiserver' ? '403' : '401';
       assert.deepEqual(codes, [anonymous, '401', '403'], labels.job);
     }

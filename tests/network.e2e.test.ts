@@ -145,7 +145,7 @@ suite('traffic into a cluster', { skip: unavailable(), timeout: 400_000 }, () =>
     }
     await lab.kubectlOk(['wait', '--for=condition=Ready', 'pod/friend', 'pod/stranger', '--timeout=60s']);
     const { spec } = await lab.json<{ spec: { clusterIP: string } }>(['get', 'service', 'web']);
-    // Use nc, because the wget of a static busybox can crash in its resolver when exec starts it directly.
+    // Use nc instead of wget. In a statically linked busybox, wget can crash in its DNS resolver when `kubectl exec` runs it directly.
     const ask = `printf 'GET / HTTP/1.0\\r\\n\\r\\n' | nc -w 2 ${spec.clusterIP} 80`;
     const reaches = async (from: string) =>
       (await lab.kubectl(['exec', from, '--', 'sh', '-c', ask])).stdout.includes('kubelab');

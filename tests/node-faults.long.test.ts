@@ -26,7 +26,7 @@ interface SavedLab {
   };
 }
 
-/** The runtimes, each with a text that identifies its engine's command line. */
+/** The container runtimes to test. `engineWords` is a part of the engine's command line that identifies its process. */
 const RUNTIMES = [
   { runtime: 'containerd', engineWords: 'containerd --config' },
   { runtime: 'docker', engineWords: '--exec-root=/run/docker' },
@@ -59,7 +59,7 @@ for (const { runtime, engineWords } of RUNTIMES) {
          line=$(tr '\\0' ' ' < "$p/cmdline" 2>/dev/null)
          case "$line" in *"$1"*) [ "\${p#/proc/}" = $$ ] || { kill -9 "\${p#/proc/}"; exit 0; } ;; esac
        done; exit 1`,
-        // Pass the words as an argument, so that the shell's command line does not contain the full search text and match itself.
+        // `words` becomes `$1` in the script. The shell's own command line contains it too, so the script skips its own PID.
         'sh',
         words,
       ]);

@@ -5,7 +5,7 @@ import { longTest, test } from '@kubelab/component-base/testing';
 import { installNodeAndNpm, MACHINE_PATH, writeFreshClone } from './support/clone.ts';
 import { execute, must, TestLab } from './support/lab.ts';
 
-/** Pairs each Node.js version with the npm version that ships with it or with its distribution package. */
+/** Each row has a Node.js version and the npm version that users get with it, either bundled or from a Linux distribution. */
 const VERSIONS = [
   ['18.20.8', '10.8.2', test],
   ['18.19.0', '9.2.0', longTest],

@@ -149,7 +149,7 @@ suite('a node with containers on another machine', { skip: unavailable(), timeou
     await eventually('it reaches both', async () => (await reaches(...neighbour)).every(Boolean), 60_000);
   });
 
-  test('removing the remote node deletes its Node and VXLAN link, and down leaves nothing on its machine', async () => {
+  test('removing a remote node deletes its Node and VXLAN link, and "kubelab down" cleans up the remote machine', async () => {
     await lab.ok(['remove', FAR]);
     assert.equal((await lab.kubectl(['get', 'node', FAR])).code, 1);
     await eventually('the lab has removed the link', async () => {

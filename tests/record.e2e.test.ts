@@ -39,8 +39,8 @@ suite('a recording', { timeout: 900_000 }, () => {
     (await client.get(Deployment, { namespace: 'default', name: 'web' })).status?.readyReplicas === 4;
 
   /**
-   * Creates objects that contain secret values. Their recorded versions differ from the originals, so the label `planted` excludes their
-   * contents from the comparison.
+   * Creates objects that contain secret values. The recording redacts those values, so the objects get the label `planted`, which tells the
+   * test not to compare their contents with the originals.
    */
   async function plantSecrets(): Promise<void> {
     const labels = { planted: 'yes' };
@@ -199,7 +199,7 @@ suite('a recording', { timeout: 900_000 }, () => {
       }
     });
 
-    test('the recording shows diagnoses, who made each change, traces, scheduling decisions, logs and what is missing', async () => {
+    test("the recording's pages show diagnoses, the author of each change, traces and other details", async () => {
       await sees('.explanation', 'needs the Secret absent');
       const pod = must(recording.placements.find(({ node }) => node === 'node-1')?.pod);
       await go(`#/objects/-/v1/pods/${pod}?tab=why`);

@@ -111,7 +111,7 @@ suite('saves and resets', { timeout: 900_000 }, () => {
     checkInformers(t, (round) => round % 3 === 0));
 
   longTest(
-    "the JavaScript client's informer caches match the API server after each reset (the remaining rounds)",
+    "the JavaScript client's informers match the API server after each reset (the rounds that the short test skips)",
     (t) => checkInformers(t, (round) => round % 3 !== 0),
   );
 
@@ -153,24 +153,27 @@ suite('saves and resets', { timeout: 900_000 }, () => {
     await lab.assertContents(saved, 'after a killed reset');
   });
 
-  prerequisite('added nodes are removed, and a removed node is restored with its volume data', async () => {
-    const nodeOf = async (pod: string) =>
-      (await lab.ask<{ spec: { nodeName: string } }>('GET', `${CORE}/pods/${pod}`)).spec.nodeName;
-    const node = await nodeOf('db-0');
-    const volumes = join(lab.folder, 'data', node, 'kubelet/volumes');
-    const file = join(volumes, (await readdir(volumes))[0] ?? '', 'rows');
-    await writeFile(file, 'one');
-    await lab.ok(['save', 'shop']);
-    await lab.ok(['up', '--nodes=3']);
-    await lab.ok(['remove', node, '--force', '--delete-data']);
-    await reset('after nodes have changed');
-    const nodes = (await lab.status()).members.filter(({ kind }) => kind === 'node');
-    assert.deepEqual(nodes.map(({ name, state }) => `${name} ${state}`).toSorted(), [
-      'node-1 running',
-      'node-2 running',
-    ]);
-    assert.equal(await readFile(file, 'utf8'), 'one');
-  });
+  prerequisite(
+    'reset removes nodes that were added after the save, and restores a removed node with its volume data',
+    async () => {
+      const nodeOf = async (pod: string) =>
+        (await lab.ask<{ spec: { nodeName: string } }>('GET', `${CORE}/pods/${pod}`)).spec.nodeName;
+      const node = await nodeOf('db-0');
+      const volumes = join(lab.folder, 'data', node, 'kubelet/volumes');
+      const file = join(volumes, (await readdir(volumes))[0] ?? '', 'rows');
+      await writeFile(file, 'one');
+      await lab.ok(['save', 'shop']);
+      await lab.ok(['up', '--nodes=3']);
+      await lab.ok(['remove', node, '--force', '--delete-data']);
+      await reset('after nodes have changed');
+      const nodes = (await lab.status()).members.filter(({ kind }) => kind === 'node');
+      assert.deepEqual(nodes.map(({ name, state }) => `${name} ${state}`).toSorted(), [
+        'node-1 running',
+        'node-2 running',
+      ]);
+      assert.equal(await readFile(file, 'utf8'), 'one');
+    },
+  );
 
   prerequisite(
     'restoring the automatic "before-reset" save undoes a reset, and a no-op reset does not overwrite that save',

@@ -21,7 +21,7 @@ test(`a reset restores the saved objects after each of ${KINDS} kinds of damage,
   const random = seededRandom(SEED);
   const pick = <T>(things: readonly T[]) => things[random.int(things.length)] as T;
   const used = new Set<string>();
-  /** Picks random damages from a group. None is repeated until every damage in the group has been used. */
+  /** Picks random ways to damage the lab from `damages`. None is repeated until all of them have been used. */
   const some = (damages: Record<string, Damage>, counts: readonly number[]) =>
     Array.from({ length: pick(counts) }, () => {
       const unused = Object.entries(damages).filter(([name]) => !used.has(name));

@@ -6,7 +6,7 @@ import { HollowLab } from './support/hollow-lab.ts';
 const lab = new HollowLab('shared');
 after(() => lab.remove());
 
-test('when one of six nodes in a process is killed, one paused and one cut off, the others keep running', async () => {
+test('killing, pausing and cutting off three of six nodes in one process leaves the other three running', async () => {
   await lab.up(6);
   await lab.ok(['kill', 'node-1']);
   await Promise.all([lab.ok(['pause', 'node-2']), lab.ok(['cut', 'node-3'])]);

@@ -11,8 +11,9 @@ import type { Pod } from './support/objects.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
 
 /**
- * The one lab that `npm test` starts: containers, kubectl, a killed node and the dashboard in a browser. It uses the `netns` driver, which
- * needs no node image. Where that driver cannot run, the lab has hollow nodes, and the tests that need containers are skipped.
+ * Smoke test on the only lab that `npm test` starts. It covers containers, kubectl, killing a node, and the dashboard in a browser. The lab
+ * uses the `netns` driver, which needs no node image. Where that driver cannot run, the lab has hollow nodes, and the tests that need
+ * containers are skipped.
  */
 const kubectl = [...installedKubectls(['1.33', '1.32', '1.31', '1.30']).values()][0];
 const busybox = findBusybox();
@@ -52,7 +53,7 @@ suite('a lab with kubectl and the dashboard', { skip: unavailable(), timeout: 60
   const go = (hash: string) => page.evaluate(`location.hash = ${JSON.stringify(hash)}`);
   const pods = async () => (await lab.json<{ items: Pod[] }>(['get', 'pods', '-l', 'app=web'])).items;
 
-  /** This is the slowest step, because an engine has to start in the node. */
+  /** Waits until all nodes are back. This is the slowest step, because a restarted node has to start its container engine. */
   const allNodesBack = () =>
     eventually(
       'all nodes are back',
@@ -141,7 +142,10 @@ suite('a lab with kubectl and the dashboard', { skip: unavailable(), timeout: 60
     await allNodesBack();
   });
 
-  /** Reads and writes the editor's text in one step, because the dashboard refreshes the text until it has been edited. */
+  /**
+   * Reads and writes the editor's text in one step, because the dashboard keeps reloading unedited text and could replace it between two
+   * steps.
+   */
   const editReplicas = (count: number) =>
     page.getByLabel('YAML').evaluate((area: { value: string; dispatchEvent(event: Event): void }, to) => {
       area.value = area.value.replace(/^ {2}replicas: .*/m, `  replicas: ${to}`);
@@ -240,7 +244,7 @@ suite('a lab with kubectl and the dashboard', { skip: unavailable(), timeout: 60
     await bar.fill(String(end - 1000 * secondsAgo));
     const shown = await page.locator('.time-shown small').innerText();
     const revision = /\d+/.exec(shown)?.[0] ?? '';
-    // Pods that represent the lab's members are not on the board.
+    // List only the `default` namespace, because the board does not show the pods that stand in for the lab's components.
     const path = `/api/v1/namespaces/default/pods?resourceVersion=${revision}&resourceVersionMatch=Exact`;
     const { items } = JSON.parse(await lab.kubectlOk(['get', '--raw', path])) as { items: Pod[] };
     assert.ok(items.length > 1, path);
@@ -274,8 +278,8 @@ suite('a lab with kubectl and the dashboard', { skip: unavailable(), timeout: 60
       await page.getByText(answer).waitFor();
     }
     assert.match(await lab.ok(['saves']), /^by-page /m);
-    // Wait until four seconds after the save. The dashboard's time bar needs this gap, because it moves in whole seconds and estimates
-    // times from the nodes' Leases.
+    // Wait until four seconds have passed since the save. The dashboard's time bar needs this gap, because it moves in whole seconds and
+    // its times are only estimates, based on the nodes' Leases.
     await delay(Math.max(0, savedMs + 4000 - Date.now()));
     await lab.kubectlOk(['delete', 'deployment/web']);
     await page.click('text=Live');
@@ -344,7 +348,7 @@ suite('a lab with kubectl and the dashboard', { skip: unavailable(), timeout: 60
   );
 });
 
-// Without a browser or kubectl, the command line can still show that a lab works.
+// If a browser or kubectl is missing, run this test instead. It checks that a lab works using only kubelab's CLI.
 if (unavailable() !== false)
   test('the pods of the demo are replaced when their node is killed', async (t) => {
     const lab = new TestLab('smoke');

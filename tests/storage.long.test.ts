@@ -6,7 +6,7 @@ import { eventually } from '@kubelab/component-base/testing';
 import { installedKubectls, ROOT, TestLab } from './support/lab.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
 
-/** Tests block volumes, and CSI volumes while they are in use. */
+/** Tests block volumes, and operations on CSI volumes that are in use. */
 const kubectl = [...installedKubectls(['1.33', '1.32', '1.31', '1.30']).values()][0];
 const busybox = findBusybox();
 const DRIVER = 'folders.example.org';

@@ -8,7 +8,7 @@ import { execute, TestLab } from './support/lab.ts';
 /** The flags for a lab whose nodes run systemd. All tests share this lab, in which `node-1` runs the control plane. */
 const SIZE = ['--control-plane', 'pods', '--etcd', '1', '--apiservers', '1', '--nodes', '1'];
 const SLOW = { timeoutMs: 900_000 };
-/** Settings of the host that systemd or Debian's units would change. */
+/** The host's sysctls that systemd or Debian's units on a node would change if nothing prevented it. */
 const HOST_SYSCTLS = [
   'fs/file-max',
   'fs/nr_open',
@@ -22,7 +22,7 @@ const hostSettings = () =>
 
 const CONFIG = '/var/lib/kubelet/config.yaml';
 const DROP_IN = '/usr/lib/systemd/system/kubelet.service.d/10-kubeadm.conf';
-/** A file, a `sed` script that breaks it, and the error that `why` must quote from the journal. */
+/** Each row has a file, a `sed` script that breaks the file, and the error that `kubelab why` must then quote from the systemd journal. */
 const MISTAKES = [
   [
     DROP_IN,
@@ -165,7 +165,7 @@ suite('nodes with systemd', { skip: await reserveEngine(), timeout: 1_500_000 },
     assert.equal(await ssh('node-2', 'systemctl is-enabled kubelet'), 'enabled');
   });
 
-  test('a node that is stopped terminates its pods, and systemd shuts it down', async () => {
+  test('stopping a node terminates its pods and shuts the node down through systemd', async () => {
     await lab.ok(['stop', 'node-2']);
     assert.equal(await kubectl('get pod sleeper -o jsonpath={.status.reason}'), 'Terminated');
     await lab.ok(['start', 'node-2']);
@@ -198,7 +198,7 @@ suite('nodes with systemd', { skip: await reserveEngine(), timeout: 1_500_000 },
     );
   });
 
-  test('a removed static pod manifest stays removed, and restored etcd data is kept, when nodes are recreated', async () => {
+  test('recreating the nodes keeps restored etcd data and does not bring back a removed static pod manifest', async () => {
     const manifests = '/etc/kubernetes/manifests';
     await kubectl('create configmap restored');
     await ssh(

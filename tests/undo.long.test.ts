@@ -10,7 +10,7 @@ import { eventually } from '@kubelab/component-base/testing';
 import { execute, must, ROOT } from './support/lab.ts';
 import { CORE, DEFINITIONS, definitionOf, SavedLab, TABS, templateOf, WAIT_MS } from './support/saved-lab.ts';
 
-/** The commit that defines format 1 of saves. */
+/** The commit whose code defines version 1 of the save format. */
 const RELEASED = 'bf6499fe';
 const LEASES = '/apis/coordination.k8s.io/v1/namespaces/shop/leases';
 const skipWithoutMounts = process.getuid?.() !== 0 && 'mounting a small file system needs root';
@@ -46,7 +46,7 @@ suite('a reset loses nothing', { timeout: 900_000, skip: process.platform !== 'l
     const isRunning = async () => (await lab.ask('GET', `${CORE}/pods/${name}`)).status?.phase === 'Running';
     await eventually(`${name} runs`, isRunning, WAIT_MS, 100);
   };
-  /** Returns the path of a file in the pod's new volume. */
+  /** Runs a pod with a new PersistentVolumeClaim on `node`. Returns the host path of a file in the claim's volume. */
   const runWithClaim = async (name: string, node: string) => {
     const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
     const { metadata } = await lab.ask('POST', `${CORE}/persistentvolumeclaims`, {
@@ -174,8 +174,8 @@ suite('a reset loses nothing', { timeout: 900_000, skip: process.platform !== 'l
   });
 
   /**
-   * Runs `kubelab reset` and kills it partway. `at` sets the moment: either a program and argument pattern that the reset runs, or a
-   * condition to wait for.
+   * Runs `kubelab reset` and kills it partway through. If `at` is `[program, pattern]`, the reset is killed when it runs that program with
+   * matching arguments. If `at` is a function, the reset is killed once it returns true.
    */
   const killReset = async (save: string, at: readonly [string, string] | (() => Promise<boolean>)) => {
     const bin = join(lab.home, 'bin');
@@ -206,7 +206,7 @@ suite('a reset loses nothing', { timeout: 900_000, skip: process.platform !== 'l
     'removes the old files': ['rm', '*.reset-*'],
   } as const;
   for (const [stage, at] of Object.entries(STAGES))
-    test(`RESET-5 a reset that is killed while it ${stage} is finished by the next one, and can be undone`, async () => {
+    test(`RESET-5 if a reset is killed while it ${stage}, the next reset finishes it and can be undone`, async () => {
       await work(stage);
       await killReset('shop', at);
       assert.ok([stage, 'saved'].includes(await readFile(rows, 'utf8')));
@@ -239,7 +239,7 @@ suite('a reset loses nothing', { timeout: 900_000, skip: process.platform !== 'l
     await lab.ok(['saves', '--delete', 'before-reset']);
   });
 
-  test("a reset shows watchers a deletionTimestamp, releases a removed pod's Lease, and refreshes kubectl's API cache", async (t) => {
+  test("a reset sets deletionTimestamp before deleting, releases removed pods' Leases and refreshes kubectl's cache", async (t) => {
     await lab.ask('POST', LEASES, { metadata: { name: 'leader' }, spec: { holderIdentity: 'db_1' } });
     await lab.ok(['save', 'operator']);
     await runPod('rival', 'node-1');
@@ -287,7 +287,7 @@ suite('a reset loses nothing', { timeout: 900_000, skip: process.platform !== 'l
     await assertState('used');
   });
 
-  test(`a save that ${RELEASED} wrote is restored`, {
+  test(`a save that was written by commit ${RELEASED} can be restored`, {
     skip:
       spawnSync('git', ['-C', ROOT, 'cat-file', '-e', RELEASED]).status !== 0 &&
       `this clone lacks ${RELEASED}`,

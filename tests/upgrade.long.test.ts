@@ -10,7 +10,8 @@ import { execute, must, ownName, ROOT, TestLab } from './support/lab.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
 
 /**
- * Tests that container labs created by a released version, whose image contains Debian 12's Docker, keep working with the current image.
+ * Tests that container labs created by this released version keep working with the current image. The released version's image contains the
+ * Docker package from Debian 12.
  */
 const RELEASED = 'f39ed481';
 const BUILD_MS = 900_000;

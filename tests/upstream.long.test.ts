@@ -94,7 +94,7 @@ suite("a hollow lab with upstream's programs", { skip: withoutUpstream }, () => 
     await becomes(lab, ['get', 'pv'], /^$/);
   });
 
-  test("commands that need kubelab's own components fail with an explanation, and invalid flags change nothing", async () => {
+  test("commands that need kubelab's own components fail with an explanation, and invalid flags are rejected", async () => {
     const pod = await lab.kubectlOk(['get', 'pods', '-o', 'jsonpath={.items[0].metadata.name}']);
     assert.match((await lab.kubelab(['why', pod])).stderr, /only kubelab's own scheduler keeps a table/);
     await refuses(lab, ['trace', 'deployment/web'], /only kubelab's own API server keeps traces/);

@@ -326,7 +326,7 @@ suite('tutorials from the Kubernetes documentation', { skip: unavailable(), time
         return stdout !== '';
       });
       await apply(DISK);
-      // The driver's own attacher would set this status.
+      // Mark the volume as attached, which the CSI driver's attacher would normally do.
       await eventually('the volume has a VolumeAttachment', async () => {
         const name = (await lab.kubectlOk(['get', 'volumeattachment', '-o', 'name'])).trim();
         const status = ['--subresource=status', '--type=merge', '-p', '{"status":{"attached":true}}'];

@@ -22,7 +22,7 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
-      # The oldest supported version. kubelab installs the Node.js that it runs on.
+      # Use the oldest supported Node.js version. kubelab then installs the newer Node.js that it runs on.
       - uses: actions/setup-node@v6
         with:
           node-version: 18
@@ -53,7 +53,7 @@ jobs:
           node-version: 24
           cache: npm
       - run: ./kubelab version
-      # Root installs the test tools with apt, and creates the network namespaces of the netns driver.
+      # The tests run as root, because they install tools with apt and create network namespaces for the netns driver.
       - run: sudo --preserve-env=CI,KUBELAB_TEST_MAY_SKIP env "PATH=$PATH" npm test
       - run: sudo --preserve-env=CI,KUBELAB_TEST_MAY_SKIP env "PATH=$PATH" npm run test:e2e
         if: ${{ !cancelled() }}
@@ -64,7 +64,7 @@ jobs:
     runs-on: macos-15
     timeout-minutes: 30
     env:
-      # The runner lacks some of the client programs that the tests drive.
+      # Allow skipped tests, because the runner lacks some of the client programs that the tests use.
       KUBELAB_TEST_MAY_SKIP: '1'
     steps:
       - uses: actions/checkout@v6

@@ -20,18 +20,20 @@ const START_MS = 120_000;
 const STOP_MS = 5000;
 const LOG_CHARACTERS_MAX = 300;
 
-/** The environment that `./kubelab` gives every process. It caches compiled code and stops malloc from keeping an arena per thread. */
+/** The environment variables that `./kubelab` sets for every process. They enable Node's compile cache and limit malloc to one arena. */
 const KUBELAB_ENVIRONMENT = {
   NODE_COMPILE_CACHE: fileURLToPath(new URL('../../node_modules/.cache/kubelab', import.meta.url)),
   MALLOC_ARENA_MAX: '1',
 };
 
-/** By default, upstream's scheduler and controllers are limited to 50 and 20 requests per second. */
+/**
+ * Flags that lift upstream's client-side rate limits. The defaults are 50 requests per second for the scheduler and 20 for the controllers.
+ */
 const UNLIMITED = { 'kube-api-qps': 10_000, 'kube-api-burst': 10_000 };
 
 /**
- * Runs etcd and an API server on the loopback interface, using either kubelab's or upstream's implementation. Both get the same flags, and
- * use TLS as a lab does.
+ * Runs etcd and an API server on the loopback interface, using either kubelab's or upstream's implementation. Both implementations get the
+ * same flags, and use TLS as they would in a lab.
  */
 export class Plane {
   readonly wire: Wire;
@@ -65,7 +67,7 @@ export class Plane {
     return plane;
   }
 
-  /** Resolves when the API server accepts pods in the `default` namespace. */
+  /** Starts etcd and the API server. Resolves when the API server accepts pods in the `default` namespace. */
   async start(): Promise<void> {
     const { client, peer, rest, grpc } = this.#ports;
     const [ca, cert, key] = [this.#file('ca'), this.#file('cert'), this.#file('key')];
@@ -106,7 +108,7 @@ export class Plane {
     });
     await this.until('the API server is ready', () => this.wire.send('GET', '/readyz'));
     const account = { metadata: { name: 'default' } };
-    await this.until('the namespace default exists', () =>
+    await this.until('the default namespace exists', () =>
       this.wire.send('POST', '/api/v1/namespaces/default/serviceaccounts', account),
     );
   }
@@ -129,7 +131,9 @@ export class Plane {
     return parts.flatMap((part) => this.#children.get(part)?.pid ?? []);
   }
 
-  /** Retries until `attempt` succeeds. If a component exits in the meantime, throws an error with the end of its log. */
+  /**
+   * Retries until `attempt` succeeds. If a component exits in the meantime, throws an error that includes the end of that component's log.
+   */
   async until(what: string, attempt: () => Promise<unknown>): Promise<void> {
     const findEnded = () => [...this.#children].find(([, child]) => child.exitCode !== null)?.[0];
     await eventually(what, () => findEnded() !== undefined || attempt().then(() => true), START_MS);

@@ -2,10 +2,10 @@ import type { Plane } from './plane.ts';
 import { byWorkers, cpuMs, createPod, megabytes, PODS, SERVERS, settledCpuMs, type Trial } from './trial.ts';
 import { type Format, FORMATS, type Wire } from './wire.ts';
 
-/** The maximum number of requests to send when measuring an operation on a single pod. */
+/** The maximum number of requests to send when measuring a per-pod operation, such as get or patch. */
 const REQUESTS_MAX = 1000;
 const LISTS = 20;
-/** Maps the number of watchers to the number of changes to send. */
+/** Maps each number of watchers to the number of times that the watched pod is patched. */
 const CHANGES = { 1: 200, 1000: 20 } as const;
 
 const MERGE = { 'content-type': 'application/strategic-merge-patch+json' };
@@ -73,8 +73,8 @@ async function listMs(plane: Plane, format: Format): Promise<number> {
 }
 
 /**
- * Measures the CPU time per watched change. Waits until every watcher has received a change before making the next change, so that servers
- * cannot batch events.
+ * Measures the CPU time per patch of a pod that `count` clients watch. Each patch is sent only after every watcher has received the
+ * previous one, so that the API server cannot batch events.
  */
 async function changeMs(plane: Plane, format: Format, count: keyof typeof CHANGES): Promise<number> {
   const { wire } = plane;

@@ -15,7 +15,7 @@ export interface Size {
 export interface Figure {
   readonly what: string;
   readonly unit: Unit;
-  /** The target for the ratio kubelab ÷ upstream. */
+  /** The target: an upper limit for kubelab's value divided by upstream's value. */
   readonly atMost?: number;
 }
 
@@ -49,14 +49,14 @@ export async function settledCpuMs(plane: Plane, parts: readonly Part[]): Promis
 }
 
 /**
- * Returns the components' total RSS in MB. PSS would favour kubelab, because it would charge part of the shared Node.js binary to the
- * benchmark process.
+ * Returns the components' total resident set size (RSS) in MB. The proportional set size (PSS) would favour kubelab, because it would
+ * charge part of the shared Node.js binary to the benchmark process.
  */
 export async function megabytes(plane: Plane, parts: readonly Part[]): Promise<number> {
   return sum(await Promise.all(plane.pidsOf(parts).map(rssMegabytes)));
 }
 
-/** Runs `work` for each number below `count` on several concurrent workers, as a controller would. */
+/** Calls `work` for each index from 0 to `count - 1`, using several concurrent workers as a controller would. */
 export async function byWorkers(count: number, work: (i: number) => Promise<unknown>): Promise<void> {
   let next = 0;
   const worker = async () => {

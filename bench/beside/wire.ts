@@ -38,7 +38,9 @@ export class Wire {
     this.#identity = identity;
   }
 
-  /** Resolves with the chunks of the response. Throws unless the request succeeded in the requested format. */
+  /**
+   * Sends a request and resolves with the chunks of the response body. Throws if the request fails or the response has the wrong format.
+   */
   async send(
     method: string,
     path: string,
@@ -61,8 +63,9 @@ export class Wire {
   }
 
   /**
-   * Resolves when a watch has delivered `count` objects. If `deletedAfter` is set, only deletions after that resourceVersion count. The
-   * watch is resumed whenever it ends, because upstream's server closes watches during a burst of events.
+   * Resolves when a watch has delivered `count` distinct objects. If `deletedAfter` is set, only objects that were deleted after that
+   * resourceVersion are counted. The watch is resumed whenever it ends, because upstream's API server closes watches during a burst of
+   * events.
    */
   async untilObjects(path: string, count: number, deletedAfter?: string): Promise<void> {
     const seen = new Set<string>();
@@ -144,7 +147,7 @@ export class Watches {
         this.#eventCount += countEvents(piece);
         this.#wake();
       });
-      // Ignore errors, because they also close the stream, which is handled below.
+      // Ignore errors here. An error also closes the stream, and the close handler below deals with that.
       stream.on('error', () => undefined);
       stream.once('close', () => {
         this.#hasEnded = true;

@@ -2,7 +2,7 @@ import type { DriverName } from '../support/drivers.ts';
 
 export type Unit = 's' | 'ms' | 'MB' | '% of a core' | '×';
 
-/** One measured value. If there is none, `skipped` or `failed` gives the reason. */
+/** One row of the result table. If it has no value, `skipped` or `failed` gives the reason. */
 export interface Row {
   readonly what: string;
   readonly unit: Unit;
@@ -13,7 +13,7 @@ export interface Row {
   readonly failed?: string;
   /** A remark that helps to interpret the value. */
   readonly note?: string;
-  /** The individual values in the order of measurement, for the JSON output. */
+  /** The individual measurements, in the order in which they were taken. They appear only in the JSON output. */
   readonly samples?: readonly number[];
 }
 
@@ -22,11 +22,11 @@ export interface Choices {
   /** The rows to measure. An empty list means all rows. */
   readonly rows: readonly string[];
   readonly rounds: number;
-  /** Run only kubelab's components, and report values instead of ratios. */
+  /** If true, only kubelab's components run, and the rows report absolute values instead of ratios. */
   readonly isAlone: boolean;
 }
 
-/** What the runner passes to each benchmark. */
+/** The options and helpers that the runner passes to each benchmark. */
 export interface BenchContext {
   /** Maps each driver to the reason why it does not work on this machine, or to undefined if it works. */
   readonly drivers: ReadonlyMap<DriverName, string | undefined>;

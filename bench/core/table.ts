@@ -2,7 +2,9 @@ import { type Row, verdictOf } from './measure.ts';
 
 const WIDTHS = [9, 54, 16, 16, 8];
 
-/** Formats the rows of one benchmark: name, value, target, verdict and note. */
+/**
+ * Formats one benchmark's results as table rows. Each row has the benchmark's name, a label, the value, the target, the verdict and a note.
+ */
 export function renderRows(measure: string, rows: readonly Row[]): string {
   return rows
     .map((row) =>

@@ -11,13 +11,16 @@ import { TEMPLATE } from '../support/pod-template.ts';
 const PODS = 1000;
 const WARM_UP = 1000;
 const LISTS = 50;
-/** Requests are measured in this many batches, and the median is reported, because the server's periodic work slows some batches. */
+/**
+ * The requests of each kind are split into this many batches. The median batch is reported, because the API server's periodic work slows
+ * some batches.
+ */
 const CHUNKS = 10;
 const DEFINITIONS = 1000;
 const CUSTOM_OBJECTS = 10_000;
 const NAMESPACE = 'bench';
 const WARM = 'warm-up';
-/** No scheduler has this name, so the pods cause no work beyond the benchmark's requests. */
+/** No scheduler has this name, so the pods are never scheduled and cause no work beyond the benchmark's own requests. */
 const SCHEDULER = 'none';
 
 /** Measures one API server: its CPU time per request, and its memory with many CRDs and custom objects. */
@@ -41,7 +44,9 @@ export const api: Measure = {
   },
 };
 
-/** Measures the server's CPU time for each kind of request. Requests are sent one at a time, because throughput is not being measured. */
+/**
+ * Measures the API server's CPU time for each kind of request. Requests are sent one at a time, because throughput is not being measured.
+ */
 export async function requestRows(client: KubeClient, pid: number): Promise<Row[]> {
   for (const name of [NAMESPACE, WARM]) await client.create(Namespace, { metadata: { name }, spec: {} });
   const create = (i: number, namespace = NAMESPACE) => client.create(Pod, pod(namespace, `p-${i}`));
@@ -50,7 +55,7 @@ export async function requestRows(client: KubeClient, pid: number): Promise<Row[
     client.patch(Pod, { namespace, name: `p-${i}` }, { metadata: { labels: { step: `${i}` } } });
   const list = () => client.raw('get', `/api/v1/namespaces/${NAMESPACE}/pods`);
 
-  // Warm up the server, so that optimized code is measured.
+  // Warm up the API server, so that V8 has optimized its code before the measurement.
   for (let i = 0; i < WARM_UP; i++) await create(i, WARM);
   for (let i = 0; i < WARM_UP; i++) await get(i, WARM);
   for (let i = 0; i < WARM_UP; i++) await patch(i, WARM);

@@ -15,7 +15,10 @@ const NODES_MAX = 2000;
 
 export const BESIDE_ROWS = TRIALS.flatMap(({ figures }) => Object.keys(figures));
 
-/** Runs the same workloads on kubelab's control plane and on upstream's, alternately. Each row is the median ratio of all rounds. */
+/**
+ * Runs the same workloads alternately on kubelab's control plane and on upstream's. Each row divides kubelab's value by upstream's, and
+ * reports the median of that ratio over all rounds.
+ */
 export const beside: Measure = {
   name: 'beside',
   summary: 'requests, watches, scheduling and a Deployment, relative to upstream Kubernetes',

@@ -12,7 +12,7 @@ import { labProcesses } from '../support/lab-processes.ts';
 
 const PODS = Number(process.env['BENCH_PODS'] ?? 600);
 const REST_S = Number(process.env['BENCH_REST_SECONDS'] ?? 10);
-/** Enough pods to fill the API servers' watch histories, which keep 4,096 changes per resource. */
+/** The number of warm-up pods. It is enough to fill the API servers' watch histories, which keep 4,096 changes per resource. */
 const FIRST_PODS = 1400;
 const PODS_AT_ONCE = 200;
 const WAIT_MS = 120_000;
@@ -22,18 +22,18 @@ const WAIT_MS = 120_000;
  */
 const KEPT_S = 3;
 /**
- * The number of log entries between etcd checkpoints. It is low, because etcd keeps up to 12 MiB of entries in memory until the next
- * checkpoint.
+ * The number of Raft log entries between etcd checkpoints. The number is low, because etcd keeps up to 12 MiB of entries in memory until
+ * the next checkpoint, which would look like a memory leak.
  */
 const KEPT_ENTRIES = 200;
-/** Memory changes of this size are noise, because V8 constantly compiles and discards code. */
+/** Memory changes up to this size are noise, because V8 constantly compiles and discards code. */
 const NOISE_MB = 2;
 
 type Heaps = ReadonlyMap<string, number>;
 
 /**
- * Measures the memory of each process in a lab with simulated (hollow) nodes. Samples are taken before and after many pods are created and
- * deleted, and again after an idle period.
+ * Measures the memory of each process in a lab with simulated (hollow) nodes. It takes three samples: after a warm-up, after many pods have
+ * been created and deleted, and after an idle period.
  */
 export const growth: Measure = {
   name: 'growth',
@@ -49,12 +49,12 @@ export const growth: Measure = {
     const flags = [...kept, `--etcd-arg=snapshot-count=${KEPT_ENTRIES}`];
     const bench = await startLab(context, 'hollow', flags, env);
     const churn = async (pods: number): Promise<Heaps> => {
-      context.tell(`${pods} pods created and deleted`);
+      context.tell(`creating and deleting ${pods} pods`);
       for (let made = 0; made < pods; made += PODS_AT_ONCE) await makeAndDelete(bench);
       await forgotten(bench.client);
       return heapsOf(bench, folder);
     };
-    // The first pods fill the fixed-size buffers and warm up the code.
+    // The warm-up pods fill the fixed-size buffers and let V8 compile the code.
     const before = await churn(FIRST_PODS);
     const after = await churn(PODS);
     await delay(REST_S * 1000);
@@ -69,19 +69,19 @@ async function makeAndDelete(bench: BenchLab): Promise<void> {
     (await client.list(Pod, { namespace: 'default', labelSelector: SELECTOR, fieldSelector })).items.length;
   await createDeployment(client, await loadImage(bench), PODS_AT_ONCE);
   await eventually(
-    'running pods',
+    'all pods are running',
     async () => (await count('status.phase=Running')) === PODS_AT_ONCE,
     WAIT_MS,
     500,
   );
   await client.delete(Deployment, { namespace: 'default', name: 'bench' });
-  await eventually('no pods', async () => (await count()) === 0, WAIT_MS, 500);
+  await eventually('all pods are deleted', async () => (await count()) === 0, WAIT_MS, 500);
 }
 
 async function forgotten(client: KubeClient): Promise<void> {
   const isEmpty = async () =>
     (await client.list(Event, { namespace: 'default', limit: 1 })).items.length === 0;
-  await eventually('no events', isEmpty, WAIT_MS, 500);
+  await eventually('all Events have expired', isEmpty, WAIT_MS, 500);
   await delay(2 * KEPT_S * 1000);
 }
 
@@ -92,7 +92,7 @@ async function heapsOf({ lab }: BenchLab, folder: string): Promise<Heaps> {
     if (!isOurs) continue;
     const path = join(folder, String(pid));
     process.kill(pid, 'SIGWINCH');
-    await eventually(`the report of ${component}`, () => existsSync(path), WAIT_MS);
+    await eventually(`${component} has reported its memory usage`, () => existsSync(path), WAIT_MS);
     heaps.set(`${component} ${pid}`, Number(await readFile(path, 'utf8')) / 2 ** 20);
     await rm(path);
   }

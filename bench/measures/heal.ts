@@ -8,7 +8,7 @@ const ROUNDS = 10;
 const REPLICAS = 6;
 const FIGURE_S = 10;
 
-/** Measures the time from `kubelab kill` on a node until the original number of pods is Ready on the other nodes. */
+/** Kills a node with `kubelab kill`, and measures the time until the original number of pods is Ready on the other nodes. */
 export const heal: Measure = {
   name: 'heal',
   summary: 'time from killing a node until all its pods are replaced and Ready',
@@ -30,7 +30,7 @@ export const heal: Measure = {
         allServing(list.filter(({ spec }) => spec.nodeName !== victim)),
       );
       samples.push((healedMs - startMs) / 1000);
-      context.tell(`round ${round}: ${victim} with ${lost} pods: ${samples.at(-1)?.toFixed(2)} s`);
+      context.tell(`round ${round}: replaced ${lost} pods of ${victim} in ${samples.at(-1)?.toFixed(2)} s`);
       await killed;
       await lab.ok(['start', victim]);
       await nodeReady(client, victim);

@@ -22,7 +22,7 @@ export const idle: Measure = {
   summary: `memory and CPU of each process of an idle lab, over ${WINDOW_S} s`,
   async run(context) {
     const { lab, driver } = await startLab(context, bestDriver(context.drivers));
-    context.tell(`settling for ${SETTLE_S} s, then measuring for ${WINDOW_S} s`);
+    context.tell(`waiting ${SETTLE_S} s for the lab to settle, then measuring for ${WINDOW_S} s`);
     await delay(SETTLE_S * 1000);
     const samples = await sampleAll(await labProcesses(lab));
     const ours = samples.filter(({ isOurs }) => isOurs);

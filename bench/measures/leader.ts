@@ -10,7 +10,7 @@ import { bestDriver } from '../support/drivers.ts';
 
 const ROUNDS = 5;
 const FIGURE_S = 2;
-/** How long to write before and after each kill. */
+/** How long the client keeps writing before and after the leader is killed. */
 const STEADY_MS = 1000;
 const OUTAGE_MAX_MS = 30_000;
 const WRITE_TIMEOUT_MS = 5000;
@@ -39,7 +39,7 @@ export const leader: Measure = {
       // A failed write may still have been applied, but an acknowledged write must never be lost.
       if (Number(data?.count) < writer.lastAcknowledged) throw new Error('an acknowledged write was lost');
       samples.push(writer.longestGapMs / 1000);
-      context.tell(`round ${round}: ${name}: ${samples.at(-1)?.toFixed(2)} s`);
+      context.tell(`round ${round}: killing ${name} paused writes for ${samples.at(-1)?.toFixed(2)} s`);
       await lab.ok(['start', name]);
       await eventually(`${name} follows`, async () => (await roleOf(lab, name)) === 'follower', 30_000, 200);
     }
@@ -65,7 +65,7 @@ async function roleOf(lab: TestLab, name: string): Promise<string | undefined> {
 
 let count = 0;
 
-/** Writes increasing numbers, one at a time. */
+/** Writes an increasing counter to a ConfigMap, one request at a time, and records the longest gap between acknowledged writes. */
 class Writer {
   acknowledged = 0;
   lastAcknowledged = 0;

@@ -21,7 +21,7 @@ export const lesson: Measure = {
       const startMs = performance.now();
       await lab.ok(['learn', name, '--driver', driver], { timeoutMs: 300_000 });
       samples.push((performance.now() - startMs) / 1000);
-      context.tell(`${name}: ${samples.at(-1)?.toFixed(2)} s`);
+      context.tell(`the lesson "${name}" started in ${samples.at(-1)?.toFixed(2)} s`);
     }
     // Drop the first sample, because it includes the lab's startup time.
     return spread(`the next lesson (${driver})`, samples.slice(1), FIGURE_S);

@@ -14,14 +14,14 @@ const UP_MS = 300_000;
 
 /**
  * Compares the startup time of `kubelab up --light` with that of upstream's etcd and kube-apiserver, in alternating runs. Then measures the
- * cost of many idle light labs.
+ * memory and CPU usage of many idle light labs.
  */
 export const light: Measure = {
   name: 'light',
   summary: `startup time of a light lab compared with etcd and kube-apiserver, and the cost of ${SIDE_BY_SIDE} idle labs`,
   async run(context) {
-    // The first start is not timed, because it bundles the sources and fills the compile cache. This lab becomes idle while the others
-    // start.
+    // The first lab's startup is not timed, because it bundles the sources and fills the compile cache. That lab keeps running, and becomes
+    // idle while the timed labs start.
     const first = await up(context, 'first');
     const [ours, theirs]: [number[], number[]] = [[], []];
     for (let round = 1; round <= ROUNDS; round++) {
@@ -39,7 +39,8 @@ export const light: Measure = {
     ];
     if (theirs.length > 0)
       rows.push({ what: 'ours ÷ theirs', unit: '×', value: median(ours) / median(theirs), atMost: 0.33 });
-    // Measure one lab's memory before starting more labs. They share the Node.js binary's pages, which would lower each lab's PSS.
+    // Measure one lab's memory before starting more labs. All labs share the Node.js binary's pages, so more labs would lower each lab's
+    // PSS.
     const alone = await megabytesOf(await pidsOf(first));
     rows.push({ what: 'all processes of one lab, PSS', unit: 'MB', value: alone, atMost: 150 });
     return [...rows, ...(await sideBySide(context))];
@@ -47,7 +48,7 @@ export const light: Measure = {
 };
 
 async function sideBySide(context: BenchContext): Promise<Row[]> {
-  context.tell(`starting ${SIDE_BY_SIDE} at once, then measuring them for ${WINDOW_S} s`);
+  context.tell(`starting ${SIDE_BY_SIDE} labs at once, then measuring them for ${WINDOW_S} s`);
   // Disable the listener limit, because each lab adds an exit listener that removes its logs.
   process.setMaxListeners(0);
   const [labs, seconds] = await timed(() =>
@@ -73,7 +74,10 @@ async function up(context: BenchContext, purpose: string): Promise<TestLab> {
   return lab;
 }
 
-/** Returns the startup time of upstream's control plane in seconds. Unlike a lab's startup time, it excludes creating certificates. */
+/**
+ * Returns the startup time of upstream's control plane in seconds. This excludes creating certificates, while a lab's startup time includes
+ * it.
+ */
 async function startOfUpstream(): Promise<number> {
   const plane = await Plane.prepare('theirs');
   try {
@@ -83,7 +87,7 @@ async function startOfUpstream(): Promise<number> {
   }
 }
 
-/** Returns the pids of a light lab: the supervisor, in which all components run, and its descendants. */
+/** Returns the pids of a light lab's supervisor process, which runs all components, and of the supervisor's descendants. */
 async function pidsOf(lab: TestLab): Promise<number[]> {
   const own = (await lab.status()).members.flatMap(({ pid }) => pid ?? []);
   return (await descendants(own)).map(({ pid }) => pid);

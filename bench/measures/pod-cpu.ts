@@ -13,7 +13,7 @@ import { startPods } from './runtimes.ts';
 
 const PODS = 100;
 const FIGURE = 1.15;
-/** A measurement ends only after the node has been nearly idle for a second. This includes deferred work, such as sending events. */
+/** A measurement ends only after the node has been nearly idle for a second, so that it includes deferred work such as sending Events. */
 const QUIET = { ms: 1_000, cpuMs: 40, tries: 10 };
 
 /**
@@ -21,8 +21,8 @@ const QUIET = { ms: 1_000, cpuMs: 40, tries: 10 };
  * containerd. Both create the same sandboxes and containers with the same concurrency.
  *
  * CPU time is read from the node's cgroup, so it includes processes that have exited. Both results include the shims, runc, the network
- * plugin and the containers. The result for the kubelet also includes the kubelet itself, its child processes, kube-proxy, DNS and the
- * ingress controller.
+ * plugin and the containers. When the kubelet starts the pods, the result also includes the kubelet itself, its child processes,
+ * kube-proxy, DNS and the ingress controller.
  */
 export const podCpu: Measure = {
   name: 'pod-cpu',
@@ -55,7 +55,8 @@ export const podCpu: Measure = {
     };
     const atOnce = kubeletFlags['max-parallel-starts'].default;
     const direct = await perPod(() => Promise.all(Array.from({ length: atOnce }, copyAll)));
-    // Remove the copies, so that both measurements start with the same number of pods. The cost per pod grows with that number.
+    // Remove the copies, so that both measurements start with the same number of pods on the node. The more pods a node has, the more CPU
+    // time each new pod costs.
     await copier.removeAll();
     const ours = await perPod(async () => {
       const { running, tookMs } = await startPods(bench.client, pods, names('pod'), image);

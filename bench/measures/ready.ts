@@ -10,7 +10,10 @@ const ROUNDS = 3;
 const UP_MS = 300_000;
 const FIGURES: Readonly<Record<DriverName, number>> = { netns: 12, docker: 20, hollow: 6 };
 
-/** Times `kubelab up` for a new lab, until the nodes are Ready and DNS responds. The first run also builds anything that is missing. */
+/**
+ * Times `kubelab up` for a new lab, until the nodes are Ready and DNS responds. The first run also builds anything that is missing, such as
+ * the image for the `docker` driver.
+ */
 export const ready: Measure = {
   name: 'ready',
   summary: 'time and CPU from "kubelab up" until the lab is ready, for each driver',
@@ -72,7 +75,7 @@ async function rounds(
     await lab.ok(['up', '--driver', driver], { timeoutMs: UP_MS });
     seconds.push((performance.now() - startMs) / 1000);
     cpu.push(busySeconds() - busyBefore);
-    context.tell(`${driver}, round ${round}: ${seconds.at(-1)?.toFixed(1)} s`);
+    context.tell(`${driver}, round ${round}: the lab was ready in ${seconds.at(-1)?.toFixed(1)} s`);
     await lab.remove();
   }
   return { seconds, cpu };

@@ -9,7 +9,10 @@ const RUN_SECONDS = 600;
 const REST_SECONDS = Number(process.env.BENCH_REST_SECONDS ?? 20);
 const PODS_OF_NODE = 34;
 
-/** Measures the size of a recording. An idle lab writes at a steady rate, so a short idle period is extrapolated to ten minutes. */
+/**
+ * Measures the size of the file that `kubelab record` writes. An idle lab writes to etcd at a steady rate, so the file's growth during a
+ * short idle period is extrapolated to ten minutes.
+ */
 export const record: Measure = {
   name: 'record',
   summary: `size of a ten-minute recording in which 100 pods are started and replaced ${ROLLOUTS} times`,
@@ -28,7 +31,8 @@ export const record: Measure = {
     const file = join(lab.home, 'run.html');
     const measure = async () => {
       const startMs = performance.now();
-      // Raise `--max-size`. With the default limit, `record` would drop data to fit, and the benchmark would not measure the full size.
+      // Raise `--max-size`. Otherwise, `record` would drop data to stay within the default limit, and the benchmark would not measure the
+      // full size.
       await lab.ok(['record', file, '--max-size=200M'], { timeoutMs: 900_000 });
       return {
         startMs,
@@ -36,7 +40,7 @@ export const record: Measure = {
         megabytes: (await stat(file)).size / 1e6,
       };
     };
-    // The first recording also builds the dashboard.
+    // The first `kubelab record` also builds the dashboard, so only the duration of the second is reported.
     const first = await measure();
     await delay(REST_SECONDS * 1000);
     const second = await measure();

@@ -14,10 +14,7 @@ const PODS = 50;
 const REPLACED = 5;
 const READY_MS = 180_000;
 
-/**
- * Times `kubelab reset`. The command returns once the saved pods are Ready again. It also waits until all other pods and their containers
- * are deleted.
- */
+/** Times `kubelab reset`. The command returns once the saved pods are Ready again, and all other pods and their containers are deleted. */
 export const reset: Measure = {
   name: 'reset',
   summary: `kubelab reset of a lab with ${PODS} pods, of which ${2 * REPLACED} differ`,
@@ -62,7 +59,7 @@ async function resets(context: BenchContext, driver: DriverName, atMost: number)
     samples.push((performance.now() - startMs) / 1000);
     if (!said.includes(`${REPLACED} pods recreated`))
       throw new Error(`the reset made unexpected changes: ${said}`);
-    context.tell(`${driver}, round ${round + 1}: ${samples.at(-1)?.toFixed(2)} s`);
+    context.tell(`${driver}, round ${round + 1}: the reset took ${samples.at(-1)?.toFixed(2)} s`);
   }
   await lab.remove();
   return { what: `median of ${ROUNDS} (${driver})`, unit: 's', value: median(samples), samples, atMost };

@@ -15,7 +15,10 @@ const REMOVAL_MS = 60_000;
 const NODE = 'node-1';
 const RUNTIMES = ['docker', 'containerd'] as const;
 
-/** Measures each runtime on one node: first single pods, then 100 at once, during which the node must stay Ready. */
+/**
+ * Measures pod startup on one node with each container runtime. It starts pods one at a time, and then 100 pods at once. The node must stay
+ * Ready while those 100 pods start.
+ */
 export async function compareRuntimes(context: BenchContext, driver: DriverName): Promise<Row[]> {
   const rows: Row[] = [];
   for (const runtime of RUNTIMES) {
@@ -35,7 +38,7 @@ export async function compareRuntimes(context: BenchContext, driver: DriverName)
     const { tookMs: burstMs, running } = await startPods(client, pods, names, image);
     const lost = await watched.end();
     context.tell(
-      `${runtime}: ${running} pods in ${(burstMs / 1000).toFixed(1)} s, node not Ready ${lost} times`,
+      `${runtime}: ${running} pods started in ${(burstMs / 1000).toFixed(1)} s; the node was not Ready ${lost} times`,
     );
     rows.push(
       {
@@ -56,7 +59,10 @@ export async function compareRuntimes(context: BenchContext, driver: DriverName)
   return rows;
 }
 
-/** Creates the pods and returns the milliseconds until all of them are running. */
+/**
+ * Creates the pods and waits until all of them are running, or until no more start. Returns the elapsed time and the number of running
+ * pods.
+ */
 export async function startPods(
   client: KubeClient,
   pods: PodWatch,

@@ -57,8 +57,8 @@ class RuleWatch {
 }
 
 /**
- * Creates 1,000 Services with five endpoints each, and later 200 NetworkPolicies. Measures the CPU time of one change, and the time until
- * every node has applied it.
+ * Creates 1,000 Services with five endpoints each, and later 200 NetworkPolicies. For changes to an endpoint or a policy, it measures
+ * kube-proxy's CPU time and the time until every node has applied the change.
  */
 export const services: Measure = {
   name: 'services',
@@ -119,7 +119,7 @@ async function measure(
 ): Promise<Row[]> {
   const proxies = await Promise.all(nodes.map((node) => proxyOf(lab, node)));
   const used = async () => sum(await Promise.all(proxies.map(async (pid) => (await cpuSeconds(pid)) ?? 0)));
-  // Wait for one unmeasured change, so that all earlier changes have been processed.
+  // Make one unmeasured change and wait for it, to be sure that the nodes have processed all earlier changes.
   await watch.reached(await change(CHANGES));
   const before = await used();
   const samples: number[] = [];

@@ -31,7 +31,7 @@ export const thousand: Measure = {
     const runningMs = await pods.untilCount('all pods are running', isServing, podCount, WAIT_MS);
     const full = await usage(lab);
     const perSecond = podCount / ((runningMs - createdMs) / 1000);
-    context.tell(`${podCount} pods running, ${perSecond.toFixed(0)} per second`);
+    context.tell(`${podCount} pods are running; ${perSecond.toFixed(0)} started per second`);
 
     const killed = Math.ceil(nodeCount / 10);
     const survives = (pod: WatchedPod) =>

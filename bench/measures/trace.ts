@@ -36,7 +36,10 @@ export const trace: Measure = {
   },
 };
 
-/** Returns a function that scales a Deployment up and down, and resolves with the server's CPU time per revision. */
+/**
+ * Starts a lab, and returns a function that runs one round. A round scales a Deployment up and down, and resolves with the API server's CPU
+ * time per write, in nanoseconds. Writes are counted by the increase of the etcd revision.
+ */
 async function startRounds(context: BenchContext, isTraced: boolean): Promise<() => Promise<number>> {
   const { lab, client } = await startLab(context, 'hollow', [
     ...SMALL_LAB,

@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 
 /**
- * The `growth` benchmark loads this file into each process of a lab. On SIGWINCH, it runs the garbage collector and writes the number of
- * bytes in use to a file. (Processes without this file ignore the signal.) RSS is not used, because it also counts garbage and free heap
- * space.
+ * The `growth` benchmark preloads this module into each process of a lab. On SIGWINCH, the process runs the garbage collector and writes
+ * the number of bytes in use to a file. Processes that have not loaded this module ignore the signal. The resident set size is not used,
+ * because it also counts garbage and free heap space.
  */
 async function report(folder: string): Promise<void> {
   // Collect garbage several times, because Buffers are only freed after the collection that finds them unreachable.

@@ -5,7 +5,7 @@ import type { TestLab } from '../../tests/support/lab.ts';
 export interface LabProcess {
   readonly pid: number;
   readonly component: string;
-  /** False for the processes of engines and containers. */
+  /** False for container engines and for the processes inside containers. */
   readonly isOurs: boolean;
 }
 
@@ -23,11 +23,11 @@ export async function labProcesses(lab: TestLab): Promise<LabProcess[]> {
 }
 
 /**
- * Names a process after the entry file in its arguments. For example, `packages/kubelet/src/main.ts` and the bundle
- * `members/current/kubelet.js` both mean the kubelet. `packages/node/src/main.ts` is the node's init process.
+ * Identifies a process by the entry file in its arguments. For example, `packages/kubelet/src/main.ts` and the bundle
+ * `members/current/kubelet.js` both identify the kubelet. `packages/node/src/main.ts` identifies the node's init process.
  *
- * The `unshare` and `sh` processes that hold a node's namespaces have that file in their arguments too, so they count as kubelab's. A
- * process without an entry file belongs to the container engine.
+ * The `unshare` and `sh` processes that hold a node's namespaces also have the init process's entry file in their arguments, so they count
+ * as kubelab processes. A process without an entry file belongs to the container engine.
  */
 function nameOf({ words }: ProcessEntry): Pick<LabProcess, 'component' | 'isOurs'> {
   const program = basename(words[0] ?? '');

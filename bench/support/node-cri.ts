@@ -22,7 +22,8 @@ export class PodCopier {
   }
 
   /**
-   * Creates a copier for a running single-container pod. Reads the sandbox and container configurations from the containerd process `pid`.
+   * Creates a copier for a running pod that has one container. The sandbox and container configurations are read from the containerd whose
+   * process id is `pid`.
    */
   static async of(pid: number, podName: string): Promise<PodCopier> {
     const cri = new CriClient(`unix:///proc/${pid}/root/run/containerd/containerd.sock`);

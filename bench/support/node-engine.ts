@@ -11,22 +11,22 @@ export async function nodeEngine(lab: TestLab, node: string): Promise<Docker> {
     const socketPath = `/proc/${pid}/root/run/docker.sock`;
     if (words[0]?.endsWith('dockerd') === true && existsSync(socketPath)) return new Docker({ socketPath });
   }
-  throw new Error(`${node} has no engine`);
+  throw new Error(`${node} has no running Docker engine`);
 }
 
-/** The options for creating copies of a pod's two containers, pause and app. */
+/** The options for creating copies of a pod's two containers: the pause container (`sandbox`) and the application container (`app`). */
 export interface PodRecipe {
   readonly sandboxId: string;
   readonly sandbox: Docker.ContainerCreateOptions;
   readonly app: Docker.ContainerCreateOptions;
 }
 
-/** Reads the options of a running pod's containers from the engine. */
+/** Inspects a running pod's containers in the Docker engine, and returns the options for creating copies of them. */
 export async function recipeOf(engine: Docker, podName: string): Promise<PodRecipe> {
   const containers = await engine.listContainers();
   const find = async (prefix: string) => {
     const summary = containers.find(({ Names }) => Names[0]?.startsWith(`/${prefix}_${podName}_`));
-    if (summary === undefined) throw new Error(`the engine has no container ${prefix}_${podName}`);
+    if (summary === undefined) throw new Error(`Docker has no container ${prefix}_${podName}`);
     return engine.getContainer(summary.Id).inspect();
   };
   const [sandbox, app] = [await find('k8s_POD'), await find('k8s_web')];
@@ -42,7 +42,10 @@ function optionsOf({ Config, HostConfig }: Docker.ContainerInspectInfo): Docker.
   return { ...rest, HostConfig };
 }
 
-/** Creates and starts both containers and returns the milliseconds it took. Removing them afterwards is not counted. */
+/**
+ * Creates and starts a pod's pause and application containers, and returns the elapsed time in milliseconds. The containers are then
+ * removed, which is not timed.
+ */
 export async function createAndStart(engine: Docker, recipe: PodRecipe): Promise<number> {
   const startMs = performance.now();
   const sandbox = await engine.createContainer(recipe.sandbox);

@@ -6,7 +6,7 @@ import { SELECTOR } from './bench-lab.ts';
 
 export type WatchedPod = DeepReadonly<Pod>;
 
-/** Tracks the benchmark's pods with a watch instead of polling, so that times are exact. */
+/** Tracks the benchmark's pods with a watch instead of polling, so that the measured times are exact. */
 export class PodWatch {
   readonly #informer: Informer<Pod>;
   readonly #listeners = new Set<() => void>();
@@ -34,7 +34,7 @@ export class PodWatch {
     return this.#informer.list();
   }
 
-  /** Like `until`, but waits until `count` pods match. It checks each event only once, so it scales to thousands of pods. */
+  /** Like `until`, but waits until `count` pods match. Each event checks only the pod that changed, so this scales to thousands of pods. */
   async untilCount(
     what: string,
     matches: (pod: WatchedPod) => boolean,
@@ -64,7 +64,10 @@ export class PodWatch {
     return reached.promise.finally(() => clearTimeout(timer));
   }
 
-  /** Waits until the predicate `holds` returns true, checking now and after each event. Resolves with that time, in monotonic ms. */
+  /**
+   * Waits until `holds` returns true. It is called immediately and after each watch event. Resolves with the value of `performance.now()`
+   * at the moment when it returned true.
+   */
   until(what: string, holds: (pods: WatchedPod[]) => boolean, timeoutMs = 60_000): Promise<number> {
     return new Promise((resolve, reject) => {
       const check = () => {

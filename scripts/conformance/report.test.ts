@@ -30,7 +30,7 @@ test('mergeReports keeps a conformance test as failed even if it passed in anoth
     );
 });
 
-test("the conformance tables show totals per run, and each failure's known reason or else its error message", () => {
+test("the conformance tables show each run's totals, and explain each failure by its known reason or error message", () => {
   const runs = new Map([['netns', mergeReports([first])]]);
   const tables = resultTables(runs, []);
   assert.match(tables, /\| netns \| 1 \| 1 \| 1 \|/);

@@ -25,8 +25,8 @@ function unescape(text: string): string {
 }
 
 /**
- * Merges the JUnit reports of one run. Each report also lists the cases that its filter excluded, as skipped without a reason. Those
- * entries are ignored. A failed case stays failed even if a rerun passes.
+ * Merges the JUnit reports of one run. A failed case stays failed even if a rerun passes. Cases that are marked as skipped without a reason
+ * are ignored, because that is how a report lists the cases that its filter excluded.
  */
 export function mergeReports(reports: readonly string[]): CaseResult[] {
   const cases = new Map<string, CaseResult>();

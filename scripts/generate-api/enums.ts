@@ -1,7 +1,10 @@
 import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 
-/** `generated/enums.json`: the full name of a definition → field → its values, sorted. */
+/**
+ * The content of `generated/enums.json`: the sorted values of each enum field, keyed by the definition's full name and then by the field's
+ * name.
+ */
 export type EnumTable = Record<string, Record<string, readonly string[]>>;
 
 const GROUP_VERSION = /(?:^|\/)([a-z]+)\/(v\d\w*)\/types\w*\.go$/;

@@ -2,8 +2,9 @@ import { ZERO_IS_A_VALUE } from './zero-values.ts';
 import { type Definition, type Property, refTarget, type Swagger } from './swagger.ts';
 
 /**
- * One field in `generated/schema.json`. To keep the table small, a scalar field is just its type name (`"string"`, `"int32"`). A leading
- * `*`, as in a Go pointer, means that the zero value differs from an unset field. Other fields are objects.
+ * One field in `generated/schema.json`. To keep the table small, a scalar field is written as just its type name (`"string"`, `"int32"`),
+ * and only other fields are written as objects. A `*` before the type name means that the zero value differs from an unset field, as with a
+ * Go pointer.
  */
 export type FieldRow = string | FieldObject;
 

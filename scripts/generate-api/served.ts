@@ -3,7 +3,7 @@
  * (`kubectl get all`). The names match upstream.
  */
 
-/** Short names by `group/plural` (core: plural alone). */
+/** The short names of resources, keyed by `group/plural`. For the core group, the key is only the plural. */
 export const SHORT_NAMES: Readonly<Record<string, readonly string[]>> = {
   componentstatuses: ['cs'],
   configmaps: ['cm'],

@@ -10,9 +10,12 @@ import { builtinsOnDemand, SMALL_TEXT, TREESHAKE, tablesAsFiles } from './quick-
 const ROOT = resolve(import.meta.dirname, '../..');
 const CLI = join(ROOT, 'packages/cli/src');
 const OWN = /^(@kubelab\/|raft-consensus$)/;
-/** These packages load files relative to their own location, or are optional native modules of other packages. */
+/**
+ * Modules that are never bundled: Node.js built-ins, packages that load files relative to their own location, and optional native
+ * dependencies of other packages.
+ */
 const NEVER_BUNDLED = /^(node:|dockerode$|bufferutil$|utf-8-validate$)/;
-/** Worker threads need files of their own. */
+/** Matches a reference to a worker thread's script. Each such script must be bundled as a separate file. */
 const WORKER = /new URL\('\.\/([\w-]+)\.ts', import\.meta\.url\)/g;
 
 export interface BundleOptions {
@@ -84,7 +87,7 @@ function entryFiles({ command, siblings }: BundleOptions): Plugin {
           export const sourceFile = mainFile;`;
       if (name === 'kubelab')
         return `import { start } from ${JSON.stringify(join(CLI, 'main.ts'))}; await start();`;
-      // The command loads this file to run a component in its own process.
+      // The `kubelab` command loads the generated file to run a component in a separate process.
       return `import { main } from ${JSON.stringify(sourceOf(name))};
         export { main };
         if (import.meta.main) await main(process.argv.slice(2));`;
@@ -102,7 +105,7 @@ function places(target: string): Plugin {
     transform(code, id) {
       if (!id.endsWith('.ts') || !code.includes('import.meta')) return null;
       const place = relative(dirname(target), id);
-      // META is a placeholder until all occurrences are replaced.
+      // `META` stands for `import.meta.url` until the last step below, so that the earlier replacements do not rewrite it.
       const at = (path: string) => `new URL(${JSON.stringify(path)}, META)`;
       return code
         .replaceAll(WORKER, (_, name: string) => {
@@ -117,7 +120,7 @@ function places(target: string): Plugin {
         .replaceAll('import.meta.url', `${at(`BASE/../${place}`)}.href`)
         .replaceAll('META', 'import.meta.url');
     },
-    // Shared chunks are one folder deeper.
+    // Shared chunks are in a subfolder of the output folder, so they reach it through `../`.
     renderChunk: (code, chunk) => code.replaceAll('BASE/', chunk.fileName.includes('/') ? '../' : './'),
   };
 }

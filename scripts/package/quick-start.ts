@@ -47,7 +47,7 @@ export const tablesAsFiles: Plugin = {
  */
 export const builtinsOnDemand: Plugin = {
   name: 'builtins-on-demand',
-  // Skip the library, and the one module that it shares with the CLI. They run in the user's Node.js, which may be too old to have
+  // Skip the library and `user-folders.ts`, which it shares with the CLI. Both run in the user's Node.js, which may be too old to have
   // `getBuiltinModule`.
   renderChunk: (code, { fileName, moduleIds }) =>
     fileName === 'index.js' || moduleIds.some((id) => id.endsWith('/cli/src/user-folders.ts'))

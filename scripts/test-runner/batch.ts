@@ -1,4 +1,4 @@
-/** Runs the test files that its arguments name in this one process. */
+/** Runs all the test files given on the command line in a single process. */
 import { after, before } from 'node:test';
 import { pathToFileURL } from 'node:url';
 
@@ -9,7 +9,8 @@ const loaded = Promise.withResolvers<void>();
 before(() => loaded.promise);
 for (const file of process.argv.slice(2)) await import(pathToFileURL(file).href);
 
-// A test that fails before it closes its server would keep the process alive. This hook runs after those of the files.
+// Force the process to exit, because a test that fails before closing its server would keep it alive. This hook runs after the test files'
+// own `after` hooks.
 after(() => {
   setTimeout(() => {
     console.error(`still open after the last test: ${process.getActiveResourcesInfo().join(', ')}`);

@@ -1,4 +1,4 @@
-/** Assigns test files to lanes, and determines which files may run concurrently. */
+/** Assigns each test file to a lane (a group of tests, such as `unit` or `e2e`), and determines which files may run concurrently. */
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
@@ -7,7 +7,7 @@ export type Lane = 'unit' | 'smoke' | 'e2e' | 'long' | 'beside' | 'guest';
 
 const read = (file: string) => readFileSync(join(ROOT, file), 'utf8');
 
-/** Reports whether a file in another lane also contains tests for the `long` lane. */
+/** Reports whether the file imports `longTest`. Such a file contains tests for the `long` lane, even if it belongs to another lane. */
 export function hasLongTests(file: string): boolean {
   return /^import \{[^}]*\blongTest\b/m.test(read(file));
 }
@@ -35,7 +35,7 @@ export function runsAlone(file: string): boolean {
   return RUN_ALONE.test(file);
 }
 
-/** Whether a file keeps one core busy on purpose, which leaves room for only one other job. */
+/** Reports whether the test file deliberately keeps one CPU core busy. Only one other job can run alongside such a file. */
 export function occupiesCore(file: string): boolean {
   return read(file).includes('starvedLabs(');
 }
@@ -52,7 +52,10 @@ const BATCH_FILES_MAX = 16;
 const NEEDS_OWN_PROCESS =
   /^(before|after)(Each)?\(|^(\S.* )?await |process\.(env|chdir|argv)|\bmock\.|memoryUsage/m;
 
-/** Groups the unit tests of each package, because starting a process and loading the package takes longer than most test files do. */
+/**
+ * Groups the unit test files of each package into batches that share a process. Starting a process and loading the package takes longer
+ * than running most test files.
+ */
 export function batchesOf(files: readonly string[]): string[][] {
   const groups = Map.groupBy(files, (file) =>
     NEEDS_OWN_PROCESS.test(read(file)) ? file : file.split('/', 2).join('/'),

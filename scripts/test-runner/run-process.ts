@@ -19,7 +19,10 @@ export interface ProcessOptions {
 const BATCH = join(import.meta.dirname, 'batch.ts');
 /** Matches the totals that Node's test runner prints. They are dropped, because `Summary` prints its own. */
 const TOTAL = /^(tests|suites|pass|fail|cancelled|skipped|todo|duration_ms) [\d.]+$/;
-/** How long a process may take to exit after it has sent all its results. Node.js can deadlock there (nodejs/node#54918). */
+/**
+ * How long a test process may take to exit after it has sent all its results. The limit is needed because Node.js can deadlock while
+ * exiting (nodejs/node#54918).
+ */
 const EXIT_MS = { batch: 3000, file: 60_000 };
 
 const abbreviate = (message: string) => message.replace(/\s+/g, ' ').slice(0, 400);

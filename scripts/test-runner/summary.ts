@@ -6,7 +6,7 @@ const EXPECTED_SKIP =
 /** These variables name programs that CI does not install. */
 const WITHOUT_PROGRAM = /^KUBELAB_TEST_(CRIO|CRICTL|HELM) is not set/;
 
-/** Collects the results of a run, and prints what a reader needs at its end. */
+/** Collects the results of a test run, and prints a summary when the run ends. */
 export class Summary {
   readonly #failsOnSkips: boolean;
   readonly #failures: string[] = [];

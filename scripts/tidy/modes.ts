@@ -27,7 +27,10 @@ const MODE_TESTS = [
   /\bis(Hollow|Light|Joined|(Of)?Compose|Netns|Docker)\b(?!:)/,
 ];
 
-/** Returns the lines that check a lab's driver or mode instead of reading its description, each as `path:line: text`. */
+/**
+ * Finds the lines of code that check a lab's driver or mode directly, instead of using `describeLab`. Each result has the form
+ * `path:line: text`.
+ */
 export function modeTests(files: readonly SourceFile[]): string[] {
   return files
     .filter(({ pkg, path, isTest }) => LAB_PACKAGES.includes(pkg) && path.startsWith('packages/') && !isTest)

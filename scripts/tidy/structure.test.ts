@@ -16,7 +16,7 @@ function found(rule: typeof circles, texts: Readonly<Record<string, string>>): s
   return rule(files).map((place) => place.replaceAll(SRC, ''));
 }
 
-/** Built from two pieces, so that the project rules do not mistake it for an import in this file. */
+/** Returns the source text of a dynamic import. The text is split in two, so that the lint rules do not mistake it for a real import. */
 const lazily = (path: string) => ['await import', `('${path}');`].join('');
 
 test('an import cycle is reported once, including cycles through types and dynamic imports', () => {
@@ -29,7 +29,7 @@ test('an import cycle is reported once, including cycles through types and dynam
   assert.deepEqual(found(circles, texts), ['a.ts → in/b.ts → c.ts → a.ts']);
 });
 
-test('spreadsOfLiterals reports a spread of an array or object literal, but not of a call on one', () => {
+test('spreadsOfLiterals reports spreading an array or object literal, but allows `...[a, b].map(g)`', () => {
   const text = ["f({ …{ a: '}', b: { c } }, d });", 'f(…[a, b].map(g), …(x && { a }));', '[…[a,\nb]];'];
   assert.deepEqual(found(spreadsOfLiterals, { 'a.ts': text.join('\n').replaceAll('…', '...') }), [
     'a.ts:1',
@@ -37,7 +37,7 @@ test('spreadsOfLiterals reports a spread of an array or object literal, but not 
   ]);
 });
 
-test('importsOfOptionalParts reports imports of an optional feature, except from parts.ts, other features and tests', () => {
+test('importsOfOptionalParts allows only parts.ts, tests and other optional features to import an optional feature', () => {
   const texts = {
     'optional/parts.ts': lazily('./csi/index.ts'),
     'optional/devices/index.ts': "import '../csi/index.ts';",
@@ -63,7 +63,7 @@ test('mainsThatDoMore reports a main() that does more than call runComponent, un
   assert.deepEqual(found(mainsThatDoMore, texts), ['unexplained.ts', 'inline.ts']);
 });
 
-test('unexplainedModuleState reports a module-level let unless its comment says why the process shares it', () => {
+test('unexplainedModuleState reports a module-level let unless its comment explains why it is process-wide', () => {
   const text = '/** A cache for the whole process. */\nlet a;\nlet b;\n\n/** The count. */\nlet c;\n';
   assert.deepEqual(found(unexplainedModuleState, { 'a.ts': text }), ['a.ts:5']);
 });

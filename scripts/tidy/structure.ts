@@ -88,8 +88,8 @@ export function mainsThatDoMore(files: readonly SourceFile[]): string[] {
 }
 
 /**
- * Finds module-level `let` variables that lack a comment explaining why the state is global. The comment must contain "process" or "page".
- * Module-level state is shared by all members in a process.
+ * Finds module-level `let` variables that lack a comment explaining why the state is global. Such state needs a reason, because all
+ * components in a process share it. A comment counts if it contains the word "process" or "page".
  */
 export function unexplainedModuleState(files: readonly SourceFile[]): string[] {
   return files

@@ -6,7 +6,7 @@ export interface Known {
   readonly reason: string;
 }
 
-/** kubelab responds differently on purpose. */
+/** Cases in which kubelab deliberately responds differently from upstream. */
 const ON_PURPOSE: readonly Known[] = [
   {
     line: /\| kubelab \(absent\) \| upstream \{\}$/,
@@ -94,7 +94,7 @@ const ON_PURPOSE: readonly Known[] = [
   },
 ];
 
-/** kubelab follows Kubernetes 1.36, but is compared with 1.34. */
+/** Differences that exist because kubelab follows Kubernetes 1.36, while the upstream cluster in the comparison runs 1.34. */
 const BY_VERSION: readonly Known[] = [
   {
     line: /pods\/.*metadata\.labels\.topology\.kubernetes\.io\/zone \| kubelab \w+ \| upstream \(absent\)/,

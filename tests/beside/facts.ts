@@ -2,7 +2,7 @@
 export type Facts = ReadonlyMap<string, string>;
 
 export interface Difference {
-  /** `scenario: step: path` */
+  /** The location of the difference, in the format `scenario: step: path`. */
   readonly at: string;
   readonly kubelab: string | undefined;
   readonly upstream: string | undefined;

@@ -34,8 +34,8 @@ export class Stage {
   }
 
   /**
-   * Compares the kinds of events on both clusters, then deletes the namespace. Kubelet events are ignored, because both clusters run the
-   * same kubelet.
+   * Checks that both clusters recorded the same sorts of Events, and then deletes the namespace. Events from the kubelet are ignored,
+   * because both clusters run the same kubelet.
    */
   async close(): Promise<void> {
     await this.#settle('events', async (cluster) => {
@@ -206,7 +206,10 @@ export class Stage {
   }
 }
 
-/** Converts a response to facts. For a rejected request, they include the reason and the fields listed in its causes. */
+/**
+ * Converts a response to `Facts`, for comparing the two clusters. For a rejected request, the result includes the Status reason and the
+ * field of each cause.
+ */
 function answerFacts({ code, warnings, body }: Answer, withObject: boolean): Facts {
   if (code < 300) return factsOf({ code, warnings, object: withObject ? body : undefined });
   const { causes = [] } = (body.details ?? {}) as { causes?: readonly { field?: string; reason?: string }[] };

@@ -35,7 +35,7 @@ suite('crashtest', { concurrency: true, skip: withoutKubectl }, () => {
     assert.match(await read('junit.xml'), /<failure message="Killed after/);
   });
 
-  test('rejects invalid arguments before it starts a lab', async (t) => {
+  test('crashtest rejects invalid arguments before it starts a lab', async (t) => {
     const folder = await scratch(t);
     const at = { action: 'create', resource: 'secrets', object: 'Secret a', fields: '', nth: 1 };
     const file = {
@@ -46,7 +46,7 @@ suite('crashtest', { concurrency: true, skip: withoutKubectl }, () => {
       fault: { type: 'crash', at },
     };
     await writeFile(join(folder, 'replay.json'), JSON.stringify(file));
-    // Outside the checkout, hints must name the command by its path.
+    // Run kubelab from outside the checkout. Its hints must then give the path to the command, not `./kubelab`.
     const replay = [
       '-c',
       'cd "$1" && exec "$0" crashtest --replay replay.json',

@@ -178,7 +178,7 @@ suite('crashtest', { concurrency: 3, skip: withoutKubectl }, () => {
     assert.deepEqual([found.code, fixed.code], [1, 0]);
   });
 
-  test('lost-response reveals its bug, --invariant reports the violating change, and an invalid expression is rejected', async (t) => {
+  test("a lost-response fault reveals the operator's bug, and --invariant names the change that broke the invariant", async (t) => {
     const atMostOne = 'size(objects.ServiceAccount.filter(a, has(a.metadata.generateName))) <= 1';
     const { code, stdout, stderr } = await replay(t, CASES[0], '--invariant', atMostOne);
     assert.equal(code, 1, stdout + stderr);
@@ -203,9 +203,9 @@ suite('crashtest', { concurrency: 3, skip: withoutKubectl }, () => {
     assert.equal(code, 2);
   });
 
-  test('a pod that becomes ready late, regardless of the injected fault, is not reported as an operator bug', async (t) => {
+  test('a pod that is slow to become ready, with or without the injected fault, is not reported as an operator bug', async (t) => {
     const folder = await scratch(t);
-    // The readiness delay is longer than a run without faults, but shorter than the operator's slow restart.
+    // The probe's initial delay is longer than a whole run without faults, but shorter than the 12 s that the operator takes to restart.
     const readinessProbe = { exec: { command: ['true'] }, initialDelaySeconds: 9 };
     const overrides = { spec: { containers: [{ name: 'slow', image: 'slow', readinessProbe }] } };
     const file = {
@@ -240,7 +240,7 @@ suite('crashtest', { concurrency: 3, skip: withoutKubectl }, () => {
   });
 
   test('an operator failure that cannot be reproduced is reported as intermittent, even if the workload sleeps', async (t) => {
-    // The operator misbehaves only on its fifth start, which is its restart in the first trial.
+    // The operator misbehaves only the fifth time that it starts. The fifth start is the restart in the first trial.
     const flaky =
       'echo >> "$TMPDIR/starts"; test $(wc -l < "$TMPDIR/starts") -ne 5 || kubectl create configmap once; exec "$@"';
     const workload = `--workload=${CREATE} && sleep 3 && kubectl label configmap db tier=gold`;
@@ -278,7 +278,7 @@ suite('crashtest', { concurrency: 3, skip: withoutKubectl }, () => {
     assert.match(varied.stderr, /disagree\.\n {2}ConfigMap first: the runs ended with 1, 0, 0/);
   });
 
-  test('an interrupted run reports the problem found so far, and a rerun that is given its accept.txt passes', async (t) => {
+  test('an interrupted run reports the problem found so far, and writes an accept.txt that makes a rerun pass', async (t) => {
     const folder = await scratch(t);
     const [report, junit] = [join(folder, 'report'), join(folder, 'junit.xml')];
     const flags = ['--settle=2s', `--workload=${create()} && ${awaitOutput('get secret db-tls')}`];

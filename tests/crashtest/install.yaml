@@ -1,4 +1,4 @@
-# The install files of pod-operator.ts, in the style of a kubebuilder project that expects cert-manager.
+# The manifests that install pod-operator.ts, in the style of a kubebuilder project that expects cert-manager.
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingWebhookConfiguration
 metadata:

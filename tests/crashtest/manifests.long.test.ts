@@ -54,7 +54,7 @@ suite('crashtest --manifests', { concurrency: true, skip: withoutKubectl }, () =
     assert.deepEqual([...paths.filter(existsSync), ...(await readdir(folder))], []);
   });
 
-  test('a replay installs its manifests, and can inject operator downtime if the webhook has failurePolicy Ignore', {
+  test("a replay installs its manifests and injects operator downtime when the webhook's failurePolicy is Ignore", {
     skip: withoutNamespaces,
   }, async (t) => {
     const folder = await scratch(t);

@@ -1,8 +1,10 @@
 /**
- * A small operator for the tests of `crashtest`. Its argument names the bug to plant; without one it is correct.
+ * A small operator for the tests of `crashtest`. Its command-line argument selects a deliberate bug. Without an argument, the operator
+ * behaves correctly.
  *
- * The operator creates two Secrets for each ConfigMap with the label `database`. If the data has a `backups` count, it also creates that
- * many backup ServiceAccounts with generated names, and a volume that is removed by a finalizer.
+ * The operator creates two Secrets for each ConfigMap with the label `database`. If the ConfigMap's data has a `backups` count, the
+ * operator also creates that many ServiceAccounts with generated names, which represent backups. In that case it also creates a Secret that
+ * represents a volume, and uses a finalizer to delete it.
  */
 import { readFileSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
@@ -159,6 +161,6 @@ const nothing = () => undefined;
 const synced = new Promise<void>(
   (onListed) => void inform('serviceaccounts?labelSelector=backup', backups, nothing, onListed),
 );
-// The `slow-list` bug waits for a fixed time at most, instead of waiting until the cache has synced.
+// With the `slow-list` bug, the operator stops waiting after a timeout, even if the cache has not synced.
 await (bug === 'slow-list' ? Promise.race([synced, delay(700)]) : synced);
 await inform('configmaps?labelSelector=database', databases, onDatabase, nothing);

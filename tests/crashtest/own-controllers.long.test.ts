@@ -24,7 +24,7 @@ const status = (field: string, value: number) => `wait $it --for=jsonpath={.stat
 const UPDATE = ['rollout status $it', 'set image $it web=web:2', 'rollout status $it'];
 const SCALE_DOWN = ['scale $it --replicas=1', status('replicas', 1)];
 
-/** The API version, the spec, and the kubectl commands that follow the creation. */
+/** For each workload kind: its API version, its spec, and the kubectl commands to run after creating it. */
 const WORKLOADS = {
   Deployment: ['apps/v1', { ...serving, replicas: 2 }, [...UPDATE, ...SCALE_DOWN]],
   StatefulSet: [

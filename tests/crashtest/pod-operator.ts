@@ -42,7 +42,8 @@ assert.equal(readFileSync('/kubelab-test.conf', 'utf8'), 'hello');
 assert.equal((await api('GET', `${account('namespace')}/pods/${POD_NAME}`)).code, 200);
 assert.equal((await api('GET', 'default/secrets')).code, 403);
 assert.throws(() => writeFileSync('/kubelab-test.conf', ''), { code: 'EROFS' });
-// `wx` fails if the file exists, which checks that each container start gets a new writable layer.
+// Check that each container start gets a new writable layer. With the `wx` flag, the write fails if the file is left over from an earlier
+// start.
 writeFileSync('/tmp/kubelab-test-ready', '', { flag: 'wx' });
 writeFileSync('/etc/kubelab-test/state', '');
 

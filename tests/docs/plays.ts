@@ -14,7 +14,7 @@ export interface Play {
   /** The script starts at the command that matches `from`, and stops before the command that matches `until`. */
   readonly from?: RegExp;
   readonly until?: RegExp;
-  /** A script that sets up what the page assumes. */
+  /** A script that sets up the prerequisites of the documentation page. */
   readonly before?: string;
   /** A script that checks the result and cleans up. */
   readonly after?: string;
@@ -26,7 +26,7 @@ export interface Play {
  */
 export const SERVERS = /^(prometheus |node packages|etcd --|\.\/kubelab etcd-lite --)/;
 
-/** Commands that need more setup than a play provides, each with the test that covers it. */
+/** Commands that need more setup than the documentation tests provide. Each is listed with the test that covers it instead. */
 export const ELSEWHERE: readonly (readonly [command: RegExp, test: string])[] = [
   [/^npm test\b/, 'scripts/test.sh'],
   [/^npm run test:guest/, 'tests/guest/machine.guest.test.ts'],

@@ -15,7 +15,9 @@ export function playsUnavailable(): string | false {
   return findBusybox() === undefined && 'no static busybox is installed';
 }
 
-/** Shell helpers. `soon` retries a request, because a reader would wait for the application to start. */
+/**
+ * Shell helpers. `soon` retries a command until it succeeds, just as someone following the manual would wait for the application to start.
+ */
 const PRELUDE = `set -e -o pipefail
 unset NODE_TEST_CONTEXT
 served=

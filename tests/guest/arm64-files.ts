@@ -100,8 +100,9 @@ async function buildArm64Image(): Promise<void> {
   await withArm64Programs(async () => {
     const base = await cached('arm64-base', { node: process.version }, async (folder) => {
       await writeDebianBase(join(folder, 'root.tar'), folder, { architecture: 'arm64', node });
-      // Build the base image from a Dockerfile, because older engines ignore the platform in `docker import`. Set QEMU_CPU, because Node
-      // only uses a compile cache that was made on the same CPU.
+      // Build the base image from a Dockerfile, because older container engines ignore the platform in `docker import`.
+      //
+      // QEMU_CPU pins the emulated CPU model, because Node.js only uses a compile cache that was created on the same CPU model.
       await writeFile(
         join(folder, 'Dockerfile'),
         `FROM scratch\nADD root.tar /\nENV QEMU_CPU=${ARM64_CPU}\n`,

@@ -9,7 +9,10 @@ import { checkLesson } from './lesson-part.ts';
 import { step } from './steps.ts';
 import { USER } from './system-disk.ts';
 
-/** Use a light lab, because each process takes minutes to start under emulation. The lesson's lab covers separate processes. */
+/**
+ * Use `--light`, because each process takes minutes to start under emulation. A lab with separate processes is tested later, in the lesson
+ * check.
+ */
 const FLAGS = '--driver docker --light --nodes 2 --wait 15m';
 const DEMO = '--namespace=kubelab-demo';
 

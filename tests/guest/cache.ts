@@ -5,10 +5,16 @@ import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { execute, must } from '../support/lab.ts';
 
-/** The folder outside the checkout with the guest's system and emulator, and with the disks and logs of the last run. */
+/**
+ * The cache folder, which is outside the checkout. It contains the guest VM's operating system, the emulator, and the disks and logs of the
+ * last run.
+ */
 export const CACHE = join(process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache'), 'kubelab/guest');
 
-/** Returns the folder that was built from this recipe. If there is none, builds it and removes those of earlier recipes. */
+/**
+ * Returns the cached folder for this recipe. If it does not exist, this function removes the older folders of the same `kind` and builds
+ * it.
+ */
 export async function cached(
   kind: string,
   recipe: object,

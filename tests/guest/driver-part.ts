@@ -4,7 +4,8 @@ import { checkDown, checkFirewallAndPlug, checkKill, checkPods, type GuestLab } 
 import { step } from './steps.ts';
 
 /**
- * The smallest lab in which a pod can move to another node. It uses upstream's timings, which an emulated machine is fast enough to meet.
+ * The smallest lab in which a pod can move to another node. It uses upstream's longer timeouts, which even a slow emulated machine can
+ * meet.
  */
 const SIZE = '--nodes 2 --node-memory 2Gi --etcd 1 --apiservers 1 --timings kubernetes --wait 15m';
 

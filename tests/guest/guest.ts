@@ -20,14 +20,14 @@ export const PATIENCE_MS = 20 * 60_000;
 
 /** A virtual machine that starts from a fresh copy of the system. It is reachable only by ssh on a loopback port. */
 export class Guest {
-  /** The folder with the disks and logs. `ssh -F ssh-config root` in it opens a shell. */
+  /** The folder with the VM's disks and logs. To open a shell in the VM, run `ssh -F ssh-config root` in this folder. */
   readonly folder: string;
   readonly #architecture: Architecture;
   readonly #images: HomeImages;
   #isImageLoaded = false;
   #qemu: ChildProcess | undefined;
 
-  /** An arm64 guest's engine always has the node image. */
+  /** On an arm64 guest, the container engine always has the node image preloaded. */
   constructor({ architecture = 'amd64', ...images }: HomeImages & { readonly architecture?: Architecture }) {
     this.folder = join(CACHE, architecture === 'amd64' ? 'run' : `run-${architecture}`);
     this.#architecture = architecture;
@@ -48,7 +48,10 @@ export class Guest {
     await this.boot();
   }
 
-  /** Loads the node image into the engine, as one would on an offline machine, and also tags it with Compose's name. */
+  /**
+   * Loads the node image into the engine from an archive, as a user would on an offline machine. Also tags it as `kubelab:latest`, the name
+   * that the Compose file uses.
+   */
   async loadImage(): Promise<void> {
     if (this.#isImageLoaded) return;
     const loaded = await this.ok(USER.name, `docker load --quiet --input ${MEMBERS_ARCHIVE}`);

@@ -26,7 +26,7 @@ export const MEMBERS_ARCHIVE = `${HOME}/members.tar`;
 /** The node image with the additional packages for `--init systemd`. */
 export const SYSTEMD_ARCHIVE = `${HOME}/members-systemd.tar`;
 
-/** Which archives of the node image the user's home contains. */
+/** Selects which node image archives are put into the user's home folder. */
 export interface HomeImages {
   readonly hasImage?: boolean;
   readonly hasSystemdImage?: boolean;
@@ -35,7 +35,7 @@ export interface HomeImages {
 /** The directory where Node and npm are installed in the arm64 guest. */
 export const NODE_PREFIX = `${HOME}/local`;
 
-/** Local files of this checkout that a fresh clone in the guest would not have. */
+/** Local files and folders that are not copied to the guest, because a fresh clone would not have them. */
 const LEFT_OUT = new Set(['.git', '.env', 'lab', 'labs', 'dist']);
 
 /**
@@ -57,7 +57,7 @@ export async function makeHomeDisk(
   await (architecture === 'arm64' ? addArm64Files(at) : addNativeFiles(at));
   const owner = `${USER.id}:${USER.id}`;
   await host('chown', '--recursive', '--no-dereference', owner, tree);
-  // Write the marker file that makes even the first `kubelab` command use the bundles. Starting from the sources would take minutes.
+  // Write a marker file so that `kubelab` uses the bundles from its first command on. Running from the sources would take minutes.
   if (architecture === 'arm64')
     await writeFile(at(`${CHECKOUT}/.cache/members/current/checked`), `${CHECKOUT}\n`);
   await makeDisk(tree, disk, `root_owner=${owner}`);

@@ -65,7 +65,7 @@ export function ipvsPart(guest: Guest): void {
   let a: Pod;
   const fromPod = async (host: string) => linesOf(await cluster.exec(a, fourTimes('wget -qO-', host)));
   const fromMachine = async (host: string) => linesOf(await guest.ok('root', fourTimes('curl -fsS', host)));
-  // This command starts much faster than an emulated `kubelab shell`.
+  // Use `ip netns exec`, because under emulation it starts much faster than `kubelab shell`.
   const onNode = (line: string) =>
     guest.ok('root', `ip netns exec "$(ls /run/netns | grep node-1$)" sh -c '${line}'`);
   const listing = () => onNode('ipvsadm -L -n');

@@ -28,7 +28,7 @@ const PARTS: Readonly<Record<string, (guest: Guest) => void>> = {
   'rootless-docker': (guest) => otherEnginePart(guest, 'rootless-docker'),
 };
 
-/** This part has its own guest, and only runs if it is requested by name. */
+/** The arm64 tests need their own virtual machine. They only run if `KUBELAB_GUEST_PARTS` includes this name. */
 const ARM64 = 'arm64';
 
 const named = process.env.KUBELAB_GUEST_PARTS?.split(' ').filter(Boolean) ?? [];
@@ -61,7 +61,7 @@ for (const [name, part] of chosen) {
       await guest.ensure();
       await guest.ok('root', 'if grep -q ^ENABLED=yes /etc/ufw/ufw.conf; then ufw disable; fi');
     });
-    // Remove the guest after a failure, because the leftovers of a failed part would make the next part fail too.
+    // Remove the guest if a test failed, because its leftovers would make the next group of tests fail too.
     after(() => (steps.hasFailed ? guest.remove() : undefined));
     part(guest);
   });

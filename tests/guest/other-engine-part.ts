@@ -51,7 +51,7 @@ export function otherEnginePart(guest: Guest, name: keyof typeof ENGINES): void 
   step('the engine starts, and doctor accepts it', async () => {
     if (login !== 'root') {
       const leave = `gpasswd --delete ${login} docker && loginctl terminate-user ${login}`;
-      // Also unload br_netfilter, because only rootful Docker would have loaded it.
+      // Also unload br_netfilter, because a machine without rootful Docker would not have loaded it.
       await guest.run('root', `${leave}; modprobe --remove br_netfilter`);
       assert.equal(await guest.ok(login, 'id --name --groups'), `${login}\n`);
     }

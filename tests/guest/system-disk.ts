@@ -6,7 +6,10 @@ import { cached, type DebianRecipe, host, installDebian } from './cache.ts';
 /** The guest's regular user, who is in the `docker` group and has no other privileges. */
 export const USER = { name: 'dev', id: 1000 } as const;
 
-/** Debian 13 as on a desktop: systemd with cgroup v2 and its resolver, AppArmor, swap, and a firewall that is not turned on. */
+/**
+ * A Debian 13 system that is set up like a desktop. It has systemd with cgroup v2, systemd-resolved, AppArmor and swap. A firewall is
+ * installed but disabled.
+ */
 const RECIPE = {
   suite: 'trixie',
   packages: [
@@ -26,8 +29,8 @@ const RECIPE = {
     'docker-buildx',
     'docker-compose',
     'podman',
-    // podman's default runtime, container DNS and rootless networking. They are listed explicitly because the podman package only
-    // recommends them.
+    // These packages provide podman's default runtime, container DNS and rootless networking. They are listed explicitly because they are
+    // only recommended dependencies of podman.
     'crun',
     'aardvark-dns',
     'passt',
@@ -66,7 +69,7 @@ const RECIPE = {
   ],
 } as const;
 
-/** Like the virtual machine of Docker Desktop on a Mac: cgroup v2, Docker and little else. */
+/** An arm64 system that resembles Docker Desktop's virtual machine on a Mac. It has cgroup v2, Docker and little else. */
 const ARM64_RECIPE = {
   suite: RECIPE.suite,
   packages: [
@@ -93,7 +96,7 @@ const ARM64_RECIPE = {
 } as const;
 
 interface SystemRecipe extends DebianRecipe {
-  /** For mmdebstrap. */
+  /** Command-line flags for `mmdebstrap`. */
   readonly flags?: readonly string[];
   readonly files: Readonly<Record<string, readonly string[]>>;
   readonly commands: readonly string[];

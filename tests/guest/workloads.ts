@@ -24,8 +24,8 @@ function runOnce(name: string, more: object): object {
 }
 
 /**
- * One server that starts on the second node, behind a Service and an Ingress. It is evicted from a dead node without the usual five-minute
- * delay.
+ * A single-replica web server behind a Service and an Ingress. Its pod prefers `node-2`, and is evicted from a dead node without the usual
+ * five-minute delay.
  */
 export const WEB = [
   deployment('web', 1, {
@@ -69,7 +69,10 @@ export const WEB = [
   },
 ];
 
-/** A pod on the first node with a claim at `/data`. It has no requests, so it is the first to be evicted. */
+/**
+ * A pod on the first node that mounts a PersistentVolumeClaim at `/data`. The pod has no resource requests, so it is the first to be
+ * evicted.
+ */
 export const KEEPER = [
   {
     apiVersion: 'v1',
@@ -84,7 +87,9 @@ export const KEEPER = [
   }),
 ];
 
-/** A pod that allocates three times its memory limit. The buffer would fit into the guest's swap. */
+/**
+ * A pod that allocates three times its memory limit. The allocation would fit into the guest's swap space if the pod were allowed to swap.
+ */
 export const GREEDY = runOnce('greedy', {
   command: ['dd', 'if=/dev/zero', 'of=/dev/null', 'bs=96M', 'count=1'],
   resources: { limits: { memory: '32Mi' } },

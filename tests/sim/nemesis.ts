@@ -37,7 +37,7 @@ export class Nemesis {
     Object.assign(network.behaviour, { lossRate, duplicationRate, delayRate, stallRate });
     for (const node of nodes) {
       node.disk.behaviour.onOperation = (_operation, splits) => {
-        // `splits` is true for writes that start at the very end of a sector, which is the case for one write in 64.
+        // `splits` is true if a write starts in the last few bytes of a sector. That applies to one write in 64.
         const rate = settings.crashAtIoRate * (splits ? SPLIT_FACTOR : 1);
         if (!this.#isOver && random.float() < rate) this.#crashSoon(node);
       };
@@ -72,12 +72,13 @@ export class Nemesis {
       onFault(node, `bit flipped in ${path}`);
     }
     onCrashed(node);
-    // Delay the restart of a machine without data. It has failed to join, and an immediate retry would be rejected again.
+    // If the node has no data, it has failed to join the cluster. Delay its restart, because an immediate attempt to join would be rejected
+    // again.
     if (this.#isOver) return operator.startAfter(node, node.hasData ? 0 : 300);
     operator.startAfter(node, 10 + random.int(random.float() < 0.2 ? 1500 : 300));
   }
 
-  /** Crashes the machine at a disk operation: before it takes effect, or right after. */
+  /** Crashes the machine during a disk operation, either just before or just after the operation takes effect. */
   #crashSoon(node: SimNode): void {
     const { timeline, random } = this.#world;
     const { run } = node;
@@ -197,7 +198,10 @@ export class Nemesis {
     timeline.at(random.int(1500), undefined, { event: 'partition-ends' }, () => hidden.delete(node.name));
   }
 
-  /** Replaces a disk with an empty one, preferring a machine that must not restart with its old data. */
+  /**
+   * Replaces a machine's disk with an empty one. A retired machine is preferred over `chosen`, because it cannot restart until its disk is
+   * wiped.
+   */
   #wipe(chosen: SimNode): void {
     const { nodes, onFault, operator, random } = this.#world;
     const retired = nodes.find((node) => node.isRetired && !node.isOut);

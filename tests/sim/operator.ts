@@ -14,7 +14,7 @@ export interface OperatorWorld {
   readonly onAct: (node: SimNode | undefined, note: string) => void;
 }
 
-/** After this time, an unanswered change can no longer take effect. */
+/** A membership change whose request got no response may still take effect for this long. */
 const UNKNOWN_FOR_MS = 8000;
 const RETRY_MS = 200;
 const VOTERS_MIN = 2;
@@ -36,7 +36,7 @@ export class Operator {
     this.#world = world;
   }
 
-  /** Returns the member list of the machine with the highest applied index. */
+  /** Returns the cluster's member list, as seen by the running member with the highest applied index. */
   members(): readonly MemberRecord[] {
     const running = this.#world.nodes.flatMap((node) => node.running ?? []);
     const furthest = running.toSorted((a, b) => b.member.applied - a.member.applied)[0];
@@ -52,8 +52,8 @@ export class Operator {
 
   /** Whether the cluster can afford to lose this machine's data: the other members with intact data must still form a quorum. */
   canLose(machine: SimNode): boolean {
-    // Require that all members agree on the member list. Otherwise this machine might be the only one that knows that a membership change
-    // is complete.
+    // All members must agree on the member list. Otherwise, wiping this machine could erase the only record that a membership change has
+    // completed.
     if (this.#isBusy() || !this.#isAgreed()) return false;
     const { whole, voters } = this.#voters();
     const left = whole.filter((node) => node !== machine);
@@ -78,11 +78,11 @@ export class Operator {
     return 2 * whole.length > voters.length;
   }
 
-  /** Gives a machine an empty disk and restarts it, either with its original flags or with flags to join. */
+  /** Wipes a machine's disk and restarts the machine, either with its original flags or with the flags for joining an existing cluster. */
   wipe(machine: SimNode): void {
     machine.wipe();
-    // Sometimes use the join flags. Always use them if the original flags are outdated: after an address change, or if the cluster began
-    // with a single member, whose flags list no others.
+    // Choose at random between the join flags and the member's original flags, unless the original flags are outdated. They are outdated if
+    // an address has changed, or if the cluster began with a single member, whose flags list no other members.
     if (this.#world.isAlone || this.#hasMoved || this.#world.random.float() < 0.5)
       this.#joinRequests(machine);
     this.#rejoin(machine);
@@ -143,8 +143,8 @@ export class Operator {
     const { whole, voters } = this.#voters();
     const machine = whole[random.int(whole.length)];
     const chosen = this.members().find(({ raftId }) => raftId === machine?.id);
-    // Only move if every voter has its data. A machine without data joins through the addresses in its flags, which a move would make
-    // outdated.
+    // Only change a member's peer URL if no voter has lost its data. A member without data rejoins through the URLs in its flags, and the
+    // change would make those URLs outdated.
     if (machine === undefined || chosen === undefined || this.#isBusy() || whole.length < voters.length)
       return;
     const before = machine.urls;
@@ -199,7 +199,10 @@ export class Operator {
     return { voters, whole };
   }
 
-  /** Sends a change to any member. Without a response the outcome stays unknown for a while, and `onAnswer` is not called. */
+  /**
+   * Sends a membership change to a random running voter. If no response arrives, `onAnswer` is not called, and the outcome counts as
+   * unknown for `UNKNOWN_FOR_MS`.
+   */
   #change(
     ask: (running: NonNullable<SimNode['running']>) => Promise<unknown>,
     onAnswer: (isDone: boolean) => void = () => undefined,

@@ -4,7 +4,7 @@ import { BUGS } from './testing/bugs.ts';
 import { SourceCopy } from './testing/planted.ts';
 
 const SEEDS_MAX = 200;
-/** Time limit of one search. Most bugs are found within a second. */
+/** The time limit for finding one planted bug. Most bugs are found within a second. */
 const TIMEOUT_MS = 180_000;
 
 /** Checks the tests themselves: each of these bugs, planted into a copy of the sources, has to be found. */

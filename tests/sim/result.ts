@@ -1,6 +1,6 @@
 export interface SimulationOptions {
   readonly seed: number;
-  /** Number of events with faults, before the healing begins. */
+  /** The number of events to simulate while faults are injected, before the recovery phase begins. */
   readonly eventCount: number;
   readonly onLine?: (line: string, event: string) => void;
 }
@@ -18,8 +18,8 @@ export interface SimulationResult {
   readonly leaderCount: number;
   readonly keysSearched: number;
   /**
-   * True if a crash left the cluster unrecoverable. This happens when the only machine that still knows the member list has been retired,
-   * and so may not restart with its data.
+   * True if a crash left the cluster unrecoverable. This happens when only a retired machine still knows the member list, because a retired
+   * machine is not allowed to restart with its data.
    */
   readonly isLost: boolean;
 }

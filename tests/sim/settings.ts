@@ -24,7 +24,10 @@ export const FAULTS = [
 ] as const;
 export type Fault = (typeof FAULTS)[number];
 
-/** The faults of a "plain" run. Such a run has no membership changes and only simple requests, so these faults occur more often. */
+/**
+ * The kinds of fault that a "plain" run injects. A plain run uses only simple requests and makes no membership changes, so each of these
+ * faults occurs more often than in other runs.
+ */
 const PLAIN_FAULTS: ReadonlySet<Fault> = new Set(FAULTS.slice(0, FAULTS.indexOf('stop')));
 
 export interface Settings extends NodeSettings {
@@ -46,7 +49,7 @@ export interface Settings extends NodeSettings {
   readonly crashAtIoRate: number;
 }
 
-/** Chooses the settings of a run. Each seed has its own mixture of faults, and limits small enough to be reached. */
+/** Chooses the settings of a run. Each seed gets its own mix of faults. Limits are kept small, so that the run reaches them. */
 export function settingsOf(random: Random): Settings {
   const pick = <T>(...choices: [T, ...T[]]): T => choices[random.int(choices.length)] ?? choices[0];
   const heartbeatMs = pick(20, 40, 60);

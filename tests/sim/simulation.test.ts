@@ -50,7 +50,7 @@ describe('the store under simulated faults', () => {
         });
       }
     }
-    // With fewer answered requests, the run would not be a meaningful test.
+    // The run is only a meaningful test if enough requests were answered.
     assert.ok(answered > 50 * count, `${answered} requests were answered`);
     assert.ok(events > 30 * count, `${events} watch events`);
     assert.ok(lost <= 1 + 0.02 * count, `${lost} clusters could not be recovered`);

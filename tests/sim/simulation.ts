@@ -21,8 +21,8 @@ import { SimNode } from './world/sim-node.ts';
 import { type Happening, Timeline } from './world/timeline.ts';
 
 /**
- * How many election timeouts the cluster has to recover after the faults stop. This allows for elections, disk reads, lease expiry and
- * snapshots.
+ * The time limit for the cluster to recover after the faults stop, counted in election timeouts. It leaves time for elections, disk reads,
+ * lease expiry and snapshots.
  */
 const HEALING_ELECTIONS_MAX = 20;
 const RESTART_MS = 500;
@@ -36,7 +36,10 @@ const SPARE_COUNT = 2;
 
 export type { SimulationOptions, SimulationResult } from './result.ts';
 
-/** Runs one seed: faults for `eventCount` events, then healing, then the final checks. Throws `Violation`. */
+/**
+ * Runs the simulation for one seed. It injects faults during `eventCount` events, heals the cluster, and then runs the final checks. Throws
+ * `Violation` if a check fails.
+ */
 export async function simulate(options: SimulationOptions): Promise<SimulationResult> {
   const simulation = new Simulation(options);
   using _guard = guardGlobals(simulation.timeline, (reason) => simulation.unhandled(reason));
@@ -128,7 +131,10 @@ class Simulation {
     this.#changeWatches();
   }
 
-  /** Handles an unhandled rejection. As in Node.js, it terminates the process. */
+  /**
+   * Called for an unhandled promise rejection. A disk error crashes the simulated node, as it would crash a Node.js process. Any other
+   * rejection fails the simulation.
+   */
   unhandled(reason: unknown): void {
     const node = this.#nodes.find(({ run }) => run === this.timeline.current);
     if (node !== undefined && isDiskError(reason)) this.#nemesis.crash(node, `gave up: ${textOf(reason)}`);
@@ -271,8 +277,8 @@ class Simulation {
   }
 
   /**
-   * Checks all responses that the clients received against each other. Returns the number of keys that the per-key linearizability check
-   * could search.
+   * Checks that the responses that the clients received are consistent with each other. Returns the number of keys whose history could be
+   * checked for linearizability.
    */
   #accounts(): number {
     for (const operation of this.#operations)
@@ -288,7 +294,7 @@ class Simulation {
 
   #crashed(node: SimNode): void {
     this.#disconnected(node);
-    // Other members mostly notice the crash at once, because their connections break.
+    // Usually, the other members notice the crash immediately, because their connections break.
     for (const other of this.#nodes) {
       if (other === node || this.#random.float() < 0.4) continue;
       this.timeline.at(1 + this.#random.float(), other.run, { event: 'peer-gone', note: node.name }, () =>
@@ -316,7 +322,7 @@ class Simulation {
       },
       onStartFailed: (node, error) => {
         if (isDiskError(error)) return this.#nemesis.crash(node, `start failed: ${textOf(error)}`);
-        // Retire a damaged machine even if it had only begun to join, because the error says that its disk should be emptied.
+        // Retire a damaged machine even if it had not finished joining the cluster, because the startup error says to empty its disk.
         if (node.isDamaged) return this.#retire(node, error);
         if (!node.hasData) return this.#nemesis.crash(node, `is not admitted: ${textOf(error)}`);
         this.#fail(new Violation('start', `${node.name} does not start: ${textOf(error)}`));

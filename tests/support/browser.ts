@@ -12,13 +12,19 @@ export function findBrowser(): string | undefined {
   return NAMES.flatMap((name) => folders.map((folder) => join(folder, name))).find(existsSync);
 }
 
-/** Launches Chromium. Its sandbox is disabled when running as root, which cannot use it. The browser only opens the lab's dashboard. */
+/**
+ * Launches Chromium. When running as root, this disables Chromium's sandbox, because the sandbox does not work for root. The browser only
+ * opens the lab's dashboard.
+ */
 export async function launchBrowser(executablePath: string): Promise<Browser> {
   const { chromium } = await import('playwright-core');
   return chromium.launch({ executablePath, args: process.getuid?.() === 0 ? ['--no-sandbox'] : [] });
 }
 
-/** Opens the address that the command line printed, and waits for the board. The dashboard is built on first use. */
+/**
+ * Opens the dashboard URL that the CLI printed, and waits until a node is shown. The timeout is long because the dashboard is built on
+ * first use.
+ */
 export async function openPage(
   browser: Browser,
   url: string,

@@ -6,7 +6,7 @@ import { readNpmSettings } from '../../images/npm-settings.ts';
 import { privateAuthorities } from '../../packages/lab/src/folder/authorities.ts';
 import { execute, must, ROOT } from './lab.ts';
 
-/** The PATH without the checkout's programs. */
+/** The PATH without any folders that are inside this checkout. */
 export const MACHINE_PATH = (process.env.PATH ?? '')
   .split(':')
   .filter((folder) => !folder.startsWith(ROOT))
@@ -26,7 +26,10 @@ export async function writeFreshClone(folder: string, lineEnd: '\n' | '\r\n' = '
   }
 }
 
-/** Adds what a clone's build needs on this machine, as a user would by hand: the base image, private CAs and the npm registry. */
+/**
+ * Adds the settings that a clone needs in order to build on this machine: the base image, private CAs and the npm registry. A user would
+ * add these by hand.
+ */
 export async function addCompanyFiles(folder: string): Promise<void> {
   const { npmrc, authorities } = await readNpmSettings();
   await writeFile(join(folder, '.env'), `NODE_BASE=${await baseImage(() => undefined)}\n`);

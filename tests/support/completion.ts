@@ -27,7 +27,10 @@ const LINES: readonly (readonly [typed: string, args: readonly string[]])[] = [
   ['kubelab kill --name missing my\t', ['kill', '--name', 'missing', 'my']],
 ];
 
-/** Passes calls from the completion script to the real command, and records any other call instead of running it. */
+/**
+ * A stand-in for the `kubelab` command. It forwards `kubelab completion` calls to the real command. For any other call, it only records the
+ * arguments.
+ */
 const RECORDER = `#!/bin/sh
 [ "$1" != completion ] || exec "$REAL_KUBELAB" "$@"
 printf '%s\\n' "$@" >"$HOME/args.new" && mv "$HOME/args.new" "$HOME/args"

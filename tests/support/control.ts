@@ -25,7 +25,10 @@ export async function visitPage(address: string) {
   return { origin, cookie, read };
 }
 
-/** Tries the dashboard's actions on a component, and undoes them. Returns a function that runs further actions. */
+/**
+ * Tests the dashboard's actions on one component, and undoes each action. Returns a function that performs another action on that
+ * component.
+ */
 export async function checkControl(
   address: string,
   member: string,

@@ -1,4 +1,4 @@
-/** Verifies kubelab's own lessons with their right and wrong solutions. */
+/** Tests kubelab's built-in lessons by running each lesson's correct and incorrect solutions. */
 import assert from 'node:assert/strict';
 import { delimiter, dirname } from 'node:path';
 import { test } from 'node:test';

@@ -12,8 +12,8 @@ export interface Crowd {
 }
 
 /**
- * Creates ready nodes and pods that exist only in the API, so there can be more than a test machine could run. The controller managers must
- * be stopped first, because the nodes have no Leases.
+ * Creates Ready nodes and pods that exist only as API objects, so a test can have more of them than the machine could run. The controller
+ * managers must be stopped first, because the nodes have no Leases.
  */
 export async function crowd(kubeconfig: string, nodes: number, pods: number): Promise<Crowd> {
   const client = createClient(await loadKubeconfig(kubeconfig, { userAgent: 'crowd' }), {

@@ -100,7 +100,7 @@ export const OF_THE_API = {
       webhooks,
     });
   },
-  // The second request may fail, because the administrator's own binding may be deleted before the others.
+  // Deleting the ClusterRoleBindings may fail partway, because the administrator loses access once its own binding is deleted.
   'RBAC wiped': (lab) =>
     lab
       .ask('DELETE', `${RBAC}/clusterroles`)

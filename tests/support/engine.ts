@@ -20,8 +20,8 @@ export async function engineUnavailable(): Promise<string | false> {
 }
 
 /**
- * Like `engineUnavailable`, but first waits until no other test file uses the engine. Image tags, volumes, the ports in
- * `docker-compose.yml` and the engine's bridge are all shared by the whole machine.
+ * Like `engineUnavailable`, but first waits until no other test file uses the engine. Test files must take turns because they share image
+ * tags, volumes, the ports in `docker-compose.yml` and the engine's bridge.
  */
 export async function reserveEngine(): Promise<string | false> {
   await waitForTurn('engine');
@@ -67,8 +67,8 @@ export async function startEngine(): Promise<() => Promise<void>> {
 }
 
 /**
- * Returns the dockerd flags. The engine manages its own firewall rules, as it does for users. All engines of one test run share their
- * images and build cache in the folder `KUBELAB_TEST_IMAGES`.
+ * Returns the dockerd flags. dockerd manages its own firewall rules, as it does on users' machines. All engines of one test run share their
+ * images and build cache, in the folder that `KUBELAB_TEST_IMAGES` names.
  */
 function daemonFlags(folder: string): string[] {
   return [
@@ -80,8 +80,10 @@ function daemonFlags(folder: string): string[] {
 }
 
 /**
- * Returns the reason why `down` cannot be checked, or false. Docker 20.10 sometimes miscounts a network's containers when several of them
- * start or stop at once (moby/moby#43286). It then refuses to remove the empty network until the engine is restarted.
+ * Returns a reason to skip checking that `down` removed the network, or false if there is none.
+ *
+ * Docker 20.10 sometimes miscounts a network's containers when several of them start or stop at once (moby/moby#43286). It then refuses to
+ * remove the empty network until the engine is restarted.
  */
 export async function engineMiscounted(network: string): Promise<string | false> {
   const inside = await execute('docker', ['network', 'inspect', '--format', '{{len .Containers}}', network]);

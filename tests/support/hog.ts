@@ -9,7 +9,7 @@ export const onOneCore: readonly string[] = process.platform === 'linux' ? ['tas
 
 const BUSY = 'const until = Date.now() + Number(process.argv[1]); while (Date.now() < until);';
 
-/** Starts busy-looping processes on that core, for at most this long. */
+/** Starts busy-looping processes on the core that `onOneCore` selects. They run for at most `forMs`. */
 export function startHog(processes: number, forMs: number): { stop(): void } {
   const [command, ...rest] = [...onOneCore, process.execPath, '-e', BUSY, String(forMs)];
   const children: ChildProcess[] = Array.from({ length: processes }, () =>

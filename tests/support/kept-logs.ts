@@ -38,9 +38,9 @@ export function folderForLogs(lab: string): string {
 /**
  * Saves a lab's logs and a recording in a folder that is only kept if a test fails.
  *
- * Recording every lab would slow down every run, but a test can still fail after it has removed its lab. So if the lab's members are local
- * processes, its files are hard-linked now, and the recording is made at exit if a test has failed. A container lab must be recorded now,
- * while its containers exist.
+ * Recording every lab would slow down every run. However, the recording cannot simply be skipped, because a test can still fail after it
+ * has removed its lab. For a lab of local processes, this function therefore hard-links the lab's files, and the recording is made at exit
+ * if a test has failed. A container lab must be recorded immediately, while its containers exist.
  */
 export async function keepForFailure(lab: EndingLab): Promise<void> {
   if (!existsSync(lab.folder)) return;

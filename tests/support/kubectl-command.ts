@@ -12,7 +12,8 @@ import { execute, must, ROOT, type TestLab } from './lab.ts';
 const MAIN = join(ROOT, 'packages/cli/src/main.ts');
 
 /**
- * Runs `kubelab kubectl` as on a machine that has only these programs, and an empty cache. `mirror` stands in for Kubernetes' release site.
+ * Simulates a machine that has only `programs` and an empty cache, for running `kubelab kubectl`. `mirror` replaces the Kubernetes download
+ * site.
  */
 export async function onBareMachine(lab: TestLab, programs: readonly string[], mirror: string) {
   const folder = await mkdtemp(join(lab.home, 'machine-'));
@@ -85,7 +86,7 @@ export async function checkFetchedKubectl(lab: TestLab): Promise<void> {
   }
 }
 
-/** Checks that a lab of containers uses the image's kubectl, and downloads nothing. */
+/** Checks that in a lab that runs in containers, `kubelab kubectl` uses the kubectl binary from the image and downloads nothing. */
 export async function checkKubectlOfImage(lab: TestLab): Promise<void> {
   const machine = await onBareMachine(lab, ['docker'], 'file:///no-mirror');
   const names = must('kubelab kubectl', await machine.run(['get', 'nodes', '-o', 'name']));

@@ -52,7 +52,7 @@ export function ownName(name: string): string {
   return `${name}-${process.pid.toString(36).padStart(5, '0')}`;
 }
 
-/** A lab for one test file, with its own home, name and ports. */
+/** A lab for one test file, with its own kubelab home folder, name and ports. */
 export class TestLab {
   readonly name: string;
   readonly home: string;
@@ -84,7 +84,7 @@ export class TestLab {
     });
   }
 
-  /** Runs `kubelab <words>` without adding a name. */
+  /** Runs `kubelab <words>` without adding this lab's `--name` flag. */
   bare(words: readonly string[]): Promise<Outcome> {
     return execute(join(ROOT, 'kubelab'), words, { env: { KUBELAB_HOME: this.home } });
   }
@@ -158,7 +158,7 @@ export function installedKubectls(versions: readonly string[]): Map<string, stri
 }
 
 /**
- * The timeout for a node to become NotReady. It is generous, because a lab extends its nodes' grace period while the machine is busy. The
- * benchmark measures the actual speed.
+ * The timeout for a node to become NotReady. It is generous, because the node monitor grace period is extended while the machine is busy.
+ * How long it really takes is measured by the benchmark.
  */
 export const NOT_READY_MS_MAX = 60_000;

@@ -11,7 +11,10 @@ export interface Commands {
   readonly kubectl: (...words: string[]) => Promise<string>;
 }
 
-/** Saves a lab of containers from its dashboard, damages it, and restores it with the command and with the dashboard. */
+/**
+ * Tests save and reset on a lab that runs in containers. Saves the lab from the dashboard, damages the lab, and restores it both from the
+ * command line and from the dashboard.
+ */
 export async function checkReset({ kubelab, kubectl }: Commands, scratch: string): Promise<void> {
   assert.match(await kubelab('saves'), /^first-ready /m);
   const address = (await kubelab('open', '--no-browser')).trim();
@@ -81,7 +84,7 @@ export async function checkReset({ kubelab, kubectl }: Commands, scratch: string
   assert.equal(await inPod('cat /standard/* /shared/*'), 'one\none\n');
   await click(`back/${revision}/no-undo`);
   await kubelab('save', 'then');
-  // etcd is rebuilt if it has a NOSPACE alarm.
+  // Raise a NOSPACE alarm, so that the next reset has to rebuild etcd.
   const alarm = `require('https').request('https://localhost:2379/v3/maintenance/alarm', {method: 'POST', ...Object.fromEntries(
     [['ca', 'ca.crt'], ['cert', 'server.crt'], ['key', 'server.key']].map(([n, f]) => [n, fs.readFileSync(process.argv[1] + f)]))},
     (answer) => process.exit(answer.statusCode === 200 ? 0 : 1)).end('{"action": "ACTIVATE", "alarm": "NOSPACE"}')`;

@@ -1,7 +1,7 @@
 #!/bin/sh
 # Runs a command as root in a restricted sandbox, which consists of private namespaces. The machine's mounts and settings stay unchanged.
 # Usage: sandbox.sh FOLDER "CONDITION..." COMMAND...
-# FOLDER is a new folder that the sandbox may write to. The conditions are the labels of the "has" lines below.
+# FOLDER is a new folder that the sandbox may write to. Each CONDITION is one of the names that are passed to "has" below.
 set -eu
 folder=$1 conditions=$2; shift 2
 has() { case " $conditions " in *" $1 "*) ;; *) false ;; esac; }
@@ -92,7 +92,7 @@ inside)
   ip link set lo up
   hostname sandbox
   unset SANDBOX_STAGE
-  # The shell stays as the first process, which has to reap orphans.
+  # Do not use exec, because the shell has to remain PID 1 and reap orphaned processes.
   "$@"
   ;;
 esac

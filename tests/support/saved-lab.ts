@@ -146,7 +146,7 @@ export class SavedLab extends TestLab {
     );
   }
 
-  /** Returns every object that the API lists, keyed by path, without the fields that running processes update after a reset. */
+  /** Returns every object that the API lists, keyed by path. Fields that running components update after a reset are omitted. */
   async contents(): Promise<Record<string, object>> {
     const { groups } = await this.ask<{ groups: { preferredVersion: { groupVersion: string } }[] }>(
       'GET',
@@ -212,7 +212,7 @@ function lasting(resource: string, item: Item): object {
       .toSorted();
     return { metadata: { uid: metadata.uid }, ends };
   }
-  // A recreated hollow node gets a new free port.
+  // Ignore a node's `daemonEndpoints`, because a recreated hollow node listens on a different port.
   const reports = resource === 'nodes' ? { images: undefined, daemonEndpoints: undefined } : {};
   return { ...item, metadata, status: { ...item.status, conditions, ...reports } };
 }

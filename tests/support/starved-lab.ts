@@ -86,7 +86,10 @@ class StarvedLab extends TestLab {
   }
 }
 
-/** Declares tests of labs that share one core with busy-looping processes. No pod may be evicted, except from a dead node. */
+/**
+ * Defines tests in which labs compete with busy-looping processes for a single CPU core. The tests require that pods are only evicted from
+ * dead nodes.
+ */
 export function starvedLabs(sizes: readonly LabSize[], { hogs, busyMs }: Load): void {
   suite(`on a core with ${hogs} busy processes`, { timeout: busyMs + 15 * 60_000 }, () => {
     const labs = sizes.map((size) => new StarvedLab(size));

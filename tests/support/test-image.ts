@@ -7,8 +7,8 @@ import { gzipSync } from 'node:zlib';
 import { pack } from 'tar-stream';
 
 /**
- * The name of a test image that is built from this machine's static BusyBox and written as a `docker save` archive without an engine. It
- * contains a web server on port 8080 that responds with its pod's name and the client's address.
+ * The name of a test image with a web server on port 8080, which responds with its pod's name and the client's address. The image is built
+ * from this machine's static BusyBox, without a container engine, in the `docker save` format.
  */
 export const TEST_IMAGE = 'kubelab-test/web:1';
 

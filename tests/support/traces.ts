@@ -52,7 +52,7 @@ function readFolder(path: string): string[] {
   try {
     return readdirSync(path);
   } catch {
-    // A file, not a folder.
+    // The path is a file, not a folder, so it has no entries.
     return [];
   }
 }

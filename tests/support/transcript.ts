@@ -70,7 +70,7 @@ interface Place {
   readonly namespace: string;
 }
 
-/** Replays a session with this kubectl, in a new namespace and a folder of the same name. */
+/** Replays a session with `place.kubectl`. It runs in a new namespace and a new folder, both named `place.namespace`. */
 export async function repeatSession(lab: TestLab, session: Session, place: Place): Promise<void> {
   const env = await prepareFolder(lab, place);
   const config = JSON.parse(await readFile(env.KUBECONFIG, 'utf8')) as {

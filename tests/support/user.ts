@@ -10,8 +10,8 @@ const UNUSED_ID = 61_234;
 const IS_ROOT = process.getuid?.() === 0;
 
 /**
- * A non-root user with access to the Docker engine, whose home and checkout paths contain spaces. If the tests do not run as root, the
- * current user is used.
+ * A non-root user who has access to the Docker engine. The paths of the user's home and checkout contain spaces. If the tests do not run as
+ * root, they keep the current user ID.
  */
 export class TestUser {
   readonly uid = IS_ROOT ? UNUSED_ID : (process.getuid?.() ?? 0);

@@ -1,5 +1,5 @@
-# Runs a command under a seccomp filter that rejects netfilter's netlink sockets, which nftables needs. If the first argument is "all", it
-# also rejects the socket option with which the legacy iptables reads a table. For x86-64 and arm64.
+# Runs a command under a seccomp filter that rejects netfilter's netlink sockets, which nftables needs. If the first argument is "all", the
+# filter also rejects the socket option that legacy iptables uses to read a table. Works on x86-64 and arm64.
 use strict;
 my $rejects_all = shift eq 'all';
 my ($socket, $getsockopt, $prctl) = `uname -m` =~ /x86_64/ ? (41, 55, 157) : (198, 209, 167);

@@ -45,7 +45,10 @@ interface Seen {
 const holds = (type: string) => (object: Seen) => isConditionTrue(object.status?.conditions, type);
 const isAvailable = ({ spec, status }: Seen) => status?.['availableReplicas'] === spec?.['replicas'];
 const hasAddress = ({ status }: Seen) => JSON.stringify(status).includes('"ingress"');
-/** Checks for each kind that the object really works after the fix, so that the test does not rely on `why` to verify its own advice. */
+/**
+ * A check per kind that tells whether the object really works after the fix. With these, the test does not have to rely on `why` to verify
+ * the advice that `why` gave.
+ */
 const WORKS: Readonly<Record<string, (object: Seen) => boolean>> = {
   Pod: (pod) => holds('Ready')(pod) || pod.status?.['phase'] === 'Succeeded',
   Deployment: isAvailable,
@@ -118,7 +121,10 @@ export class Asker {
     }
   }
 
-  /** Causes the problem, checks the answer, applies its next step, and checks that the problem is gone. */
+  /**
+   * Causes the problem and checks the output of `kubelab why`. Then runs the fix (by default the command that `why` suggests), and checks
+   * that the problem is gone.
+   */
   async check({ given, ask, answer, fix = [SUGGESTED], after }: Case, namespace: string): Promise<void> {
     const account = `/api/v1/namespaces/${namespace}/serviceaccounts/default`;
     await this.client.raw('create', '/api/v1/namespaces', { metadata: { name: namespace } });

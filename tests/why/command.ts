@@ -3,7 +3,7 @@ import { eventually } from '@kubelab/component-base/testing';
 import type { TestLab } from '../support/lab.ts';
 import { job } from './objects.ts';
 
-/** A quick test of `kubelab why`. It checks each outcome once, and the next step that is suggested for a problem. */
+/** A quick test of `kubelab why`. It checks each possible outcome once. For a problem, it also runs the command that `why` suggests. */
 export async function checkWhy(lab: TestLab): Promise<void> {
   const outcome = async (...words: string[]) =>
     JSON.parse(await lab.ok(['why', ...words, '-ojson'])) as {

@@ -1,4 +1,4 @@
-/** Short forms of the objects that the cases of `why` create. */
+/** Helpers that build the objects for the test cases of `kubelab why`. */
 import { TEST_IMAGE } from '../support/test-image.ts';
 
 export const object = (

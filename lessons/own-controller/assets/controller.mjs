@@ -16,7 +16,7 @@ async function api(method, path, body) {
   return answer;
 }
 
-// Brings the ConfigMap with this name to the state that its Greeting specifies. The PATCH creates or updates it.
+// Creates or updates the ConfigMap for the Greeting with this name. One PATCH request handles both cases.
 async function reconcile(name) {
   const greeting = await (await api('GET', `${GREETINGS}/${name}`)).json();
   if (greeting.kind !== 'Greeting') return; // There is no Greeting with this name.

@@ -41,7 +41,7 @@ export interface StatusCause {
 export interface StatusDetails {
   name?: string | undefined;
   group?: string | undefined;
-  /** The plural resource in most errors, but the Kind in `Invalid`. */
+  /** In most errors this is the plural resource name, such as `pods`. In an `Invalid` error it is the kind, such as `Pod`. */
   kind?: string | undefined;
   uid?: string | undefined;
   causes?: StatusCause[] | undefined;

@@ -132,7 +132,7 @@ export function fieldErrorsMessage(list: readonly FieldError[]): string {
   return aggregateMessages(list.map(fieldErrorMessage));
 }
 
-/** Upstream's `Aggregate.Error()`. */
+/** Joins error messages like upstream's `Aggregate.Error()`. */
 export function aggregateMessages(messages: readonly string[]): string {
   const distinct = [...new Set(messages)];
   return distinct.length === 1 ? (distinct[0] ?? '') : `[${distinct.join(', ')}]`;

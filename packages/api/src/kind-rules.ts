@@ -59,7 +59,7 @@ export interface KindRules<T extends KubeObject = KubeObject> {
   nameErrors?(name: string, options: ValidationOptions): readonly string[];
   /** Whether a finalizer may have a name without a domain. */
   readonly acceptsAnyFinalizer?: boolean;
-  /** If true, an object without `spec` only gets an error for the missing spec, and its fields are not checked. */
+  /** If true, an object without `spec` gets a single error for the missing spec, instead of errors for individual fields. */
   readonly needsSpec?: boolean;
   /** Validates everything except the common metadata. */
   validate?(
@@ -91,7 +91,7 @@ type Method<Arguments extends unknown[], Result> = { call(...args: Arguments): R
 export interface ValidationOptions {
   /** Autoscalers may have `minReplicas: 0`. */
   readonly allowsScaleToZero?: boolean;
-  /** Service names must begin with a letter. */
+  /** If true, Service names must begin with a letter. */
   readonly strictServiceNames?: boolean;
   /** Compiles a CEL device selector. Returns the error, or undefined if the selector is valid. */
   readonly deviceSelectorProblem?: (
@@ -99,7 +99,10 @@ export interface ValidationOptions {
   ) => { readonly invalid: string } | { readonly forbidden: string } | undefined;
   /** The server's current time, used to check that a certificate was issued recently. */
   readonly nowMs?: number;
-  /** Receives validation errors that are only warnings, because the invalid value was already stored and the update does not change it. */
+  /**
+   * Receives validation errors that are downgraded to warnings. This happens when an update leaves an already stored invalid value
+   * unchanged.
+   */
   readonly warn?: (text: string) => void;
 }
 
@@ -114,7 +117,7 @@ export interface Conversion {
 export interface DeletionOptions {
   readonly gracePeriodSeconds?: number | undefined;
   readonly propagationPolicy?: string | undefined;
-  /** The deprecated form of Orphan (true) and Background (false). */
+  /** The deprecated form of `propagationPolicy`: true means Orphan and false means Background. */
   readonly orphanDependents?: boolean | undefined;
 }
 
@@ -160,9 +163,9 @@ export interface RelatedObjects {
 
 /** How objects count against a ResourceQuota, in addition to `count/<resource>`. */
 export interface QuotaRules<T extends KubeObject = KubeObject> {
-  /** Default: true. */
+  /** Whether objects of this kind count against a ResourceQuota. Default: true. */
   readonly isCounted?: boolean;
-  /** Whether objects are also counted under the plain resource name, such as `services` in addition to `count/services`. */
+  /** Whether a quota can also limit these objects by the plain resource name, such as `services` as well as `count/services`. */
   readonly hasPlainName?: boolean;
   /** The subresource whose updates can increase quota usage. An empty string means the main resource. */
   readonly growsThrough?: string;

@@ -52,7 +52,7 @@ function formatErrors(text: string, lengthMax: number, form: RegExp, wrongForm: 
 }
 
 export function dns1123LabelErrors(text: string): string[] {
-  // If the text is a valid subdomain, its only problem is a dot, so report that instead of the general message.
+  // A valid subdomain can only be an invalid label because it contains dots. In that case, report the dots instead of the general message.
   return formatErrors(text, LABEL_CHARACTERS_MAX, RE_LABEL, () =>
     RE_SUBDOMAIN.test(text)
       ? 'must not contain dots'

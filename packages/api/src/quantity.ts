@@ -27,7 +27,7 @@ const EXPONENT_MAX = 60;
 
 const NANOS = 1_000_000_000n;
 const NANOS_PER_MILLI = 1_000_000n;
-/** Larger amounts with a binary suffix are silently capped at 2⁶³-1 units, as in upstream. */
+/** As in upstream, an amount with a binary suffix is silently capped at 2⁶³-1 units. */
 const BINARY_NANOS_MAX = ((1n << 63n) - 1n) * NANOS;
 
 const DECIMAL_EXPONENTS: Readonly<Record<string, number>> = {

@@ -42,7 +42,7 @@ export interface VersionConversion {
   readonly sinceRevision: number;
   /** The current storage version. */
   readonly storedApiVersion?: string | undefined;
-  /** Whether a webhook does the conversion. Its results are not cached, so that readers notice when it fails or changes. */
+  /** Whether a webhook does the conversion. Webhook results are not cached, so that readers notice when the webhook fails or changes. */
   readonly asksWebhook?: boolean | undefined;
 }
 

@@ -2,7 +2,10 @@
 
 /** The name of the request header that contains a `TraceNote` as JSON. */
 export const TRACE_HEADER = 'kubelab-trace';
-/** GET returns the steps that the server has recorded. POST accepts a list of notes about work that did not result in a write. */
+/**
+ * GET returns the trace steps that the API server has recorded. POST accepts a list of `TraceNote`s for work that did not result in a
+ * write.
+ */
 export const TRACES_PATH = '/debug/traces';
 
 export const TRACE_LIMITS = {
@@ -19,9 +22,9 @@ export interface Cause {
   readonly seenMs?: number | undefined;
 }
 
-/** Something that a component has done besides writing, such as starting a container. */
+/** An action of a component other than an API write, such as starting a container. */
 export interface Work {
-  /** `choice`, `sandbox`, `image`, `container`, … */
+  /** The type of work, such as `choice` (choosing a node), `sandbox`, `image` or `container`. */
   readonly what: string;
   /** The name of the chosen node, the image or the container, depending on `what`. */
   readonly detail?: string | undefined;
@@ -35,7 +38,10 @@ export interface TraceNote {
   readonly by: string;
   readonly causes: readonly Cause[];
   readonly work?: readonly Work[] | undefined;
-  /** Only in a POST: the node on which the work was done, and the Service that it concerns. */
+  /**
+   * `node` is where the work was done, and `service` is the Service that the work concerns. Both are set only in a note that is sent with a
+   * POST.
+   */
   readonly node?: string | undefined;
   readonly service?: { readonly namespace: string; readonly name: string } | undefined;
 }
@@ -53,7 +59,7 @@ export interface TraceStep {
   /** The authenticated user, and the first word of the `User-Agent`. */
   readonly user: string;
   readonly agent?: string | undefined;
-  /** When the request arrived, how long it took to reach etcd, and how long etcd took. */
+  /** `atMs` is when the request arrived. `admitMs` is how long the request took to reach etcd, and `storeMs` is how long etcd took. */
   readonly atMs: number;
   readonly admitMs?: number | undefined;
   readonly storeMs?: number | undefined;
@@ -73,7 +79,7 @@ export interface TraceStep {
   readonly change?: 'mark' | 'finalizers' | 'metadata' | 'status' | undefined;
   /** A few words about the new state, such as `2 of 3 ready`. */
   readonly state?: string | undefined;
-  /** The revision that a watch has sent. */
+  /** For a `watch` step, the revision of the object that was sent to the watcher. */
   readonly sent?: number | undefined;
   readonly refusal?: string | undefined;
   readonly note?: TraceNote | undefined;

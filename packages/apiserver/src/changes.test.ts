@@ -43,7 +43,7 @@ const REFUSED: [string, unknown, number, RegExp][] = [
     /metadata\.deletionGracePeriodSeconds/,
   ],
   ['an old version', { metadata: { resourceVersion: '1' } }, 409, /the object has been modified/],
-  // Controllers send both the resourceVersion and the uid, and only retry after a Conflict.
+  // This case must be a Conflict, because controllers send both the resourceVersion and the uid, and retry only after a Conflict.
   ['an old version and uid', { metadata: { resourceVersion: '1', uid: 'b' } }, 409, /has been modified/],
 ];
 for (const [what, body, code, message] of REFUSED) {

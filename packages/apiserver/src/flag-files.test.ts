@@ -9,7 +9,7 @@ import { Harness } from './testing/harness.ts';
 const config = (kind: string, more: object) =>
   JSON.stringify({ apiVersion: 'apiserver.config.k8s.io/v1', kind, ...more });
 
-test('changes to the --authentication-config and --authorization-config files are reloaded unless invalid', async (t) => {
+test('the --authentication-config and --authorization-config files are reloaded after a valid change', async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'kubelab-security-'));
   t.after(() => rm(folder, { recursive: true }));
   const [authentication, authorization] = [join(folder, 'authn.yaml'), join(folder, 'authz.yaml')];

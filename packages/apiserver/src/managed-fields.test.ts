@@ -134,7 +134,7 @@ test('applying a Scale takes ownership of the replicas through the scale subreso
   assert.ok(managers(await api.ask(`GET ${DEPLOYMENTS}/scaled`)).includes('hpa Apply scale'));
 });
 
-test('an empty list resets the managed fields, and the next apply adds before-first-apply', async () => {
+test('after managedFields is reset with [{}], the next apply conflicts with the manager before-first-apply', async () => {
   await apply(deployment('reset', 1));
   const reset = await api.ask(
     `PATCH ${DEPLOYMENTS}/reset`,

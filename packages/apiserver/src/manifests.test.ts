@@ -11,7 +11,7 @@ before(async () => {
 });
 after(() => api.stop());
 
-test("a StatefulSet's containers can mount its claim templates", async () => {
+test("a StatefulSet's containers can mount the volumes from its volumeClaimTemplates", async () => {
   const set = (mounted: string) => ({
     metadata: { name: 'web' },
     spec: {

@@ -32,7 +32,7 @@ export const apiserver: ComponentOptions<typeof FLAGS> = {
   },
 };
 
-/** Components that run inside the API server's process. Only they use the server's gRPC port, which listens on loopback. */
+/** Components that run inside the API server's process. They are the only clients of the server's gRPC port, which listens on loopback. */
 export interface Guests {
   readonly tls: TlsFiles;
   /** The server is not ready until this has resolved. */
@@ -64,7 +64,7 @@ export async function startApiServer(context: ComponentContext<typeof FLAGS>, gu
     port = await rest.listen(address, port);
   }
   const grpcPort = await grpc.listen(guests === undefined ? firstAddress : '127.0.0.1', flags['grpc-port']);
-  // Parts stop in reverse order: first `/readyz` fails, then watches end, then the listeners close.
+  // `onStop` callbacks run in reverse order of registration. So `/readyz` fails first, then watches end, and then the listeners close.
   onStop(() => server.objects.cache.closeWatchers());
   onStop(() => server.beginStop());
   log.info('serving', { port, grpcPort, address: server.address });

@@ -323,7 +323,7 @@ function checkTimeout(text: string): void {
 function outputFor({ request, info, resource }: Call): Negotiated {
   // Ignore the `Accept` header for logs, which are always text, and for proxied responses, whose format the backend determines.
   const isOwnForm = info.subresource === 'log' || info.subresource === 'proxy';
-  // Watches over WebSocket are for browsers, and use JSON text for each event.
+  // Protobuf is not offered for a watch over WebSocket. Such watches are meant for browsers, so each event is sent as JSON text.
   const hasMessages = request.isUpgrade !== true && hasProtobuf(resource.schema);
   const hasTable = info.subresource !== '' || resource.verbs.some((verb) => verb !== 'create');
   const output = negotiate(isOwnForm ? undefined : request.headers['accept'], { hasMessages, hasTable });

@@ -72,7 +72,7 @@ test('lists, metadata lists and errors are returned as protobuf', async () => {
   assert.equal(refused.object['reason'], 'NotFound');
 });
 
-test('custom resources do not support protobuf, but their metadata does', async () => {
+test('custom resources can be read as protobuf only in the form of PartialObjectMetadata', async () => {
   const headers = { accept: TYPE };
   const refused = await api.raw(`GET ${DOGS}/rex`, { headers });
   assert.equal(refused.code, 406);
@@ -98,7 +98,7 @@ test('a SelfSubjectAccessReview request that only accepts a Table gets 406', asy
   assert.equal(either.json.kind, 'SelfSubjectAccessReview');
 });
 
-test('a watch sends length-delimited events, each containing a complete body', async () => {
+test('a protobuf watch sends length-delimited events that each contain a complete encoded object', async () => {
   const version = (await api.ask(`GET ${CONFIG_MAPS}`)).json.metadata.resourceVersion;
   const response = await api.raw(`GET ${CONFIG_MAPS}?watch=1&resourceVersion=${version}`, {
     headers: { accept: TYPE },

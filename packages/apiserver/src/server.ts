@@ -55,7 +55,7 @@ export interface ApiServerDeps {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
-  /** Aborted when the server stops. If none is given, the server creates one that `stop` aborts. */
+  /** A signal that is aborted when the server stops. If it is omitted, the server creates its own signal, and `stop()` aborts it. */
   readonly signal?: AbortSignal;
 }
 
@@ -180,8 +180,8 @@ function createParts(flags: ApiServerFlags, deps: Required<ApiServerDeps>, relea
 type Parts = ReturnType<typeof createParts>;
 
 /**
- * The `deps` objects whose store has gone through `wrapStore` in `create`. This is tracked because a server with an unwrapped store would
- * ignore its encryption flags.
+ * The `deps` objects whose store `create` has wrapped with `wrapStore`. The constructor checks this set, because a server with an unwrapped
+ * store would ignore its encryption flags.
  */
 const wrapped = new WeakSet<ApiServerDeps>();
 

@@ -28,7 +28,7 @@ function protobuf(apiVersion: string, kind: string, name: string, fields: object
   return must(protobufOf({ apiVersion, kind, metadata, ...fields }));
 }
 
-test('after an etcd restore, the restored state is served and watches from lost revisions expire', async (t) => {
+test('after an etcd restore, the server serves the restored state and expires watches that start at lost revisions', async (t) => {
   const api = await start(t);
   await api.make(CM, { metadata: { name: 'one' } });
   const snapshot = api.store.revision;
@@ -37,7 +37,7 @@ test('after an etcd restore, the restored state is served and watches from lost 
   const { resourceVersion } = (await api.ask(`GET ${CM}`)).json.metadata;
 
   api.store.restore(snapshot);
-  // The cache notices the restore without any read request.
+  // The cache must notice the restore by itself, without being prompted by a read request.
   await eventually(
     'the cache is loaded again',
     () => api.server.objects.cache.revision < Number(resourceVersion),
@@ -56,7 +56,7 @@ test('after an etcd restore, the restored state is served and watches from lost 
   assert.equal((await api.ask(`GET ${CM}/two`)).code, 200);
 });
 
-test('a server that starts after a restore also expires watches from the lost revisions', async (t) => {
+test('a server that starts after an etcd restore returns 410 for a watch from a revision lost in the restore', async (t) => {
   const api = await start(t);
   const watch = await api.raw(`GET ${CM}?watch=1&resourceVersion=${api.store.revision + 1000}`);
   assert.equal(watch.kind, 'watch');

@@ -44,7 +44,7 @@ test('binding a pod does not increment its generation, and evicting it adds the 
   ]);
 });
 
-test('create treats resourceVersion 0 as unset, and an apply that creates ignores any resourceVersion', async () => {
+test('resourceVersion 0 is ignored on create, and any resourceVersion is ignored when an apply creates the object', async () => {
   const body = (resourceVersion: string) => ({
     apiVersion: 'v1',
     kind: 'ConfigMap',
@@ -150,7 +150,7 @@ test('a CRD is rejected for an empty list or map type, and gets a warning for un
   assert.deepEqual(made.json.status, { acceptedNames: { plural: '', kind: '' }, storedVersions: ['v1'] });
 });
 
-test('edge-case values, such as a negative grace period or port 0, are accepted, corrected or dropped as upstream', async () => {
+test('edge-case values, such as a negative grace period or port 0, are handled as in upstream', async () => {
   const topologySpreadConstraints = [
     { maxSkew: 1, topologyKey: 'Not ok!', whenUnsatisfiable: 'DoNotSchedule' },
   ];
@@ -195,7 +195,7 @@ test('an unusable TLS Secret is stored with a warning', async () => {
   assert.deepEqual(await warnings(one.cert, one.key), []);
 });
 
-test('apply reports duplicate keys by line; other requests list duplicate and unknown fields in document order', async () => {
+test('field validation reports duplicate keys by line number for apply, and in document order for other requests', async () => {
   const bytes = Buffer.from('apiVersion: v1\nkind: ConfigMap\ndata:\n  a: b\n  a: c\n');
   const applied = (mode: string) =>
     api.ask(`PATCH ${CORE}/configmaps/twice?fieldManager=m&fieldValidation=${mode}`, { bytes, type: APPLY });

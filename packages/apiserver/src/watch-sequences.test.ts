@@ -62,7 +62,7 @@ test('a pod gets its deletionTimestamp before it is removed, even without a grac
   assert.deepEqual(await eventsOf(PODS, evict), ['MODIFIED', ...removal]);
 });
 
-test('deleting a terminating pod only changes it if the grace period is shorter', async () => {
+test('deleting a terminating pod again has no effect unless the new grace period is shorter', async () => {
   await api.make(PODS, pod('slow', BOUND));
   const queries = [
     '',
@@ -79,7 +79,7 @@ test('deleting a terminating pod only changes it if the grace period is shorter'
   ]);
 });
 
-test('two concurrent deletes of a pod cause each event only once', async () => {
+test('two concurrent deletes of a pod emit no duplicate watch events', async () => {
   await api.make(PODS, pod('twice'));
   const both = () => Promise.all([1, 2].map(() => api.ask(`DELETE ${PODS}/twice`)));
   assert.deepEqual(await eventsOf(PODS, both), ['MODIFIED 0', 'DELETED 0']);

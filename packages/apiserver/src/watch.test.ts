@@ -102,7 +102,7 @@ test('sendInitialEvents sends the existing objects, followed by a bookmark', asy
   assert.deepEqual(plain.seen, ['ADDED s1'], 'without bookmarks none ends the initial events');
 });
 
-test('a watch by name or label only sees matching objects, and one that stops matching is DELETED', async () => {
+test('a filtered watch sees only matching objects, and gets a DELETED event when an object stops matching', async () => {
   await api.make(CM, { metadata: { name: 'l1', labels: { color: 'red' } } });
   const red = await watch(`GET ${CM}?watch=true&labelSelector=color%3Dred`);
   const one = await watch(`GET ${CM}?watch=true&fieldSelector=metadata.name%3Dl1`);

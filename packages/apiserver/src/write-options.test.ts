@@ -32,14 +32,14 @@ const REFUSED: [line: string, asked: object, message: RegExp][] = [
   ],
 ];
 for (const [line, asked, message] of REFUSED) {
-  test(`rejects ${line.slice(0, 90)}`, async () => {
+  test(`a write with invalid options is rejected: ${line.slice(0, 90)}`, async () => {
     const refused = await api.ask(line, asked);
     assert.equal(refused.code, 422);
     assert.match(refused.json.message, message);
   });
 }
 
-test('unknown fields are handled according to fieldValidation, and update, patch and apply each have their own error', async () => {
+test('fieldValidation decides whether an unknown field is ignored, warned about or rejected', async () => {
   const odd = { metadata: { name: 'odd' }, extra: 1 };
   const warned = await api.ask(`POST ${CM}`, { body: odd });
   assert.deepEqual([warned.code, warned.warnings], [201, ['unknown field "extra"']]);

@@ -37,7 +37,7 @@ const MATCHES: [expression: string, isMatch: boolean, cost: number][] = [
   ['device.allowMultipleAllocations == false', true, 3],
 ];
 for (const [expression, isMatch, cost] of MATCHES)
-  test(`selects devices: ${expression}`, () => {
+  test(`the device selector ${expression} has the expected result and cost`, () => {
     assert.equal(deviceSelectorProblem(expression), undefined);
     assert.equal(selectors.matches(expression, DRIVER, GPU), isMatch);
     assert.equal(highestCostOf(expression), cost);

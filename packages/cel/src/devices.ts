@@ -48,7 +48,10 @@ export function highestCostOf(expression: string): number {
   return compile(expression).costMax;
 }
 
-/** Why a new expression is rejected: it is invalid, or its estimated cost is too high. */
+/**
+ * The reason for rejecting a new CEL expression. `invalid` means that it does not compile, and `forbidden` that its estimated cost is too
+ * high.
+ */
 export type SelectorProblem = { readonly invalid: string } | { readonly forbidden: string };
 
 export function deviceSelectorProblem(expression: string): SelectorProblem | undefined {

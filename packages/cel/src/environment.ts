@@ -23,7 +23,7 @@ export interface EnvironmentOptions {
   readonly structType?: (name: string) => CelType | undefined;
 }
 
-/** Values by name. If a value is a function, it is only called if the expression uses the variable. */
+/** Variable values by name. A value given as a function is lazy: the function is called only if the expression uses the variable. */
 export type Variables = Readonly<Record<string, CelValue | (() => CelValue)>>;
 
 export interface Evaluation {

@@ -3,7 +3,7 @@ export class EvaluationError extends Error {
   override readonly name: string = 'EvaluationError';
 }
 
-/** The expression has exceeded its cost limit. No operator can ignore this error. */
+/** Thrown when an expression exceeds its cost limit. CEL operators such as `||` and `&&` cannot absorb this error. */
 export class CostLimitError extends Error {
   override readonly name = 'CostLimitError';
   constructor() {

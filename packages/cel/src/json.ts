@@ -108,7 +108,7 @@ class JsonStruct extends CelStruct {
   }
 }
 
-/** Converts the result of an expression to JSON. Ints beyond 2⁵³ become doubles, like all numbers in JSON here. */
+/** Converts the result of an expression to JSON. All numbers become doubles, so integers beyond 2⁵³ may lose precision. */
 export function toJson(value: CelValue): unknown {
   if (typeof value === 'bigint') return Number(value);
   if (value === null || typeof value !== 'object') return value;

@@ -58,7 +58,7 @@ export class Duration {
   }
 }
 
-/** A type used as a value: the result of `type(x)`, or the value of `int`. */
+/** A type used as a value, such as the result of `type(x)` or of the expression `int`. */
 export class TypeValue {
   readonly type: CelType;
   constructor(type: CelType) {

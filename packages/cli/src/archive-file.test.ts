@@ -8,7 +8,7 @@ import { test } from 'node:test';
 import { readArchive } from '@kubelab/lab/images';
 import { withArchiveFile } from './archive-file.ts';
 
-test('a piped archive is copied to a temporary file that is removed afterwards, and errors still name the pipe', async () => {
+test('an archive from a pipe is read through a temporary file, but errors name the pipe', async () => {
   await using folder = await mkdtempDisposable(join(tmpdir(), 'kubelab-test-'));
   const pipe = join(folder.path, 'pipe');
   execFileSync('mkfifo', [pipe]);

@@ -50,7 +50,7 @@ async function runCommand(argv: readonly string[]): Promise<number> {
 /** Runs the command that this process was started with. */
 export async function start(): Promise<void> {
   const code = await main(process.argv.slice(2));
-  // A component keeps running after it has started, so only commands exit here.
+  // Do not exit if this process runs a component, because a component keeps running after `main` has returned.
   if (COMPONENTS.includes(process.argv[2] ?? '')) return;
   await flushOutput();
   process.exit(code);

@@ -9,7 +9,7 @@ function ignoreClosedPipe(error: NodeJS.ErrnoException): void {
   if (error.code !== 'EPIPE') throw error;
 }
 
-/** Exits when the reader closes the pipe. For commands that print until they are interrupted. */
+/** Makes the process exit when the reader of stdout closes the pipe. Use this in commands that print until they are interrupted. */
 export function endWithReader(): void {
   process.stdout.once('error', () => process.exit(0));
 }

@@ -26,7 +26,7 @@ export async function replaceFile(
     await prepare?.(unfinished);
     await rename(unfinished, target).catch(async (error: NodeJS.ErrnoException) => {
       if (error.code !== 'EBUSY') throw error;
-      // Only its owner can change the mode of a mounted file.
+      // Ignore a chmod failure: the mounted file may belong to another user, and only the owner can change its mode.
       await chmod(target, (await stat(unfinished)).mode).catch(() => undefined);
       await writeFile(target, text, { flush: true });
     });

@@ -62,7 +62,7 @@ export function exitOnInterrupt(unfinished: string): Disposable {
   return { [Symbol.dispose]: () => void process.removeListener('SIGINT', exit) };
 }
 
-/** Shows progress on `out`, and warnings on stderr. `unfinished` is the message for a start that the user interrupts. */
+/** Shows progress on `out`, and warnings on stderr. `unfinished` builds the message to print if the user interrupts the lab's startup. */
 export function terminalReporter(
   out: NodeJS.WriteStream = process.stdout,
   unfinished = partlyStarted,

@@ -5,7 +5,8 @@ import { homedir, tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 
 /**
- * Docker Desktop and colima create these in the home folder. They are the only way to detect a virtual machine without a running engine.
+ * Docker Desktop and colima create these folders in the home folder. While the container engine is stopped, they are the only sign that it
+ * runs in a virtual machine.
  */
 const VM_FOLDERS = ['.docker/desktop', '.colima'];
 const SYSTEM_TEMPORARY = /^(\/private)?(\/tmp$|\/var\/folders\/)/;
@@ -16,9 +17,10 @@ export function userCache(): string {
 }
 
 /**
- * Creates a folder for a temporary lab. If the container engine may run in a virtual machine, the folder goes in the user's cache, because
- * containers must mount it and the VM may see only the home folder. Otherwise, or if the user has set `TMPDIR`, it goes in the system's
- * temporary folder.
+ * Creates a folder for a temporary lab, normally in the system's temporary folder.
+ *
+ * If the container engine may run in a virtual machine, the folder is created in the user's cache instead, unless the user has set
+ * `TMPDIR`. Containers must mount the folder, and the VM may have access only to the home folder.
  */
 export async function temporaryLabFolder(prefix: string, platform = process.platform): Promise<string> {
   const mayUseVm = platform === 'darwin' || VM_FOLDERS.some((name) => existsSync(join(homedir(), name)));

@@ -1,6 +1,6 @@
 /**
- * Reads user-written YAML. Every scalar except null is kept as a string. This prevents `1.10` from becoming 1.1, and a file that is written
- * back keeps its meaning in every YAML version.
+ * Reads user-written YAML. Every scalar except null is kept as a string, so `1.10` does not become 1.1. This also ensures that a file that
+ * is written back has the same meaning in every YAML version.
  */
 import { errorMessage, UsageError } from '@kubelab/component-base';
 import { Composer, CST, type Document, isScalar, Lexer, LineCounter, Parser, visit } from 'yaml';

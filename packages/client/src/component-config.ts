@@ -15,7 +15,7 @@ export interface ConfigKind {
   readonly renamed: Readonly<Record<string, string>>;
   /** Functions that convert a field's value to a flag value (a string or a list). By default, a map becomes a list of `key=value` items. */
   readonly converted?: Readonly<Record<string, (value: never) => unknown>>;
-  /** Throws for settings that must not be ignored. */
+  /** Throws if the configuration has an unsupported setting that cannot safely be ignored. */
   readonly check?: (config: Fields) => void;
 }
 
@@ -55,7 +55,7 @@ export function configReader({
 }
 
 function parsed(text: string): Fields {
-  // Loaded on demand, because most processes start without a file.
+  // The YAML parser is loaded on demand, because most processes start without a configuration file.
   const { parse } = createRequire(import.meta.url)('yaml') as typeof Yaml;
   const config: unknown = parse(text, { logLevel: 'error' }) ?? {};
   if (!isMap(config)) throw new Error('it must be a map of fields');

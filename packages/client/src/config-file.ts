@@ -11,7 +11,10 @@ export async function readConfigFile(file: string): Promise<unknown> {
   }
 }
 
-/** Parses YAML or JSON with one document; additional empty ones are ignored. The YAML parser is only loaded for YAML. */
+/**
+ * Parses YAML or JSON that contains one document. Additional empty documents are ignored. The YAML parser is not loaded if the text is
+ * JSON.
+ */
 export async function parseConfig(text: string): Promise<unknown> {
   const content = text.startsWith('\uFEFF') ? text.slice(1) : text;
   if (content.trimStart().startsWith('{')) return JSON.parse(content) as unknown;

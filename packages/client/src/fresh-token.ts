@@ -86,8 +86,8 @@ async function run(exec: ExecConfig, folder: string, cluster: object): Promise<E
   const output = await new Promise<string>((resolve, reject) => {
     execFile(program, args ?? [], options, (error, stdout, stderr) => {
       if (error === null) return resolve(stdout);
-      // EACCES can also mean that the program is missing. A PATH search fails with it if PATH has a folder that the user cannot read, as is
-      // common after `su`.
+      // EACCES can also mean that the program is missing. The search fails with EACCES if PATH includes a folder that the user cannot read,
+      // which is common after `su`.
       const isMissing = error.code === 'ENOENT' || (error.code === 'EACCES' && !program.includes('/'));
       const why = isMissing ? `executable ${command} not found` : stderr.trim() || errorMessage(error);
       const hint = isMissing && installHint ? `\n${installHint}` : '';

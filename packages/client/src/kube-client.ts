@@ -25,7 +25,7 @@ const READY_TIMEOUT_MS = 2_000;
 const CLOSED = 'the client was closed';
 const NO_BODY = new Uint8Array(0);
 const FIELD_MANAGER_MAX = 128;
-/** Matches the paths whose writes API servers do not trace: Events, Leases and token requests. Token requests are never stored. */
+/** Matches the paths for which API servers do not trace writes: Events, Leases and token requests (which are never stored). */
 const UNTRACED =
   /^\/api\/v1\/namespaces\/[^/]+\/(events|serviceaccounts\/[^/]+\/token)\b|^\/apis\/coordination\./;
 
@@ -37,9 +37,9 @@ const PATCH_CONTENT_TYPE: Readonly<Record<PatchType, string>> = {
 };
 
 /**
- * Creates a client for a list of API servers, each `https://` (REST) or `grpcs://` (gRPC). It keeps using one server as long as that works.
- * `transport/call.ts` decides what is retried, and `transport/servers.ts` which server is next. No connection is opened before the first
- * call.
+ * Creates a client for a list of API servers. Each URL starts with `https://` (REST) or `grpcs://` (gRPC). The client stays with one server
+ * until that server fails. `transport/call.ts` decides which calls are retried, and `transport/servers.ts` chooses the next server. No
+ * connection is opened before the first call.
  */
 export function createClient(config: ClientConfig, deps: RuntimeDeps): KubeClient {
   const { clock, log } = deps;
@@ -65,7 +65,7 @@ export function createClient(config: ClientConfig, deps: RuntimeDeps): KubeClien
         query: listQuery(options),
         timeoutMs: LIST_TIMEOUT_MS,
       });
-      // Set the kind on each item. List items do not include it, but every object that this client returns does.
+      // The server omits `kind` from list items. Add it, so that every object that this client returns has one.
       for (const item of (list.items ??= [])) nameKind(type, item);
       return list;
     },

@@ -82,7 +82,7 @@ export async function loadKubeconfig(file: string, options: KubeconfigOptions): 
     user.exec === undefined
       ? undefined
       : credentialOfProgram(user.exec, { folder, cluster: execCluster, clock: realClock });
-  // Fetch the exec plugin's client certificate only once, because it is tied to long-lived connections.
+  // Fetch the exec plugin's client certificate only once, because long-lived connections keep using that certificate.
   const first = await credentialOf?.();
   const tokenFile = user.tokenFile === undefined ? undefined : path.resolve(folder, user.tokenFile);
   const ofFile =

@@ -8,7 +8,7 @@ export interface PathParts {
   readonly subresource?: string | undefined;
 }
 
-/** `/api/v1/namespaces/default/pods/web/status`, `/apis/apps/v1/deployments`. */
+/** Builds a resource's URL path, such as `/api/v1/namespaces/default/pods/web/status` or `/apis/apps/v1/deployments`. */
 export function resourcePath(type: ResourceType, parts: PathParts): string {
   const segments = type.group === '' ? ['', 'api', type.version] : ['', 'apis', type.group, type.version];
   // Names are path segments. Characters that could escape the segment (`..`, `/`) are encoded here or rejected by the server.

@@ -64,7 +64,7 @@ async function startController(results: (() => Result)[] = []) {
   return { clock, passes, afterwards, write };
 }
 
-test('CAUSE-1 each concurrent reconcile sees only the writes that triggered it, and code that runs after it sees none', async () => {
+test('CAUSE-1 a reconcile sees only its own trace causes, and they do not leak to concurrent or later code', async () => {
   const { clock, passes, afterwards, write } = await startController();
   const [a1, b1, a2, a3] = [await write('a'), await write('b'), await write('a'), await write('a')];
   await clock.advance(1000);
@@ -72,7 +72,7 @@ test('CAUSE-1 each concurrent reconcile sees only the writes that triggered it, 
   assert.deepEqual(afterwards, ['', '', '']);
 });
 
-test('a retried reconcile keeps its trace causes, and a requeued one keeps them until the next watch event', async () => {
+test('trace causes are kept when a reconcile is retried or requeued, until a new watch event arrives', async () => {
   const fail = () => {
     throw errors.conflict(ConfigMap, 'a');
   };
@@ -98,7 +98,7 @@ test('joinCauses keeps the first and the seven newest trace causes if there are 
   );
 });
 
-test('writes carry a size-limited ASCII trace header, and traced work is sent only with the next write to its object', async (t) => {
+test("the trace header is ASCII, has a size limit, and reports work on an object only in that object's next write", async (t) => {
   const headers: (string | undefined)[] = [];
   const server = http.createServer((request, response) => {
     headers.push(request.headers[TRACE_HEADER] as string | undefined);

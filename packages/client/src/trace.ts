@@ -38,8 +38,8 @@ export class Origin {
   }
 
   /**
-   * Runs an informer's event handlers, and records the write at `resourceVersion` as the cause of what they do. `seenMs` is undefined if
-   * the object comes from a list.
+   * Runs an informer's event handlers. Their work is traced as being caused by the write at `resourceVersion`. `seenMs` is undefined if the
+   * object came from a list instead of a watch.
    */
   static handling(resourceVersion: string, seenMs: number | undefined, handle: () => void): void {
     const origin = new Origin('', [{ revision: Number(resourceVersion), seenMs }]);
@@ -91,7 +91,7 @@ export function joinCauses(known: readonly Cause[] | undefined, more: readonly C
   return all.toSpliced(1, all.length - TRACE_LIMITS.causes);
 }
 
-/** Runs `act` and records it as work of the current origin, even if it fails. */
+/** Runs `act`, and records it in the current trace context as `Work`, even if it fails. */
 export async function traced<T>(
   clock: Clock,
   what: string,

@@ -91,7 +91,10 @@ export interface KubeClient {
   ): Promise<T>;
   delete<T extends KubeObject>(type: ResourceType<T>, ref: ObjectRef, options?: DeleteOptions): Promise<void>;
   deleteCollection<T extends KubeObject>(type: ResourceType<T>, options?: ListOptions): Promise<void>;
-  /** Sends a POST to a subresource whose body is of another kind: binding, eviction, token. Returns the response as it is. */
+  /**
+   * Sends a POST to a subresource such as `binding`, `eviction` or `token`, whose body has a different kind than the resource. Returns the
+   * response unchanged.
+   */
   createSubresource<R>(type: ResourceType, ref: ObjectRef, subresource: string, body: unknown): Promise<R>;
   /** Watches a resource until the server ends the watch. Throws an `ApiError` with the reason Expired if the resourceVersion is too old. */
   watch<T extends KubeObject>(type: ResourceType<T>, options?: WatchOptions): AsyncIterable<WatchEvent<T>>;
@@ -202,7 +205,7 @@ export interface ControllerSpec {
   reconcile(key: ObjectKey, context: ReconcileContext): Promise<Result>;
 }
 
-/** A running loop: get → reconcile → forget or requeue → done. */
+/** A control loop. It takes a key from its work queue, reconciles it, and then either forgets or requeues the key. */
 export interface Controller {
   readonly name: string;
   /** Returns the work queue's metrics. */
@@ -244,8 +247,8 @@ export interface ClientConfig {
   /** `https://host:port` (REST) or `grpcs://host:port` (gRPC), in order of preference. */
   readonly servers: readonly string[];
   /**
-   * Whether to move to a randomly chosen server once it is ready. Set this for programs that run on every node. Such a client must be
-   * closed when it is no longer needed.
+   * If true, the client picks a random server and switches to it once that server is ready. Set this for programs that run on every node.
+   * Such a client must be closed when it is no longer needed.
    */
   readonly spreads?: boolean | undefined;
   readonly ca?: string | Uint8Array | undefined;

@@ -1,4 +1,6 @@
-/** A broken invariant is a bug in kubelab, never bad input. The process logs it once and exits. */
+/**
+ * Thrown when an invariant is violated. This always indicates a bug in kubelab, never bad input. The process logs the error once and exits.
+ */
 export class AssertionError extends Error {
   readonly invariant: string;
   constructor(invariant: string, message?: string) {

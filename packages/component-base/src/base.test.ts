@@ -91,7 +91,7 @@ suite('utilities', () => {
   });
 });
 
-test('msToBeat aligns periods of up to 1 s to the wall clock, and returns longer periods unchanged', () => {
+test('msToBeat returns the time to the next wall-clock tick for periods up to 1 s, and the full period otherwise', () => {
   const cases = [
     [7000, 1000],
     [7300, 1000],

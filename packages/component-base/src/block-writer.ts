@@ -5,9 +5,12 @@ declare const WebAssembly: {
   readonly Memory: new (pages: { initial: number }) => { readonly buffer: ArrayBuffer };
 };
 
-/** The largest unit that disks and file systems require direct writes to be aligned to. */
+/** Direct writes must be aligned. This is the largest alignment that disks and file systems require. */
 const BLOCK_BYTES = 4096;
-/** How much to read ahead. Logs are written sequentially, and each read costs as much as an unsynced write. */
+/**
+ * How many bytes to read ahead. Reading ahead helps because logs are written sequentially, and each separate read costs as much as an
+ * unsynced write.
+ */
 const READ_BYTES = 32 * 1024;
 /** The buffer size for one write, including the padding to whole blocks at both ends. */
 const ROOM_BYTES = 128 * 1024;
@@ -21,7 +24,7 @@ const PAGE_BYTES = 64 * 1024;
 export class BlockWriter {
   readonly #fd: number;
   readonly #memory: Uint8Array;
-  /** The file offset of the in-memory copy, which is always at a block boundary. */
+  /** The file offset at which the data in `#memory` starts. It is always on a block boundary. */
   #at = 0;
   #length = 0;
 
@@ -61,7 +64,7 @@ export class BlockWriter {
       if (!isKnown && !this.#read(from, bytes)) return false;
       const start = from - this.#at;
       const length = this.#length;
-      // Until the write has succeeded, the copy in memory differs from the file.
+      // Mark the in-memory copy as invalid until the write has succeeded, because it differs from the file in the meantime.
       this.forget();
       this.#memory.set(data, position - this.#at);
       if (writeSync(this.#fd, this.#memory, start, bytes, from) !== bytes) return false;

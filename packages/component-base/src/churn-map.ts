@@ -1,4 +1,4 @@
-/** The Map is replaced when the number of `set` calls since its last replacement exceeds its size by more than this value. */
+/** The internal Map is replaced with a copy once the number of `set` calls since the last copy exceeds the Map's size plus this margin. */
 const ADDED_MIN = 64;
 
 /**

@@ -4,7 +4,7 @@ export interface Clock {
   now(): number;
   /** Monotonic ms: for deadlines and durations. */
   monotonic(): number;
-  /** Calls `fn` once after `delayMs`; cancel by the returned timer. A pending timer keeps the process alive. */
+  /** Calls `fn` once after `delayMs`. Returns a timer that can cancel the call. A pending timer keeps the process alive. */
   setTimer(delayMs: number, fn: () => void): Timer;
   /** Resolves after `delayMs`; rejects with the signal's reason when it is aborted first. */
   sleep(delayMs: number, signal?: AbortSignal): Promise<void>;
@@ -28,9 +28,10 @@ export function rfc3339Micro(ms: number): string {
 const BEAT_MS_MAX = 1000;
 
 /**
- * Returns the time until the next multiple of the period on the wall clock. This lets components renew their leases at the same moment, so
- * that the renewals share etcd messages and disk writes and wake the servers only once. A very close multiple is skipped, because a timer
- * may fire slightly early.
+ * Returns the time until the wall clock reaches the next multiple of `periodMs`. Components use it to renew their leases at the same
+ * moment, so that the renewals share etcd messages and disk writes and wake the servers only once.
+ *
+ * If the next multiple is very close, the one after it is used, because the caller's timer may have fired slightly early.
  */
 export function msToBeat(nowMs: number, periodMs: number): number {
   if (periodMs > BEAT_MS_MAX) return periodMs;

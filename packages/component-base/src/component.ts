@@ -8,8 +8,11 @@ import { freeCompilationsEarly, isTuned } from './tuning.ts';
 const STOP_TIMEOUT_MS = 30_000;
 
 /**
- * Runs a component in its own process, and handles `--help`, signals and exit codes (0 on request, 1 fatal error, 2 usage error). An
- * unhandled rejection or a broken invariant is logged once and exits the process; components are designed to recover by restarting.
+ * Runs a component in its own process, and handles `--help` and signals. The exit code is 0 after a requested shutdown, 1 after a fatal
+ * error and 2 after a usage error.
+ *
+ * On an unhandled rejection or a violated invariant, the process logs the error once and exits. Components are designed to recover by
+ * restarting.
  */
 export async function runComponent<const S extends FlagSpecs>(
   member: ComponentOptions<S>,
@@ -33,8 +36,8 @@ export async function runComponent<const S extends FlagSpecs>(
   followCutFile(env['KUBELAB_CUT_FILE'], log);
   try {
     await member.start({ ...prepared.context, stop, hasOwnProcess: true });
-    // Flush the compile cache now. Node would otherwise only save it on a clean exit, which is too late for other instances of this
-    // component.
+    // Write the compile cache to disk now, so that other instances of this component can use it. Otherwise Node would write it only on a
+    // clean exit.
     flushCompileCache();
     // Change this V8 flag only after startup, because V8 ignores cached code that was compiled with different flags.
     if (isTuned) freeCompilationsEarly();

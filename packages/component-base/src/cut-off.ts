@@ -16,7 +16,7 @@ export function followCutFile(path: string | undefined, log: Logger): void {
     if (next === isCut) return;
     isCut = next;
     tellCut(log, isCut);
-    // The sockets are only patched in processes that are cut off at least once.
+    // Patch the sockets on the first simulated network partition, so that a process that is never partitioned stays unpatched.
     if (!isPrepared) guardSockets(() => (isCut ? REFUSE_ALL : undefined));
     isPrepared = true;
     if (isCut) for (const socket of openConnections()) socket.destroy();

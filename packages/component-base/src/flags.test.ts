@@ -63,7 +63,7 @@ suite('flags', () => {
     ],
   ];
   for (const [title, argv, message, hint] of wrong) {
-    test(`rejects ${title}`, () => {
+    test(`parseFlags rejects ${title}`, () => {
       assert.throws(
         () => parseFlags(specs, { argv }),
         (error) =>

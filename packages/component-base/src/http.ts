@@ -1,8 +1,8 @@
 import type { Duplex } from 'node:stream';
 
 /**
- * Loads `node:http` with `require`. An `import` would evaluate all of its exports, including `WebSocket`, which loads a second HTTP client
- * and costs ten megabytes per process. Types are imported from `node:http` as usual.
+ * Loads `node:http` without `import`. An `import` would evaluate all of the module's exports, and the `WebSocket` export loads a second
+ * HTTP client that costs ten megabytes per process. Types are imported from `node:http` as usual.
  */
 export const http = process.getBuiltinModule('node:http');
 
@@ -12,7 +12,10 @@ export const http = process.getBuiltinModule('node:http');
  */
 export const IDLE_CONNECTION: { readonly keepAliveTimeout: number } = { keepAliveTimeout: 90_000 };
 
-/** Go's size limit for the first line and the headers of a request or response. Node's default is 16 KiB. */
+/**
+ * The size limit for the first line and headers of an HTTP request or response. It matches Go's default of 1 MiB, whereas Node's default is
+ * 16 KiB.
+ */
 export const HEADER_BYTES_MAX = 1024 * 1024;
 
 /** Headers that only apply to one connection (RFC 9110 §7.6.1). */

@@ -53,7 +53,7 @@ test('accepts the same addresses as Node.js', () => {
   }
 });
 
-test('a CIDR gives its size, its nth address and whether it contains an IP; invalid CIDRs are rejected', () => {
+test('parseNetwork parses a valid CIDR into an address range and rejects an invalid one', () => {
   const network = parseNetwork('fd00:10:96::5/112');
   assert.ok(network);
   assert.deepEqual(

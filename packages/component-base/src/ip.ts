@@ -20,12 +20,13 @@ const BITS: Readonly<Record<IpFamily, number>> = { IPv4: 32, IPv6: 128 };
 /** Parses an IP address such as `10.0.0.1`, `fd00::1` or `::ffff:10.0.0.1`. Returns undefined if the text is invalid. */
 export function parseIp(text: string): IpAddress | undefined {
   const family = ipFamilyOf(text);
-  // ipaddr.js accepts more than Kubernetes does: zones, long groups, and octets that are octal, hexadecimal or missing.
+  // Reject the forms that ipaddr.js accepts but Kubernetes does not: IPv6 zones, groups of more than four hex digits, and IPv4 octets that
+  // are octal, hexadecimal or missing.
   const last = text.slice(text.lastIndexOf(':') + 1);
   const isDotted = family === 'IPv4' || last.includes('.');
   if (/[^\da-f:.]|[\da-f]{5}/i.test(text) || (isDotted && !ipaddr.IPv4.isValidFourPartDecimal(last)))
     return undefined;
-  // ipaddr.js also reads `::10.0.0.1` as `::ffff:10.0.0.1`.
+  // Add a leading 0, because ipaddr.js would otherwise parse `::10.0.0.1` as `::ffff:10.0.0.1`.
   const exact = isDotted && text === `::${last}` ? `0${text}` : text;
   if (!ipaddr.isValid(exact)) return undefined;
   const bytes = ipaddr.parse(exact).toByteArray();
@@ -87,7 +88,7 @@ export function splitList(list: string): string[] {
     .filter((part) => part !== '');
 }
 
-/** `10.0.0.1:80`, `[fd00::1]:80`. */
+/** Joins a host and a port, as in `10.0.0.1:80` or `[fd00::1]:80`. */
 export function hostPort(host: string, port: number | string | undefined): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }

@@ -98,7 +98,8 @@ function sinkOf(output: string | number): Sink {
         try {
           unwritten = unwritten.subarray(writeSync(fd, unwritten));
         } catch (error) {
-          // A full disk or a closed pipe must not stop the process. The remaining data is retried with the next line.
+          // A full disk or a closed pipe must not stop the process. The unwritten data is kept, and the write is retried when the next line
+          // is logged.
           if ((error as NodeJS.ErrnoException).code !== 'EAGAIN') return;
           Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, FULL_PIPE_MS);
         }

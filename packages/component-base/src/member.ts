@@ -26,7 +26,7 @@ export interface ComponentContext<S extends FlagSpecs> extends Surroundings {
   readonly flags: Flags<S>;
   /** Aborted when the member stops. */
   readonly signal: AbortSignal;
-  /** Registers a cleanup function. They run in reverse order of registration. */
+  /** Registers a cleanup function. Cleanup functions run in reverse order of registration. */
   readonly onStop: (stop: () => Promise<void> | void) => void;
   /** Registers a function that runs at the start of a graceful shutdown, while everything is still running. */
   readonly beforeStop: (prepare: () => Promise<void>) => void;
@@ -46,7 +46,10 @@ export interface ComponentOptions<S extends FlagSpecs> {
   logger?(flags: Flags<S>): Logger;
   /** Parses the contents of the `--config` file. The default parses JSON with flag names as keys. */
   readonly readConfig?: (text: string) => ConfigFile;
-  /** A custom parser for components such as etcd whose flag syntax differs from Kubernetes'. Returning undefined selects the default. */
+  /**
+   * A custom argument parser, for components such as etcd whose flag syntax differs from that of Kubernetes. If it returns undefined, the
+   * default parser is used.
+   */
   readArguments?(argv: readonly string[], env: Surroundings['env']): Promise<Arguments | undefined>;
   /** Resolves once the component is running. It keeps running until the signal is aborted. */
   start(context: ComponentContext<S>): Promise<void>;

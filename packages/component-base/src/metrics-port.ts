@@ -24,7 +24,9 @@ export const metricsPortFlags = {
 
 export interface MetricsPortOptions {
   readonly flags: Flags<typeof metricsPortFlags>;
-  /** The file paths of the API servers' CA certificate, and of the port's serving certificate and key. */
+  /**
+   * `ca` is the path of the API servers' CA certificate. `cert` and `key` are the paths of the metrics port's serving certificate and key.
+   */
   readonly ca: string;
   readonly cert: string;
   readonly key: string;
@@ -39,8 +41,8 @@ const ANSWER_MS = 5_000;
 const REVIEW = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews';
 
 /**
- * Serves `/metrics` to users that the API server authorizes. The check uses the caller's own token, so the process needs no identity.
- * Resolves with a function that closes the port.
+ * Serves `/metrics` to users that the API server authorizes. The authorization check uses the caller's token, so this process needs no
+ * credentials of its own. Resolves with a function that closes the port.
  */
 export async function serveMetricsPort(options: MetricsPortOptions): Promise<() => void> {
   const { flags, log } = options;

@@ -8,8 +8,10 @@ type Interfaces = ReturnType<typeof networkInterfaces>;
 
 /**
  * Returns the interfaces on the lab's network (`own`), from which a component chooses its address. Also returns the container's IPv4
- * addresses on other networks (`otherAddresses`). Interfaces are matched by subnet, because the container engine numbers them in a
- * different order at each start, so `eth0` may be on any network.
+ * addresses on other networks (`otherAddresses`).
+ *
+ * Interfaces are matched by subnet and not by name. The container engine may number them differently at each start, so `eth0` can be on any
+ * network.
  */
 export function ownInterfaces(
   all: Interfaces = networkInterfaces(),

@@ -30,7 +30,7 @@ test('stepBack lowers the CPU priority of all threads to nice 10', { skip }, () 
   for (const [name, priority] of prioritiesAfter('stepBack')) assert.equal(priority, 10, name);
 });
 
-test("after quietWorkers, stepBack leaves V8's worker threads at nice 19", { skip }, () => {
+test("stepBack leaves V8's worker threads at nice 19 if quietWorkers was called first", { skip }, () => {
   for (const [name, priority] of prioritiesAfter('quietWorkers', 'stepBack'))
     assert.equal(priority, name === 'V8Worker' ? 19 : 10, name);
 });

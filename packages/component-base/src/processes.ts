@@ -68,7 +68,8 @@ export async function pssMegabytes(pid: number): Promise<number | undefined> {
 }
 
 /**
- * Returns the fields of /proc/<pid>/stat, starting with the third. The second field is the process name, which may contain any character.
+ * Returns the fields of /proc/<pid>/stat, starting with the third. The first two are skipped because the second, the process name, may
+ * contain any character, including spaces.
  */
 async function statOf(pid: number): Promise<string[] | undefined> {
   const stat = await readFile(`/proc/${pid}/stat`, 'utf8').catch(() => undefined);

@@ -1,6 +1,8 @@
 /**
- * Writes numbers and bytes in protobuf's wire format directly into the caller's buffer. The API's codec and etcd's most frequent messages
- * use this, because a general codec would allocate an object and a copy for each message. A `tag` is a field's first byte.
+ * Writes numbers and bytes in protobuf's wire format directly into the caller's buffer. A `tag` is the first byte of a field.
+ *
+ * These functions are used by the API codec and to encode the most frequent etcd messages. A general-purpose codec would allocate an object
+ * and copy the data for each message.
  */
 
 type Int64 = number | bigint;
@@ -20,7 +22,7 @@ export function writeVarint(target: Uint8Array, offset: number, value: Int64): n
     return at;
   }
   let rest = value;
-  // Bit operators only work on 32 bits, so larger numbers are divided.
+  // Bitwise operators work on only 32 bits, so use division instead of a shift for larger numbers.
   for (; rest > 0x7fffffff; rest = Math.floor(rest / 128)) target[at++] = (rest % 128) | 0x80;
   for (; rest >= 128; rest >>>= 7) target[at++] = (rest & 0x7f) | 0x80;
   target[at++] = rest;

@@ -39,7 +39,7 @@ function realFile(handle: FileHandle, path: string): DiskFile {
   // Returns a descriptor opened with O_DSYNC, so writes are durable when they return. This needs one system call instead of a write and an
   // fdatasync, and takes 20% less time.
   const syncedFd = (): number => (synced ??= openSync(path, constants.O_RDWR | constants.O_DSYNC));
-  // Bypassing the page cache saves another 20%, if the file system allows it.
+  // `BlockWriter` bypasses the page cache, which makes a durable write another 20% faster. Not every file system supports that.
   let blocks: BlockWriter | undefined;
   let mayHaveBlocks = true;
   const blockWriter = (): BlockWriter | undefined => {
@@ -102,11 +102,16 @@ function realFile(handle: FileHandle, path: string): DiskFile {
 }
 
 /**
- * A synchronous write that takes longer than this counts as slow, and would have been better done in another thread. Switching threads
- * costs 60 µs on an idle machine, and several times as much on a busy one. A busy machine also makes fast disks seem slower.
+ * A synchronous write that takes longer than this counts as slow, which means that a worker thread would have been the better choice.
+ *
+ * Handing a write to another thread costs 60 µs on an idle machine, and several times as much on a busy one. The limit also allows for fast
+ * disks appearing slower on a busy machine.
  */
 const QUICK_WRITE_MS = 0.5;
-/** Shared by the whole process, because a blocking write delays all its components, and their files are usually on the same disk. */
+/**
+ * One instance is shared by the whole process. A blocking write delays every component in the process, and the components' files are
+ * usually on the same disk.
+ */
 const adaptiveWait = new AdaptiveWait(QUICK_WRITE_MS);
 
 function writeNow(fd: number, data: Uint8Array, position: number): void {
@@ -114,7 +119,7 @@ function writeNow(fd: number, data: Uint8Array, position: number): void {
     done += writeSync(fd, data, done, data.length - done, position + done);
 }
 
-/** Uses the callback API, because a promise of `fs/promises` costs 37 µs more. */
+/** Uses the callback API, because `fs/promises` takes 37 µs longer per call. */
 function writeOnThread(fd: number, data: Uint8Array, position: number): Promise<void> {
   return new Promise((resolve, reject) => {
     const next = (done: number): void =>

@@ -5,8 +5,8 @@ type Callback = Parameters<LookupFunction>[2];
 
 /**
  * Lets concurrent connections to the same host share one DNS lookup. While a name server is unresponsive, each lookup blocks one of the
- * process's few worker threads for seconds, which also delays other lookups and all file I/O. This happens when looking up a stopped
- * container on an offline machine.
+ * process's few worker threads for seconds. That delays other lookups and all file I/O. It happens, for example, when a machine that is
+ * offline looks up the name of a stopped container.
  */
 export function sharedLookup(lookup: LookupFunction): LookupFunction {
   const waiting = new Map<string, Callback[]>();

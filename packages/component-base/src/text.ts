@@ -4,8 +4,8 @@ import { attempt } from './errors.ts';
 const TEXT_BYTES_MAX = 16 << 20;
 
 /**
- * Reads a text file in UTF-8, with or without a byte-order mark, or in UTF-16, which PowerShell and Notepad write. Throws a descriptive
- * error if the file has another encoding or is too large.
+ * Reads a text file that is encoded in UTF-8 or UTF-16. UTF-8 may have a byte-order mark. UTF-16 is supported because PowerShell and
+ * Notepad write it. Throws a descriptive error if the file has another encoding or is too large.
  */
 export async function readText(path: string, bytesMax = TEXT_BYTES_MAX): Promise<string> {
   // Pipes and devices have no size, so the limit is checked by reading one extra byte.
@@ -16,7 +16,7 @@ export async function readText(path: string, bytesMax = TEXT_BYTES_MAX): Promise
 
 export function decodeText(bytes: Uint8Array, name: string): string {
   try {
-    // Each of these decoders removes its own byte-order mark.
+    // `TextDecoder` removes the byte-order mark itself, in every encoding that `textEncodingOf` returns.
     return new TextDecoder(textEncodingOf(bytes), { fatal: true }).decode(bytes);
   } catch {
     throw new Error(`${name} is not UTF-8 text: save it with that encoding`);

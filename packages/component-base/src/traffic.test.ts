@@ -12,7 +12,7 @@ test('isFirstOfFew is always true if there is one request per event loop iterati
   }
 });
 
-test('isFirstOfFew is true for the first request of a burst, and then false until requests arrive one at a time again', async () => {
+test('after the first request of a burst, isFirstOfFew is false until requests arrive one at a time again', async () => {
   const traffic = new Traffic();
   assert.deepEqual(
     [traffic.isFirstOfFew(), traffic.isFirstOfFew(), traffic.isFirstOfFew()],

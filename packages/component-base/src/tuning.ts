@@ -17,8 +17,9 @@ export function freeCompilationsEarly(): void {
 }
 
 /**
- * Reduces memory use by making V8 collect the old generation when it has grown by a third, instead of up to fourfold. This suits components
- * with small heaps. Call it after startup, because changing the flag invalidates the cache of compiled code.
+ * Reduces memory use by making V8 collect the old generation once it has grown by a third. By default, V8 lets it grow up to fourfold. The
+ * setting suits components with small heaps. Call this function after startup, because changing the V8 flag invalidates the cache of
+ * compiled code.
  */
 export function keepHeapSmall(): void {
   const flag = '--heap-growing-percent=';

@@ -219,7 +219,8 @@ export const controllers: readonly Registration[] = [
     name: 'garbage-collector-controller',
     component: 'garbage-collector',
     account: 'generic-garbage-collector',
-    // Delay the garbage collector's first API discovery. It leads to many list and watch requests, which startup does not need.
+    // Delay the garbage collector's first API discovery, because discovery triggers many list and watch requests that are not needed during
+    // startup.
     make: (deps, { signal }) => garbageCollector(deps, { signal, firstDiscoveryMs: 1000 }),
   },
   {

@@ -5,7 +5,7 @@ import { type Logger, silentLogger, startMember } from '@kubelab/component-base'
 import { controllerManager } from './member.ts';
 import { podSpec } from './testing/harness.ts';
 
-/** Starts all controllers, so the test only ends if every controller stops. */
+/** Starts the controller manager with all controllers. If any of them fails to stop, the test hangs. */
 async function startWith(t: TestContext, replicas: number) {
   const labels = { app: 'web' };
   const metadata = { name: 'web', namespace: 'default', uid: 'web', resourceVersion: '1' };

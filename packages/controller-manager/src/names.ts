@@ -1,6 +1,12 @@
-/** The spellings of controller names: upstream's current and legacy names, and those in this process's log and metrics. */
+/**
+ * Maps between the different names of each controller: upstream's current name, upstream's legacy name, and the name in kubelab's logs and
+ * metrics.
+ */
 
-/** Maps alternative controller names to the names in `controllers.ts`. Both are normalized, without hyphens and the word "controller". */
+/**
+ * Maps alternative controller names to the names in `controllers.ts`. In both keys and values, hyphens and the word "controller" are
+ * removed.
+ */
 const ALIASES: ReadonlyMap<string, string> = new Map([
   ['csrapproving', 'certificatesigningrequestapproving'],
   ['csrcleaner', 'certificatesigningrequestcleaner'],

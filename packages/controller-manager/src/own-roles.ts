@@ -1,4 +1,7 @@
-/** Some controllers need permissions that upstream's roles do not grant. On an upstream API server they log this once and back off. */
+/**
+ * Some controllers need permissions that upstream's RBAC roles do not grant. If an upstream API server rejects such a controller's
+ * requests, the controller logs this once and backs off.
+ */
 import { isStatus } from '@kubelab/api';
 import type { ControllerSpec } from '@kubelab/client';
 import { type Clock, errorMessage } from '@kubelab/component-base';

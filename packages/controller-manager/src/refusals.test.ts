@@ -1,4 +1,7 @@
-/** While a quota or admission rejects a controller's writes, its status stays accurate, and a Warning event gives the reason. */
+/**
+ * Tests what happens while a quota or admission rejects a controller's writes. The status of the reconciled object must stay accurate, and
+ * a Warning event must give the reason.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
@@ -46,7 +49,7 @@ function allowPods(client: FakeKubeClient, count: number): void {
 }
 
 for (const room of [0, 2]) {
-  test(`a StatefulSet with 3 replicas and quota for ${room} pods reports the existing pods in its status`, async (t) => {
+  test(`a StatefulSet's status counts the existing pods when the quota allows only ${room} of its 3 replicas`, async (t) => {
     const { client, clock, quiet, stop } = await startHarness((deps) => [statefulSetController(deps)], {
       prepare(fake) {
         allowPods(fake, room);
@@ -79,7 +82,7 @@ for (const room of [0, 2]) {
   });
 }
 
-test('a CronJob whose next Job is rejected still records that the last one finished, and retries the scheduled time', async (t) => {
+test('a CronJob records that its last Job finished even if creating the next Job is rejected and must be retried', async (t) => {
   const { client, clock, pass, stop } = await startHarness((deps) => [cronJobController(deps)], {
     prepare: (fake) =>
       fake.seed(CronJob, { metadata, spec: { schedule: '* * * * *', jobTemplate: { spec: pods } } }),
@@ -244,7 +247,7 @@ test('a volume gets a Warning event when its recycler pod is rejected', async (t
   assert.match(warnings(harness).join(), /^VolumeFailedRecycle: .*exceeded quota/);
 });
 
-test('a pod gets a Warning event while its VolumeAttachment is rejected', async (t) => {
+test('a pod gets a Warning event while the API server rejects the creation of its VolumeAttachment', async (t) => {
   const harness = await startHarness((deps) => [attachDetachController(deps)], {
     prepare(fake) {
       const csi = { driver: 'disks.example.org', volumeHandle: 'disk' };

@@ -35,10 +35,10 @@ export class Injector implements Interceptor, Injection {
   readonly killOperator: () => void;
   phase: Phase = 'armed';
   revision: number | undefined;
-  /** The times at which the fault began and at which the change `fault.until` occurred. */
+  /** `startMs` is when the fault began. `untilMs` is when the change that `fault.until` refers to occurred. */
   startMs = Infinity;
   untilMs = Infinity;
-  /** When a slow watch last delivered an event. */
+  /** The time at which a watch last delivered an event that the injector had delayed. */
   slowEventMs = 0;
   readonly writes: Write[] = [];
   readonly requests: Request[] = [];
@@ -91,7 +91,7 @@ export class Injector implements Interceptor, Injection {
     this.#released.resolve();
   }
 
-  /** Deletes the operator's leader election locks. A killed leader's lock would expire eventually, so deleting it only saves the wait. */
+  /** Deletes the operator's leader election locks. This is only a speedup, because the lock of a killed leader would expire anyway. */
   async removeLocks(): Promise<void> {
     const locks = [...this.#locks.values()];
     this.#locks.clear();
@@ -153,8 +153,8 @@ export class Injector implements Interceptor, Injection {
           change.resource === resource &&
           own.namespace === (namespace ?? own.namespace) &&
           own.name === (name ?? own.name);
-        // Match the change to this write by `resourceVersion` where possible. The response to a deletion, or to a subresource such as
-        // "eviction", does not contain the new one.
+        // Match the change to this write by `resourceVersion` where possible. That is not possible for a deletion or for a subresource such
+        // as "eviction", because the response lacks the new `resourceVersion`.
         const isCause =
           own.resourceVersion === metadata?.resourceVersion ||
           kind === 'Status' ||

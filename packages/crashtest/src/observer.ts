@@ -31,7 +31,7 @@ export function isLeaderLock({ metadata }: KubeObject): boolean {
 
 export class Observer implements Disposable {
   changes: Change[] = [];
-  /** The result of the last discovery, in all versions. */
+  /** The resources that the most recent API discovery found, including every version of each resource. */
   resources: readonly DiscoveredResource[] = [];
   onChange: (change: Change) => void = () => undefined;
   readonly client: KubeClient;
@@ -161,7 +161,8 @@ export class Observer implements Disposable {
         }))
           if (event.type !== 'BOOKMARK') record(event.object, event.type === 'DELETED');
       } catch (error) {
-        // Do not wait for a list that has failed: a kind with a conversion webhook cannot be listed while the operator is down.
+        // Count a failed list as done, so that nobody keeps waiting for it. A kind with a conversion webhook cannot be listed while the
+        // operator is down.
         onListed();
         if (isStatus(error, 'NotFound')) break;
       }

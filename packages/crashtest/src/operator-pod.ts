@@ -13,7 +13,7 @@ export interface OperatorPod {
   install(observer: Observer, setup: () => Promise<void>): Promise<string>;
   /** Whether the pod mounts an empty Secret that the operator is expected to fill with a certificate. */
   readonly lacksCertificate: boolean;
-  /** Begins a run with empty volumes. */
+  /** Starts a new run, in which the pod's volumes are initially empty. */
   begin(proxy: Proxy): Promise<void>;
   /** Prepares the operator's launch, as a kubelet does before it starts a container. */
   launch(local: Launch): Promise<Launch>;

@@ -9,7 +9,7 @@ export interface Startup {
   readonly durationMs: number;
 }
 
-/** An operator is ready when it has made no new type of request for this long. */
+/** An operator counts as ready once this much time has passed since it last made a new type of request. */
 const UNKNOWN_START_MS = 2000;
 const KNOWN_START_MS = 100;
 
@@ -59,7 +59,9 @@ export class Operator implements AsyncDisposable {
     return (this.#wasReady ||= idleMs >= waitMs && this.#pod?.whyNotReady === undefined);
   }
 
-  /** Returns the reason why the operator's pod is not ready. Returns undefined until the operator has sent its first request. */
+  /**
+   * Returns the reason why the operator's pod is not ready. Before the operator has sent its first request, the result is always undefined.
+   */
   get whyNotReady(): string | undefined {
     return this.#reads.size === 0 ? undefined : this.#pod?.whyNotReady;
   }

@@ -16,7 +16,7 @@ const WITH_WATCHDOG = '( (read _ <&3; kill -s KILL 0) >/dev/null 2>&1 & ); exec 
 export class Program implements AsyncDisposable {
   /** The most recent output on stdout and stderr. */
   output = '';
-  /** Set once the program has exited, for example to `exited with code 1`. */
+  /** Set once the program has exited. `text` says how it exited, for example `exited with code 1`. */
   end: { readonly isSuccess: boolean; readonly text: string } | undefined;
   readonly ended: Promise<void>;
   readonly #pid: number | undefined;
@@ -45,7 +45,7 @@ export class Program implements AsyncDisposable {
       await Promise.race([closed, new Promise((resolve) => setTimeout(resolve, PIPES_MS))]);
       this.end = { isSuccess: how === 0, text: typeof how === 'number' ? `exited with code ${how}` : how };
     });
-    // The pipe must stay referenced, because the watchdog assumes that kubelab has exited when the pipe closes.
+    // Keep a reference to the pipe so that it stays open. The watchdog takes a closed pipe to mean that kubelab has exited.
     this.#release = () => child.stdio.forEach((stream) => stream?.destroy());
   }
 

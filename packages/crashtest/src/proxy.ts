@@ -24,7 +24,7 @@ export interface Interceptor {
   onRequest(request: ApiRequest, body: Buffer): Promise<void> | void;
   /** Calls `forward` to send the write. Returns false to drop the response. */
   onWrite(request: ApiRequest, body: Buffer, forward: () => Promise<Answer>): Promise<boolean>;
-  /** Called when a watch starts and before each batch of its events. The events are held until it returns a result. */
+  /** Called when a watch starts and before each batch of its events. The events are held back until the returned promise resolves. */
   onEvents(request: ApiRequest, isStart: boolean): Promise<Delivery>;
   /** Called when the authorizer has rejected a request. */
   onForbidden?: ((request: ApiRequest) => void) | undefined;

@@ -8,7 +8,7 @@ type Environment = NodeJS.ProcessEnv & { readonly KUBECONFIG: string };
 export interface Sandbox {
   /** The environment for the setup, workload and check commands. */
   readonly direct: Environment;
-  /** The operator's environment, which connects through the proxy. */
+  /** The operator's environment variables, which make the operator connect through the proxy. */
   readonly operator: Environment;
 }
 
@@ -16,8 +16,9 @@ export interface Sandbox {
 const OTHER_CLUSTERS = /^(KUBERNETES_(SERVICE_|PORT|MASTER)|HELM_KUBE|KUBECACHEDIR$)/;
 
 /**
- * Creates the environments. Some programs ignore `KUBECONFIG` and read `~/.kube/config`, so each environment has a separate home folder,
- * with symlinks to everything in the user's home except `.kube`.
+ * Creates two sets of environment variables: one for the operator and one for direct access to the cluster. Each has its own home folder,
+ * because some programs ignore `KUBECONFIG` and read `~/.kube/config`. That folder has symlinks to everything in the user's home except
+ * `.kube`.
  */
 export async function createSandbox(folder: string, env: NodeJS.ProcessEnv): Promise<Sandbox> {
   const kept = Object.fromEntries(Object.entries(env).filter(([name]) => !OTHER_CLUSTERS.test(name)));

@@ -108,14 +108,14 @@ test('FIND-1 a failure is not reported as a finding if it does not reproduce, or
   assert.deepEqual(await resultsOf([missing('Secret b'), {}, missing('Secret b')]), ['finding']);
 });
 
-test('a pod that was created twice is not dismissed as operator slowness, even if the rerun of the trial was slow', async () => {
+test('the symptom "pod created twice" is not blamed on a slow operator, even if the trial\'s rerun was slow', async () => {
   const symptoms = [{ type: 'recreated', object: 'Pod a', message: 'Pod a was created twice.' } as const];
   assert.deepEqual((await searched([A], [{ symptoms }, { longestSilenceMs: 5000 }])).results, [
     'not-repeated',
   ]);
 });
 
-test('a failure first seen in a rerun is reported as intermittent with its log, even if a later run is slow', async () => {
+test("a failure that first occurs in a rerun is reported as intermittent, with that run's log", async () => {
   const { intermittent } = await searched(
     [A],
     [missing('Secret x'), missing('Secret y'), { longestSilenceMs: 5000 }],
@@ -259,7 +259,7 @@ test('a replay makes several attempts, and reports a finding if any of them repr
   );
 });
 
-test('an accept-list entry also matches under another fault and object name, but does not hide a new failure', async () => {
+test('an accepted finding also matches with another fault or object name, but does not hide a new failure', async () => {
   const bug = missing('Secret one-ca');
   const accepted = `${acceptText((await searched([A], [bug, bug])).findings[0] as Finding)}\r\nextra Pod fixed\r\n`;
   const worse = missing('Secret one-ca', 'Secret one-key');

@@ -1,4 +1,4 @@
-/** Runs the trials, repeats those with symptoms afterwards, and merges the findings. */
+/** Runs all trials, then repeats the ones that showed symptoms, and merges the findings. */
 import { realClock } from '@kubelab/component-base';
 import type { Accepted } from './core/accepted.ts';
 import type { Fault } from './core/faults/index.ts';
@@ -24,7 +24,10 @@ export interface SearchOptions {
   /** When `budget` will be aborted, on the monotonic clock. */
   readonly deadlineMs: number;
   readonly signal: AbortSignal;
-  /** Called after a trial's first run. A trial with a new symptom is `not-repeated` at that point. */
+  /**
+   * Called after a trial's first run. If that run showed a new symptom, the trial's result is still `not-repeated`, because the symptom has
+   * not been retested yet.
+   */
   onTrial(result: TrialResult): void;
   onStep(step: 'Suspected' | 'Confirming' | 'Found', finding: Finding): Promise<void>;
 }
@@ -77,7 +80,10 @@ export class Search {
     this.#signal = AbortSignal.any([options.signal, this.#failure.signal]);
   }
 
-  /** Runs untried faults first, and switches to confirming suspected findings early enough to finish within the time budget. */
+  /**
+   * Runs trials for untried faults first, and then confirms suspected findings. It stops trying new faults early enough for the
+   * confirmations to fit in the time budget.
+   */
   async run(): Promise<void> {
     const work = async (session: Runner) => {
       while (!this.#signal.aborted) {
@@ -96,7 +102,10 @@ export class Search {
     this.#signal.throwIfAborted();
   }
 
-  /** Repeats the trial that is being replayed. One failure is enough, because an earlier run already confirmed the finding. */
+  /**
+   * Runs the replayed trial up to `attempts` times. A single failed attempt is reported as a finding, because an earlier crash test has
+   * already confirmed it.
+   */
   async replay(attempts: number): Promise<void> {
     const { sessions, budget } = this.#options;
     const [session] = sessions;
@@ -135,7 +144,7 @@ export class Search {
       (one) => sameCause([...this.#findings, ...this.#unconfirmed], one, generalize) === one,
     );
     const firstMs = distinct.map(({ trial }) => trial.durationMs);
-    // Also reserve time for the run that is about to start, by counting it as one more confirmation run.
+    // Reserve time for the confirmation runs and for the trial that is about to start. That trial is counted as one more confirmation run.
     const reserveMs = session.repeatMs([...firstMs, ...firstMs.slice(0, 1)]) / sessions.length;
     return (
       this.#untried.length === this.#trials.length ||
@@ -177,18 +186,19 @@ export class Search {
     return suspect;
   }
 
-  /** FIND-1: a finding needs the same symptom in two runs, the second of which uses the long timeouts. */
+  /** FIND-1: confirms a finding only if the same symptom appears in two runs. The second run uses the long timeouts. */
   async #confirm(session: Runner, suspect: Suspect): Promise<void> {
     const { budget, generalize } = this.#options;
     const { trial } = suspect;
     if (this.#merge(trial, suspect.symptoms)) return;
-    // Mark the trial as passed if all of its symptoms are differences that also appeared in a fault-free run with long timeouts.
+    // Mark the trial as passed if the fault did not cause its symptoms. That is the case if every symptom is one of the `DIFFERENCES` and
+    // also appeared in a fault-free run with the long timeouts.
     if (suspect.symptoms.every((symptom) => DIFFERENCES.includes(symptom.type) && session.isLate(symptom)))
       return void Object.assign(trial, { result: 'passed', detail: undefined });
     const earlier = budget.aborted ? sameCause(this.#repeated, suspect, generalize) : undefined;
     if (earlier !== undefined) {
-      // In another trial, this symptom disappeared with longer timeouts. No time is left to check that here, so report the trial as not
-      // tried.
+      // An earlier trial had the same symptom but passed when it was rerun with longer timeouts. There is no time left to rerun the current
+      // trial, so give it the result `not-tried`.
       if (earlier.trial.result === 'passed') trial.result = 'not-tried';
       return;
     }
@@ -203,7 +213,7 @@ export class Search {
     let seen = suspect.symptoms;
     for (let left = limit; left > 0 && (left === REPEATS_MAX || this.#hasTime(session)); left--) {
       const { run, symptoms: all, verdict } = await this.#attempt(session, trial, 'patient', this.#signal);
-      // Treat operator slowness as an explanation only for symptoms from the first run. Later runs already use the long timeouts.
+      // A slow operator can only explain symptoms from the first run, because later runs already use the long timeouts.
       const wasSlow = run.longestSilenceMs > session.hastyMs && seen === suspect.symptoms;
       const isExplained = (symptom: Symptom) => session.isLate(symptom) || (wasSlow && canHeal(symptom));
       if (verdict !== undefined) {
@@ -224,8 +234,8 @@ export class Search {
       const [main] = rest;
       const hasFailed = common.some(({ type }) => type === 'workload-failed');
       if (main === undefined || main !== suspect.symptoms[0] || hasFailed || isExplained(main)) return;
-      // Only secondary symptoms were reproduced, so keep trying to confirm the main symptom. Use a copy of the trial, which is not counted
-      // in the report.
+      // Only secondary symptoms were reproduced, so keep trying to confirm the main symptom. Use a copy of the trial for this. The report
+      // does not count the copy.
       const own: Suspect = { ...suspect, symptoms: rest, trial: { ...trial, result: 'not-repeated' } };
       this.#suspects.push(own);
       return this.#repeat(session, own, left - 1, [...known, ...common]);

@@ -35,7 +35,7 @@ export interface SessionOptions {
   readonly sandbox: Sandbox;
   /** If this is undefined, the operator runs as the administrator and gets only a kubeconfig. */
   readonly pod?: OperatorPod | undefined;
-  /** Replaces the default time that an operator gets to recover. */
+  /** Overrides the default time that the operator is given to recover. */
   readonly settleMs: number | undefined;
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
@@ -48,15 +48,17 @@ export interface SessionOptions {
 }
 
 const UNDISTURBED_RUNS = 3;
-/** The first run waits the longest for further changes, to detect work that the operator starts from a timer. */
+/**
+ * How long the first run waits for further changes. It waits longer than later runs, to detect work that the operator starts from a timer.
+ */
 const FIRST_QUIET_MS = 6000;
 const FIRST_START_MS = 60_000;
 const QUIET_MS = 400;
-/** The short timeout for a trial's first attempt, which only decides whether to repeat the trial with longer timeouts. */
+/** The short timeout for a trial's first attempt. That attempt only decides whether the trial is repeated with longer timeouts. */
 const HASTY_MS = 2000;
 /**
- * The long timeouts for a repeated trial. Operators back off after an error, `kubectl wait` times out after 30 s, and kopf retries a
- * handler 60 s after any exception.
+ * The longer timeouts that apply when a trial is repeated. They allow for operators that back off after an error, for the 30 s timeout of
+ * `kubectl wait`, and for the 60 s that kopf waits before it retries a handler after any exception.
  */
 const PATIENCE_MS = { usual: 10_000, afterError: 20_000, workload: 35_000, kopf: 65_000 };
 const RESTLESS_MS = { undisturbed: 30_000, trial: 10_000 };
@@ -71,7 +73,7 @@ export class Session implements Disposable {
   #setup: Program | undefined;
   #startup: Startup | undefined;
   #pace = UNKNOWN_PACE;
-  /** The longest time from the end of the workload to the last change. */
+  /** The longest observed time between the end of the workload and the last change to the cluster. */
   #tailMs = 0;
   #lateKeys: ReadonlySet<string> | undefined;
   #baseline: Baseline | undefined;
@@ -164,7 +166,7 @@ export class Session implements Disposable {
     return runsMs.reduce((sum, ms) => sum + ms + (settleMs ?? PATIENCE_MS.afterError), 0);
   }
 
-  /** Reports whether the symptom also appears without a fault, in a run that uses the long timeouts of a repeated trial. */
+  /** Reports whether the symptom also appeared in a fault-free run with the long timeouts, which are the ones used to repeat a trial. */
   isLate(symptom: Symptom): boolean {
     return this.#lateKeys?.has(keyOfSymptom(symptom)) === true;
   }
@@ -204,8 +206,8 @@ export class Session implements Disposable {
       settleMsMax,
       signal,
     };
-    // Before the first repeated trial, do one fault-free run with the long timeouts. A repeated trial waits longer than the baseline runs
-    // did, so it also sees the effects of slow timers such as readiness probes.
+    // A repeated trial waits longer than the baseline runs did, so it also sees the effects of slow timers such as readiness probes. To
+    // learn those effects, do one fault-free run with the long timeouts before the first repeated trial.
     if (how === 'patient' && settleMs === undefined && this.#lateKeys === undefined) {
       const { symptoms } = await this.#run({
         ...options,
@@ -271,8 +273,8 @@ export class Session implements Disposable {
   }
 
   /**
-   * Starts the operator once so that it creates its certificate, which would otherwise add seconds to every run. If this fails, the first
-   * run reports the problem.
+   * Starts the operator once in advance, so that it creates its certificate now instead of spending seconds on that in every run. If this
+   * start fails, the first run reports the problem.
    */
   async #startOnce(connection: { upstream: ClientConfig; observer: Observer }): Promise<void> {
     const known = { ignores: this.#ignores, pace: UNKNOWN_PACE, startup: undefined };

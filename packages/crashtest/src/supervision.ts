@@ -28,7 +28,7 @@ export interface SupervisionOptions {
   readonly ignores: Ignores;
   readonly pace: Pace;
   readonly startup: Startup | undefined;
-  /** `baseline` and `fault` are both absent in an undisturbed run. */
+  /** In a run without faults, both `baseline` and `fault` are absent. */
   readonly baseline?: Baseline;
   readonly fault?: Fault;
   readonly signal: AbortSignal;
@@ -54,8 +54,8 @@ export class Supervision implements AsyncDisposable {
   /** The last change that counted as activity. */
   lastChange: Change | undefined;
   /**
-   * The longest idle time before a change that counted as activity. Time spent waiting for the workload, the fault or a restart is
-   * excluded.
+   * The longest pause between two changes that count as activity. It does not include time spent waiting for the workload, the fault or a
+   * restart.
    */
   longestSilenceMs = 0;
 
@@ -67,7 +67,7 @@ export class Supervision implements AsyncDisposable {
   /** The number of writes before the operator's last start. */
   #earlierWrites = 0;
   #activeMs = now();
-  /** When the active fault took effect, when it was released, and when the operator was ready after the fault. */
+  /** Three timestamps for the active fault: when it took effect, when it was released, and when the operator was ready again. */
   readonly #faultMs = { held: Infinity, released: Infinity, recovered: Infinity };
 
   constructor(options: SupervisionOptions) {
@@ -141,7 +141,7 @@ export class Supervision implements AsyncDisposable {
     return now() - Math.max(this.#activeMs, this.operator.lastActivityMs, this.injector.slowEventMs);
   }
 
-  /** Returns how long the cluster may be idle just because the workload is pausing. */
+  /** How long the cluster can be idle because of a normal pause in the workload. It is 0 once the workload has ended. */
   get usualPauseMs(): number {
     return this.workload?.end === undefined ? 2 * this.#options.pace.pauseMs : 0;
   }
@@ -225,7 +225,10 @@ export class Supervision implements AsyncDisposable {
     this.#activeMs = now();
   }
 
-  /** Releases an active fault when there are no more changes for the operator to miss. */
+  /**
+   * Ends an active fault once the cluster has gone quiet, because there are then no more changes that the fault could hide from the
+   * operator.
+   */
   #superviseFault(): void {
     const { operator, injector } = this;
     const { reactionMs, pauseMs } = this.#options.pace;

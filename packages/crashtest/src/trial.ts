@@ -13,26 +13,29 @@ import { Program } from './program.ts';
 import { Supervision, type SupervisionOptions } from './supervision.ts';
 
 export interface TrialOptions extends SupervisionOptions {
-  /** The keys of symptoms to ignore, because they also appeared in a fault-free run with the same long timeouts. */
+  /** The keys of the symptoms to ignore. These symptoms also appeared in a run without faults that waited just as long. */
   readonly lateKeys: ReadonlySet<string> | undefined;
   /**
-   * The minimum number of operator writes expected in a baseline (fault-free) run after the workload starts. Until it is reached, the run
-   * waits as long as it would for a cluster with symptoms.
+   * The minimum number of writes that the operator is expected to make after the workload starts, in a baseline (fault-free) run. Until the
+   * operator has made that many, the run waits for `patienceMs` instead of `quietMs`.
    */
   readonly writesMin?: number;
   /** How long a cluster without symptoms must stay unchanged to count as settled. */
   readonly quietMs: number;
-  /** Like `quietMs`, for a cluster with symptoms or with a workload that is still waiting. */
+  /**
+   * Returns how long the cluster must stay unchanged to count as settled. It is used instead of `quietMs` if the cluster has symptoms or
+   * the workload is still waiting.
+   */
   patienceMs(seen: {
     readonly hasSeenError: boolean;
     readonly userAgent: string;
     readonly isWorkloadRunning: boolean;
   }): number;
-  /** The timeout that applies to each of operator startup, the workload and the check. */
+  /** The timeout for each of three phases: operator startup, the workload and the check. */
   readonly timeoutMs: number;
   /** How long the cluster may keep changing after the workload has finished. */
   readonly settleMsMax: number;
-  /** Called on each poll while the trial waits for one of the user's commands, with the time since the last change. */
+  /** Called on each poll while the trial waits for one of the user's commands. `silenceMs` is the time since the cluster last changed. */
   readonly onSilence?: (awaited: string, silenceMs: number) => void;
 }
 
@@ -42,9 +45,9 @@ export interface Trial {
   readonly wasInjected: boolean;
   /** True if the workload failed before the operator had a chance to recover. */
   readonly isInconclusive: boolean;
-  /** How long the cluster had been quiet at the end. */
+  /** How long the cluster had been idle when the trial ended. */
   readonly waitedMs: number;
-  /** The longest idle time before a further change, not counting the workload's usual pauses. */
+  /** The longest idle period that was followed by another change. The workload's usual pauses are not counted. */
   readonly longestSilenceMs: number;
   readonly startup: Startup;
   readonly operatorLog: string;
@@ -107,8 +110,8 @@ class TrialSteps {
   }
 
   /**
-   * Runs the workload, and returns whether it succeeded. A workload that is still waiting after the cluster has settled is treated as
-   * failed.
+   * Runs the workload command, and returns whether it succeeded. If the command is still running after the cluster has settled, it counts
+   * as failed.
    */
   async runWorkload(): Promise<boolean> {
     const supervision = this.#supervision;

@@ -33,7 +33,8 @@ const ONLY_LIVE = /^(@xterm\/|uplot|\.\/lesson-pane)/;
  */
 export async function buildTemplate(libraries: 'inside' | 'linked' = 'inside'): Promise<string> {
   const isLinked = libraries === 'linked';
-  // Remove the `<link rel="icon">` tag. The script uses the same icon file, and Vite would not inline it there if the tag remained.
+  // Remove the `<link rel="icon">` tag. The script uses the same icon file, and Vite would not inline the icon into the script if the tag
+  // remained.
   const handler = (html: string) =>
     html.replace('src/main.tsx', 'src/recording/main.tsx').replace(/<link rel="icon".*/, '');
   const { output } = (await build({

@@ -8,7 +8,7 @@ import { globSync, readFileSync } from 'node:fs';
  */
 export const LIBRARIES_ORIGIN = 'https://cdn.jsdelivr.net';
 
-/** Maps each module that the UI imports to its file, relative to the package's folder. */
+/** Maps each library module that the UI imports to its file. Paths are relative to the library's npm package. */
 const ENTRIES = {
   preact: 'dist/preact.mjs',
   'preact/hooks': 'hooks/dist/hooks.mjs',
@@ -16,7 +16,7 @@ const ENTRIES = {
   'preact/jsx-runtime': 'jsx-runtime/dist/jsxRuntime.mjs',
   yaml: 'browser/index.js',
 };
-/** Further files that the files in `ENTRIES` import. */
+/** Glob patterns for the additional files that the entry points in `ENTRIES` import. */
 const FURTHER_FILES = { yaml: 'browser/dist/**/*.js' };
 
 export const LINKED_MODULES = Object.keys(ENTRIES);

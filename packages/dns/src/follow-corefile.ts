@@ -5,8 +5,8 @@ import { NO_COREFILE, parseCorefile } from './core/corefile.ts';
 import type { Upstream } from './upstream.ts';
 
 /**
- * Watches the `coredns` ConfigMap and applies changes immediately. Uses separate informers, so that the server can answer queries before
- * these have synced.
+ * Watches the `coredns` ConfigMap and applies changes immediately. It uses its own informers, so that the DNS server does not have to wait
+ * for them to sync before it answers queries.
  */
 export function followCorefile(
   informers: InformerFactory,

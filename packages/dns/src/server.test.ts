@@ -121,7 +121,7 @@ suite('DNS server', () => {
     assert.equal(answer.answers?.[20]?.name, 'big.default.svc.cluster.local');
   });
 
-  test('an EDNS query gets an EDNS answer of up to its advertised size', async () => {
+  test('an EDNS query gets an EDNS answer, which may be as large as the payload size that the query advertises', async () => {
     const additionals: OptAnswer[] = [
       {
         type: 'OPT',

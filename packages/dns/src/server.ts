@@ -15,7 +15,7 @@ export interface DnsServerOptions {
   readonly port: number;
   readonly view: ClusterView;
   readonly respond: RespondOptions;
-  /** The resolver for names outside the cluster, or the addresses of its servers. */
+  /** Where to forward queries for names outside the cluster: either an `Upstream` resolver or a list of DNS server addresses. */
   readonly upstream: Upstream | readonly string[];
   readonly log: Logger;
   /** Called for each query with its record type, such as `A` or `SRV`. */

@@ -10,7 +10,7 @@ import { FrameReader, frame } from './frames.ts';
 const TIMEOUT_MS = 2000;
 const DNS_PORT = 53;
 
-/** Docker's resolver, which answers in each container's network namespace and therefore also in a node that is a container. */
+/** The address of Docker's embedded DNS server. It is reachable in every container, including a node that runs as a container. */
 const DOCKER_RESOLVER = '127.0.0.11';
 /** The file in which systemd-resolved lists its own upstream servers. */
 const RESOLVED_CONF = '/run/systemd/resolve/resolv.conf';

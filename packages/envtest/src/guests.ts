@@ -86,8 +86,8 @@ export async function startGuests(context: Context, cluster: Cluster): Promise<v
 }
 
 /**
- * Waits until the controllers have created a ServiceAccount in the default namespace and all nodes accept pods. envtest applies its own
- * timeout.
+ * Waits until the controllers have created a ServiceAccount in the default namespace and all nodes accept pods. There is no timeout here,
+ * because envtest has its own.
  */
 async function untilWorking(context: Context, { server, nodes, credentials }: Cluster): Promise<void> {
   const kubeconfig = await credentials.kubeconfig('kubelab-envtest', server);

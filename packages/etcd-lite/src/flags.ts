@@ -261,7 +261,7 @@ export const etcdFlags = {
     description: 'seconds after which an unused token expires',
   },
 
-  // ---- its log ----
+  // ---- Logging ----
   logger: {
     type: 'string',
     default: 'zap',

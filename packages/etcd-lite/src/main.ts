@@ -6,9 +6,9 @@ import { keepHeapSmall } from './tuning/small-heap.ts';
 export async function main(argv: readonly string[]): Promise<void> {
   // The heap settings affect the whole process, so they are applied here.
   if (isTuned) keepHeapSmall();
-  // V8's worker threads are shared by the whole process too.
+  // The settings for V8's worker threads also affect the whole process.
   quietWorkers();
-  // A tool such as `restore` runs in this process instead of a member.
+  // A tool such as `restore` runs in this process, and no etcd member is started.
   if (await runTool(argv)) return;
   await runComponent(etcdLite, argv);
 }

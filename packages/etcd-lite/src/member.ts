@@ -23,7 +23,7 @@ import { PeerListener } from './transport/peer-listener.ts';
 import { addPeerService } from './transport/peer-service.ts';
 import { PeerStreams } from './transport/peer-streams.ts';
 
-/** Watch streams never end by themselves, so they are closed after this time. */
+/** How long shutdown waits for active calls before it closes them. A limit is needed because watch streams never end by themselves. */
 const STOP_GRACE_MS = 200;
 
 export const etcdLite: ComponentOptions<typeof etcdFlags> = {
@@ -46,7 +46,8 @@ export const etcdLite: ComponentOptions<typeof etcdFlags> = {
       onUpgrade: new PeerStreams(peerListener).onUpgrade,
     });
     addPeerService(peerServer, peerListener);
-    // This stop hook only matters if startup fails. A running member closes the listener earlier, in step 5.
+    // This stop hook only matters if startup fails. After a successful startup, the hook registered in step 5 below runs first and stops
+    // `peerServer`.
     onStop(() => peerServer.stop(0));
     for (const url of flags['listen-peer-urls']) await peerServer.listen(hostPort(url), peerSecurity.at(url));
     // 3. The data on disk, and Raft on top of it.
@@ -69,7 +70,7 @@ export const etcdLite: ComponentOptions<typeof etcdFlags> = {
       peerTls: peerSecurity.outgoing,
       join: async () => {
         if (isNew) await checkBootstrap(flags, cluster);
-        // For a removed member, `join` never resolves.
+        // `join` never resolves if this member has been removed from the cluster, so also stop waiting when the signal is aborted.
         return Promise.race([join(), once(signal, 'abort').then(() => Promise.reject(signal.reason))]);
       },
       onRemoved: leave,

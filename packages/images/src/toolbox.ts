@@ -86,7 +86,8 @@ async function findContents(): Promise<Contents> {
 /** Returns the shared libraries that a program needs. `ldd` fails for a statically linked program, so the result is then empty. */
 async function librariesOf(program: string): Promise<string[]> {
   const lines = (await tryRun(['ldd', program])) ?? '';
-  // musl and newer versions of glibc print "path => path" for the loader. Programs look for it at the first path.
+  // With musl and newer versions of glibc, `ldd` prints the dynamic loader as "path => path". Programs look for the loader at the first
+  // path.
   return [...lines.matchAll(/(?<=^\s*|=> )\/.*?(?= => | \(0x)/gm)].map(([path]) => join(path));
 }
 

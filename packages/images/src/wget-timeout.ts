@@ -1,12 +1,12 @@
 /**
- * Makes `wget -T` work in the toolbox. Debian 12 and Ubuntu 22.04 build BusyBox without FEATURE_WGET_TIMEOUT, and its wget then stores the
- * value of -T through a null pointer (https://github.com/mirror/busybox/issues/124).
+ * Makes `wget -T` work in the toolbox image. Debian 12 and Ubuntu 22.04 build BusyBox without FEATURE_WGET_TIMEOUT. In such a build, wget
+ * writes through a null pointer when it is given -T (https://github.com/mirror/busybox/issues/124).
  */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { tryRun } from '@kubelab/lab/processes';
 
-/** The copy of BusyBox that the applets link to. BusyBox requires that its name starts with "busybox". */
+/** The file name of the BusyBox copy that the applets link to. BusyBox requires its own file name to start with "busybox". */
 export const APPLETS_PROGRAM = 'busybox-applets';
 
 /** New names for BusyBox applets. BusyBox's applet table is sorted, so each new name must sort at the same position as the old one. */

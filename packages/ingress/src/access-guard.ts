@@ -20,7 +20,7 @@ export interface Refusal {
 /** Enforces the access rules of routes: rate and connection limits, address ranges and basic authentication. */
 export class AccessGuard {
   readonly #now: () => number;
-  /** For each route and address, the time at which its leaky bucket will be empty. */
+  /** The state of the rate limiter: for each route and client address, the time at which the leaky bucket will be empty. */
   readonly #served = new Map<string, number>();
   readonly #open = new Map<string, number>();
   readonly #bcrypt = new BcryptChecks();

@@ -122,7 +122,7 @@ suite('access control annotations', () => {
   });
 });
 
-test('UnsupportedAnnotation and UnsupportedBackend are reported for a configuration-snippet and a resource backend', () => {
+test('an Ingress gets notices for an unsupported annotation and for an unsupported backend', () => {
   const ingress = {
     metadata: { name: 'a', annotations: named({ 'configuration-snippet': 'more_set_headers "x: y";' }) },
     spec: { defaultBackend: { resource: { kind: 'Bucket', name: 'files' } } },

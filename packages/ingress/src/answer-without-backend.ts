@@ -68,7 +68,10 @@ async function refuse(
   return refusal !== undefined;
 }
 
-/** Returns the TLS port to redirect to. This is the published TLS port if the client used the published HTTP port. */
+/**
+ * Returns the port for a redirect to HTTPS: the published TLS port if the client used the published HTTP port, and otherwise the HTTPS
+ * listener's own port.
+ */
 function tlsPortFor(request: Request, publishedPorts: PublishedPorts | undefined): number {
   const isForwarded =
     publishedPorts !== undefined && authorityOf(request).endsWith(`:${publishedPorts.plain}`);

@@ -21,7 +21,7 @@ export class Backends {
     this.#listeners.push(listener);
   }
 
-  /** Records whether `user` needs the caches, that is, whether it currently has a route. */
+  /** Records whether the consumer named `user` needs the caches. A consumer needs them while it has at least one route. */
   need(user: string, isNeeded: boolean): void {
     if (isNeeded) this.#users.add(user);
     else this.#users.delete(user);
@@ -35,8 +35,8 @@ export class Backends {
   }
 
   /**
-   * Records whether `user` needs ConfigMaps, which are only watched on demand. They contain the CA certificates of BackendTLSPolicies and
-   * the custom headers of Ingresses.
+   * Records whether the part of the controller named `user` needs ConfigMaps. ConfigMaps are watched only while some part needs them. They
+   * contain the CA certificates of BackendTLSPolicies and the custom headers of Ingresses.
    */
   needConfigMaps(user: string, isWanted: boolean): void {
     if (isWanted) this.#readers.add(user);

@@ -118,7 +118,7 @@ export class Forwarder {
       });
       request.once('error', (error: NodeJS.ErrnoException) => {
         clearTimeout(timer);
-        // The backend may close a keep-alive connection just as it is reused.
+        // Retry if the backend closed a keep-alive connection just as this request reused it.
         const wasClosed = request.reusedSocket && !hasBody && error.code === 'ECONNRESET';
         if (wasClosed) resolve(this.#ask(target, outgoing));
         else if (!isSent && NOT_REACHED.has(error.code ?? '')) resolve(undefined);
@@ -129,9 +129,11 @@ export class Forwarder {
 }
 
 /**
- * FORWARD-1: sets `Content-Length` or `Transfer-Encoding` for every request body, regardless of the method, the client's `Connection`
- * header or a route's filters. Node only does this for POST, PUT and PATCH. Without either header, a backend would read the body as the
- * next request.
+ * FORWARD-1: sets `Content-Length` or `Transfer-Encoding` on every request that has a body. Without one of these headers, the backend would
+ * read the body as the next request.
+ *
+ * Node.js sets them by itself only for POST, PUT and PATCH. This function sets them for any method, regardless of the client's `Connection`
+ * header and the route's filters.
  */
 function framed(
   { 'content-length': _length, 'transfer-encoding': _encoding, ...headers }: IncomingHttpHeaders,

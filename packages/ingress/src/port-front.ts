@@ -11,7 +11,10 @@ export class PortFront {
   readonly #server: Server;
   readonly #behind: () => readonly Server[];
 
-  /** `meet` is called with each new connection and passes it to a server. `behind` returns those servers. */
+  /**
+   * `meet` is called with each new connection, and must pass it to a server. `behind` returns all the servers that `meet` can pass
+   * connections to.
+   */
   constructor(meet: (socket: Socket) => void, behind: () => readonly Server[] = () => []) {
     this.#behind = behind;
     this.#server = createServer({ allowHalfOpen: true }, (socket) => {
@@ -38,7 +41,7 @@ export class PortFront {
   close(): Promise<void> {
     return new Promise((resolve) => {
       this.#server.close(() => resolve());
-      // These servers have no port of their own, so closing them only ends idle connections.
+      // The servers behind this listener have no ports of their own, so closing them only ends their idle connections.
       for (const server of this.#behind()) server.close(() => undefined);
     });
   }

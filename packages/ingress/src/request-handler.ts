@@ -49,7 +49,7 @@ export class RequestHandler {
   }
 
   serve(request: Request, response: Response, listener: Listener): void {
-    // Node throws on some user-configured headers, which must not crash the process.
+    // Node.js throws on some user-configured headers. Catch the error so that it does not crash the process.
     this.#serve(request, response, listener).catch((error: unknown) => {
       this.#options.log.warn('request failed', { err: errorMessage(error) });
       response.destroy();
@@ -115,7 +115,10 @@ export class RequestHandler {
     }
   }
 
-  /** Returns the mirrors that receive a copy of this request. Each mirror is chosen at random according to its configured share. */
+  /**
+   * Returns the mirrors that receive a copy of this request. Each mirror is included at random, with its configured `share` as the
+   * probability.
+   */
   #mirrorsOf(route: Route, facts: RequestFacts): Mirror[] {
     return (route.http?.mirrors ?? [])
       .filter(({ share }) => this.#options.random.float() < share)

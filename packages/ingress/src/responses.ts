@@ -17,7 +17,7 @@ export function passBack(
   if (cookie !== undefined) headers['set-cookie'] = [...(from.headers['set-cookie'] ?? []), cookie];
   writeHead(to, from.statusCode ?? 502, change(headers));
   from.once('error', () => to.destroy());
-  // Node's types have no common base for both kinds of response.
+  // The cast is needed because Node's types have no common base for HTTP/1 and HTTP/2 responses.
   from.pipe(to as ServerResponse);
 }
 

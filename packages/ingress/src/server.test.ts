@@ -86,7 +86,7 @@ suite('ingress server', () => {
     });
 
   let gateways: readonly ServedListener[] = [];
-  /** Serves a Gateway's route for one host with these additional rules. */
+  /** Serves a Gateway route for `host`. The fields of `http` override the route's defaults. */
   const serveRoute = (host: string, http: Partial<HttpRules>) => {
     const none = {
       headers: [],

@@ -22,7 +22,9 @@ export interface IngressServerOptions extends RequestHandlerOptions {
 
 /** The hooks that an optional part adds to the server. */
 export interface ServerPart extends RouteSource {
-  /** Called with each connection to the HTTPS port before it is decrypted. Returns whether the part has taken the connection. */
+  /**
+   * Called for each connection to the HTTPS port, before TLS is terminated. Returns true if this `ServerPart` takes over the connection.
+   */
   takeTls(socket: Socket): boolean;
   close(): Promise<void>;
 }
@@ -62,7 +64,8 @@ export class IngressServer {
   }
 
   /**
-   * Releases the HTTP or HTTPS port if `isForOthers` returns true for it, and otherwise listens on it again. Throws if a port is in use.
+   * Checks the HTTP port and the HTTPS port with `isForOthers`. If it returns true, the server stops listening on that port. If it returns
+   * false, the server resumes listening there. Throws if the port is in use.
    */
   async leavePorts(isForOthers: (port: number) => boolean): Promise<void> {
     const { 'http-port': plain, 'https-port': secure } = this.options.flags;
@@ -88,7 +91,10 @@ export class IngressServer {
     this.#requests.close();
   }
 
-  /** Creates a port without TLS that serves HTTP/1.1 and HTTP/2. HTTP/2 requires prior knowledge (h2c), which is what gRPC clients use. */
+  /**
+   * Creates a plaintext port that serves HTTP/1.1 and HTTP/2. For HTTP/2, a client must connect with prior knowledge (h2c without an
+   * upgrade), as gRPC clients do.
+   */
   createPlainPort(listener: Listener): PortFront {
     const http1 = http.createServer();
     this.#serveHttp1(http1, listener);

@@ -9,7 +9,7 @@ import type { IngressDeps } from './deps.ts';
 import type { IngressServer } from './server.ts';
 import { sharePorts } from './share-ports.ts';
 
-test('the ingress releases a port that a hostNetwork pod needs, and both 80 and 443 if the ingress has no routes', async (t) => {
+test('the ingress frees the port that a hostNetwork pod needs, or both ports 80 and 443 if it has no routes', async (t) => {
   const clock = new FakeClock();
   const client = new FakeKubeClient({ clock });
   const stop = new AbortController();

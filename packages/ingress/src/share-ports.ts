@@ -7,9 +7,9 @@ import type { IngressServer } from './server.ts';
 const CHECK_MS = 1000;
 
 /**
- * Releases the HTTP and HTTPS ports for `hostNetwork` pods on this node. A port is released if such a pod declares it. Pods may also use
- * undeclared ports, so both ports are released if there is such a pod but no Ingress or Gateway. Static pods, such as the control plane's,
- * only get the ports that they declare.
+ * Makes the ingress controller give up its HTTP and HTTPS ports when `hostNetwork` pods on this node need them. A port is released if such
+ * a pod declares it. A pod may also listen on a port without declaring it, so if there are no Ingresses or Gateways, any `hostNetwork` pod
+ * causes both ports to be released. That last rule does not apply to static pods, such as those of the control plane.
  */
 export function sharePorts(deps: IngressDeps, server: IngressServer, nodeName: string): void {
   const { backends, clock, log, signal } = deps;

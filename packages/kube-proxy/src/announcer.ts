@@ -5,7 +5,7 @@ import { type NodeDeps, slicesOf } from './deps.ts';
 import { TableKeeper } from './table-keeper.ts';
 
 export interface AnnouncerDeps extends NodeDeps {
-  /** Creates informers for nodes, which are only watched while there is an address to announce. */
+  /** Creates the informer factory for watching Nodes. Nodes are watched only while there is an address to announce. */
   createInformers(): InformerFactory;
   readonly addresses: NodeAddresses;
 }

@@ -25,15 +25,19 @@ export const DUMMY = 'kube-ipvs0';
 const SYSCTLS = {
   // Enable conntrack for IPVS connections, because masquerading needs it.
   'vs/conntrack': 1,
-  // Move clients off a deleted real server, and drop their affinity to one that is draining.
+  // Expire the connections to a deleted IPVS real server (a backend). Also expire session affinity to a real server that is draining.
   'vs/expire_nodest_conn': 1,
   'vs/expire_quiescent_template': 1,
-  // Upstream's strict ARP. Every node binds a load balancer's address, but only the announcing node may answer ARP for it.
+  // These settings match upstream's `strictARP` option. Every node binds a load balancer's address, but only the node that announces the
+  // address may answer ARP requests for it.
   'conf/all/arp_ignore': 1,
   'conf/all/arp_announce': 2,
 };
 
-/** A draining real server is deleted by the first sync after its last connection has closed. */
+/**
+ * The interval between periodic syncs. When the last connection to a draining IPVS real server has closed, the next sync deletes that
+ * server.
+ */
 const SYNC_PERIOD_MS = 30_000;
 
 interface IpvsRules {
@@ -42,7 +46,7 @@ interface IpvsRules {
   readonly table: RuleSet;
 }
 
-/** Prepares the node for IPVS. It throws if the kernel or the tool is missing. */
+/** Prepares the node for IPVS mode. Throws if the kernel lacks IPVS support or the IPVS command-line tool is missing. */
 export async function ipvsMode(settings: IpvsSettings): Promise<ProxyMode<IpvsRules>> {
   const { family = 'IPv4', scheduler } = settings;
   await requireIpvs();
@@ -59,12 +63,12 @@ export async function ipvsMode(settings: IpvsSettings): Promise<ProxyMode<IpvsRu
       const addresses = boundAddresses(servers.values(), settings);
       return { servers, addresses, table: compileIpvsRules([...servers.values()], addresses, settings) };
     },
-    // Install the filtering rules first, and bind the addresses that admit traffic last.
+    // Install the filtering rules first and bind the Service addresses last, because traffic is accepted as soon as an address is bound.
     async apply(before, after) {
       await applyTable(before?.table, after.table);
       const listed = listedServers(await runTool('ipvsadm', ['--list', '--numeric']), family);
       const script = ipvsScript(listed, after.servers, scheduler);
-      // The exit code of ipvsadm only reflects the last line of the script.
+      // Treat any output on stderr as a failure, because ipvsadm's exit code only reflects the last line of the script.
       if (script !== '') await runTool('ipvsadm', ['--restore'], script, { failsOnStderr: true });
       await bind(before?.addresses ?? (await addressesOfDummy(family)), after.addresses, family);
     },

@@ -7,7 +7,7 @@ import { diffScript, EMPTY, fullScript, type RuleSet } from './core/ruleset.ts';
 import type { ServicePort, Target } from './core/services.ts';
 import { missingExpressions } from './nft.ts';
 
-/** Applies real rules in a dedicated network namespace, with three "pods" as local addresses. */
+/** These tests apply real nftables rules in a dedicated network namespace. Three local addresses stand in for pods. */
 const NAMESPACE = `kubelab-proxy-test-${process.pid}`;
 const PODS = ['10.244.0.2', '10.244.0.3', '10.244.0.4'];
 const inside = (words: readonly string[], input?: string) =>
@@ -88,7 +88,7 @@ suite('rules in the kernel', { skip: unavailable() }, () => {
     inside(['ip', 'link', 'set', 'lo', 'up']);
     for (const address of [...PODS, '192.0.2.9'])
       inside(['ip', 'address', 'add', `${address}/32`, 'dev', 'lo']);
-    // Add a default route, as a real node has, because Service addresses are routed and not local.
+    // Add a default route, like on a real node. Service addresses are not local addresses, so packets to them need a route.
     inside(['ip', 'link', 'add', 'out', 'type', 'veth', 'peer', 'name', 'far']);
     for (const link of ['out', 'far']) inside(['ip', 'link', 'set', link, 'up']);
     inside(['ip', 'address', 'add', '198.51.100.1/24', 'dev', 'out']);
@@ -115,7 +115,7 @@ suite('rules in the kernel', { skip: unavailable() }, () => {
     assert.ok(PODS.includes(connect('127.0.0.1', 30_080, 1)[0] ?? ''));
   });
 
-  test('externalTrafficPolicy Local keeps external clients on this node, while the node itself reaches all endpoints', () => {
+  test('externalTrafficPolicy Local does not restrict connections that come from the node itself', () => {
     const all = web(PODS);
     apply([{ ...all, externalAddresses: ['203.0.113.7'], external: [], keepsSource: true }]);
     assert.ok(PODS.includes(connect('192.0.2.9', 30_080, 1)[0] ?? ''));

@@ -2,7 +2,10 @@ import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { test } from 'node:test';
 
-/** Runs in its own network namespace. It applies three modes, and prints the kernel's state before and after the cleanup. */
+/**
+ * A program that runs in its own network namespace. It applies the rules of three proxy modes, and prints the kernel's state before and
+ * after the cleanup.
+ */
 const PROGRAM = `
   import { execSync } from 'node:child_process';
   import { realClock, silentLogger } from '@kubelab/component-base';

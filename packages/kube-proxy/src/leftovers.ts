@@ -13,8 +13,7 @@ const REMOVALS: Readonly<Record<string, (settings: ProxySettings) => Promise<unk
   async iptables(settings) {
     const prefix = toolPrefix(settings);
     const saved = await runTool(`${prefix}-save`, []);
-    // Only remove the chains if KUBE-REFUSE exists, which only kubelab's proxy creates. Otherwise they belong to upstream's kube-proxy and
-    // must be kept.
+    // Only kubelab's proxy creates the KUBE-REFUSE chain. If it is missing, the chains belong to upstream's kube-proxy and must be kept.
     if (!saved.includes(':KUBE-REFUSE ')) return;
     for (const [table, chain, rule] of HOOKS)
       await succeeds(prefix, ['--wait', '5', '--table', table, '--delete', chain, ...rule.split(' ')]);
@@ -26,13 +25,14 @@ const REMOVALS: Readonly<Record<string, (settings: ProxySettings) => Promise<unk
   },
 
   async ipvs() {
-    // If the interface does not exist, any virtual servers belong to another program.
+    // If kube-proxy's dummy interface does not exist, any IPVS virtual servers belong to another program and must be kept.
     if (!(await succeeds('ip', ['link', 'delete', DUMMY]))) return;
     await applyScript(Object.values(IPVS_TABLES).map(removalScript).join(''));
     await runTool('ipvsadm', ['--clear']);
   },
 
-  // IPv6 addresses have no labels, so remove only those in the Service range, which are known to belong to the proxy.
+  // The proxy's IPv4 addresses are recognized by their label, but IPv6 addresses cannot have labels. For IPv6, remove the addresses in the
+  // Service range, which are known to belong to the proxy.
   userspace({ family, serviceCidr }) {
     const own = family === 'IPv6' ? ['to', serviceCidr] : ['label', 'lo:kube'];
     return runTool('ip', ['address', 'flush', 'dev', 'lo', ...own]);

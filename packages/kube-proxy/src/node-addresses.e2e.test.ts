@@ -28,7 +28,8 @@ suite('load balancer addresses of a node', { skip: unavailable() }, () => {
 
   test("IP addresses are added to and removed from a node's interface without changing its MAC address", () => {
     const set = (...words: string[]) => execFileSync('ip', ['-n', NAMESPACE, ...words], { encoding: 'utf8' });
-    // The machine has an interface of the same name, just as every machine and node has an eth0.
+    // Name the node's interface `lo`, so that the host has an interface with the same name. In a real lab, the host and each node all have
+    // an eth0.
     set('link', 'add', 'lo0', 'type', 'veth', 'peer', 'name', 'far');
     set('link', 'set', 'lo', 'down');
     set('link', 'set', 'lo', 'name', 'loopback');

@@ -11,8 +11,8 @@ import { runTool } from './tools.ts';
 const LABEL = 'lb';
 
 /**
- * IPv6 addresses have no labels, so the proxy recognizes its own by their /128 prefix. They are marked as deprecated, so that the node
- * never uses them as a source address.
+ * IPv6 addresses cannot have labels, so the proxy recognizes the addresses that it added by their /128 prefix. It marks these addresses as
+ * deprecated, so that the node never uses them as source addresses.
  */
 const IPV6_BITS = 128;
 
@@ -52,8 +52,8 @@ export function addressesOf(nodeIp: string): NodeAddresses {
       const words = ['address', 'replace', hostNetwork(address), 'dev', ifname];
       if (isIpv6) await runTool('ip', ['-6', ...words, 'nodad', 'preferred_lft', '0']);
       else await runTool('ip', [...words, 'label', `${ifname}:${LABEL}`]);
-      // Announce the address by setting the interface's hardware address to its current value, which makes the kernel announce all of the
-      // interface's IP addresses. Neighbours may still have the previous owner's hardware address cached. The value is not read from /sys,
+      // Announce the IP address, because neighbours may still have its previous owner's MAC address cached. Setting the interface's MAC
+      // address to its current value makes the kernel announce all of the interface's IP addresses. The MAC address is not read from /sys,
       // because on a netns node /sys shows the host's interfaces.
       const notify = isIpv6 ? `ipv6/conf/${ifname}/ndisc_notify` : `ipv4/conf/${ifname}/arp_notify`;
       await writeFile(`/proc/sys/net/${notify}`, '1');

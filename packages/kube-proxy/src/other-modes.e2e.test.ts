@@ -25,7 +25,10 @@ const PORTS = [
   },
 ];
 
-/** Runs within the namespace: starts the pods' servers, starts the mode, connects to the Services and prints the answers. */
+/**
+ * The program that runs inside the network namespace. It starts the pods' servers and the proxy mode under test, then connects to the
+ * Services and prints the responses.
+ */
 const PROGRAM = `
   import net from 'node:net';
   import { iptablesMode, userspaceMode } from ${JSON.stringify(new URL('./modes.ts', import.meta.url).href)};

@@ -25,7 +25,7 @@ export interface PoliciesDeps extends NodeDeps {
  */
 export class Policies {
   readonly #deps: PoliciesDeps;
-  /** One keeper per IP family, because each family has its own table. */
+  /** One `TableKeeper` per IP family, because each family has its own nftables table. */
   readonly #keepers: readonly TableKeeper<RuleSet>[];
   readonly #policies: InformerFactory;
   #watching: Watched | undefined;

@@ -78,7 +78,7 @@ suite('proxy', () => {
     stop.abort();
   });
 
-  test('kube-proxy reports the API writes behind a rule change for tracing, until a report is rejected', async () => {
+  test('kube-proxy sends trace reports of which API writes changed its rules, and stops if a report is rejected', async () => {
     const { clock, client, reports, stop } = await setUp();
     const ref = { namespace: 'default', name: 'web' };
     const made = [

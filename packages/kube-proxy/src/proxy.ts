@@ -40,7 +40,7 @@ export class Proxy {
   readonly #services: Informer<Service>;
   readonly #slices: Informer<EndpointSlice>;
   readonly #keeper: TableKeeper<unknown>;
-  /** The ports whose rules are in the kernel, and those whose rules are about to be written. */
+  /** `#ports` holds the Service ports whose rules are in the kernel. `#nextPorts` holds those whose rules are about to be written. */
   #ports: readonly ServicePort[] | undefined;
   #nextPorts: readonly ServicePort[] = [];
   #report: ReturnType<RuleReports['begin']> | undefined;

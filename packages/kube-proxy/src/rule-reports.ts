@@ -6,7 +6,10 @@ import type { Clock, Timer } from '@kubelab/component-base';
 import type { ServicePort } from './core/services.ts';
 
 const GATHER_MS = 500;
-/** How long to pause reporting after the API server rejects a report. Upstream's API server does not have this endpoint. */
+/**
+ * How long to pause reporting after the API server rejects a report. Upstream's API server rejects them all, because it has no trace
+ * endpoint.
+ */
 const REFUSED_PAUSE_MS = 600_000;
 
 /** Reports to the API server which writes changed a Service's rules, for `kubelab trace`. Failed reports are dropped. */

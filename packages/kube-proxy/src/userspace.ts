@@ -8,8 +8,8 @@ import type { Target } from './core/services.ts';
 import { runTool } from './tools.ts';
 
 /**
- * The `ip` arguments for Service addresses on the loopback interface. IPv4 addresses get a label, so that the proxy finds its own after a
- * restart and leaves others unchanged.
+ * The `ip` arguments for Service addresses on the loopback interface. IPv4 addresses get a label, so that after a restart the proxy can
+ * recognize the addresses that it added and leave the others alone.
  */
 const PLACES = {
   IPv4: { add: ['dev', 'lo', 'label', 'lo:kube'], all: ['dev', 'lo', 'label', 'lo:kube'], bits: 32 },
@@ -31,7 +31,10 @@ export class UserspaceProxy {
   readonly #clock: Clock;
   readonly #family: IpFamily;
   readonly #log: Logger;
-  /** The endpoint of each client with session affinity, and when it expires. The key is like `tcp 10.96.0.1:443 192.0.2.7`. */
+  /**
+   * Session affinity: the endpoint that each client is pinned to, and when that affinity expires. Example key:
+   * `tcp 10.96.0.1:443 192.0.2.7`.
+   */
   readonly #stays = new Map<string, { readonly target: Target; readonly untilMs: number }>();
   #turn = 0;
 

@@ -1,4 +1,4 @@
-/** Translates between the flags and a `KubeletConfiguration` of `kubelet.config.k8s.io/v1beta1`. */
+/** Converts between the kubelet's command-line flags and a `KubeletConfiguration` (`kubelet.config.k8s.io/v1beta1`). */
 import type { Taint } from '@kubelab/api';
 import { configReader } from '@kubelab/client';
 import type { FlagValue } from '@kubelab/component-base';

@@ -54,7 +54,7 @@ export function createContext(options: KubeletOptions): KubeletContext {
   const { client, clock, flags, log, random } = options;
   const { nodeName } = options.facts;
   const informers = options.informers ?? createInformerFactory(client, { clock, log, random });
-  // Other Nodes are only needed for pod routes, and Kubernetes' own API server only lets a kubelet read its own Node.
+  // Watch other Nodes only if they are needed for pod routes, because the upstream API server lets a kubelet read only its own Node.
   const nodes = flags['manage-network']
     ? informers.of(Node)
     : informers.filtered(Node, { fieldSelector: `metadata.name=${nodeName}` });

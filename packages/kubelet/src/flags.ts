@@ -1,5 +1,5 @@
 /**
- * All flags of the kubelet. A search for a flag's name finds this file and the part that uses it. The flags for capacity, reservations and
+ * All flags of the kubelet. To find the code that uses a flag, search for the flag's name. The flags for capacity, reservations and
  * eviction thresholds are read in `node/node-facts.ts`.
  */
 import { quantityValue } from '@kubelab/api/quantity';
@@ -95,7 +95,7 @@ export const kubeletFlags = {
     description: 'renew the kubelet’s client certificate before it expires',
   },
 
-  // The kubelet's port
+  // The kubelet's HTTP server
   address: {
     type: 'string',
     default: '0.0.0.0',
@@ -383,7 +383,7 @@ export const kubeletFlags = {
     description: 'the maximum number of terminated containers that the node keeps; -1 for no limit',
   },
 
-  // The optional CPU, memory and topology managers
+  // Flags for the optional CPU, memory and topology managers.
   'cpu-manager-policy': {
     type: 'string',
     default: 'none',

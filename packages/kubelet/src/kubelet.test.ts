@@ -266,7 +266,7 @@ test('MANAGER-1 a restarted kubelet removes the containers of a pod that was del
   await eventually('nothing is left', async () => (await second.runtime.listPods()).sandboxes.length === 0);
 });
 
-test('MANAGER-1 a kubelet that restarts without reaching the API leaves the containers alone', async (t) => {
+test('MANAGER-1 a restarted kubelet leaves containers running until it has listed its pods from the API server', async (t) => {
   const first = await startTestKubelet();
   await first.client.create(Pod, testPod('web'));
   await isPhase(first, 'web', 'Running');
@@ -276,7 +276,8 @@ test('MANAGER-1 a kubelet that restarts without reaching the API leaves the cont
     ...realClock,
     sleep: (ms: number, signal?: AbortSignal) => realClock.sleep(ms / 200, signal),
   };
-  // The new kubelet waits for its Node, which does not exist in the new API server, so it never lists its pods.
+  // The new kubelet never lists pods from the API server, because it is still waiting for its Node, which does not exist in the new API
+  // server.
   await start({ runtime: first.runtime, registerNode: false, clock });
   await eventually('the runtime was listed several times', () => relists.mock.callCount() > 4);
   assert.deepEqual(
@@ -372,7 +373,7 @@ test('30 pods start concurrently while the lease keeps being renewed', async () 
   assert.equal(ips.size, 30);
 });
 
-test('with --hollow-pod-files and --hollow-progress off, pods still run, and start failures are still reported', async () => {
+test('pods run and start failures are reported even if --hollow-pod-files and --hollow-progress are both off', async () => {
   const test = await start({ flags: { 'hollow-pod-files': false, 'hollow-progress': false } });
   const token = { name: 'token', projected: { sources: [{ serviceAccountToken: { path: 'token' } }] } };
   const volumeMounts = [{ name: 'token', mountPath: '/token', subPath: 'token' }];

@@ -38,14 +38,16 @@ export interface Kubelet {
 }
 
 /**
- * Assembles the kubelet. Each part depends only on parts created before it, and no part opens a connection before `run`. The result can be
- * used immediately. Await it to detect invalid flags of the optional parts before calling `run`.
+ * Assembles the kubelet. Each part depends only on parts created before it, and no part opens a connection before `run`.
+ *
+ * The result is both a kubelet and a promise. Awaiting it is optional, and reports invalid flags for the optional parts before `run` is
+ * called.
  */
 export function createKubelet(options: KubeletOptions | ReleasedOptions): Kubelet & Promise<Kubelet> {
   const context = createContext('flags' in options ? options : fromReleased(options));
   const { client, clock, flags, informers, log, runtime, workers } = context;
 
-  // The node.
+  // The components that report the node's status and manage its network.
   const reporter = new NodeReporter(context);
   const network = new NodeNetwork(context);
 

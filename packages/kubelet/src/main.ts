@@ -5,7 +5,8 @@ import { kubeletUntil } from './member.ts';
 export { KUBERNETES_VERSION as KUBELET_VERSION } from '@kubelab/component-base';
 
 export async function main(argv: readonly string[]): Promise<void> {
-  // Node.js names its process "MainThread". For /usr/bin/kubelet, `systemctl status` and `pgrep` should show the usual name.
+  // Node.js names its process "MainThread". When started as `kubelet`, rename the process so that `systemctl status` and `pgrep` show
+  // "kubelet".
   if (process.argv0.endsWith('/kubelet')) attempt(() => writeFileSync('/proc/self/comm', 'kubelet'));
   // Signal handlers are process-wide, so they are installed here. A lab sends SIGPWR when it shuts the node down.
   const kubelet = kubeletUntil((shutDown) => process.on('SIGPWR', shutDown));

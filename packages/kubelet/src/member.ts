@@ -32,8 +32,8 @@ export const kubelet: Member = {
 };
 
 /**
- * Defines a kubelet that supports node shutdown. It passes a listener to `onShutdown`. Calling that listener terminates the pods and stops
- * the kubelet.
+ * Defines a kubelet that supports node shutdown. On startup, the kubelet registers a listener by calling `onShutdown`. When the listener is
+ * called, the kubelet terminates its pods and stops.
  */
 export function kubeletUntil(onShutdown: (listener: () => void) => void): Member {
   return { ...kubelet, start: (context) => start(context, onShutdown) };
@@ -41,7 +41,10 @@ export function kubeletUntil(onShutdown: (listener: () => void) => void): Member
 
 /** How many kubelets in one process may join the cluster concurrently. With hundreds, requests would time out and be retried. */
 const JOINING_MAX = 8;
-/** If a kubelet has not joined after this time, perhaps because of a network partition, the next kubelet may start joining. */
+/**
+ * How long a kubelet may hold one of the `JOINING_MAX` slots. If it has not joined by then, perhaps because of a network partition, the
+ * next kubelet gets the slot.
+ */
 const TURN_MS = 10_000;
 
 /** Like `kubeletUntil`, but for many kubelets in one process, whose startup is staggered. */

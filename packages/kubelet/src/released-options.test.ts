@@ -14,13 +14,14 @@ import { systemInfo } from './node/system-info.ts';
 import { HollowRuntime } from './runtime/hollow/hollow-runtime.ts';
 import { NODE_NAME, testPod } from './testing/test-kubelet.ts';
 
-test('createKubelet accepts the options and runtimes of earlier releases, and runs pods without being awaited', async (t) => {
+test('createKubelet still works with the options and the Runtime interface of earlier releases', async (t) => {
   const client = new FakeKubeClient({ clock, gracefulPods: true });
   const rootDir = await mkdtemp(join(tmpdir(), 'kubelet-test-'));
   const podCidr = new PodCidrFile(undefined);
   await podCidr.set('10.244.1.0/24');
   const runtime = new HollowRuntime({ clock, podCidr: () => podCidr.cidr });
-  // The released `Runtime` interface: the version is an object, and newer methods are missing.
+  // Emulate the `Runtime` interface of the published release, in which `version()` resolves to an object and the newer methods do not
+  // exist.
   const unconfined: unknown[] = [];
   const createContainer = runtime.createContainer.bind(runtime);
   runtime.createContainer = (sandboxId, config) => {

@@ -11,10 +11,10 @@ import { sendRequest } from './request.ts';
 
 const ANSWER_MS = 10_000;
 
-/** The supervisor authenticates as the user `members` to write the pods that represent the lab's components. */
+/** `members` is the user that the supervisor authenticates as when it writes the pods that represent the lab's components. */
 type User = 'admin' | 'members';
 
-/** A JSON client for the API that loads faster and needs less memory than the typed one. */
+/** A JSON client for the Kubernetes API. It loads faster and needs less memory than the typed client. */
 export class ApiClient {
   readonly #pki: string;
   readonly #user: User;

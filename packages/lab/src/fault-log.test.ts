@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { logFault, loggedFaults, loggedResets, logResetWrites } from './fault-log.ts';
 
-test('the fault log records only successful injections, even concurrent ones, and drops the oldest when full', async (t) => {
+test('the fault log records every successful injection and drops its oldest entries when it is full', async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'kubelab-faults-'));
   t.after(() => rm(folder, { recursive: true }));
   const kill = (name: string) => logFault(folder, 'kill', [{ name }], () => Promise.resolve());

@@ -9,7 +9,7 @@ export type Operation = (typeof OPERATIONS)[number];
 export interface LoggedFault {
   /** Milliseconds since the Unix epoch. */
   readonly atMs: number;
-  /** A reset lists no members, because it brings all of them back. */
+  /** For a reset, `members` is empty, because a reset restores every member. */
   readonly operation: Operation | 'reset';
   readonly members: readonly string[];
 }

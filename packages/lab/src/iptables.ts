@@ -1,8 +1,8 @@
 import { tryRun } from './run.ts';
 
 /**
- * A test rule, the same one that `probe.sh` adds. Listing the table would not be enough, because that can work even if the extensions are
- * missing.
+ * A rule that is added to test whether NAT works. `probe.sh` adds the same rule. Listing the table would not be enough, because that can
+ * succeed even if the iptables extensions are missing.
  */
 const NAT_TRIAL =
   '-t nat -A POSTROUTING -m conntrack --ctstate DNAT -m addrtype --src-type LOCAL -j MASQUERADE'.split(' ');

@@ -6,8 +6,10 @@ import { fileURLToPath } from 'node:url';
 export const BUNDLES = resolve(import.meta.dirname, '../../../.cache/members');
 
 /**
- * Returns the entry file of a lab component. This is normally its bundle, which needs half the CPU time to start. If there is no bundle or
- * `KUBELAB_SOURCES` is set, it is the source file. The published package has its own version of this module.
+ * Returns the entry file of a lab component. This is normally the component's bundle, which starts in half the CPU time of the sources. The
+ * source file is returned if there is no bundle or if `KUBELAB_SOURCES` is set.
+ *
+ * The published package has its own version of this module.
  */
 export function mainFile(component: string, main: string): string {
   const bundled = join(BUNDLES, 'current', `${component}.js`);

@@ -18,7 +18,7 @@ export async function openLab(name: string): Promise<OpenLab> {
   return (state === undefined ? await openCompose(name) : undefined) ?? withDriver(folder, state);
 }
 
-/** Opens the lab in this folder, which may be in any home folder. */
+/** Opens the lab stored in `folder`, which does not have to be in the current kubelab home folder. */
 export async function openFolder(folder: LabFolder): Promise<OpenLab> {
   return withDriver(folder, await folder.read());
 }
@@ -67,13 +67,16 @@ export async function setDown(
   lab: OpenLab,
   change: (down: readonly string[]) => readonly string[],
 ): Promise<void> {
-  // Record nothing for a Compose lab, because the engine remembers which containers are stopped. A state file would also make
-  // `kubelab down` remove the folder.
+  // Record nothing for a Compose lab, because the container engine remembers which containers are stopped. Also, if the lab's folder had a
+  // state file, `kubelab down` would remove the folder.
   if (!describeLab(lab.plan).managesMembers) return;
   await lab.folder.write({ ...lab.state, down: [...new Set(change(lab.state.down))] });
 }
 
-/** Loads only the named driver. If `folder` is given, the driver is set up to use that lab's engine. */
+/**
+ * Returns the named driver, without importing the other drivers. If `folder` is given, the driver uses the container engine of the lab in
+ * that folder.
+ */
 export async function driverOf(name: DriverName, folder?: LabFolder): Promise<Driver> {
   switch (name) {
     case 'docker':

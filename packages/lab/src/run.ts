@@ -23,8 +23,10 @@ export class CommandError extends Error {
 let shieldCount = 0;
 
 /**
- * Protects child processes from Ctrl+C: until the result is disposed, they start in their own process group. Commands that clean up after
- * an interrupt need this. For example, an interrupted `docker run` still creates its container, and the cleanup would miss it.
+ * Protects child processes from Ctrl+C by starting them in their own process group, until the returned object is disposed.
+ *
+ * Commands that clean up after an interrupt need this. For example, if `docker run` is interrupted, the engine still creates the container,
+ * and the cleanup would miss it.
  */
 export function shieldChildren(): Disposable {
   shieldCount++;
@@ -89,7 +91,7 @@ export function outputOf([command = '', ...args]: readonly string[]): Readable {
   const output = new PassThrough();
   child.once('error', (error) => output.destroy(error));
   child.stdout.pipe(output, { end: false });
-  // Messages that `tail` prints about the file are not part of the log.
+  // Discard the stderr of `tail`, because its own messages about the file are not part of the log.
   if (command === 'tail') child.stderr.resume();
   else child.stderr.pipe(output, { end: false });
   child.once('close', () => output.end());

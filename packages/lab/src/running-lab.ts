@@ -6,8 +6,8 @@ import type { Site } from './saves/site.ts';
 import type { Readable } from 'node:stream';
 
 /**
- * The interface through which the control service accesses a running lab. The supervisor implements it with the plan and the driver. The
- * image server has no plan, so it uses the labels of the lab's containers.
+ * The interface through which the control service accesses a running lab. The supervisor's implementation uses the lab's plan and driver.
+ * The image server has no plan, so its implementation uses the labels of the lab's containers.
  */
 export interface RunningLab {
   /** The lab's images folder, which also holds its saves and its fault log. */
@@ -20,7 +20,7 @@ export interface RunningLab {
   /** Applies an operation to a member. Throws a user-facing error if the operation is not possible. */
   operate(member: string, operation: Operation): Promise<void>;
   etcdAccess(): Promise<StoreAccess>;
-  /** Throws a user-facing error if the etcd members do not serve their Raft logs. */
+  /** Throws a user-facing error if this lab's etcd members provide no way to read their Raft logs. */
   requireRaftLog?(): Promise<void>;
   /** Returns each member's log. If members share a log, `component` identifies the member's lines. */
   logs(): Promise<
@@ -39,7 +39,8 @@ export interface RunningMember {
   /** The path of the upstream program, if the member is not kubelab's own. */
   readonly program?: string | undefined;
   /**
-   * True if the member is the leader but no Lease identifies it. This applies to upstream programs, and to members without leader election.
+   * True if the member is the leader, but cannot be identified as such from a Lease. That is the case for upstream programs, and for
+   * members that run without leader election.
    */
   readonly isLeader?: true | undefined;
 }
@@ -55,7 +56,7 @@ export interface StoreAccess extends TlsFiles {
 export interface MemberLog {
   /** Returns the lines that have been written so far. */
   written(): Readable | Promise<Readable>;
-  /** Streams everything after the end of `written()`, until the stream is destroyed. */
+  /** Streams the lines that are logged after those that `written()` returned, until the stream is destroyed. */
   coming(): Readable | Promise<Readable>;
 }
 

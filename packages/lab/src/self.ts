@@ -28,11 +28,12 @@ const MAINS: Readonly<Record<string, string>> = {
 export const COMPONENTS = Object.keys(MAINS);
 
 /**
- * Node.js flags that keep heaps small, because a lab runs two dozen processes on one machine. The young generation is small and memory is
- * returned early, which costs no noticeable speed in a lab. V8 gets one compiler thread instead of four, as in `./kubelab`.
- *
- * Avoid adding V8 flags: most others stop Node from using the precompiled code of its own modules, which delays each process by 50 ms.
+ * Node.js flags that keep heaps small, because a lab runs two dozen processes on one machine. They shrink V8's young generation and release
+ * memory early, without slowing a lab noticeably. They also give V8 one compiler thread instead of four, as `./kubelab` does.
  * `images/member.sh` has the same flags.
+ *
+ * Avoid adding more V8 flags. Most of them stop Node from using the precompiled code of its built-in modules, which delays the start of
+ * each process by 50 ms.
  */
 const NODE_OPTIONS = [
   '--max-semi-space-size=1',
@@ -43,14 +44,16 @@ const NODE_OPTIONS = [
 ];
 
 const OWN_OPTIONS: Readonly<Record<string, readonly string[]>> = {
-  // An API server creates many short-lived objects for each request. With a larger young generation fewer of them are copied.
+  // An API server creates many short-lived objects for each request. With a larger young generation, V8's garbage collector has to copy
+  // fewer of them.
   apiserver: ['--max-semi-space-size=4'],
-  // etcd runs without V8's background threads, which have the lowest priority. On a busy machine, etcd would have to wait for those
-  // threads, and their pending work would fill memory.
+  // Disable V8's background threads for etcd. They run at the lowest priority, so on a busy machine etcd would have to wait for them, and
+  // their pending work would fill memory.
   'etcd-lite': ['--max-semi-space-size=2', '--single-threaded-gc', '--no-concurrent-recompilation'],
   // A larger young generation, because many nodes may be busy at once.
   'shared-process': ['--max-semi-space-size=16'],
-  // A large lab has several of these processes. By default, V8 would let garbage grow each heap up to fourfold.
+  // Limit heap growth, because a large lab has several of these processes. By default, V8 lets a heap grow to four times its live size
+  // before it collects garbage.
   'large-shared-process': ['--max-semi-space-size=4', '--heap-growing-percent=50'],
   // With hundreds of nodes, so many requests are under way that a small heap would spend a third of the time on collecting garbage.
   'large-control-plane': ['--max-semi-space-size=32', '--heap-growing-percent=150'],

@@ -15,10 +15,10 @@ export interface Address {
 }
 
 /**
- * Forwards each TCP connection to one of the backends in turn. TLS is passed through unchanged.
+ * Forwards TCP connections to the backends in round-robin order. TLS is passed through unchanged.
  *
- * LB-1: a client's connection is only refused after every backend has refused it. A backend that has refused is tried last until it
- * responds again. Otherwise, a dead backend would delay every second connection.
+ * LB-1: a client's connection is only refused after every backend has refused it. A backend that has refused a connection is tried last
+ * until it responds again, so that a dead backend does not keep delaying connections.
  */
 export class Balancer {
   readonly #options: BalancerOptions;

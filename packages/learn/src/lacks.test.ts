@@ -46,7 +46,7 @@ suite('hosts and registries', {
     assert.ok(await registryAnswers(shut, { insecureRegistries: [shut] }, here));
   });
 
-  test("a registry is probed through the engine's proxy with its password, and a reachable mirror is enough", async (t) => {
+  test("the registry check authenticates with the engine's proxy, and succeeds if a mirror is reachable", async (t) => {
     const logins: string[] = [];
     const refusing = createServer().on('connect', ({ headers }, socket) => {
       logins.push(atob(headers['proxy-authorization']?.replace('Basic ', '') ?? ''));

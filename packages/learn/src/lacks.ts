@@ -115,7 +115,7 @@ export async function hostAnswers(host: string, machine: Pick<Machine, 'run'>): 
   return !CURL_NO_ANSWER.includes(code);
 }
 
-/** Reports whether the registry responds. It connects from the node, using the container runtime's mirrors and proxies. */
+/** Reports whether the registry responds. The check runs on the node and uses the container runtime's mirrors and proxies. */
 export async function registryAnswers(
   registry: string,
   { registryMirrors = [], insecureRegistries = [], env = {} }: EngineSettings,

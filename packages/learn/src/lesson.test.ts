@@ -77,7 +77,7 @@ test('files with a byte-order mark, in UTF-16 or with CRLF are read like plain U
   assert.equal(readAssets(lesson).files[0]?.bytes.toString(), '#!/bin/sh\ntrue\n');
 });
 
-test('an error in index.json names the file and the field, for any JSON input', () => {
+test('for any invalid index.json, the error message names the file and the field', () => {
   const course = write({ 'course/index.json': { details: { steps: [{}, { verify: 7 }] } } });
   assert.throws(() => readLesson(course), /index\.json: details\.steps\[1\]\.verify is not text/);
   const value = fc.jsonValue({ maxDepth: 2 });
@@ -131,7 +131,7 @@ test('assets keep their relative paths under the target folder, and get the requ
   assert.deepEqual(missing, ['none']);
 });
 
-test('a lesson that lists no assets gets its manifests and scripts in ~/assets', () => {
+test('if a lesson lists no assets, its manifests and scripts are copied to ~/assets', () => {
   const placed = (files: Record<string, string>) => {
     const found = readAssets(readLesson(write({ 'course/index.json': { title: 'x' }, ...files })));
     return [found.files.map(({ path }) => path), found.missing];
@@ -232,7 +232,7 @@ test("LEARN-5 a lesson's text cannot add control characters or lines to the cons
   );
 });
 
-test('a background script is expected to exit if it ends by waiting for pods, but not if it ends with a port-forward', () => {
+test('a background script is expected to exit if its last command waits for pods, but not if it is a port-forward', () => {
   const ends = (script: string) =>
     endsByItself(readLesson(write({ 'course/index.json': {}, 'course/s': script })), 's');
   assert.ok(endsByItself(readLesson(foldersNamed('volumes')[0] ?? ''), 'setup.sh'));
@@ -240,7 +240,7 @@ test('a background script is expected to exit if it ends by waiting for pods, bu
   assert.ok(!ends('kubectl wait --for=condition=Ready pod/a\nkubectl port-forward a 80'));
 });
 
-test('links to source code embed the linked lines, only local images are embedded, and javascript: links are removed', () => {
+test('a lesson embeds linked source lines and local images, but not remote images, and drops javascript: links', () => {
   const text =
     '[a](../../x.ts#two) [b](../../x.ts#L1) [c](../../x.ts#none) [d](javascript:x) ![e](p.png) ![f](https://example.com/f.png)';
   const course = write({

@@ -12,7 +12,10 @@ const COURSE = join(ROOT, 'lessons');
 const TEXT_BYTES_MAX = 256 << 10;
 const ASSETS_BYTES_MAX = 64 << 20;
 const COURSE_DEPTH_MAX = 4;
-/** The default assets. Authors who test their scripts in the lesson's folder often refer to `assets/web.yaml` without listing it. */
+/**
+ * The assets that are copied by default. Authors who test their scripts in the lesson's folder often use a file such as `assets/web.yaml`
+ * without listing it as an asset.
+ */
 const UNLISTED: Asset = {
   nodeIndex: 0,
   file: '**/*.{yaml,yml,json,sh}',
@@ -100,7 +103,7 @@ export function readAssets(lesson: Lesson): { readonly files: AssetFile[]; reado
   const missing: string[] = [];
   let byteCount = 0;
   for (const asset of lesson.assets.length > 0 ? lesson.assets : [UNLISTED]) {
-    // A pattern may start with `../` even if the `assets` folder does not exist.
+    // Resolve any leading `../` separately from the glob, so that such a pattern works even if the `assets` folder does not exist.
     const [, ups = '', pattern = ''] = /^((?:\.\.\/)*)(.*)$/.exec(asset.file) ?? [];
     const from = resolve(cwd, ups);
     const paths = globSync(pattern, { cwd: from })

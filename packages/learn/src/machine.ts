@@ -17,7 +17,7 @@ import type { AssetFile } from './lesson.ts';
 const INSIDE = join(import.meta.dirname, 'inside');
 /** A command prefix that clears the environment, so that a lesson does not inherit the user's variables. */
 const CLEAN = ['env', '-i', 'PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'];
-/** Where a lesson sees the files of `inside/`. */
+/** The path under which the files of the `inside/` folder are available to a lesson. */
 export const KIT = '/run/lesson/kit';
 const SYSTEMD_SOCKET = '/run/systemd/private';
 const OUTPUT_CHARACTERS_MAX = 64 << 10;
@@ -29,8 +29,8 @@ const LAST_OUTPUT_MS = 500;
 
 const PROGRAMS: Readonly<Record<string, string>> = {
   'bin/k': 'exec kubectl "$@"',
-  // The cleanup between lessons kills processes that have KUBELAB_LESSON set. Unset it, because this client may have triggered the cleanup
-  // and must survive it.
+  // The cleanup between lessons kills processes that have KUBELAB_LESSON set. Unset that variable, because this client may be the one that
+  // started the cleanup and must not be killed.
   'bin/kubelab': `exec env -u KUBELAB_LESSON node --no-warnings ${KIT}/client.ts kubelab "$@"`,
   'bin/ssh': `exec node --no-warnings ${KIT}/client.ts ssh "$@"`,
   'bin/sudo':
@@ -54,7 +54,7 @@ export class Machine {
   readonly #folder: string;
 
   constructor(lab: OpenLab, node: string) {
-    // Lessons cannot run on a hollow node, because its commands would run on the user's machine.
+    // Lessons cannot run on a hollow node, because their commands would then run directly on the user's machine.
     if (!describeLab(lab.plan).hasContainers)
       throw new Error('the nodes of this lab are hollow, so they cannot run scripts');
     this.#lab = lab;
@@ -135,7 +135,7 @@ export class Machine {
     this.#require(await this.run(['tar', '-xf', '-', '-C', '/'], await buffer(archive)));
   }
 
-  /** Adjusts the cluster to match one of Killercoda's. */
+  /** Configures the cluster to match the named Killercoda environment. */
   async shapeCluster(cluster: string): Promise<void> {
     this.#require(await this.run(['sh', `${KIT}/cluster.sh`, cluster]));
   }

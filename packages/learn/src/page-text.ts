@@ -8,7 +8,7 @@ import type { Page } from './core/scenario.ts';
 import { type Help, helpIn, isHelp } from './core/step-text.ts';
 import { isFile, isWithin, type Lesson, readLessonFile, readTextFile, ROOT } from './lesson.ts';
 
-/** An installed package has no sources, so this folder has copies of the source files that the built-in lessons link to. */
+/** Holds copies of the source files that the built-in lessons link to, because an installed package does not include the source tree. */
 export const PACKED_SOURCES = 'dist/lesson-sources';
 
 const IMAGE_BYTES_MAX = 2 << 20;
@@ -37,8 +37,8 @@ export function readPageText(lesson: Lesson, page: Page): PageText {
   const broken: string[] = [];
   const read = (name: string | undefined) => (name === undefined ? [] : readMarkdown(lesson, name, broken));
   const whole = read(page.text);
-  // Extract a hint or solution from the step's text only if the step has a verify script, and has no separate file for that hint or
-  // solution.
+  // Look for a hint or solution inside the step's text only if the step has a verify script. If the hint or solution has its own file, that
+  // file is used instead.
   const folded = (['hint', 'solution'] as const).filter(
     (help) => page.verify !== undefined && page[help] === undefined,
   );

@@ -40,7 +40,10 @@ export function isUnderWay(lab: OpenLab, lesson: Lesson): boolean {
   return current?.state === 'ready' && current.page.kind !== 'finish';
 }
 
-/** Returns the current lesson. Throws a usage error if no lesson was started, or if its current page is not fully prepared. */
+/**
+ * Returns the current lesson. Throws a usage error if no lesson was started, or if the lesson's preparation is still running or was
+ * interrupted.
+ */
 export function requireCurrent(lab: OpenLab): Current {
   const current = currentOf(lab);
   if (current === undefined)
@@ -85,7 +88,8 @@ export async function check(lab: OpenLab): Promise<Verdict | undefined> {
   if (place.passed.includes(place.pageIndex)) return { isDone: true, found: place.found };
   const verdict = await askCheck(machine, lesson, page.verify);
   const now = currentOf(lab);
-  // Do not record the result if the learner has left this step in the meantime. Many checks pass while a cluster is being reset.
+  // Do not record the result if the learner left this step while the check was running. The result could be wrong, because many checks pass
+  // while the cluster is being reset.
   if (now?.state !== 'ready' || now.place.round !== place.round || now.place.pageIndex !== place.pageIndex)
     return verdict;
   if (now.place.passed.includes(place.pageIndex)) return { isDone: true, found: now.place.found };
@@ -138,8 +142,8 @@ async function showPage(lab: OpenLab, lesson: Lesson, place: Place, host: Host):
 }
 
 /**
- * Records this process's PID as preparing the page. Disposing the result clears the PID. Otherwise a failed preparation would seem to be
- * still running, because the tutor process does not exit.
+ * Records that this process is preparing the lesson page, by saving its PID. Disposing the result clears the PID. This is needed because
+ * the tutor process keeps running after a failed preparation, which would otherwise appear to be still in progress.
  */
 function markPreparing({ folder }: OpenLab, place: Place): Disposable {
   writePlace(folder, { ...place, preparingPid: process.pid });

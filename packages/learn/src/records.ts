@@ -1,6 +1,6 @@
 /**
- * The files that the command and the tutor share: the learner's progress, the trusted lessons, and the position in the current lesson. Each
- * update is a synchronous read and write, so that neither process overwrites a file with stale data.
+ * The files that the CLI and the tutor process share. They store the learner's progress, the trusted lessons, and the position in the
+ * current lesson. Each update reads and writes its file synchronously, so that neither process overwrites the file with stale data.
  */
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -16,12 +16,12 @@ export interface Place {
   readonly round: string;
   readonly lacks: readonly string[];
   readonly pageIndex: number;
-  /** The process that is preparing the page. */
+  /** The ID of the process that is preparing the current lesson page. */
   readonly preparingPid?: number | undefined;
   readonly shownMs: number;
   /** The indexes of the pages that the learner has passed since last starting the lesson. */
   readonly passed: readonly number[];
-  /** The output of the page's last check, and the kinds of help that the learner has requested. */
+  /** The output of the most recent check on this page. */
   readonly found: string;
   readonly helps: readonly string[];
 }

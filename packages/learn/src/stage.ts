@@ -1,4 +1,6 @@
-/** Prepares a lab for a lesson and its pages, and runs their checks. The player and `--verify` share this code. */
+/**
+ * Prepares a lab for a lesson and for each of its pages, and runs the pages' checks. Both the lesson player and `--verify` use this code.
+ */
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -12,7 +14,7 @@ import { playerFolder } from './records.ts';
 
 const VERIFY_SECONDS = 60;
 const FOREGROUND_SECONDS = 300;
-/** The exit code of `timeout`. */
+/** The exit code of the `timeout` command when the time limit is reached. */
 export const TIMED_OUT = 124;
 
 /** The services that the command line provides to a lesson. */
@@ -25,7 +27,7 @@ export interface Host {
   programs(): Promise<Readonly<Record<string, string>>>;
   /** Installs crictl and Helm on the nodes if `programs` lists them. */
   install(programs: readonly string[]): Promise<void>;
-  /** Makes `kubelab` and `ssh` work within the lab. */
+  /** Starts the tutor, which lets the learner run `kubelab` and `ssh` from inside the lab. */
   startTutor(): void;
   /** Shows progress and the output of scripts. */
   tell(text: string): void;
@@ -82,7 +84,7 @@ export async function prepareLesson(lab: OpenLab, lesson: Lesson, host: Host): P
   return lacks;
 }
 
-/** Runs the page's scripts, and yields a message as soon as one fails. */
+/** Runs the scripts of a lesson page. If a script fails, yields an error message immediately. */
 export function enterPage(
   lab: OpenLab,
   lesson: Lesson,
@@ -108,8 +110,9 @@ export function enterPage(
 }
 
 /**
- * Reports whether a background script is known to exit, so that it is safe to wait for on a slow machine. This is true for built-in
- * lessons, and for a script whose last command waits for the cluster. Other scripts may run forever on purpose.
+ * Reports whether a background script is known to exit eventually, so that the caller can safely keep waiting for it on a slow machine.
+ * This is true for the scripts of built-in lessons, and for a script that ends with `kubectl wait` or `kubectl rollout status`. Other
+ * scripts may run forever on purpose.
  */
 export function endsByItself(lesson: Lesson, script: string): boolean {
   const commands = readLessonFile(lesson, script)

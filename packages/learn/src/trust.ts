@@ -24,13 +24,17 @@ export function noticeFor(lessons: readonly Lesson[], driver: Driver): string {
   );
 }
 
-/** Yields the name and text of each file that `index.json` references, of other manifests and scripts in the folder, and of the assets. */
+/**
+ * Yields the name and text of the lesson's files. These are the files that `index.json` references, all other manifests and scripts in the
+ * folder, and the assets.
+ */
 function* textsOf(lesson: Lesson): Generator<readonly [string, string]> {
   const { folder, pages } = lesson;
   const named = pages.flatMap(({ text, background, foreground, verify, hint, solution, wrong }) =>
     [text, background, foreground, verify, hint, solution, wrong].filter((name) => name !== undefined),
   );
-  // Treat an unreadable file as empty. It cannot run either, and the error is reported when the lesson needs it.
+  // Treat an unreadable file as empty. This is safe because such a file cannot be run. The read error is reported later, when the lesson
+  // needs the file.
   for (const name of new Set(named)) yield [name, attempt(() => readLessonFile(lesson, name)) ?? ''];
   for (const name of globSync('**/*.{yaml,yml,json,sh}', { cwd: folder, exclude: ['**/node_modules'] })) {
     const path = join(folder, name);

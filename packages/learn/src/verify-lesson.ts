@@ -1,4 +1,7 @@
-/** Tests that each check of a lesson fails at first, fails after the wrong solution, and passes after the right one. */
+/**
+ * Verifies a lesson's checks. Each check must fail initially, still fail after the wrong solution is run, and pass after the correct one is
+ * run.
+ */
 import { setTimeout as delay } from 'node:timers/promises';
 import { must } from '@kubelab/component-base';
 import type { OpenLab } from '@kubelab/lab';
@@ -17,7 +20,7 @@ const BLOCK_SECONDS = 60;
 const POLL_MS = { min: 500, max: 2000 };
 
 export interface Finding {
-  /** A note is only informational. */
+  /** The verdict `note` is only informational. */
   readonly verdict: 'ok' | 'FAILED' | 'note';
   readonly text: string;
 }
@@ -36,7 +39,8 @@ export async function* verifyLesson(
     yield page;
     for (const url of readPageText(lesson, page).broken)
       yield { verdict: 'FAILED', text: `the link to ${url} is broken` };
-    // This is only a note, because third-party scripts often end with a command that may fail harmlessly.
+    // Report a failure of the page's scripts as a note, not as an error. Third-party scripts often end with a command that may fail
+    // harmlessly.
     for await (const text of enterPage(lab, lesson, page, WAITS)) yield { verdict: 'note', text };
     if (!(yield* verifyPage(machine, lesson, page, waitMs))) return;
   }

@@ -16,7 +16,7 @@ export interface ChildCommand {
 /** The static pod manifest folder, at the same path as in kubeadm. */
 export const MANIFESTS = '/etc/kubernetes/manifests';
 
-/** Returns the path of the file through which the kubelet passes the pod CIDR to the process that starts the engine. */
+/** Returns the path of the file where the kubelet writes the pod CIDR. The process that starts the container engine reads it from there. */
 export function podCidrFile(flags: NodeFlags): string {
   return `${flags['data-dir']}/pod-cidr`;
 }
@@ -102,7 +102,7 @@ export function kubeletSettings(
     words['eviction-hard'] = `memory.available<${missingControllers.includes('memory') ? '0' : '100Mi'}`;
     words['eviction-pressure-transition-period'] = '30s';
     words['image-gc-high-threshold'] = 100;
-    // Both engines manage cgroups themselves here.
+    // In a lab, the container runtime manages cgroups itself.
     words['cgroup-root'] = flags['cgroup-parent'] ?? '/';
     words['missing-cgroup-controllers'] = missingControllers.join(',') || undefined;
   }
@@ -151,7 +151,7 @@ export function helpersCommand(flags: NodeFlags, { nodeIp, listenIps }: NodeAddr
     ...serving,
     'tls-cert-file': `${config}/pki/ingress.crt`,
     'tls-private-key-file': `${config}/pki/ingress.key`,
-    // Browsers resolve every name below `localhost` to this machine, where the lab's balancer accepts the connection.
+    // Browsers resolve every `*.localhost` name to the user's machine, where the lab's load balancer is listening.
     'publish-status-address': 'localhost',
     'published-ports': flags['published-web-ports'],
   });
@@ -163,8 +163,8 @@ export function helpersCommand(flags: NodeFlags, { nodeIp, listenIps }: NodeAddr
 }
 
 /**
- * Returns the command that starts the node's dockerd. Its default bridge uses the pod CIDR. Rules, routes and masquerading are managed by
- * the kubelet and kube-proxy.
+ * Returns the command that starts the node's dockerd. Its default bridge uses the pod CIDR. The kubelet and kube-proxy, not dockerd, manage
+ * firewall rules, routes and masquerading.
  */
 export function dockerdCommand(
   flags: NodeFlags,
@@ -181,7 +181,7 @@ export function dockerdCommand(
     ...bridgeNetworks(podCidr),
     mtu,
     iptables: 'false',
-    // Since Docker 27, IPv6 rules are enabled regardless of `iptables`.
+    // Since Docker 27, turning off `iptables` does not turn off the IPv6 rules, so they need their own flag.
     ip6tables: 'false',
     'ip-masq': 'false',
     'userland-proxy': 'false',
@@ -192,7 +192,7 @@ export function dockerdCommand(
   return { name: 'dockerd', program: 'dockerd', args: flagList(words), env };
 }
 
-/** Docker's bridge always needs an IPv4 network. An IPv6 cluster gives it this unused one. */
+/** A placeholder IPv4 subnet for Docker's bridge in an IPv6 cluster. The bridge requires one even though it is not used. */
 const UNUSED_IPV4 = '169.254.77.0/24';
 
 /** Configures the engine's bridge with the pod CIDR, which is a comma-separated pair for dual-stack. */

@@ -1,12 +1,12 @@
 #!/bin/sh
 # The CNI plugin of a kubelab node. It connects pods to the node's bridge and gives them addresses from the pod CIDRs. It needs only `ip`
 # and `nsenter`. Allocated addresses are recorded in /run, which disappears with the node and its pods.
-# The script runs twice for every pod, and starting a program or subshell costs more than all the rest. It therefore uses shell builtins,
-# its functions set variables instead of printing, and `ip` runs once on each side of the pod's link.
+# The script runs twice for every pod, and most of its cost comes from starting programs and subshells. It therefore uses shell builtins,
+# its functions set variables instead of printing, and it runs `ip` once on each side of the pod's veth pair.
 config=
 while read -r line || [ -n "$line" ]; do config=$config$line; done
 
-# field NAME: sets the variable NAME to the text of that field, or to nothing.
+# field NAME: sets the variable NAME to the value of that field in the CNI configuration, or to an empty string if the field is missing.
 field() {
   value=
   case $config in *\"$1\"*)
@@ -33,8 +33,8 @@ if [ "$CNI_COMMAND" = VERSION ]; then
   exit 0
 fi
 
-# containerd requires a plugin named loopback. If kubelab's bridge plugin is installed, that plugin brings up lo, and loopback only prints
-# its result. If the user installed another plugin instead, loopback has to bring up lo itself.
+# containerd requires a plugin named loopback, and this script also runs under that name. If kubelab's bridge plugin is installed, it brings
+# up lo, so loopback only prints a result. If the user installed another network plugin instead, loopback has to bring up lo itself.
 if [ "${0##*/}" = loopback ]; then
   if [ "$CNI_COMMAND" = ADD ] && [ ! -e "${0%/*}/kubelab-bridge" ]; then
     nsenter "-n$CNI_NETNS" ip link set lo up || fail "the loopback interface cannot be set up"
@@ -45,7 +45,7 @@ if [ "${0##*/}" = loopback ]; then
   exit 0
 fi
 
-# Finds `ip` by its path, because some shells have a limited built-in version.
+# Find the full path of `ip`, because some shells have a limited built-in version.
 ip=ip
 IFS=:
 for folder in $PATH; do
@@ -65,7 +65,7 @@ case $CNI_COMMAND in
     field subnet
     field prefix6
     field mask6
-    # An IPv6 network has room for more pods than a node can run.
+    # This size applies to IPv6-only networks, which have room for more pods than a node can run.
     size=4096
     if [ -n "$subnet" ]; then
       IFS=./ read -r a b c d mask <<END
@@ -83,7 +83,7 @@ END
       "$ip" link set "$bridge" up || fail "cannot create the bridge"
     fi
     [ -d "$state/pods" ] || mkdir -p "$state/taken" "$state/pods"
-    # Continues after the last allocated address, because an address that was just released may still be cached somewhere.
+    # Start searching after the last allocated address, because an address that was just released may still be cached somewhere.
     { read -r last <"$state/last"; } 2>/dev/null || last=1
     tries=0
     own=
@@ -122,7 +122,7 @@ route add $4 via $3 dev $CNI_IFNAME"
       assign 4 "$own4/$mask" "$gateway" 0.0.0.0/0
     fi
     [ -z "$prefix6" ] || assign 6 "$prefix6$(printf %x "$own")/$mask6" "$gateway6" ::/0 nodad
-    # `ip -n` would also copy the node's table of mounts, which grows with every pod.
+    # Use nsenter, because `ip -n` would also copy the node's mount table, which grows with every pod.
     nsenter "-n$CNI_NETNS" "$ip" -batch - <<END || { release; fail "the pod's interface cannot be set up"; }
 $steps
 END

@@ -1,4 +1,4 @@
-/** The standard CNI folders of a node whose network plugin the user installs (`--cni none`). */
+/** Provides the standard CNI folders on a node with `--cni none`, where the user installs the network plugin. */
 import { existsSync } from 'node:fs';
 import { chmod, copyFile, mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -43,7 +43,7 @@ export async function mountCniFolders(dataDir: string): Promise<CniFolders> {
 export async function addReferencePlugins(folder: string, sources = PACKAGE_FOLDERS): Promise<void> {
   await mkdir(folder, { recursive: true });
   for (const name of REFERENCE_PLUGINS) {
-    // containerd cannot start pods without a loopback plugin, so kubelab's bridge plugin serves as the fallback.
+    // containerd cannot start pods without a loopback plugin. If none is installed, kubelab's bridge plugin is used in its place.
     const fallback = name === 'loopback' ? BRIDGE_PLUGIN : undefined;
     const source = sources.map((each) => join(each, name)).find(existsSync) ?? fallback;
     const target = join(folder, name);

@@ -30,7 +30,8 @@ export interface NodeSupport {
 }
 
 /**
- * Tests whether overlayfs works in the node's data folder. If that folder is itself on overlayfs, containerd has to copy images instead.
+ * Chooses containerd's snapshotter by testing whether overlayfs works in the node's data folder. It does not work if that folder is itself
+ * on overlayfs. containerd then uses the `native` snapshotter, which copies images.
  */
 export async function chooseSnapshotter(data: string): Promise<Snapshotter> {
   const script = `cd "$0" && mkdir -p lower upper work merged &&
@@ -42,7 +43,7 @@ export async function chooseSnapshotter(data: string): Promise<Snapshotter> {
   return works ? 'overlayfs' : 'native';
 }
 
-/** Prepares containerd with its CRI plugin as the node's only engine, and the pods' network with CNI. */
+/** Prepares containerd, with its CRI plugin, as the node's only container runtime. Also sets up the pod network with CNI. */
 export async function prepareContainerd(
   flags: NodeFlags,
   podCidr: string,
@@ -79,8 +80,8 @@ export async function configureContainerd(
     await mkdir(join(hosts, host), { recursive: true });
     await writeFile(join(hosts, host, 'hosts.toml'), text);
   }
-  // containerd searches the registry host folders in order. Leave out the generated folder if it is empty, because some containerd versions
-  // support only one folder.
+  // containerd looks for `hosts.toml` files in these folders, in order. Leave out the generated folder if it is empty, because some
+  // containerd versions accept only one folder.
   const { hostsDir = hosts } = settings;
   const folders = new Set(registryHosts(settings).size === 0 ? [hostsDir] : [hostsDir, hosts]);
   const wrapper = runcWrapper(cgroups);
@@ -92,7 +93,10 @@ export async function configureContainerd(
   });
 }
 
-/** Installs kubelab's CNI plugin below the runtime's `folder`, or mounts the standard folders for the user's plugin. */
+/**
+ * Installs kubelab's CNI plugin in `folder`. With `--cni=none`, mounts the standard CNI folders instead, so that the user can install a
+ * plugin.
+ */
 export async function prepareCni(flags: NodeFlags, folder: string, podCidr: string): Promise<CniFolders> {
   if (flags.cni === 'none') return mountCniFolders(flags['data-dir']);
   const cni = { programs: join(folder, 'cni'), config: join(folder, 'cni/net.d') };
@@ -109,8 +113,8 @@ export async function bridgeFiles({ programs, config }: CniFolders, podCidr: str
 }
 
 /**
- * Returns the CNI network configuration. The plugin derives a pod's IPv4 and IPv6 addresses from one number. For IPv6 it appends the number
- * to `prefix6`.
+ * Returns the CNI network configuration. The plugin uses the same host number for a pod's IPv4 and IPv6 addresses. The IPv6 address is
+ * `prefix6` followed by that number.
  */
 export function networkConfig(podCidr: string) {
   const six = parseNetwork(ofFamily(podCidr, 'IPv6') ?? '');
@@ -164,8 +168,8 @@ export function registryHosts(settings: EngineSettings): Map<string, string> {
 }
 
 /**
- * Reports whether a negative OOM score can be set, as Guaranteed pods require. That needs CAP_SYS_RESOURCE on the host. It tries such a
- * score on the current process, and then restores the original score.
+ * Reports whether a negative OOM score can be set, by briefly setting one on the current process. Guaranteed pods need a negative score,
+ * and setting it requires CAP_SYS_RESOURCE on the host.
  */
 export async function canLowerOomScore(): Promise<boolean> {
   const file = '/proc/self/oom_score_adj';

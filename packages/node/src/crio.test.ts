@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { registriesConfig } from './crio.ts';
 
-test("CRI-O skips TLS only for the kubelet's registry, the lab's registry and those that the user configures as insecure", () => {
+test("CRI-O skips TLS only for kubelab's own registries and those that the user marks as insecure", () => {
   const settings = {
     insecureRegistries: ['localhost:5000', 'hub.example:80', '10.0.0.0/8'],
     registryMirrors: ['https://mirror.example/hub/', 'http://near.example'],

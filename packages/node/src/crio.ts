@@ -94,8 +94,8 @@ enable_nri = false
 }
 
 /**
- * Returns the registry settings in containers-registries.conf format, which does not support CIDRs. `plain` lists the registries without
- * TLS. Pure.
+ * Returns the registry settings in containers-registries.conf format. CIDRs among the insecure registries are left out, because the format
+ * does not support them. `plain` lists the registries that do not use TLS. The function has no side effects.
  */
 export function registriesConfig(settings: EngineSettings, plain: readonly string[]): string {
   const { registryMirrors = [], insecureRegistries = [] } = settings;

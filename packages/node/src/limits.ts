@@ -24,7 +24,10 @@ export function limitFiles(capacity: string, isUnified: boolean): [file: string,
   return files;
 }
 
-/** Limits a node that runs in a cgroup of this machine to its declared size. If the node is a container, the engine sets the limits. */
+/**
+ * Applies the node's declared capacity as limits on its cgroup. This is for nodes that run directly on this machine; for a node in a
+ * container, the engine sets the limits.
+ */
 export async function enforceLimits(
   cgroup: string,
   capacity: string,

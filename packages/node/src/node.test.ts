@@ -50,7 +50,7 @@ suite("a node's environment", () => {
     );
   });
 
-  test('containerd uses HTTPS with skip_verify for an unverified registry or mirror, and never plain HTTP', () => {
+  test('for a registry or mirror listed in `unverified`, containerd uses HTTPS with skip_verify, never plain HTTP', () => {
     const files = registryHosts({
       registryMirrors: ['https://hub.test', 'https://other.test'],
       unverified: ['hub.test'],
@@ -62,7 +62,7 @@ suite("a node's environment", () => {
     assert.match(files.get('hub.test') ?? '', /^\[host."https:\/\/hub.test"\]\n.*\n.*verify = true\n$/);
   });
 
-  test("an engine uses the lab's proxy or else the inherited one, but never a proxy on loopback", () => {
+  test("a container engine uses the lab's proxy or the one in its environment, but never a proxy on loopback", () => {
     const set = (settings: Record<string, string>, inherited: Record<string, string>) =>
       Object.entries(engineEnvironment({ env: settings }, inherited, ['10.244.0.0/16']))
         .filter(([, value]) => value !== '')

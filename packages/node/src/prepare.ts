@@ -77,7 +77,8 @@ export async function prepareNode(flags: NodeFlags, log: Logger): Promise<NodeCg
     });
   }
   await chooseIptables();
-  // The top-level `cgroup.procs` only exists with cgroup v2. If the node cannot create cgroups, its init script mounts it read-only.
+  // Check whether cgroups can be created. If they cannot, the node's init script mounts the cgroup file system read-only. A missing
+  // top-level `cgroup.procs` counts as writable, because that file only exists with cgroup v2.
   const isWritable = await access(join(CGROUPS, 'cgroup.procs'), constants.W_OK).then(
     () => true,
     (error: NodeJS.ErrnoException) => error.code === 'ENOENT',
@@ -110,7 +111,10 @@ async function linkAdminKubeconfig(): Promise<void> {
 /** The folder in which a node's init script has staged the configured host mounts, named by their index. */
 const WAITING_MOUNTS = '/run/kubelab/mounts';
 
-/** Moves the staged mounts to their targets. A failure stops the node, because pods would otherwise write to the node's own files. */
+/**
+ * Moves the staged host mounts to their targets. A failure stops the node, because pods would otherwise write to the node's own file system
+ * instead of the host's folders.
+ */
 export async function placeMounts(mounts: readonly NodeMount[]): Promise<void> {
   // Sort by path length, so that nested mounts come after their parents.
   const inOrder = [...mounts.entries()].toSorted(
@@ -142,8 +146,8 @@ export async function bind(source: string, target: string): Promise<void> {
 const CGROUPS = '/sys/fs/cgroup';
 
 /**
- * Makes cgroups and kernel settings writable, because a container mounts them read-only. A bind remount does this without the privileged
- * flag. A `netns` node sees the host's cgroups, so it does not remount them.
+ * Makes cgroups and kernel settings writable, because they are mounted read-only in a container. This uses a bind remount, which also works
+ * if the container is not privileged. A `netns` node does not remount the cgroups, because they are the host's.
  */
 async function makeWritable(ownsCgroups: boolean, log: Logger): Promise<void> {
   const folders = ownsCgroups ? await readdir(CGROUPS, { withFileTypes: true }) : [];
@@ -166,7 +170,8 @@ export async function delegateUnified(log: Logger, root = CGROUPS): Promise<void
   try {
     const controllers = available.trim().split(/\s+/);
     const wanted = controllers.map((name) => `+${name}`).join(' ');
-    // Retry both the move and the write. The kernel rejects the write if a process has entered the root cgroup since the move.
+    // The kernel rejects the write to `cgroup.subtree_control` if the root cgroup contains a process. A process may enter it at any time,
+    // so each attempt empties the root cgroup again first.
     for (let triesLeft = DELEGATE_TRIES; ; triesLeft--) {
       await emptyRootGroup(root);
       try {

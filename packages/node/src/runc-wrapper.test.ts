@@ -13,7 +13,7 @@ test('runc is used directly if the cpu controller works', () => {
 });
 
 for (const isWritable of [true, false]) {
-  test(`the runc wrapper strips unsupported cgroup settings with ${isWritable ? 'writable' : 'read-only'} cgroups`, {
+  test(`the runc wrapper strips unsupported settings when cgroups are ${isWritable ? 'writable' : 'read-only'}`, {
     skip: process.platform !== 'linux',
   }, (t) => {
     const folder = onlyPrograms(t, { runc: 'echo "$@"' });

@@ -7,9 +7,10 @@ export interface NodeCgroups {
 }
 
 /**
- * Returns a wrapper script that containerd runs instead of runc, or undefined if none is needed. The script removes the CPU settings from a
- * container's `config.json`, and the cgroup path too if cgroups are read-only. containerd always sets both, and only its 1.x versions have
- * an option to turn that off.
+ * Returns a wrapper script that containerd runs instead of runc, or undefined if none is needed.
+ *
+ * The script removes the CPU settings from a container's `config.json`. If cgroups are read-only, it also removes the cgroup path. A
+ * wrapper is needed because containerd always writes these fields, and only containerd 1.x has an option to prevent that.
  */
 export function runcWrapper({ isWritable, missing }: NodeCgroups): string | undefined {
   if (!missing.includes('cpu')) return undefined;

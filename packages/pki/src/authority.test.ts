@@ -12,7 +12,8 @@ const authority = await createAuthority('test-ca', NOW_MS);
 const ca = new X509Certificate(authority.cert);
 
 test('OpenSSL reads the requested fields from a certificate', async () => {
-  // These names need a two-byte length, and the validity period uses both time formats.
+  // Use enough names that their DER encoding needs a two-byte length. The validity period also covers both ASN.1 time formats, UTCTime and
+  // GeneralizedTime.
   const dnsNames = Array.from({ length: 30 }, (_, i) => `host-${i}.example.org`);
   const request = {
     commonName: 'Zoë, of "ops"',
@@ -100,14 +101,14 @@ test("a signed certificate's subject matches the parsed CSR's exactly, even with
   }
 });
 
-test('a request whose group uses an unsupported string type is neither approved nor signed', async () => {
+test('a certificate request is neither approved nor signed if its organization has an unsupported ASN.1 string type', async () => {
   const numericString = `#120e${Buffer.from('system:masters').toString('hex')}`;
   const request = await requestOf([{ O: [numericString] }, { CN: ['a'] }]);
   assert.throws(() => certificateRequestOf(request), /unsupported string type/);
   await assert.rejects(signCertificateRequest(authority, request, CLIENT), /unsupported string type/);
 });
 
-test('subject alternative names that the approver cannot see are omitted from the signed certificate', async () => {
+test('a signed certificate omits the types of subject alternative name that the CSR approver cannot see', async () => {
   const names = new library.SubjectAlternativeNameExtension([
     { type: 'dns', value: 'a.example' },
     { type: 'upn', value: 'admin@example' },

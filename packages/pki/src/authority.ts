@@ -158,8 +158,8 @@ function nameOf(commonName: string, organizations: readonly string[]): Buffer {
 }
 
 /**
- * Returns a CA's DER-encoded name and its keys. Node does not expose a certificate's subject in DER. For kubelab's own CAs, the name is
- * encoded again from its text. For other CAs, it is read with the X.509 library.
+ * Returns a CA's DER-encoded subject name and its keys. Node.js does not expose a certificate's subject as DER. For kubelab's own CAs, the
+ * subject string is therefore re-encoded. For other CAs, the subject is read with the X.509 library.
  */
 const partyOf = oncePer(async ({ cert, key }: KeyPair): Promise<Party> => {
   const { subject, publicKey, raw } = new X509Certificate(cert);

@@ -111,8 +111,8 @@ export async function createCertificateRequest(wanted: {
 }
 
 /**
- * Returns the subject alternative names to sign. As in Kubernetes, only these four types are included, because approvers do not see other
- * types.
+ * Returns the subject alternative names to sign: DNS names, email addresses, IP addresses and URIs. As in Kubernetes, other types are left
+ * out, because approvers cannot see them.
  */
 function generalNames({
   dnsNames = [],

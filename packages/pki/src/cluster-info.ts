@@ -1,11 +1,17 @@
 import { createHmac, timingSafeEqual, X509Certificate, createHash } from 'node:crypto';
 
-/** The signature of `kube-public/cluster-info` and the CA pin, with which a joining node verifies that it has the right cluster. */
+/**
+ * Helpers for the signature of `kube-public/cluster-info` and for the CA certificate pin. A joining node uses both to verify that it has
+ * reached the right cluster.
+ */
 
 /** The prefix of the ConfigMap keys that hold the signatures, one for each bootstrap token. */
 export const SIGNATURE_PREFIX = 'jws-kubeconfig-';
 
-/** Returns a JWS (HS256) with a detached payload. The payload is the kubeconfig in the same ConfigMap. */
+/**
+ * Returns a JWS (HS256) with a detached payload. The payload, `content`, is the kubeconfig from the `cluster-info` ConfigMap, which also
+ * stores the signature.
+ */
 export function detachedSignature(content: string, id: string, secret: string): string {
   const header = Buffer.from(JSON.stringify({ alg: 'HS256', kid: id })).toString('base64url');
   const payload = Buffer.from(content).toString('base64url');

@@ -61,8 +61,8 @@ function userFields(credentials: Credentials): Readonly<Record<string, string>> 
 }
 
 /**
- * Converts an EC key from PKCS #8 to SEC 1, as k3s writes it, and returns any other text unchanged. The fabric8 client for Java detects
- * the type of a key by its PEM label, and treats every PKCS #8 key as RSA.
+ * Converts an EC key from PKCS #8 to SEC 1, the format that k3s uses. Any other text is returned unchanged. The conversion is needed
+ * because the fabric8 Java client detects a key's type from its PEM label, and treats every PKCS #8 key as RSA.
  */
 export function clientKeyPem(pem: string): string {
   const key = pem.startsWith('-----BEGIN PRIVATE KEY-----')

@@ -31,7 +31,7 @@ function clientOf(kubeconfig: string) {
   return { cert: new X509Certificate(field('client-certificate-data')), key: field('client-key-data') };
 }
 
-test('leaf certificates are renewed in their last 90 days and after they have expired, and CAs are kept', async (t) => {
+test('leaf certificates that have expired or expire within 90 days are renewed, and the CAs stay the same', async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'kubelab-pki-'));
   t.after(() => rm(folder, { recursive: true }));
   const dayMs = (day: number) => Date.UTC(2030, 0, 1 + day);
@@ -72,7 +72,7 @@ suite('lab PKI', () => {
     assert.ok(node.verify((await certificate('pki/ca.crt')).publicKey));
   });
 
-  test("serving certificates include the component's name, loopback and its fixed addresses", async () => {
+  test("a serving certificate includes the component's name, its fixed addresses and the loopback address", async () => {
     const etcd = await certificate('members/etcd-1/pki/server.crt');
     assert.equal(etcd.checkHost('etcd-1'), 'etcd-1');
     assert.ok(etcd.checkIP('127.0.0.1') && etcd.checkIP('10.89.0.11'));
@@ -98,7 +98,7 @@ suite('lab PKI', () => {
     }
   });
 
-  test('every kubeconfig has its key in SEC 1 format, including those of labs from earlier versions', async () => {
+  test('every kubeconfig has its key in SEC 1 format, even in a lab created by an earlier version', async () => {
     await writeFile(join(folder, 'kubeconfig'), 'with a key in PKCS #8');
     await ensureLabPki(folder, plan, Date.now());
     const files = (await readdir(folder, { recursive: true })).filter((name) =>

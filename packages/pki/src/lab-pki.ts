@@ -50,7 +50,10 @@ export interface PkiMember {
   readonly addresses: readonly string[];
   /** The node that runs the member as a static pod. */
   readonly host?: string | undefined;
-  /** Upstream's scheduler and controller manager need a serving certificate, because the lab queries them for leadership. */
+  /**
+   * True for upstream's scheduler and controller manager. They need a serving certificate, because the lab queries them to find out which
+   * instance is the leader.
+   */
   readonly isUpstream?: boolean | undefined;
 }
 
@@ -94,7 +97,7 @@ async function visitLabPki(store: PkiFolder, plan: PkiPlan): Promise<void> {
   const frontProxyCa = await store.authority('pki/front-proxy-ca', 'front-proxy-ca');
   const serviceAccount = await store.serviceAccountKeys(plan.tokenKey);
   const admin = await store.pair('pki/admin', ca, asClient('kubernetes-admin', 'system:masters'));
-  // The lab's supervisor uses this certificate to show the members as pods.
+  // The lab's supervisor uses this certificate to publish the lab's components as pods in the API.
   const members = await store.pair('pki/members', ca, asClient('kubelab:members'));
   await store.pair('pki/etcd/admin', etcdCa, asClient('kubelab-admin'));
   const kubeconfig = { cluster: plan.lab, ca: ca.cert };
@@ -127,7 +130,8 @@ async function visitLabPki(store: PkiFolder, plan: PkiPlan): Promise<void> {
         'kubernetes.default.svc',
         `kubernetes.default.svc.${plan.clusterDomain}`,
       ];
-      // The nodes' kubeconfigs point to the load balancer, which passes TLS through.
+      // Include the load balancer's addresses in the certificate, because nodes connect through the load balancer, which does not terminate
+      // TLS.
       const balancers = plan.members.flatMap(({ kind, addresses }) => (kind === 'lb' ? addresses : []));
       const more = Object.groupBy(plan.apiNames ?? [], (name) => (isIP(name) === 0 ? 'names' : 'ips'));
       const dnsNames = [...service, 'lb-1', 'host.docker.internal', ...(more.names ?? [])];
@@ -161,15 +165,16 @@ async function visitLabPki(store: PkiFolder, plan: PkiPlan): Promise<void> {
       const at = `members/${member.name}/pki`;
       await store.file(`${at}/ca.crt`, ca.cert);
       await store.pair(`${at}/server`, ca, asServer(member));
-      // The image server needs this certificate to publish the other components as pods, in labs that run in containers.
+      // In labs that run in containers, the image server uses this certificate to create the Pod objects that represent the other
+      // components.
       await store.file(`${at}/members.crt`, members.cert);
       await store.file(`${at}/members.key`, members.key);
     },
     dashboard: async (member) => {
       const at = `members/${member.name}/pki`;
       await store.file(`${at}/ca.crt`, ca.cert);
-      // The dashboard has the administrator's rights under a user name of its own, so that the control service and the audit log can tell
-      // it apart.
+      // The dashboard has the administrator's permissions but its own user name, so that the control service and the audit log can
+      // distinguish it from the administrator.
       await store.pair(`${at}/dashboard`, ca, asClient(DASHBOARD_USER, 'system:masters'));
       await store.pair(`${at}/server`, ca, asServer(member));
       const control = { name: 'control', kind: member.kind, addresses: [] };
@@ -284,7 +289,7 @@ class PkiFolder {
     }
     if (this.#mode === 'read') return { cert: '', key: '' };
     const made = await make();
-    // The certificate is written last, so that an interrupted renewal is repeated.
+    // Write the certificate after the key. If the renewal is interrupted, the old certificate remains, so the renewal runs again.
     await this.file(`${path}.key`, made.key);
     await this.file(`${path}.crt`, made.cert);
     return made;

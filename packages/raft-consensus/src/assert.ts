@@ -1,6 +1,9 @@
-/** A violated invariant is a bug in this package or in its driver, never bad input. The node must stop. */
+/**
+ * Thrown when an invariant is violated. This always indicates a bug in this package or in the code that drives it, never bad input. The
+ * Raft node must then stop.
+ */
 export class RaftInvariantError extends Error {
-  /** The id in the README's list, e.g. `RAFT-4`. */
+  /** The invariant's ID, as listed in the README, e.g. `RAFT-4`. */
   readonly invariant: string;
   constructor(invariant: string, message: string) {
     super(`invariant ${invariant} broken: ${message}`);

@@ -92,7 +92,8 @@ function entered(conf: ConfState, change: ConfChange): ConfState {
 
   const isSimple = change.transition === 'auto' && voters.symmetricDifference(new Set(conf.voters)).size <= 1;
   if (isSimple) return confOf([...voters], [...learners]);
-  // A node cannot be both a voter and a learner, so a demoted voter stays an outgoing voter until the joint configuration is left.
+  // A node cannot be both a voter and a learner, so a demoted voter becomes a learner only when the joint configuration ends. Until then it
+  // is an outgoing voter.
   const outgoing = new Set(conf.voters);
   return {
     voters: [...voters],

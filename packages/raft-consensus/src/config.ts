@@ -16,7 +16,8 @@ export interface RaftConfig {
    */
   readonly preVote: boolean;
   /**
-   * A leader steps down if it has not heard from a majority for electionTicks, and voters ignore candidates within the lease. Default true.
+   * If true, a leader steps down when it has not heard from a majority for electionTicks. Voters also ignore candidates while the current
+   * leader's lease is valid. Default true.
    */
   readonly checkQuorum: boolean;
   /**
@@ -29,8 +30,7 @@ export interface RaftConfig {
   /** Maximum bytes of entries in one append message. At least one entry is sent, whatever its size. Default 1 MiB. */
   readonly messageBytesMax: number;
   /**
-   * Bytes of entries handed to the state machine by one Ready, so that applying does not starve heartbeats.
-   * Default 4 MiB.
+   * Maximum bytes of entries that one `Ready` passes to the state machine, so that applying them does not starve heartbeats. Default 4 MiB.
    */
   readonly committedBytesMax: number;
   /** Maximum number of in-flight append messages per follower, which allows pipelining without flooding a slow one. Default 256. */

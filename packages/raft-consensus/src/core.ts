@@ -21,7 +21,7 @@ export interface Leadership {
   pendingConfIndex: number;
   leadTransferee: NodeId | undefined;
   uncommittedBytes: number;
-  /** True if a member may need entries, a commit index or a snapshot. */
+  /** True if the leader may need to send entries, a commit index or a snapshot to another member. */
   isAppendDue: boolean;
 }
 

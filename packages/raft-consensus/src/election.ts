@@ -18,7 +18,8 @@ export function tickElection(core: Core): void {
 
 export function tryCampaign(core: Core, type: CampaignType): void {
   if (core.role === 'leader' || !core.isPromotable()) return;
-  // RAFT-10: a member with a committed but unapplied configuration change would use the wrong quorum.
+  // RAFT-10: do not start an election while a configuration change is committed but not yet applied, because the election would use the
+  // wrong quorum.
   if (core.log.hasUnappliedConf()) return;
   campaign(core, type);
 }
@@ -78,7 +79,7 @@ export function handleVote(core: Core, message: VoteMessage): void {
     core.castVote(message.from);
     core.electionElapsed = 0;
   }
-  // Learners also respond, because the candidate may learn of a learner's promotion before the learner does.
+  // A learner also responds to vote requests, because it may have been promoted to voter without knowing it yet.
   answerVote(core, message, 'vote-response', core.term, granted);
 }
 // #endregion
@@ -89,13 +90,13 @@ export function handlePreVote(core: Core, message: PreVoteMessage): void {
     core.vote === message.from ||
     (core.vote === undefined && core.leader === undefined);
   const granted = isFree && core.log.isUpToDate(message.lastIndex, message.lastTerm);
-  // A grant carries the requested term, which is ahead of this member's. A rejection carries this member's term, so that the candidate can
-  // catch up.
+  // If the pre-vote is granted, the response carries the requested term, which is ahead of this member's term. If it is rejected, the
+  // response carries this member's term, so that the candidate can catch up.
   const term = granted ? message.term : core.term;
   answerVote(core, message, 'pre-vote-response', term, granted);
 }
 
-/** Rejects a pre-vote request. Also used for candidates from an earlier term. */
+/** Rejects a pre-vote request, including one from an earlier term. */
 export function refusePreVote(core: Core, message: PreVoteMessage): void {
   answerVote(core, message, 'pre-vote-response', core.term, false);
 }

@@ -19,8 +19,8 @@ export function stepFollower(core: Core, message: Message): void {
       onLeaderMessage(core, message);
       return handleSnapshot(core, message);
     case 'timeout-now':
-      // Campaign without a pre-vote, because the leader has just checked that this log is complete. The other voters ignore the leader's
-      // lease for a transfer.
+      // Campaign without a pre-vote, because the leader has just checked that this member's log is complete. During a leadership transfer,
+      // the other members vote even if the leader's lease is still valid.
       return tryCampaign(core, 'transfer');
     case 'read-index-response':
       core.reads.push({ index: message.index, context: message.context });
@@ -56,8 +56,10 @@ export function acknowledge(core: Core, { from: to }: Message, index: number): v
 }
 
 /**
- * Rejects an append, with a hint of the last index at which the logs may match. The hint skips entries with a term above `prevTerm`. They
- * cannot match, because the leader's terms up to `prevIndex` are at most `prevTerm`.
+ * Rejects an append. The response includes a hint: the last index at which the two logs may still match.
+ *
+ * The hint skips entries whose term is above `prevTerm`. Those entries cannot match, because none of the leader's entries up to `prevIndex`
+ * has a term above `prevTerm`.
  */
 function reject(core: Core, message: AppendMessage): void {
   const { prevIndex, prevTerm, from: to } = message;
@@ -76,22 +78,24 @@ function reject(core: Core, message: AppendMessage): void {
 }
 
 function handleHeartbeat(core: Core, message: HeartbeatMessage): void {
-  // The leader never sends a commit index beyond the point up to which this log is known to match (RAFT-5 checks this).
+  // This is safe because the leader caps the commit index at the last entry that is known to match in this follower's log (RAFT-5 checks
+  // this).
   core.log.commitTo(message.commit);
   const { id: from, term } = core;
   core.send({ type: 'heartbeat-response', from, to: message.from, term, round: message.round });
 }
 
 function handleCommit(core: Core, message: CommitMessage): void {
-  // As with heartbeats, the leader only sends an index up to which this log is known to match.
+  // The commit index is safe to use. As in a heartbeat, the leader never sends an index beyond the last entry that it knows this follower's
+  // log to match.
   core.log.commitTo(message.commit);
 }
 
 function handleSnapshot(core: Core, message: SnapshotMessage): void {
   const { log } = core;
   const { index, term, conf } = message.snapshot.metadata;
-  // Accept a snapshot only if its configuration includes this member, or if this member is still joining. A joining member is missing from
-  // its own configuration, and may receive a snapshot from before it was added.
+  // Accept a snapshot only if its configuration includes this member, or if this member is still joining. A joining member may receive a
+  // snapshot that was taken before it was added. A member counts as joining while its own configuration does not list it.
   const isOurs = membersOf(conf).includes(core.id) || !membersOf(core.conf).includes(core.id);
   if (index <= log.commit || !isOurs) return acknowledge(core, message, log.commit);
   if (log.matches(index, term)) {

@@ -17,7 +17,7 @@ export function beginReadRound(core: Core, leading: Leadership): void {
   leading.reads.begin(core.log.commit);
   if (core.config.readOnly === 'lease') return answer(core, leading.reads.confirm(leading.reads.round));
   answerConfirmedReads(core, leading);
-  // A single voter is its own quorum.
+  // Skip the heartbeat if the round is already confirmed, which happens when the leader is the only voter.
   if (confirmedRound(core, leading) < leading.reads.round) broadcastHeartbeat(core, leading);
 }
 // #endregion

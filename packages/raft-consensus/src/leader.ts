@@ -132,8 +132,8 @@ function fitsConf(core: Core, data: Uint8Array): boolean {
 }
 
 /**
- * Appends a new entry to the leader's log. RAFT-3: a leader only ever appends. The entry is sent with the next Ready, together with
- * everything that is proposed until then.
+ * Appends a new entry to the leader's log. RAFT-3: a leader never overwrites or deletes its entries. All new entries are sent together in
+ * the next `Ready` batch.
  */
 function appendOwn(core: Core, type: EntryType, data: Uint8Array): void {
   const leading = core.leadership();
@@ -169,7 +169,8 @@ export function commitByQuorum(core: Core): void {
 function handleAppendResponse(core: Core, message: AppendResponseMessage, progress: Progress): void {
   const leading = core.leadership();
   if (message.reject) {
-    // Move the hint back past the leader's entries with a term above `hintTerm`, because they cannot match the follower's log either.
+    // Search backwards from `hintIndex`, skipping the leader's entries whose term is greater than `hintTerm`. Those entries cannot match
+    // the follower's log.
     const hint =
       message.hintTerm > 0
         ? core.log.lastAtOrBelowTerm(message.hintIndex, message.hintTerm).index
@@ -193,8 +194,8 @@ function handleAppendResponse(core: Core, message: AppendResponseMessage, progre
 function handleHeartbeatResponse(core: Core, message: HeartbeatResponseMessage, progress: Progress): void {
   const leading = core.leadership();
   progress.unpause();
-  // Send an append even if the in-flight window is full. It is then empty, and its response frees the window if all in-flight appends were
-  // lost.
+  // If the in-flight window is full, this sends an append without entries. The response to it frees the window, even if all in-flight
+  // appends were lost.
   if (progress.match < core.log.lastIndex || progress.state === 'probe') {
     sendAppend(core, message.from, progress, true);
   }
@@ -203,7 +204,10 @@ function handleHeartbeatResponse(core: Core, message: HeartbeatResponseMessage, 
   answerConfirmedReads(core, leading);
 }
 
-/** Runs before a Ready is built: starts a round for the pending reads, and sends members any messages that are due. */
+/**
+ * Starts a read-index round for the pending reads, and sends any messages that are due to the other members. Called before a `Ready` is
+ * built.
+ */
 export function flush(core: Core): void {
   const { leading } = core;
   if (leading === undefined) return;

@@ -22,7 +22,8 @@ const upToDate: [string, number, number, boolean][] = [
   ['a longer log with an earlier last term', 9, 2, false],
 ];
 for (const [name, index, term, want] of upToDate) {
-  test(`§5.4.1 up to date: ${name}`, () => assert.equal(logOf([1, 2, 3]).isUpToDate(index, term), want));
+  test(`§5.4.1 isUpToDate compares a candidate's log with this one: ${name}`, () =>
+    assert.equal(logOf([1, 2, 3]).isUpToDate(index, term), want));
 }
 
 const conflicts: [string, number[], number[], number, number[]][] = [
@@ -117,7 +118,7 @@ test('a compacted log knows the term of its last compacted entry, but no earlier
   assert.throws(() => log.slice(2, 3), /RAFT-7/);
 });
 
-test('a slice contains at least one entry, and then as many as fit', () => {
+test('a log slice has as many entries as fit in the size limit, but always at least one', () => {
   const log = logOf([]);
   log.append([entryOf(1, 1, 50), entryOf(2, 1, 5), entryOf(3, 1, 5)]);
   assert.equal(log.slice(1, 3, 10).length, 1);

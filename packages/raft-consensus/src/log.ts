@@ -9,7 +9,10 @@
 import { assert } from './assert.ts';
 import type { Entry, InitialState, Snapshot } from './types.ts';
 
-/** A write that the driver has not finished. A later truncation lowers `lastIndex`, because the truncated entries no longer count. */
+/**
+ * A log write that the driver has not finished yet. If the log is truncated in the meantime, `lastIndex` is lowered to exclude the
+ * truncated entries.
+ */
 export interface LogWrite {
   lastIndex: number;
 }
@@ -80,7 +83,10 @@ export class RaftLog {
     return lastTerm > this.lastTerm || (lastTerm === this.lastTerm && lastIndex >= this.lastIndex);
   }
 
-  /** Returns the entries from..to (inclusive) that fit into `bytesMax`, but at least one if there is any. */
+  /**
+   * Returns the entries with indexes `from` through `to`, stopping before they exceed `bytesMax`. The first entry is returned even if it
+   * alone exceeds that limit.
+   */
   slice(from: number, to: number, bytesMax = Number.POSITIVE_INFINITY): Entry[] {
     assert(from > this.snapshotIndex, 'RAFT-7', `entry ${from} has been compacted`);
     const start = from - this.snapshotIndex - 1;

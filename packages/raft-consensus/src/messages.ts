@@ -9,13 +9,16 @@ interface Envelope {
   readonly from: NodeId;
   readonly to: NodeId;
   /**
-   * The sender's term, or 0 in a forwarded request. A `pre-vote` and a granted `pre-vote-response` carry the term that the candidate asks
-   * for instead.
+   * The sender's term, or 0 in a forwarded request. In a `pre-vote`, and in a `pre-vote-response` that grants the vote, this is the term
+   * that the candidate proposes.
    */
   readonly term: number;
 }
 
-/** The entries that follow (`prevIndex`, `prevTerm`). An append without entries probes how far the follower's log matches. */
+/**
+ * Carries the log entries that come after the entry at `prevIndex` with term `prevTerm`. The leader sends it with no entries to find out
+ * how much of the follower's log matches its own.
+ */
 export interface AppendMessage extends Envelope {
   readonly type: 'append';
   readonly prevIndex: number;
@@ -25,8 +28,12 @@ export interface AppendMessage extends Envelope {
 }
 
 /**
- * The response to an append. If the append was accepted, `index` is the last entry known to match. If it was rejected, `index` is its
- * `prevIndex`, and `hintIndex` and `hintTerm` identify the last entry at which the follower's log could match.
+ * The response to an append message.
+ *
+ * If the append was accepted, `index` is the last entry at which the two logs are known to match.
+ *
+ * If it was rejected, `index` repeats the append's `prevIndex`. `hintIndex` and `hintTerm` then identify the last entry at which the
+ * follower's log could match the leader's.
  */
 export interface AppendResponseMessage extends Envelope {
   readonly type: 'append-response';
@@ -153,8 +160,9 @@ export type MessageType = Message['type'];
 /**
  * Reports whether a message may only be sent once the state that it describes is on disk (RAFT-8). `Ready` lists such messages separately.
  *
- * Vote requests wait too, although the Raft paper does not require it. Otherwise, a candidate could crash before its term and log are
- * durable, and campaign again in the same term with a shorter log. It would then collect the votes that were given to its longer log.
+ * Vote requests also wait for the disk, although the Raft paper does not require it. Otherwise, a candidate could crash before its term and
+ * log are durable, and campaign again in the same term with a shorter log. It could then win with votes that were granted on the basis of
+ * the longer log that it lost.
  */
 export function mustWaitForWrite(message: Message): boolean {
   switch (message.type) {

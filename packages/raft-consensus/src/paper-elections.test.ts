@@ -1,4 +1,6 @@
-/** The Raft paper on elections (§5.1, §5.2, §5.4.1), and the thesis on pre-votes (§9.6) and leases (§6.2). */
+/**
+ * Tests the election rules in the Raft paper (§5.1, §5.2, §5.4.1), and the rules for pre-votes (§9.6) and leases (§6.2) in the Raft thesis.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { confOf, type Role } from './index.ts';
@@ -192,7 +194,7 @@ for (const [name, lastIndex, lastTerm, want] of votes) {
 
 // thesis §9.6 pre-vote, §6.2 leases
 
-test('§9.6 asking for pre-votes changes neither term nor vote, and needs no write', () => {
+test("§9.6 requesting pre-votes does not change a member's term or vote, and needs no disk write", () => {
   const lone = new SingleMember({ electionTicks: 5 });
   lone.ticks(50);
   const ready = lone.raft.ready();

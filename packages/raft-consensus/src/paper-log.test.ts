@@ -1,4 +1,4 @@
-/** The Raft paper on the log (§5.3, §5.4.2), membership (§6), compaction (§7) and reads (§8; thesis §6.4). */
+/** Tests the rules of the Raft paper for the log (§5.3, §5.4.2), membership (§6), compaction (§7) and reads (§8; thesis §6.4). */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { confChange, confOf, encodeConfChange, mustWaitForWrite, type Role } from './index.ts';
@@ -35,7 +35,7 @@ test('§5.3 an entry is committed and applied once a majority has replicated it'
   );
 });
 
-test('§5.3 followers learn the commit index from the next append, and apply the committed entries that they have', () => {
+test('§5.3 a follower learns the commit index from the next append, and applies the committed entries in its log', () => {
   const lone = new SingleMember(bare);
   lone.step({ ...append, from: '2', term: 1, entries: [entryOf(1, 1), entryOf(2, 1)], commit: 1 });
   lone.settle();
@@ -86,7 +86,7 @@ for (const [name, terms] of figure7) {
   });
 }
 
-// §5.4.2 committing entries of earlier terms; what must be durable
+// Tests for §5.4.2 (committing entries of earlier terms), and for the state that must be durable.
 
 test('§5.4.2 RAFT-4 figure 8: an entry of an earlier term is only committed together with one of the current term', () => {
   const lone = new SingleMember({ ...bare, logTerms: [1, 2], hardState: { term: 2 } }).elected();
@@ -267,7 +267,7 @@ test('§7 an outdated snapshot, or one whose configuration lacks this member, is
   assert.equal(lone.raft.status().lastIndex, 3);
 });
 
-test('§7 a joining node accepts a snapshot from before it was added, and only campaigns once it is a member', () => {
+test('§7 a joining node accepts a snapshot that does not list it as a member, and does not campaign yet', () => {
   const lone = new SingleMember({ ...bare, electionTicks: 5, conf: confOf([]) });
   lone.ticks(20);
   assert.deepEqual([roleOf(lone), lone.sent('vote')], ['follower', []]);
@@ -289,7 +289,7 @@ test('§7 a member does not campaign while a received snapshot is waiting to be 
 
 // §8 client interaction; thesis §6.4
 
-test('§8 RAFT-9 a read waits for a commit in this term, and then for confirmation by a majority', () => {
+test('§8 RAFT-9 a read waits until the leader has committed in its term and a majority has confirmed its leadership', () => {
   const lone = new SingleMember(bare).elected();
   lone.settle();
   lone.raft.readIndex('a');
@@ -325,7 +325,7 @@ test('§8 readIndex returns too-many-pending over the limit, and no-leader on a 
   assert.deepEqual(outcomes, ['accepted', 'accepted', 'too-many-pending']);
 });
 
-test('§8 with lease reads, a leader responds immediately and forgetLeader has no effect', () => {
+test('§8 with lease-based reads, a leader serves a read immediately, and a follower ignores forgetLeader', () => {
   const lone = new SingleMember({ readOnly: 'lease' }).elected();
   lone.settle();
   lone.acknowledge('2', 1);
@@ -344,7 +344,7 @@ test('RAFT-5 a stored commit index beyond the end of the stored log is rejected'
   assert.throws(() => new SingleMember({ logTerms: [1], hardState: { commit: 2 } }), /RAFT-5/);
 });
 
-test('if the log has a newer term than the hard state after a torn write, the member adopts that term without a vote', () => {
+test("if a torn write leaves the log's term ahead of the hard state, the member adopts it and clears its vote", () => {
   const lone = new SingleMember({ logTerms: [1, 3], hardState: { term: 2, vote: '2' } });
   assert.deepEqual([lone.raft.status().term, lone.raft.status().vote], [3, undefined]);
 });

@@ -79,7 +79,7 @@ for (const [name, make, rejected, hint, wantNews, wantNext] of retreats) {
   });
 }
 
-test("the leader probes a follower from the snapshot's index if it was delivered, or the old index if it was lost", () => {
+test("the leader resumes probing after the snapshot's index, or at the previous index if the snapshot was lost", () => {
   const delivered = new Progress(2, 3, limits);
   delivered.becomeSnapshot(20);
   assert.ok(delivered.isPaused());

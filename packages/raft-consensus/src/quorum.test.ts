@@ -46,7 +46,7 @@ test('the quorum index is the highest index that a majority in both halves of a 
   );
 });
 
-test('a vote is decided exactly when the remaining voters can no longer change the result', () => {
+test('a vote is decided as soon as the remaining voters can no longer change the result, and not earlier', () => {
   const vote = fc.option(fc.boolean(), { nil: undefined });
   fc.assert(
     fc.property(halves, fc.array(vote, { minLength: 7, maxLength: 7 }), (conf, answers) => {

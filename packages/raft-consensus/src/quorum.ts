@@ -1,6 +1,6 @@
 /**
- * Quorum calculations. In a joint configuration, a decision needs a majority of both halves (Raft §6). Otherwise the outgoing half is
- * empty.
+ * Quorum calculations. In a joint configuration, a decision needs a majority of both `voters` and `votersOutgoing` (Raft §6). In any other
+ * configuration, `votersOutgoing` is empty.
  */
 import type { ConfState, NodeId } from './types.ts';
 

@@ -107,7 +107,7 @@ export class Raft {
    */
   applyConfChange(entry: Entry): ConfState {
     const core = this.#core;
-    // A snapshot that arrived while this entry was being applied already contains a newer configuration.
+    // A snapshot may have arrived while this entry was being applied. In that case, keep the snapshot's configuration, which is newer.
     if (entry.index <= core.log.snapshotIndex) return core.conf;
     core.conf = nextConf(core.conf, decodeConfChange(entry.data));
     if (core.role === 'leader') confChanged(core);
@@ -145,7 +145,10 @@ export class Raft {
     if (core.role === 'follower' && core.config.readOnly !== 'lease') core.leader = undefined;
   }
 
-  /** Reports that recent messages to `id` were probably lost, so that the leader probes before it streams again. */
+  /**
+   * Reports that recent messages to `id` were probably lost. The leader then probes that member's log before it resumes streaming entries
+   * to it.
+   */
   reportUnreachable(id: NodeId): void {
     const progress = this.#core.leading?.progress.get(id);
     if (progress?.state === 'replicate' && id !== this.id) progress.becomeProbe();
@@ -157,8 +160,8 @@ export class Raft {
     if (progress?.state !== 'snapshot') return;
     if (!ok) progress.pendingSnapshot = 0;
     progress.becomeProbe();
-    // If the snapshot was delivered, replication resumes when the member acknowledges it. Otherwise, it is not sent again until the member
-    // sends a message.
+    // Pause replication to this member. If the snapshot was delivered, replication resumes when the member acknowledges it. If delivery
+    // failed, the snapshot is not sent again until a message arrives from the member.
     progress.pause();
   }
 
@@ -179,7 +182,7 @@ export class Raft {
     return this.#readies.take();
   }
 
-  /** Reports that this Ready's write is durable. Calling it is optional, because `advance` implies it. */
+  /** Reports that the data in this `Ready` has been durably written. Calling this method is optional, because `advance` implies it. */
   persisted(ready: Ready): void {
     this.#readies.persisted(ready);
   }
@@ -234,7 +237,8 @@ function acceptsLaterTerm(core: Core, message: Message): boolean {
     case 'pre-vote':
       return !refusesWithinLease(core, message);
     case 'pre-vote-response':
-      // A grant carries the requested term, which no member has entered yet. A rejection carries the voter's later term.
+      // Only a rejection makes this member a follower, because it carries the voter's actual, later term. A granted pre-vote only repeats
+      // the term that this member proposed, which no member has entered yet.
       if (!message.granted) core.becomeFollower(message.term, undefined);
       return true;
     case 'vote':
@@ -260,8 +264,8 @@ function acceptsLaterTerm(core: Core, message: Message): boolean {
  */
 function answerStale(core: Core, message: Message): void {
   if (message.type === 'append' || message.type === 'heartbeat') {
-    // Respond so that the stale leader learns the current term and steps down. This is only needed with `checkQuorum` or `preVote`, where
-    // this member's campaigns do not affect that leader.
+    // Respond so that the stale leader learns the current term and steps down. This is only needed with `checkQuorum` or `preVote`. Without
+    // them, this member's next election makes that leader step down anyway.
     if (!core.config.checkQuorum && !core.config.preVote) return;
     acknowledge(core, message, 0);
   }

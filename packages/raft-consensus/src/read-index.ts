@@ -20,7 +20,7 @@ export interface ReadBatch {
 }
 
 export class ReadRounds {
-  /** The latest round, whose number heartbeats carry. */
+  /** The number of the latest read-index round. It is sent with every heartbeat. */
   round = 0;
   #waiting: ReadRequest[] = [];
   #open: ReadBatch[] = [];

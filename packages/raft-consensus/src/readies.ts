@@ -14,9 +14,9 @@ import type { Ready } from './ready.ts';
 interface Outstanding {
   readonly ready: Ready;
   readonly write: LogWrite;
-  /** If this write persists the member's vote for itself, the term of that vote. Otherwise undefined. */
+  /** The term in which the member voted for itself, if this write persists that vote. Otherwise undefined. */
   readonly ownVoteTerm: number | undefined;
-  /** The value of `applied` after `advance`. Undefined if nothing is applied. */
+  /** The applied index once `advance` has been called for this Ready. Undefined if the Ready has nothing to apply. */
   readonly appliedIndex: number | undefined;
 }
 

@@ -17,7 +17,7 @@ import type { Entry, HardState, ReadState, Snapshot, SoftState } from './types.t
  * only be applied once all earlier Readies are advanced.
  */
 export interface Ready {
-  /** True if the write in step 2 must be durable before step 3. False if only `hardState.commit` changed. */
+  /** True if this Ready's write must be durable before `messagesAfterWrite` are sent. False if only `hardState.commit` changed. */
   readonly mustSync: boolean;
   readonly softState: SoftState | undefined;
   readonly hardState: HardState | undefined;
@@ -29,7 +29,7 @@ export interface Ready {
    * yet.
    */
   readonly messages: readonly Message[];
-  /** Votes, vote requests and append acknowledgements. They depend on the writes of this Ready and all earlier ones. */
+  /** Votes, vote requests and append acknowledgements. Send them only after this Ready and all earlier ones have been written to disk. */
   readonly messagesAfterWrite: readonly Message[];
   /** Entries to apply to the state machine, in order. Each is returned exactly once per `Raft` object. */
   readonly committed: readonly Entry[];

@@ -1,6 +1,6 @@
 /**
- * Sends messages from the leader to one member: appends as far as flow control allows, a snapshot if the log does not reach back far
- * enough, and heartbeats.
+ * Sends the leader's messages to one member: appends, snapshots and heartbeats. Appends are limited by flow control. A snapshot is sent if
+ * the log no longer has the entries that the member needs.
  */
 import { membersOf } from './conf-change.ts';
 import type { Core, Leadership } from './core.ts';
@@ -11,7 +11,10 @@ export function progressLimits(core: Core): InflightLimits {
   return { messagesMax: core.config.inflightMessagesMax, bytesMax: core.config.inflightBytesMax };
 }
 
-/** Sends as many appends as the window allows, then the commit index if none of them carried it. */
+/**
+ * Sends a member as many append messages as the in-flight limit allows. Then sends the commit index separately, unless one of those
+ * messages included it.
+ */
 export function sendAppends(core: Core, to: NodeId, progress: Progress): void {
   while (sendAppend(core, to, progress, false)) {}
   sendCommit(core, to, progress);
@@ -34,14 +37,14 @@ export function sendAppend(core: Core, to: NodeId, progress: Progress, evenIfEmp
   core.send({ type: 'append', from, to, term, prevIndex, prevTerm, entries, commit: log.commit });
   progress.wasSentAppend = true;
   progress.sentEntries(entries.length, bytesOf(entries));
-  // The commit index that the member learns is capped at the last entry of this append.
+  // The receiver commits no further than the last entry of this append, so cap `sentCommit` at that entry.
   progress.sentCommit = Math.max(progress.sentCommit, Math.min(log.commit, prevIndex + entries.length));
   return true;
 }
 
 /**
- * Sends the commit index, capped at the last entry that the member has acknowledged. Because of the cap, the message needs no response,
- * which saves two messages per write in a three-member cluster.
+ * Sends the commit index, capped at the last entry that the member has acknowledged. The cap means that the member does not need to
+ * respond. This saves two messages per write in a three-member cluster.
  */
 function sendCommit(core: Core, to: NodeId, progress: Progress): void {
   const commit = Math.min(core.log.commit, progress.match);
@@ -51,7 +54,8 @@ function sendCommit(core: Core, to: NodeId, progress: Progress): void {
 }
 
 /**
- * Sends a heartbeat to each member that was sent no append since the last heartbeat, or that has not yet confirmed the current read round.
+ * Sends a heartbeat to each member that needs one. A member needs one if no append was sent to it since the last heartbeat, or if it has
+ * not yet confirmed the current read round.
  */
 export function sendHeartbeats(core: Core, leading: Leadership): void {
   for (const [to, progress] of leading.progress) {
@@ -67,7 +71,10 @@ function bytesOf(entries: readonly Entry[]): number {
   return bytes;
 }
 
-/** Asks the driver to send the applied state. Snapshots are expensive, so an unresponsive member gets none. */
+/**
+ * Asks the driver to send a snapshot of the applied state to the member `to`. Snapshots are expensive, so none is sent to an unresponsive
+ * member.
+ */
 function sendSnapshot(core: Core, to: NodeId, progress: Progress): boolean {
   const { log } = core;
   const index = log.applied;

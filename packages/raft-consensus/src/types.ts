@@ -107,7 +107,7 @@ export type ReadOutcome = 'accepted' | 'no-leader' | 'too-many-pending';
  */
 export type ProgressState = 'probe' | 'replicate' | 'snapshot';
 
-/** The leader's knowledge of one member, including itself. */
+/** A member's replication progress, as the leader sees it. The leader also tracks its own progress. */
 export interface ProgressStatus {
   readonly match: number;
   readonly next: number;
@@ -140,15 +140,15 @@ export interface Status {
 /** The state that was on disk when the node started. A new member starts with `emptyHardState`, no entries, and the agreed `conf`. */
 export interface InitialState {
   readonly hardState: HardState;
-  /** The configuration in force after `applied`. */
+  /** The cluster configuration as of the log index `applied`. */
   readonly conf: ConfState;
-  /** The last entry the application's state already contains; default: the snapshot's index. */
+  /** The index of the last entry that the application has already applied. Defaults to the snapshot's index. */
   readonly applied?: number;
   readonly log: {
     /** The index and term of the last compacted entry. Both are 0 if the log has never been compacted. */
     readonly snapshotIndex: number;
     readonly snapshotTerm: number;
-    /** Consecutive from `snapshotIndex + 1`. */
+    /** The log entries, with consecutive indexes starting at `snapshotIndex + 1`. */
     readonly entries: readonly Entry[];
   };
 }

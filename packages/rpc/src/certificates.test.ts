@@ -42,7 +42,7 @@ function serve(tls: ServerTls, port: number): Promise<{ server: GrpcServer; port
   return server.listen(`127.0.0.1:${port}`, tls).then((bound) => ({ server, port: bound }));
 }
 
-/** Resolves when the server has accepted a stream of messages. */
+/** Opens a `MessageStream`, and resolves when the server has accepted it. */
 function accepted(url: string, tls: ClientTls): Promise<void> {
   return new Promise((resolve, reject) => {
     const stream = new MessageStream({

@@ -105,7 +105,7 @@ test('a call to a stopped server fails with UNAVAILABLE and is marked unsent; ca
   assert.ok(channel.isReady);
 });
 
-test('calls that failed as unsent while the server was starting are never sent later', async (t) => {
+test('a call that failed with UnsentError during server startup is never sent later', async (t) => {
   const { port, events } = await ownServer(t);
   const held: Socket[] = [];
   const gate = createServer((socket) => held.push(socket.on('error', () => undefined)));
@@ -184,7 +184,7 @@ for (const scheme of ['http', 'https']) {
   });
 }
 
-test('after a refused connection, calls fail fast with UNAVAILABLE if the server accepts but never responds', async (t) => {
+test('calls keep failing fast with UNAVAILABLE if a server that refused a connection now accepts but never responds', async (t) => {
   const { server, port } = await ownServer(t);
   await server.stop(0);
   const channel = channelTo(t, `http://127.0.0.1:${port}`);

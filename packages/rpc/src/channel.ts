@@ -68,7 +68,10 @@ export class Channel {
     }
   }
 
-  /** Like `unary`, for frequent calls with small responses. They share one stream if the server supports that, which saves CPU. */
+  /**
+   * Like `unary`, but meant for frequent calls with small responses. To save CPU, these calls share one stream if the server supports
+   * batching.
+   */
   async batched<Res>(
     service: ServiceDefinition,
     rpc: string,
@@ -180,7 +183,10 @@ function deadlineOf({ timeoutMs }: UnaryOptions): CallOptions {
   return timeoutMs === undefined ? {} : { deadline: realClock.now() + Math.ceil(timeoutMs) };
 }
 
-/** Cancels twice, because grpc-js leaves a call's stream open if the call is cancelled in the event loop iteration in which it started. */
+/**
+ * Cancels the call now and again in the next event loop iteration. grpc-js leaves the stream open if a call is started and cancelled in the
+ * same iteration.
+ */
 function cancelCall(call: { cancel(): void }): void {
   call.cancel();
   setImmediate(() => call.cancel());

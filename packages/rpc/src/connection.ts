@@ -5,16 +5,16 @@ import { REFUSED, RpcError, rpcErrorFrom, StatusCode, UnsentError } from './stat
 
 const CONNECT_TIMEOUT_MS = 20_000;
 /**
- * How long calls wait for a connection if the server was unreachable on the last attempt. After that they fail, but the connection attempt
- * continues.
+ * How long a call waits for a connection if the previous connection attempt failed. When this time is up, the call fails, but the current
+ * connection attempt continues.
  */
 const RETRY_WAIT_MS = 250;
 
 const CLOSED = 'Channel closed before call started';
 
 /**
- * Wraps a grpc-js client that is used for only one connection attempt. grpc-js's automatic reconnection is avoided for two reasons. It
- * rejects calls during its backoff, even if the server is back. Its errors also do not say whether a call was sent.
+ * Wraps a grpc-js client that makes only one connection attempt. The automatic reconnection of grpc-js is not used, because it rejects
+ * calls during its backoff even if the server is back, and because its errors do not say whether a call was sent.
  */
 export class Connection {
   readonly client: Client;
@@ -42,8 +42,8 @@ export class Connection {
   }
 
   /**
-   * Returns the stream for batched calls, once the server has confirmed it. The stream is opened the first time that this is called on an
-   * established connection.
+   * Returns the stream for batched calls, or undefined until the server has confirmed that stream. The first call after the connection is
+   * established opens the stream.
    */
   batches(): BatchStream | undefined {
     if (!this.isReady) return undefined;
@@ -56,8 +56,8 @@ export class Connection {
     if (this.#hasConnected) return;
     this.#waiting.add(call);
     if (this.failure === undefined) return;
-    // Defer the rejection to the next event loop iteration. If a call is cancelled in the iteration in which it started, grpc-js reports it
-    // as cancelled, but still sends it after connecting.
+    // Defer the rejection to the next event loop iteration, to work around a grpc-js quirk. If a call is started and cancelled in the same
+    // iteration, grpc-js reports it as cancelled but still sends it once connected.
     setImmediate(() => {
       if (this.failure !== undefined) this.#rejectWaiting(this.failure);
     });

@@ -84,8 +84,8 @@ class PassthroughResolver implements experimental.Resolver {
 }
 
 /**
- * TLS credentials that use the current certificates for each connection, unlike `credentials.createSsl`. They also never send an IP address
- * as SNI, because Node deprecates that.
+ * TLS credentials that use the latest certificates for each new connection, which `credentials.createSsl` does not do. They never send an
+ * IP address as the SNI server name, because Node.js has deprecated that.
  */
 class CurrentCredentials extends ChannelCredentials {
   readonly #url: string;
@@ -109,8 +109,8 @@ class CurrentCredentials extends ChannelCredentials {
     return {
       connect: async (plain) => {
         const socket = connect({ ...tlsOptions(this.#url, this.#tls, 'h2'), socket: plain });
-        // Errors can be ignored here, because they reach grpc-js through `once` during the handshake, and through the HTTP/2 session after
-        // it.
+        // These handlers can ignore errors, because grpc-js still receives them. During the handshake, `once()` below rejects with the
+        // error. After the handshake, the HTTP/2 session reports it.
         for (const each of [plain, socket]) each.on('error', () => undefined);
         await once(socket, 'secureConnect');
         return { socket, secure: true };

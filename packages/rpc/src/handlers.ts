@@ -20,8 +20,8 @@ export interface CallInfo {
 }
 
 /**
- * A call with a stream of messages, on one side or both. A handler reads the requests either by iterating or with `onMessage`, but not
- * both. A handler that iterates slowly slows the client down.
+ * A call in which the requests, the responses or both are streamed. A handler must read the requests in only one way: by iterating or with
+ * `onMessage`. Iterating applies backpressure to the client.
  */
 export interface ServerStream<Req, Res> extends CallInfo, AsyncIterable<Req> {
   /** Calls `listener` with every request in order, from the first on. */
@@ -46,7 +46,7 @@ export type ServerStreamHandler<Req, Res> = (
   request: Req,
   stream: ServerStream<unknown, Res>,
 ) => Promise<void>;
-/** Also used for client-streaming RPCs, whose handlers write a single response. */
+/** The handler of a bidirectional streaming RPC. Client-streaming RPCs also use this type, and write a single response. */
 export type BidiHandler<Req, Res> = (stream: ServerStream<Req, Res>) => Promise<void>;
 
 /** A handler together with the kind of RPC that it serves. */

@@ -121,7 +121,7 @@ test("a call's handler is notified when the deadline passes", async (t) => {
   assert.equal((await Promise.all(told)).length, 1);
 });
 
-test('a stopping server completes its active calls, and later calls fail as unsent', async (t) => {
+test('a stopping server completes its active calls, and later calls fail with UnsentError', async (t) => {
   const [begun, may] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   const server = serverOf(async () => {
     begun.resolve();

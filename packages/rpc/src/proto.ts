@@ -15,7 +15,7 @@ export interface MethodDefinition {
   readonly requestDeserialize: (bytes: Buffer) => unknown;
   readonly responseSerialize: (message: unknown) => Buffer;
   readonly responseDeserialize: (bytes: Uint8Array) => unknown;
-  /** kubelab's own codecs can also write a frame directly, which saves copying the message once more. */
+  /** Serializes a response directly into a gRPC frame, which avoids one copy of the message. Only kubelab's own codecs provide this. */
   readonly responseFrame?: (message: unknown) => Buffer;
 }
 

@@ -30,7 +30,9 @@ export interface ServerTls {
   /** Default: TLS 1.2. */
   readonly minVersion?: SecureVersion;
   readonly maxVersion?: SecureVersion;
-  /** Checks a client certificate that has been verified; false disconnects the client. */
+  /**
+   * An additional check that runs after a client certificate has passed TLS verification. If it returns false, the client is disconnected.
+   */
   readonly accepts?: ((certificate: X509Certificate) => boolean) | undefined;
   /** Called before each handshake to get the current certificates. Must return the same object as long as they have not changed. */
   readonly current?: () => ServerTls;

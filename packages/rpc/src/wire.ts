@@ -1,8 +1,8 @@
 import protobuf from 'protobufjs';
 
 /**
- * A 64-bit integer from the wire: a number if that is exact, else a bigint. Each value has exactly one of the two forms, so `===` and Map
- * keys work. Revisions and indexes never leave the safe range, but ids that etcd chooses at random do.
+ * A decoded 64-bit integer: a number if it is a safe integer, and a bigint otherwise. Each value has only one representation, so it can be
+ * compared with `===` and used as a Map key. Revisions and indexes are always safe integers, but etcd's random IDs can be larger.
  */
 export type Int64 = number | bigint;
 
@@ -23,7 +23,7 @@ class WireReader extends protobuf.BufferReader {
   override discardUnknown = true;
 }
 
-// protobufjs declares these to return Long, but its generated decoders accept any type.
+// protobufjs declares `int64` and `uint64` as returning Long, but its generated decoders work with any return type.
 const readers = WireReader.prototype as unknown as { int64(): Int64; uint64(): Int64 };
 
 readers.uint64 = function readUint64(this: WireReader): Int64 {
@@ -61,7 +61,7 @@ class WireWriter extends protobuf.BufferWriter {
   }
 }
 
-// protobufjs declares these to take Long, but its generated encoders pass the field's value through.
+// The protobufjs typings say that these methods take a Long, but the generated encoders pass them the field's value unchanged.
 const longWriters = WireWriter.prototype as unknown as {
   int64(value: Int64): WireWriter;
   uint64(value: Int64): WireWriter;
@@ -116,7 +116,10 @@ export function acceptWireForm(type: protobuf.Type): void {
 export interface Codec<T> {
   readonly name: string;
   readonly encode: (message: Init<T>) => Buffer;
-  /** Encodes a message framed as in gRPC (flag 0, length, bytes) without copying it again. */
+  /**
+   * Encodes a message together with its gRPC prefix (a zero flag byte and the length). This avoids the copy that adding the prefix
+   * afterwards would need.
+   */
   readonly encodeFrame: (message: Init<T>) => Buffer;
   readonly decode: (bytes: Uint8Array) => T;
 }

@@ -6,7 +6,10 @@ export interface SchedulerConfiguration {
   readonly extenders?: readonly ExtenderConfig[];
   readonly podInitialBackoffSeconds?: number;
   readonly podMaxBackoffSeconds?: number;
-  /** Percentage of nodes after which the search for feasible nodes stops. With 0 it depends on the cluster's size. */
+  /**
+   * The search for feasible nodes stops once it has found this percentage of the cluster's nodes. If 0, the percentage depends on the
+   * cluster's size.
+   */
   readonly percentageOfNodesToScore?: number;
 }
 
@@ -60,7 +63,7 @@ export interface ExtenderConfig {
   readonly ignorable?: boolean;
 }
 
-/** The known fields of a configuration: `any` for a value, `[x]` for a list of x. */
+/** Describes the known fields of a configuration. `'any'` stands for any value, and `[x]` for a list whose items have the shape `x`. */
 export type Shape = 'any' | readonly [Shape] | { readonly [key: string]: Shape };
 
 const named = { name: 'any', weight: 'any' } as const;
@@ -76,7 +79,7 @@ const EXTENDER = {
   managedResources: [{ name: 'any' }],
   ignorable: 'any',
 } as const;
-/** The fields that have an effect. */
+/** The configuration fields that affect this scheduler's behavior. */
 const EFFECTIVE = {
   apiVersion: 'any',
   kind: 'any',

@@ -17,7 +17,7 @@ async function startWith(t: TestContext, node: string) {
   return { member, node: bound.promise };
 }
 
-test('two schedulers in one process each schedule a pod of the same name in their own cluster, and stop cleanly', async (t) => {
+test('two schedulers in one process independently schedule same-named pods in two clusters, and stop cleanly', async (t) => {
   const both = await Promise.all([startWith(t, 'a'), startWith(t, 'b')]);
   const nodes = await Promise.all(both.map(({ node }) => node));
   for (const { member } of both) await member.stop();

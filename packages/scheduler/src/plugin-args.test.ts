@@ -51,7 +51,7 @@ suite('plugin arguments in a KubeSchedulerConfiguration', () => {
     assert.throws(() => profileWith('DefaultPreemption', none), /cannot both be zero/);
   });
 
-  test('RequestedToCapacityRatio packs an extended resource', () => {
+  test('RequestedToCapacityRatio scoring can bin-pack pods by an extended resource', () => {
     const scoringStrategy = {
       type: 'RequestedToCapacityRatio',
       resources: [{ name: 'example.com/gpu', weight: 3 }],
@@ -65,7 +65,7 @@ suite('plugin arguments in a KubeSchedulerConfiguration', () => {
     const nodes = [gpus('free', 0), gpus('half', 1), gpus('full', 3)];
     const wanted = pod('p', { requests: { 'example.com/gpu': '1' } });
     assert.deepEqual(scoresOf(['NodeResourcesFit', { scoringStrategy }], wanted, nodes), [25, 50, 100]);
-    // Pods that do not request the extended resource have no preference.
+    // If a pod does not request the extended resource, all nodes get the same score.
     assert.deepEqual(scoresOf(['NodeResourcesFit', { scoringStrategy }], pod('q'), nodes), [0, 0, 0]);
   });
 
@@ -103,7 +103,7 @@ suite('plugin arguments in a KubeSchedulerConfiguration', () => {
     assert.deepEqual(found, [undefined, "node(s) didn't match scheduler-enforced node affinity"]);
   });
 
-  test("defaultConstraints spread a Service's pods that have no constraints of their own", () => {
+  test('defaultConstraints apply to the pods of a Service if they have no topology spread constraints of their own', () => {
     const constraint = { maxSkew: 1, topologyKey: 'kubernetes.io/hostname' };
     const args = {
       defaultingType: 'List',

@@ -147,7 +147,7 @@ for (const [name, nodeWords, podWords, change] of wakes) {
   });
 }
 
-test('SCHQ-2 storage capacity that a driver reports late wakes the pods that wait for it', async () => {
+test('SCHQ-2 pods that wait for storage capacity are retried when the CSI driver reports it', async () => {
   const { client, stop, run, rest } = await setUp();
   client.seed(Node, newNode('node-1'));
   client.seed(CSIDriver, { metadata: { name: 'disks' }, spec: { storageCapacity: true } });

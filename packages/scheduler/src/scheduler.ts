@@ -72,7 +72,7 @@ export interface SchedulerOptions {
   readonly metrics?: SchedulerMetrics;
   /** Whether the pods of a PodGroup with a gang policy are placed together or not at all. */
   readonly isGangScheduling?: boolean;
-  /** Whether DeviceTaintRules add to the taints that drivers put on their devices. */
+  /** Whether taints from DeviceTaintRules apply to devices, in addition to the taints that drivers set. */
   readonly hasDeviceTaintRules?: boolean;
 }
 
@@ -102,12 +102,16 @@ export class Scheduler {
   /** Assumed pods whose volumes and devices are being prepared. */
   readonly #preparing = new Set<string>();
   /**
-   * For tracing: maps each version of a pending pod to the writes that caused it. `#attemptMs` is the start time of the current attempt.
+   * For tracing: `#causes` maps each version of a pending pod to the writes that caused it, and `#attemptMs` is when the current scheduling
+   * attempt started.
    */
   readonly #causes = new WeakMap<AnyPod, readonly Cause[]>();
   #attemptMs = 0;
 
-  /** Registers with the informers, so it must be created before they start. Nothing is scheduled before `run`. */
+  /**
+   * Create the scheduler before starting the informers, because the constructor registers handlers with them. No pod is scheduled until
+   * `run` is called.
+   */
   constructor(deps: SchedulerDeps, options: SchedulerOptions) {
     const { client, informers, clock } = deps;
     this.#deps = deps;
@@ -133,7 +137,7 @@ export class Scheduler {
     };
     const parts = PARTS.map((part) => part.start(deps, happened, options));
     this.#objects = parts.reduce((all, { objects }) => ({ ...all, ...objects }), clusterObjects(informers));
-    // Run the optional parts' PreBind plugins first, because devices must be reserved before the first `await`.
+    // Run the PreBind plugins of optional features before the one for volumes, because devices must be reserved before the first `await`.
     this.#preBinds = [
       ...parts.flatMap(({ preBind }) => preBind ?? []),
       volumePreBind(client, this.#objects, clock),
@@ -227,7 +231,7 @@ export class Scheduler {
       return;
     }
     const extenders = this.#extenders.filter((extender) => extender.isInterestedIn(info.pod));
-    // Without extenders everything is synchronous, so the cluster cannot have changed since the choice.
+    // Without extenders, scheduling is synchronous, so the cluster cannot change between choosing a node and placing the pod.
     if (extenders.length === 0) {
       const rules = scoreByRule(info, profile, cluster, found.feasible);
       const node = pickBest(found.feasible, totalsOf(rules, found.feasible.length), this.#deps.random);
@@ -377,7 +381,7 @@ export class Scheduler {
     const { name: nodeName, node } = place;
     const { events, log, clock } = this.#deps;
     const { pod, key } = queued.info;
-    // Do not await the nomination yet, because devices must be reserved first.
+    // Do not await the nomination yet, because the `preBind` plugins must reserve the pod's devices without waiting for it.
     const nomination = this.#preBinds.some((plugin) => plugin.hasWork?.(pod))
       ? nominate(this.#deps.client, pod, nodeName).catch((err: unknown) =>
           log.info('failed to nominate pod', { key, err }),

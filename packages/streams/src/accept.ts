@@ -19,7 +19,7 @@ import { webSocketSession } from './websocket-session.ts';
 /** The size limit for client messages, which only carry keystrokes and chunks of files. */
 const MESSAGE_BYTES_MAX = 16 * 1024 * 1024;
 
-/** SPDY frames inside a WebSocket, which kubectl uses to pass proxies that do not support SPDY. */
+/** The protocol for tunneling SPDY frames in a WebSocket. kubectl uses it to get through proxies that do not support SPDY. */
 const TUNNEL_PROTOCOL = `SPDY/3.1+${PORT_FORWARD_PROTOCOL}`;
 const CHANNEL_PORT_FORWARD_PROTOCOLS = ['v4.channel.k8s.io', PORT_FORWARD_PROTOCOL];
 const PROTOCOL_HEADER = 'sec-websocket-protocol';

@@ -50,7 +50,7 @@ export function servePortForward(dial: DialPort): (stream: SpdyStream) => void {
       stream.destroy();
       return;
     }
-    // Clients without request ids open the error stream directly before the data stream.
+    // A client that sends no request ID opens the error stream immediately before the data stream, so the two can be paired by stream ID.
     const id = requestid ?? String(type === 'error' ? stream.id : stream.id - 2);
     const pair = waiting.get(id) ?? {};
     pair[type] = stream;

@@ -26,7 +26,7 @@ export interface RemoteCommandStatus {
  * `spdy-session.ts` for SPDY streams.
  */
 export interface RemoteCommandSession {
-  /** Ends when the client closes its stdin or disconnects; undefined if the client did not request it. */
+  /** The client's stdin, or undefined if the client did not request stdin. The stream ends when the client closes it or disconnects. */
   readonly stdin: Readable | undefined;
   readonly stdout: Writable | undefined;
   readonly stderr: Writable | undefined;

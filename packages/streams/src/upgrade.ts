@@ -15,7 +15,7 @@ export function headerList(header: string | readonly string[] | undefined): stri
   return [header ?? []].flat().flatMap(splitList);
 }
 
-/** The header in which clients of exec, attach and port-forward name the protocol for the streams of an SPDY connection. */
+/** The header that selects the stream protocol of an SPDY connection. Clients send it for exec, attach and port-forward. */
 export const PROTOCOL_HEADER = 'x-stream-protocol-version';
 
 /**

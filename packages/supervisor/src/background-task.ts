@@ -5,7 +5,10 @@ export type StopTask = () => void;
 /** Background tasks start after this delay, so that they do not compete for CPU while the lab's components start. */
 const DELAY_MS = 1000;
 
-/** A task that runs alongside the lab's members. Its failure does not affect them, and its starts and stops are serialized. */
+/**
+ * A task that runs alongside the lab's components, which are not affected if it fails. Requests to start and stop the task run one at a
+ * time.
+ */
 export class BackgroundTask {
   readonly #surroundings: Pick<Surroundings, 'clock' | 'log'>;
   readonly #failure: string;

@@ -17,8 +17,8 @@ import { SharedProcesses } from './shared/shared-processes.ts';
 /** `up` starts the standby replicas once the lab is ready. If `up` was interrupted, the supervisor starts them after this delay. */
 const STANDBY_DELAY_MS = 20_000;
 /**
- * Some members can only start once the lab's RBAC roles exist in upstream's API server. If `up` was interrupted, the supervisor starts them
- * after this delay.
+ * Some components cannot start until the lab's RBAC roles exist in the upstream API server. `up` normally starts these components. If `up`
+ * was interrupted, the supervisor starts them after this delay.
  */
 const ROLES_DELAY_MS = 60_000;
 
@@ -85,7 +85,7 @@ export class KeptMembers {
   }
 
   #startWanted({ plan, down }: LabState, members: readonly MemberPlan[]): void {
-    // The plan may have changed since the members were chosen.
+    // Look up each member again, because the plan may have changed since `members` was computed.
     for (const member of members.flatMap(({ name }) => findMember(plan, name) ?? [])) {
       // Static pods are started by their node.
       if (!down.includes(member.name) && describeMember(plan, member).runsAs === 'process')

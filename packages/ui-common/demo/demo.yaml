@@ -1,4 +1,4 @@
-# kubelab's demo: browser → Ingress → Service "front" → one of three pods → Service "counter" → one pod → a file in a claim.
+# kubelab's demo: browser → Ingress → Service "front" → one of three pods → Service "counter" → one pod → a file on a volume.
 apiVersion: v1
 kind: Namespace
 metadata:
@@ -95,7 +95,7 @@ spec:
   resources:
     requests: {storage: 1Mi}
 ---
-# The counter has a single pod, so nothing is counted between the death of its node and the start of the next pod.
+# The counter has a single pod. If its node dies, no visits are counted until the replacement pod starts.
 apiVersion: apps/v1
 kind: Deployment
 metadata:

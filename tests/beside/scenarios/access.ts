@@ -113,7 +113,7 @@ export const access: Scenarios = {
       ...named('few'),
       spec: { policyName: 'few', validationActions: ['Deny'], matchResources: { namespaceSelector } },
     });
-    // Start a pod first, to give the policy time to take effect. That takes a few seconds, and starting the pod takes longer.
+    // The policy needs a few seconds to take effect. Wait for a pod to become available first, which takes longer than that.
     await s.create('deployments', workload('web', { minReadySeconds: 5 }));
     await s.until('deployments/web', 'status.availableReplicas', 1);
     await s.patch('deployments/web', { spec: { replicas: 2 } });

@@ -25,7 +25,7 @@ async function zones(s: Stage): Promise<void> {
     await s.patch(`nodes/node-${i + 1}`, { metadata: { labels: { [ZONE]: zone } } });
 }
 
-/** In each scenario, every pod has exactly one correct node. All nodes are schedulable again afterwards. */
+/** Scenarios in which each pod has exactly one node that it should run on. Every scenario leaves all nodes schedulable. */
 export const severalNodes: Scenarios = {
   async 'daemons-on-nodes'(s) {
     await s.create(

@@ -20,7 +20,7 @@ import {
 const annotation = (value: string) => ({ metadata: { annotations: { note: value } } });
 const OWNER = { apiVersion: 'v1', kind: 'Node', name: 'owner', uid: '00000000-0000-0000-0000-000000000001' };
 
-/** Behaviour that is specific to each kind: its generation, its defaults, and how it is deleted. */
+/** Cases that run for every kind. They cover behaviour that differs between kinds: the generation, defaults and deletion. */
 export const ANY_KIND: Cases = {
   plain: [
     create(),
@@ -49,7 +49,7 @@ export const ANY_KIND: Cases = {
   ],
 };
 
-/** Behaviour that all kinds share, which is tested for only a few of them. */
+/** Cases for behaviour that is the same for every resource kind. They run for only a few kinds. */
 export const SHARED: Cases = {
   patches: [
     create(),

@@ -1,4 +1,4 @@
-/** Chooses the cases for each kind. */
+/** Selects the watch test cases to run for each API kind. */
 import { qualifiedResource } from '@kubelab/api';
 import { everyResource, mergePatch } from '@kubelab/api/server';
 import { SAMPLES } from '../../../packages/apiserver/src/testing/samples.ts';
@@ -153,8 +153,9 @@ const OWN_CASES: Readonly<Record<string, Cases>> = {
 /** Kinds that are skipped here, because an object's name is determined by its content and cannot be chosen freely. */
 const SPECIAL = /^(customresourcedefinitions|apiservices|ipaddresses)\./;
 /**
- * The status of these kinds is not compared. For FlowSchemas and ValidatingAdmissionPolicies, controllers inside the API server write it.
- * Upstream stores a new PersistentVolumeClaim without its default phase, so even a no-op first update causes a write.
+ * Kinds whose status is not compared. For FlowSchemas and ValidatingAdmissionPolicies, the status is written by controllers inside the API
+ * server. For a new PersistentVolumeClaim, upstream does not store the default phase, so its first update causes a write even if it changes
+ * nothing.
  */
 const UNSTABLE_STATUS = /^(flowschemas|validatingadmissionpolicies|persistentvolumeclaims)\b/;
 

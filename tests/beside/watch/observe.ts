@@ -1,4 +1,4 @@
-/** Runs cases on one API server, and turns the watch events and responses of each object into facts. */
+/** Runs test cases against one API server. Records each object's watch events and API responses as `Facts`. */
 import assert from 'node:assert/strict';
 import { createInterface } from 'node:readline';
 import { mergePatch } from '@kubelab/api/server';
@@ -8,7 +8,7 @@ import type { Cases, Subject } from './steps.ts';
 
 export interface Watched {
   readonly collection: string;
-  /** A selector, as a query. */
+  /** The watch's selector, written as a URL query string. */
   readonly query?: string;
   /**
    * The sentinel object for this watch. It is created last, so its event marks the end of the test. Only needed if the group's sample
@@ -142,8 +142,8 @@ function eventFacts({ object, receivedMs }: Event, i: number, events: readonly E
 }
 
 /**
- * Converts a response to facts (values to compare between clusters). The resourceVersion is reported as `version`, the index of the watch
- * event that has the same resourceVersion.
+ * Converts a response to facts, which are values that can be compared between clusters. The resourceVersion is replaced by `version`: the
+ * index of the watch event with that resourceVersion.
  */
 function answerFacts({ code, body }: Answer, versions: readonly string[], { ignoresStatus }: Group): object {
   if (code >= 300)

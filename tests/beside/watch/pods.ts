@@ -1,4 +1,4 @@
-/** The cases for pods, the only kind with grace periods, bindings and evictions. */
+/** The watch test cases for pods. Pod is the only kind that has grace periods, bindings and evictions. */
 import { LONG_GRACE_SECONDS as LONG, type Watched } from './observe.ts';
 import {
   applyOnly,

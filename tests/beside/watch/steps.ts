@@ -56,7 +56,7 @@ export const patch =
   ({ api, path }) =>
     api.ask({ method: 'PATCH', path: path + suffix, body, headers: { 'content-type': PATCHES[type] } });
 
-/** Applies the whole object with these changes. */
+/** Returns a step that merges `changes` into the object and sends the whole result with server-side apply. */
 export const apply =
   (changes: object = {}, query = 'fieldManager=one'): Step =>
   (subject) =>

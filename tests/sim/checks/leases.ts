@@ -17,7 +17,7 @@ export class LeasePromises {
   /** The key ranges that clients have asked to delete. If a key in one of them disappears, the cause need not be a lease expiry. */
   readonly #deletions = new Map<string, Keys>();
 
-  /** Records the revocation or deletions in a request, which may take effect at any time after it was sent. */
+  /** Records the lease revocation or key deletions that a request asks for. They may take effect at any time after the request was sent. */
   asked({ request, invokedMs }: Operation): void {
     if (request.type === 'revoke' && !this.#revokedMs.has(request.lease))
       this.#revokedMs.set(request.lease, invokedMs);
@@ -46,8 +46,8 @@ export class LeasePromises {
   }
 
   /**
-   * Fails if the lease disappeared before its earliest possible expiry. If no client knew of the lease when the request was sent
-   * (`invokedMs`), it may not have been granted yet, so the check is skipped.
+   * Fails if the lease disappeared before its earliest possible expiry. The check is skipped if no client knew of the lease when the
+   * request was sent (`invokedMs`), because the lease may not have been granted yet.
    */
   #requireOver(lease: number, invokedMs: number, nowMs: number, what: string): void {
     if ((this.#knownMs.get(lease) ?? Infinity) > invokedMs) return;
@@ -56,7 +56,7 @@ export class LeasePromises {
       `lease ${lease} ${what} ${(untilMs - nowMs).toFixed(0)} ms before it expired`);
   }
 
-  /** Checks that a leased key was not deleted too early. Called the first time that a change is applied. */
+  /** Checks that a key with a lease was not deleted before the lease ended. Called once per change, when the first member applies it. */
   applied({ key, value, revision, previous }: Change, nowMs: number): void {
     if (value !== undefined || previous === undefined || previous.lease === 0) return;
     if (this.#deletions.values().some((range) => covers(range, key))) return;

@@ -52,7 +52,7 @@ function planOf(world: World, { compare, success, failure }: TxnSpec): Plan {
   return { hasSucceeded, ops };
 }
 
-/** The store at a revision, plus the writes of the next revision so far. */
+/** A model of the store: its contents at a base revision, plus the writes made so far in the next revision. */
 class World {
   readonly changes: ReportedChange[] = [];
   readonly #revisions: Revisions;
@@ -81,7 +81,8 @@ class World {
         (spec.maxMod === 0 || mod <= spec.maxMod) &&
         (spec.maxCreate === 0 || create <= spec.maxCreate),
     );
-    // Without a sort order, etcd applies the limit first and then sorts only the keys that it has read.
+    // If the request specifies no sort order, etcd applies the limit first. Sorting by `spec.target` then affects only the keys that were
+    // read.
     if (spec.order === 'none' && !isFiltered && spec.limit > 0) kvs = kvs.slice(0, spec.limit + 1);
     const sign = spec.order === 'descend' ? -1 : 1;
     kvs = kvs.toSorted((a, b) => sign * orderBy(spec.target, a, b));

@@ -2,7 +2,9 @@ import type { Running } from '../world/sim-node.ts';
 import type { Change, Revisions, ReportedChange } from './revisions.ts';
 import { require } from './violation.ts';
 
-/** Reads what each running member has applied since the last call, and compares it with the other members. */
+/**
+ * Checks that the running members have applied the same changes. Each call reads only what a member has applied since the previous call.
+ */
 export class Observed {
   readonly #revisions: Revisions;
   readonly #onNew: (change: Change) => void;
@@ -36,8 +38,8 @@ export class Observed {
       }),
     );
     for (const [revision, reported] of Map.groupBy(changes, (change) => change.revision)) {
-      // Do not compare the compacted revision. After a restart, a member only reports the changes in that revision that survived the
-      // compaction.
+      // Skip the revision at which the store was compacted. Compaction may have removed some of that revision's changes, so a restarted
+      // member can report an incomplete set.
       if (revision === store.compactRevision && this.#revisions.has(revision)) continue;
       if (!this.#revisions.report(name, revision, reported)) continue;
       for (const change of this.#revisions.at(revision)) this.#onNew(change);
@@ -48,8 +50,8 @@ export class Observed {
 /** Checks that Raft's configuration matches the member list in the applied state. */
 function requireOneConfiguration(name: string, { member }: Running): void {
   const { conf, commit } = member.raft.status();
-  // Only compare when the member has applied all committed entries. After a snapshot arrives, Raft is ahead until the applied state has
-  // been restored from it.
+  // Skip the check until the member has applied all committed entries. For example, after a snapshot arrives, Raft has the new
+  // configuration before the applied state does.
   if (member.applied !== commit || commit === 0) return;
   const voters = member.clusterView.members.voters();
   const isSame =

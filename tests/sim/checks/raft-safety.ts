@@ -17,9 +17,9 @@ interface Seen {
 export class RaftSafety {
   /** The leader of each term. */
   readonly #leaderOf = new Map<number, string>();
-  /** `term/voter` → candidate, for votes that were sent. */
+  /** The candidate of each vote that was sent, keyed by `term/voter`. */
   readonly #voteOf = new Map<string, string>();
-  /** The term of each entry that any member has known to be committed. */
+  /** The term of every log entry that at least one member has seen committed, by log index. */
   readonly #committed: number[] = [0];
   readonly #seen = new Map<string, Seen>();
   readonly #names: (id: string) => string;
@@ -100,7 +100,8 @@ export class RaftSafety {
     require(other === status.id, 'one-leader', () =>
       `term ${status.term} is led by ${this.#names(other)} and ${name}`);
     const termMax = Math.max(...this.#leaderOf.keys());
-    // Skip the completeness check for an outdated leader. A candidate may only learn that it won an election after later terms have begun.
+    // Skip the leader completeness check if a later term already has a leader. This can happen, because a candidate may learn late that it
+    // has won its election.
     if (status.term < termMax) return;
     for (let index = status.firstIndex; index <= this.committedIndex; index++) {
       const term = this.#committed[index];
@@ -111,7 +112,10 @@ export class RaftSafety {
     this.#checkMatching(raft, status);
   }
 
-  /** Compares the new leader's log with all others: if two entries agree, all entries before them must agree. */
+  /**
+   * Checks Raft's Log Matching property between the new leader and every other member: if two logs have the same term at an index, they
+   * must also match at all earlier indexes.
+   */
   #checkMatching(raft: Raft, status: Status): void {
     for (const { raft: other, status: theirs } of this.#seen.values()) {
       if (theirs.id === status.id) continue;

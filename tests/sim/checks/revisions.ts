@@ -14,7 +14,7 @@ export interface Change {
   readonly previous: Change | undefined;
 }
 
-/** A change as a member reports it, without `previous`, which `Revisions` derives. */
+/** A change in the form that a member reports. It has no `previous` field, because `Revisions` computes that. */
 export type ReportedChange = Omit<Change, 'previous'>;
 
 /**

@@ -71,13 +71,19 @@ function checkTxn({ request, outcome, answer }: Operation, txn: TxnSpec, revisio
 /** A transaction that may have rewritten keys with their existing values. */
 interface Keeper {
   readonly keys: ReadonlySet<string>;
-  /** The revision of the response. Without a response, the transaction may have been applied once, at any revision. */
+  /**
+   * The revision in the transaction's response. Undefined if there was no response, in which case the transaction may have been applied at
+   * any revision, but at most once.
+   */
   readonly revision: number | undefined;
 }
 
 /**
- * Checks that no write was applied twice. Values are unique, so only a put with `ignoreValue` may write a value again. That put must be in
- * the transaction that returned this revision, or in an unanswered transaction. Each transaction can explain only one revision.
+ * Checks that no write was applied twice. Every put has a unique value, so a value can only appear at a later revision through a put with
+ * `ignoreValue`.
+ *
+ * Such a put must be in the transaction whose response has that revision, or in a transaction that got no response. Each transaction can
+ * account for only one revision.
  */
 export function checkEchoes(operations: readonly Operation[], revisions: Revisions): void {
   const keepers = operations.flatMap(({ request, outcome, answer }): Keeper[] => {
@@ -96,7 +102,7 @@ export function checkEchoes(operations: readonly Operation[], revisions: Revisio
   }
 }
 
-/** The repeated values of one revision. */
+/** Values that had been written before and were written again in one revision. */
 interface Echo {
   readonly revision: number;
   readonly keys: readonly string[];
@@ -116,8 +122,8 @@ function hasPut({ keys }: Keeper, echo: Echo): boolean {
 }
 
 /**
- * Finds an unanswered transaction that could have written the repeated values in `echo`. If that transaction is already matched to another
- * revision, tries to rematch that revision. This is an augmenting path search in a bipartite matching.
+ * Finds a transaction that got no response and could have written the values in `echo`. If that transaction is already matched to another
+ * revision, tries to find a different transaction for that revision. This is the augmenting path search of bipartite matching.
  */
 function findCause(
   echo: Echo,

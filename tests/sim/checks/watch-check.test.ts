@@ -63,7 +63,10 @@ const notice = (type: Received['type'], revision: number, compactRevision = 0): 
 const changed = (revision: number, change: Partial<SeenEvent>): SeenEvent[] =>
   at(revision).map((event) => ({ ...event, ...change }));
 
-/** Each case lists its name (including the guarantee), the responses to a watch of `a..d` from revision 2, and the expected violation. */
+/**
+ * Each case has a name, the responses to a watch of `a..d` from revision 2, and the expected violation. If a case violates a guarantee, its
+ * name says which one.
+ */
 const cases: readonly [string, readonly Received[], RegExp | undefined][] = [
   [
     'all events, once and in order',

@@ -32,7 +32,7 @@ export class WatchCheck {
     this.#next = options.next;
   }
 
-  /** All events before this revision were received; 0 if the watch was never created. */
+  /** The next revision that the watch expects. It has received all earlier events. The value is 0 if the watch was never created. */
   get next(): number {
     return this.#next;
   }

@@ -18,8 +18,9 @@ export interface Step {
 export const impossible: unique symbol = Symbol('impossible');
 
 /**
- * Wing and Gong's linearizability search, with Lowe's memoization. Looks for an order of the steps that respects their times and explains
- * every response, without using revisions. Returns undefined if there are too many steps.
+ * Checks linearizability with Wing and Gong's search and Lowe's memoization. It looks for an order of the steps that is consistent with
+ * their start and end times and explains every response. It does not use revisions. Returns undefined if the search visits more than
+ * `visitsMax` states.
  */
 export function isLinearizable(steps: readonly Step[], visitsMax = 200_000): boolean | undefined {
   const sorted = steps.toSorted((a, b) => a.start - b.start);
@@ -58,12 +59,12 @@ export function isLinearizable(steps: readonly Step[], visitsMax = 200_000): boo
 
 class TooManyVisits extends Error {}
 
-/** Only this many steps of each key are searched; the rest is left to `checkByRevision`. */
+/** The linearizability search covers at most this many operations per key. `checkByRevision` checks the rest. */
 const STEPS_MAX = 60;
 
 /**
- * Returns the longest prefix of at most `max` steps that can be checked on its own. Every answered step in the prefix must end before the
- * first step after the prefix begins.
+ * Returns the longest prefix of `steps` that can be checked on its own and has at most `max` steps. A prefix qualifies if each of its steps
+ * that got a response ends before any of the remaining steps begins.
  */
 export function beginningOf(steps: readonly Step[], max: number): readonly Step[] {
   const sorted = steps.toSorted((a, b) => a.start - b.start);
@@ -83,7 +84,7 @@ export function checkKeys(operations: readonly Operation[]): number {
   const leased = new Set(
     operations.flatMap(({ request }) => (request.type === 'put' && request.lease !== 0 ? [request.key] : [])),
   );
-  // Excludes every key that a transaction can write, because its puts may attach leases.
+  // Keys with leases are not checked. Also skip every key that a transaction can write, because a put in a transaction may attach a lease.
   for (const { request } of operations)
     if (request.type === 'txn') for (const { key } of writesOf(request.txn)) leased.add(key);
   const valueOf = valuesByRevision(operations);

@@ -15,7 +15,7 @@ const RANGES = [
   ['e0', 'e9'],
 ] as const;
 
-/** One client watch, across all the streams that it was created on. Checks that it receives the right events. */
+/** One watch of a client, which may be recreated on several streams over time. Checks that the watch receives the right events. */
 export class OneWatch {
   readonly name: string;
   readonly #check: WatchCheck;
@@ -59,7 +59,7 @@ export class OneWatch {
     return this.isOpen && this.#check.isCurrent();
   }
 
-  /** Builds the request that creates the watch on a stream with this ID. */
+  /** Builds the request that creates this watch on a stream. `id` becomes the watch ID. */
   create(id: number): WatchCreateRequest {
     this.id = id;
     this.isCancelling = false;

@@ -23,7 +23,7 @@ export interface Seen {
 
 export interface Answer {
   readonly revision: number;
-  /** The keys found by a read, including that of a failed `cas`. */
+  /** The keys found by a read. This includes the read that a `cas` performs when its comparison fails. */
   readonly found?: readonly Seen[];
   readonly previous?: readonly Seen[];
   readonly succeeded?: boolean;
@@ -36,7 +36,10 @@ export interface Answer {
   readonly hash?: number;
 }
 
-/** `unknown`: the request may have taken effect, may do so later, or never. `refused`: it had no effect. */
+/**
+ * The outcome of a request. `refused` means that the request had no effect. `unknown` means that it may have taken effect, may still do so
+ * later, or may never do so.
+ */
 export type Outcome = 'pending' | 'ok' | 'refused' | 'unknown';
 
 export interface Operation {
@@ -77,7 +80,7 @@ export function describeRequest(request: Request | RichRequest): string {
   }
 }
 
-/** State shared by the clients of one store: leases to attach keys to, and the newest revision that one of them has seen. */
+/** State that all clients of one store share: the leases that they can attach keys to, and the newest revision that any client has seen. */
 export interface Shared {
   readonly leases: number[];
   revision: number;

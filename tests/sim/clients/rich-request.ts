@@ -1,4 +1,4 @@
-/** Complex requests: every shape that etcd's transactions and ranges can have. */
+/** A complex request. These cover every form of etcd transaction and range request. */
 export type RichRequest =
   | { readonly type: 'txn'; readonly txn: TxnSpec }
   | { readonly type: 'range'; readonly range: RangeSpec }
@@ -50,7 +50,7 @@ export interface RangeSpec extends Keys {
   readonly isSerializable: boolean;
   readonly isKeysOnly: boolean;
   readonly isCountOnly: boolean;
-  /** The revision filters. 0 means no bound. */
+  /** This field and the next three filter keys by revision. 0 means no bound. */
   readonly minMod: number;
   readonly maxMod: number;
   readonly minCreate: number;

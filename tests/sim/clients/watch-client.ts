@@ -139,7 +139,7 @@ export class WatchClient {
     });
   }
 
-  /** Runs in the member, and adds a response to the stream. Returns false if the client is not keeping up. */
+  /** Called on the etcd member's side of the stream to send a response. Returns false if the client is not keeping up. */
   #sent(stream: Stream, response: Init<WatchResponse>): boolean {
     const { timeline, random } = this.#world;
     const dueMs = Math.max(stream.lastDueMs, timeline.nowMs + 0.3 * (0.5 + random.float()));

@@ -11,7 +11,7 @@ import type { WatchedRange } from './real-watch.ts';
 
 /** Everything observed on a real cluster between two moments at which it was idle. */
 export interface Observations {
-  /** The revision of the empty store at the beginning, and that of the store at the end. */
+  /** `base` is the store's revision at the beginning, when it was empty. `last` is its revision at the end. */
   readonly base: number;
   readonly last: number;
   readonly operations: readonly Operation[];
@@ -20,7 +20,7 @@ export interface Observations {
   readonly compactedMax: number;
   /** Whether to check that leases last for their full TTL. */
   readonly keepsLeases: boolean;
-  /** Member → all its keys at the end. */
+  /** The keys that each member has at the end of the run, by member. */
   readonly contents: ReadonlyMap<string, readonly Seen[]>;
 }
 
@@ -33,7 +33,7 @@ export interface Sums {
   readonly keysSearched: number;
 }
 
-/** Compares all observations with each other. Throws `Violation`. */
+/** Checks that all observations are consistent with each other, and returns summary counts. Throws `Violation` if they are not. */
 export function accountsOf(story: Observations): Sums {
   const { base, last, operations, reportedHistory } = story;
   const revisions = new Revisions(base);
@@ -54,7 +54,7 @@ export function accountsOf(story: Observations): Sums {
   };
 }
 
-/** Checks that no lease expired early. Changes are observed only after they happen, so observation delays cannot cause a false alarm. */
+/** Checks that no lease expired early. A delay in observing a change only makes an expiry look later, so it cannot cause a false alarm. */
 function checkLeases({ base, last, operations, reportedHistory }: Observations, revisions: Revisions): void {
   const promises = new LeasePromises();
   for (const operation of operations) promises.asked(operation);

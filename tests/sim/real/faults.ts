@@ -21,7 +21,8 @@ export async function killOften(trial: Trial, count: number): Promise<Map<string
     done += together;
     await realClock.sleep(random.int(DOWN_MS));
     for (const name of victims) cluster.startMember(name);
-    // Usually wait until the members are up. Otherwise, the next kill may hit them while they are reading their logs.
+    // In most rounds, wait until the members are up. The other rounds skip the wait, so that the next kill may hit a member while it is
+    // reading its log.
     if (random.float() < 0.8) for (const name of victims) await trial.answers(name);
   }
   return deaths;
@@ -31,7 +32,7 @@ export async function killOften(trial: Trial, count: number): Promise<Map<string
 const PAUSE_MS = { min: 1500, more: 1000 };
 const RELIEF_MS = 500;
 
-/** Pauses processes with SIGSTOP and resumes them later. Every second pause targets the leader. */
+/** Pauses processes with SIGSTOP and resumes them later. The target alternates between the leader and a random member. */
 export async function pauseOften(trial: Trial, count: number): Promise<void> {
   const { random, cluster, names } = trial;
   for (let i = 0; i < count; i++) {
@@ -43,7 +44,7 @@ export async function pauseOften(trial: Trial, count: number): Promise<void> {
   }
 }
 
-/** One kind of network failure, which sets the conditions between the leader and the others. */
+/** One kind of network fault. `set` applies it to the connections between the leader and the other members. */
 interface NetworkFault {
   readonly name: string;
   set(network: ProxiedNetwork, leader: string, others: readonly string[]): void;
@@ -106,7 +107,7 @@ export const NETWORK_FAULTS: readonly NetworkFault[] = [
   },
 ];
 
-/** Causes each kind of failure once, for longer than an election takes, with a working network in between. */
+/** Injects each kind of network fault once. Each fault lasts longer than an election takes, and the network is healed between faults. */
 export async function breakNetwork(
   trial: Trial,
   troubles: readonly NetworkFault[] = NETWORK_FAULTS,

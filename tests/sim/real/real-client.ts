@@ -10,9 +10,9 @@ export interface RealClientOptions {
   readonly number: number;
   readonly clock: Clock;
   readonly random: Random;
-  /** A client that fails over to another member. */
+  /** An etcd client that switches to another member when its current member fails. */
   readonly own: EtcdClient;
-  /** Clients that each use one member only, whether it is up or not. */
+  /** Clients that each connect to a single member, and never fail over to another one. */
   readonly pinned: readonly EtcdClient[];
   readonly operations: Operation[];
   readonly shared: Shared;

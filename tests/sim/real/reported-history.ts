@@ -11,8 +11,7 @@ export class ReportedHistory {
   readonly #base: number;
   readonly #byMember = new Map<string, Map<number, ReportedChange[]>>();
   /**
-   * Members whose watch had to be restarted. Their report of a compacted revision is partial: it only has the keys that survived the
-   * compaction.
+   * Members whose watch had to be restarted. For a compacted revision, such a member reports only the keys that survived the compaction.
    */
   readonly #partial = new Set<string>();
   /** The time at which each revision was first reported, on the clients' clock. */
@@ -54,7 +53,10 @@ export class ReportedHistory {
     return last;
   }
 
-  /** Adds all revisions up to `last` to `into`. Throws `Violation` if a revision is in no report, or if reports differ. */
+  /**
+   * Adds all revisions up to `last` to `into`. Throws `Violation` if no member reported a revision, or if the members' reports for a
+   * revision differ.
+   */
   write(into: Revisions, last: number): void {
     for (let revision = this.#base + 1; revision <= last; revision++) {
       for (const [member, revisions] of this.#byMember) {

@@ -40,7 +40,7 @@ export async function callRich(
   }
 }
 
-/** Whether the request reads a state from before `revision`, which is not part of the observed history. */
+/** Whether the request reads at a revision older than `revision`. The observed history does not cover those older revisions. */
 export function readsBefore(request: RichAsked, revision: number): boolean {
   const reads = (op: OpSpec): boolean => {
     if (op.op === 'range') return op.revision > 0 && op.revision < revision;

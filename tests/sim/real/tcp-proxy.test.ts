@@ -72,7 +72,7 @@ describe('the proxy between members', () => {
     });
   }
 
-  test('delays data, and keeps its order when the delay ends', async () => {
+  test('data sent after a delay is lifted does not overtake the delayed data', async () => {
     set('there', { type: 'delay', delayMs: 80 });
     const startMs = performance.now();
     socket.write('slow ');

@@ -9,7 +9,7 @@ export type LinkState =
   | { readonly type: 'pass' | 'blackhole' | 'drop' }
   | { readonly type: 'delay'; readonly delayMs: number };
 
-/** `there` is the direction from the side that opened the connection to the side that accepted it. */
+/** The direction of traffic: `there` is from client to server, and `back` is from server to client. */
 export type Way = 'there' | 'back';
 
 export interface TcpProxyOptions {
@@ -20,7 +20,7 @@ export interface TcpProxyOptions {
   readonly linkStateOf: (client: string, way: Way) => LinkState;
 }
 
-/** Forwards TCP connections to one target under given conditions. */
+/** Forwards TCP connections to one target, and simulates the network conditions that `linkStateOf` returns. */
 export class TcpProxy {
   readonly #options: TcpProxyOptions;
   readonly #server: Server;
@@ -115,7 +115,7 @@ class Pair {
   }
 }
 
-/** Bytes in transit in one direction. Their order is kept even if the delay changes. */
+/** A queue for the data in transit in one direction of a connection. The data stays in order even if the delay changes. */
 class Line {
   readonly #linkState: () => LinkState;
   readonly #waiting: { readonly dueMs: number; readonly fn: () => void }[] = [];

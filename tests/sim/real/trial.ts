@@ -14,7 +14,7 @@ import { RealWatch } from './real-watch.ts';
 export interface TrialOptions {
   readonly seed: number;
   readonly flags?: readonly string[];
-  /** Default: etcd-lite. */
+  /** The server program to test. Defaults to etcd-lite. */
   readonly program?: ProcessClusterOptions['program'];
   readonly dataDir?: ProcessClusterOptions['dataDir'];
   /** Whether all connections go through proxies, so that network failures can be simulated. */
@@ -27,7 +27,7 @@ export interface TrialOptions {
   readonly richShare?: number;
   /** Whether watches request progress notifications. Some etcd releases send the notification too early. */
   readonly asksProgress?: boolean;
-  /** Whether to check that leases last for their full TTL, even if a leader was paused; default true. */
+  /** Whether to check that no lease expires before its TTL, even after a leader was paused. Defaults to true. */
   readonly keepsLeases?: boolean;
 }
 
@@ -153,7 +153,7 @@ export class Trial {
     });
   }
 
-  /** Deletes all keys and resolves to the revision of the idle store. */
+  /** Revokes all leases and deletes all keys. Resolves to the store's revision once it is empty. */
   async #sweep(): Promise<number> {
     const unknown = this.operations.filter(({ outcome }) => outcome === 'unknown');
     const latestMs = Math.max(0, ...unknown.map(({ invokedMs }) => invokedMs));
@@ -302,7 +302,8 @@ export class Trial {
           .map(({ hash, compactRevision }) => `${hash} compacted at ${compactRevision}`)
           .join(', ');
         const [first] = hashes;
-        // Members compact one after the other, and hashes can only be compared once all have compacted the same revision.
+        // The members do not all compact at the same time. Their hashes can only be compared once they have all compacted to the same
+        // revision.
         if (!hashes.every(({ compactRevision }) => compactRevision === first?.compactRevision))
           return undefined;
         return { isSame: hashes.every(({ hash }) => hash === first?.hash) };

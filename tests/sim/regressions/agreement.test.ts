@@ -10,7 +10,9 @@ type Body = Parameters<Member['propose']>[0];
 
 const get = (key: string) => ({ type: 'get', key, end: undefined, serializable: true }) as const;
 
-/** etcd bugs that made members diverge, or that let a deposed leader act. Each scenario would fail with its bug. */
+/**
+ * Regression tests for etcd bugs that made members diverge or let a deposed leader act. Each test would fail if etcd-lite had the same bug.
+ */
 describe('consistency regressions', () => {
   // etcd's bug: users and roles from a snapshot were written to the store but not to the permission cache. The member then rejected entries
   // that other members applied.
@@ -18,7 +20,7 @@ describe('consistency regressions', () => {
     Lab.run(
       async (lab) => {
         const away = must(lab.followers[0]);
-        // The member has looked permissions up before, so its cache is filled.
+        // The rejected `early` put below fills the permission cache of `away` before that member is isolated.
         const propose = (node: typeof away, body: Body): Promise<unknown> =>
           lab.ask(node, ({ member }) => member.propose(body));
         const auth = (change: NonNullable<Body['auth']>): Promise<unknown> =>
@@ -116,7 +118,7 @@ describe('consistency regressions', () => {
     }
   };
 
-  // In etcd, the new leader accepted lease revocations from any member, including the deposed leader.
+  // The bug in etcd was that the new leader accepted lease revocations from any member, including the deposed leader.
   test('etcd 15247, 12528: a leader that was deposed while paused does not revoke a lease that the new leader has renewed', () =>
     Lab.run(async (lab) => {
       const { lease, old } = await leased(lab);

@@ -9,7 +9,10 @@ import type { SimNode } from '../world/sim-node.ts';
 const ALONE = { nodeCount: 1, snapshotCount: 2 };
 const TEARINGS: readonly Tearing[] = ['all-lost', 'some-lost', 'none-lost'];
 
-/** Puts `n` = first, first + 1, … until the machine crashes. Returns the acknowledged values. */
+/**
+ * Writes `count` consecutive numbers to the key `n`, starting at `first`. Stops early if the machine crashes. Returns the numbers whose
+ * writes were acknowledged.
+ */
 async function putUntilCrash(lab: Lab, node: SimNode, first: number, count: number): Promise<number[]> {
   const acknowledged: number[] = [];
   for (let n = first; n < first + count; n++) {
@@ -21,7 +24,7 @@ async function putUntilCrash(lab: Lab, node: SimNode, first: number, count: numb
   return acknowledged;
 }
 
-/** Makes the machine crash at the start of a disk operation, after letting `operation` more operations pass. */
+/** Lets `operation` more disk operations run, and crashes the machine at the start of the next one. */
 function crashAt(lab: Lab, node: SimNode, operation: number, tearing: Tearing): void {
   let left = operation;
   node.disk.behaviour.onOperation = () => {
@@ -40,7 +43,7 @@ async function valuesOf(lab: Lab, node: SimNode): Promise<number[]> {
 /** Regression tests for etcd's crash recovery bugs. Each scenario would fail with the bug that it is named after. */
 describe('durability regressions', () => {
   // etcd's bug: the applied index was not stored together with its data, so entries were skipped or applied twice.
-  test('etcd 13766: after a crash at any disk operation, each write is applied exactly once', async () => {
+  test('etcd issue 13766: after a crash at any disk operation, each write is applied exactly once', async () => {
     for (let operation = 0; operation < 45; operation++) {
       const tearing = TEARINGS[operation % 3] ?? 'all-lost';
       await Lab.run(
@@ -72,7 +75,7 @@ describe('durability regressions', () => {
     }
   });
 
-  // In etcd, a single-member cluster responded as soon as Raft had committed the entry, before the log was synced.
+  // The bug in etcd: a single-member cluster responded as soon as Raft had committed the entry, before the log was synced to disk.
   test('etcd 14370: a single member acknowledges nothing before it is durable', () =>
     Lab.run(
       async (lab) => {
@@ -80,7 +83,7 @@ describe('durability regressions', () => {
         let syncs = 0;
         for (let n = 0; n < 10; n++) {
           const put = lab.beginPut(node, 'k', String(n));
-          // The sync takes a second: it has begun but is not complete.
+          // Slow down the disk, so that the sync is still in progress when the member is restarted.
           node.disk.behaviour.slowness = 2000;
           node.disk.behaviour.onOperation = (operation) => {
             if (operation === 'sync') syncs++;
@@ -103,7 +106,7 @@ describe('durability regressions', () => {
       { nodeCount: 1 },
     ));
 
-  // Defragmentation committed the data without the applied index, so after a crash entries were applied again.
+  // etcd's bug: defragmentation committed the data but not the applied index, so entries were applied a second time after a crash.
   test('etcd 14685: a crash during defragmentation applies nothing twice', async () => {
     for (let operation = 0; operation < 12; operation++) {
       await Lab.run(
@@ -128,7 +131,8 @@ describe('durability regressions', () => {
     }
   });
 
-  // Compaction removed the newest revision from disk if that revision was a deletion. After a crash, the store reused the revision number.
+  // etcd's bug: compaction removed the newest revision from disk if that revision was a deletion. After a crash, etcd then reused the
+  // revision number.
   test('etcd 17780: the revision never decreases after a crash while compacting a deletion', async () => {
     for (let operation = 0; operation < 40; operation++) {
       const tearing = TEARINGS[operation % 3] ?? 'all-lost';
@@ -140,7 +144,7 @@ describe('durability regressions', () => {
           crashAt(lab, node, operation, tearing);
           const compact = lab.begin(node, ({ kv }) => kv.compact({ revision, physical: true }));
           await lab.until('an answer or the crash', () => compact.state !== 'pending' || !node.isUp);
-          // Writes further checkpoints, which no longer contain the deletion.
+          // Compact again to cause more checkpoints, which no longer contain the deletion.
           for (let i = 0; i < 4 && node.isUp; i++) {
             const more = lab.begin(node, ({ kv }) => kv.compact({ revision, physical: true }));
             await lab.until('an answer or the crash', () => more.state !== 'pending' || !node.isUp);

@@ -12,16 +12,17 @@ const SNAPSHOTS = { snapshotCount: 5 };
 /** Time after a compaction until the memory of old versions is freed. */
 const SWEEP_MS = 1000;
 
-/** Writes `key` `count` times at a member and returns the last revision. */
+/** Writes to `key` repeatedly (`count` times) through the given member, and returns the last revision. */
 async function write(lab: Lab, node: SimNode, key: string, count: number): Promise<number> {
   let revision = 0;
   for (let i = 1; i <= count; i++) revision = await lab.put(node, key, `${key}${i}`);
   return revision;
 }
 
-/** Regression tests for etcd's watch bugs. Each scenario would fail with the bug that it is named after. */
+/** Regression tests for etcd's watch bugs. Each test is named after a bug, and would fail if that bug were present. */
 describe('watch regressions', () => {
-  // etcd sent the progress notification immediately, with the store's revision, while watches on the stream still had undelivered events.
+  // The bug in etcd: it sent the progress notification immediately, with the store's current revision, although watches on the stream still
+  // had undelivered events.
   test('etcd 15220: a requested progress notification does not overtake pending events on a slow stream', () =>
     Lab.run(async (lab) => {
       const node = lab.leader;
@@ -139,7 +140,7 @@ describe('watch regressions', () => {
       assert.ok(cancelled > 0 && cancelled < 60, `${cancelled} cancelled`);
     }));
 
-  // In etcd, compacting at the revision of a key's deletion removed that deletion from the index.
+  // etcd's bug: if a key was deleted at revision N, compacting at N removed the deletion from the index.
   test('etcd 18089: a watch that starts at a compacted deletion still gets that deletion', () =>
     Lab.run(async (lab) => {
       const node = lab.leader;

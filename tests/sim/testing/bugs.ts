@@ -1,6 +1,6 @@
 import type { PlantedBug } from './planted.ts';
 
-/** Typical mistakes in storage and consensus code, made here or elsewhere before. */
+/** Typical bugs in storage and consensus code. Each has occurred in kubelab or in another project. */
 export const BUGS: readonly PlantedBug[] = [
   {
     name: 'the vote is not persisted',

@@ -25,7 +25,7 @@ export interface PlantedBug {
 
 export interface Finding {
   readonly seed: number;
-  /** The check that should find it: the name of a check, or the invariant whose assertion fails. */
+  /** The name of the check, or the ID of the invariant, that detected the planted bug. */
   readonly by: string;
   readonly text: string;
 }
@@ -55,7 +55,7 @@ export class SourceCopy {
     }
   }
 
-  /** Runs the seeds `1..seedMax` with the bug. Returns undefined if none of them finds it. */
+  /** Runs the simulation with the planted bug, using seeds 1 to `seedMax`. Returns undefined if no seed exposes the bug. */
   find(bug: PlantedBug | undefined, seedMax: number, timeoutMs: number): Finding | undefined {
     const seed = bug?.seed;
     const tryKnownSeed = () => (seed === undefined ? undefined : this.#search(seed, seed, timeoutMs));
@@ -77,7 +77,7 @@ export class SourceCopy {
     }
   }
 
-  /** Runs the tests of a file whose titles match, with the bug. Returns whether any of them fails. */
+  /** Applies `bug` and runs the tests in `file` that match the pattern `titles`. Returns true if any of them fails. */
   fails(bug: Omit<PlantedBug, 'name'> | undefined, file: string, titles: string): boolean {
     const path = join(this.#folder, 'tests/sim', file);
     return this.#with(bug, () => {

@@ -11,7 +11,9 @@ const HUB = 'etcd-lite/src/core/mvcc/watch-hub.ts';
 const MEMBER = 'etcd-lite/src/shell/member.ts';
 const STORE = 'etcd-lite/src/core/mvcc/mvcc-store.ts';
 
-/** etcd's bugs, planted into etcd-lite: the same mistake, or the most similar one that is possible here. */
+/**
+ * Known etcd bugs, deliberately added to etcd-lite. Each is the same mistake as in etcd, or the closest one that etcd-lite's code allows.
+ */
 export const REGRESSION_BUGS: readonly RegressionBug[] = [
   {
     issue: '13766',

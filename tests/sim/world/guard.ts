@@ -35,7 +35,7 @@ export function guardGlobals(timeline: Timeline, onUnhandled: (reason: unknown) 
       Object.assign(globalThis, { setImmediate, setTimeout, setInterval });
       Date.now = real.now;
       Math.random = real.random;
-      // `now` is defined on the prototype, so deleting the replacement restores it.
+      // The real `performance.now` is defined on the prototype, so deleting the fake one from the object restores it.
       if (realPerformanceNow === undefined) Reflect.deleteProperty(performance, 'now');
       else Object.defineProperty(performance, 'now', realPerformanceNow);
       process.off('unhandledRejection', onUnhandled);

@@ -13,7 +13,7 @@ class Machine {
     this.disk = new SimDisk(this.timeline, seededRandom(seed));
   }
 
-  /** Runs the disk operations of `work`. A crash may leave it pending. */
+  /** Runs `work` against the simulated disk. If a crash is simulated, `work` may never finish. */
   async run(work: (disk: Disk) => Promise<void>): Promise<void> {
     let error: unknown;
     work(this.disk.as(this.process)).catch((err: unknown) => (error = err));
@@ -74,7 +74,7 @@ describe('the simulated disk', () => {
     }
   });
 
-  test('SIM-2 a crash can lose only the first sector of a write', async () => {
+  test('SIM-2 a crash can lose the first sector of a write but keep the later sectors', async () => {
     const machine = new Machine(1);
     await machine.run(writtenTwice);
     machine.disk.crash('first-lost');

@@ -92,7 +92,10 @@ export class SimDisk {
     this.#pending = [];
   }
 
-  /** Changes one bit in a non-empty file and returns its path. Each kind of file (by folder) is equally likely. */
+  /**
+   * Flips one bit in a random non-empty file and returns the file's path. The folder is chosen first, so that each kind of file is equally
+   * likely to be hit.
+   */
   flipBit(): string | undefined {
     const all = [...this.#names].filter(([, inode]) => (inode?.durableSize ?? 0) > 0).map(([path]) => path);
     const folders = [...new Set(all.map((path) => dirname(path)))];

@@ -21,7 +21,7 @@ export interface NetworkBehaviour {
   delayRate: number;
   /** Share of forwarded proposals that arrive seconds late, as after a retransmission by TCP. */
   stallRate: number;
-  /** Blocked directions, by names of machines: `a>b`. */
+  /** The blocked network directions. The entry `a>b` blocks messages from machine `a` to machine `b`. */
   readonly blocked: Set<string>;
   /** Machines that clients cannot reach. */
   readonly hidden: Set<string>;
@@ -37,7 +37,7 @@ export interface Sender {
   readonly urls: readonly string[];
 }
 
-/** Whether a stream is accepted or, if not, the reason. */
+/** `yes` if a stream is accepted. The other values are reasons for rejecting it. */
 export type Reception = 'yes' | 'no' | 'removed' | 'forgotten';
 
 /** The connection of a machine to the network. */
@@ -57,7 +57,7 @@ export interface NetworkOptions {
   readonly timeline: Timeline;
   readonly random: Random;
   readonly at: (url: string) => Endpoint | undefined;
-  /** Called for each message that a member sends, before it is decided whether it is lost. */
+  /** Called for each message that a member sends, before the network decides whether to drop it. */
   readonly onSent: (message: Message) => void;
 }
 
@@ -286,7 +286,7 @@ export class SimNetwork {
   }
 }
 
-/** The connection from one running member process to another member, which is identified by its Raft ID and may change its address. */
+/** A connection from a running member to another member. The target is identified by its Raft ID, because its address may change. */
 interface Way {
   readonly run: ProcessRun;
   readonly sender: Sender;

@@ -31,7 +31,7 @@ export interface NodeSettings {
   readonly walSegmentBytes: number;
   /** The storage quota. The default is more than any run needs. */
   readonly quotaBytes?: number;
-  /** Size of one fragment of a fragmented watch response; default: the store's. */
+  /** The maximum size of one fragment of a watch response. If omitted, etcd-lite's default applies. */
   readonly fragmentBytesMax?: number;
   /** `strictReconfig` and `autoPromote` are off by default, so that membership only changes when a test changes it. */
   readonly strictReconfig?: boolean;
@@ -95,7 +95,10 @@ export class SimNode implements Endpoint {
   #snapshotsReceived = 0;
   #peerListener = new PeerListener();
   #service: PeerServiceOptions | undefined;
-  /** Maps a peer's Raft ID to a stream number. Messages on that peer's streams up to and including this number are ignored. */
+  /**
+   * For each peer's Raft ID, the highest stream number that is ignored. That peer's messages are only accepted on streams with higher
+   * numbers.
+   */
   readonly #ignoredStreams = new Map<string, number>();
 
   constructor(

@@ -1,6 +1,6 @@
 import { type Clock, sleepOn, type Timer } from '@kubelab/component-base';
 
-/** One run of a process, from its start to its end. Everything that belongs to a run ends with it. */
+/** The lifetime of a simulated process, from start to exit. Everything that the process owns is discarded when it exits. */
 export interface ProcessRun {
   readonly node: string;
   isAlive: boolean;
@@ -18,7 +18,10 @@ export interface Happening {
 interface Scheduled extends Omit<Happening, 'node'> {
   readonly order: number;
   dueMs: number;
-  /** Returns the process run that the event belongs to. It is called when the event is due. Undefined for events outside of any process. */
+  /**
+   * A function that is called when the event is due, and returns the `ProcessRun` that the event belongs to. Undefined if the event belongs
+   * to no process.
+   */
   readonly owner: (() => ProcessRun | undefined) | undefined;
   readonly fn: () => void;
 }
@@ -27,22 +30,25 @@ interface Scheduled extends Omit<Happening, 'node'> {
 const { setImmediate: realSetImmediate } = globalThis;
 
 /**
- * The event queue of the simulated world. All events happen in the order of their due time, and then of their scheduling. Between two
- * events all promises settle, so the whole order depends on the seed only.
+ * The event queue of the simulation. Events run in order of due time, and events with the same due time run in the order in which they were
+ * scheduled. Pending promises settle before the next event runs, so the order of execution depends only on the seed.
  */
 export class Timeline {
   #nowMs = 0;
   #order = 0;
   /** Sorted, with the next event at the end. */
   readonly #queue: Scheduled[] = [];
-  /** The run whose code is being executed. */
+  /** The simulated process run whose code is currently executing. */
   current: ProcessRun | undefined;
 
   get nowMs(): number {
     return this.#nowMs;
   }
 
-  /** Schedules `fn` to run after `delayMs`. The event is dropped if `owner`, the process run that it belongs to, has ended by then. */
+  /**
+   * Schedules `fn` to run after `delayMs`. `owner` is the simulated process that the event belongs to. If that process has exited by then,
+   * the event is dropped.
+   */
   at(
     delayMs: number,
     owner: ProcessRun | (() => ProcessRun | undefined) | undefined,
@@ -67,7 +73,7 @@ export class Timeline {
     };
   }
 
-  /** Executes the next event. Returns undefined if it belonged to a run that has ended, or if no event is left. */
+  /** Executes the next event. Returns undefined if no event is left, or if the event's process has exited or is paused. */
   async next(): Promise<Happening | undefined> {
     const scheduled = this.#queue.pop();
     if (scheduled === undefined) return undefined;
@@ -86,7 +92,7 @@ export class Timeline {
     return { event: scheduled.event, note: scheduled.note, node: run?.node ?? '' };
   }
 
-  /** Returns the clock for a process run. `skewMs` is the error of its wall clock. */
+  /** Returns the simulated clock for one run of a process. `skewMs` is the offset of its wall clock from the simulation's time. */
   clockOf(run: ProcessRun, skewMs: number): Clock {
     const setTimer: Clock['setTimer'] = (delayMs, fn) => this.at(delayMs, run, { event: 'timer' }, fn);
     return {

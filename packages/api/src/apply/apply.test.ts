@@ -77,7 +77,7 @@ function refusal(run: () => unknown): ApiError {
 }
 
 describe('server-side apply', () => {
-  test('creates a missing object, with the applier as its manager', () => {
+  test('server-side apply creates a missing object, and records the applier as its field manager', () => {
     const patch = web(
       { replicas: 2, ...containers({ name: 'c', image: 'i', ports: [{ containerPort: 80 }] }) },
       { a: 'b' },
@@ -112,7 +112,7 @@ describe('server-side apply', () => {
     assert.deepEqual(withoutOwners(twice), web({ replicas: 2 }));
   });
 
-  test("an applied zero value is owned, and replaces another manager's value", () => {
+  test("applying a zero value takes ownership of the field and replaces another manager's value", () => {
     const live = apply(undefined, web({ paused: true, ...containers({ name: 'a', args: ['x'] }) }), 'one');
     const zeros = web({ paused: false, ...containers({ name: 'a', args: [] }) }, {});
     assert.match(refusal(() => apply(live, zeros, 'two')).message, /2 conflicts/);
@@ -140,7 +140,7 @@ describe('server-side apply', () => {
     assert.deepEqual(withoutOwners(left), web({ ...expected, replicas: 1 }));
   });
 
-  test("orders shared elements as applied, and keeps other managers' elements in place", () => {
+  test("applied list elements take the order of the apply, and other managers' elements are kept", () => {
     const live = apply(undefined, web(containers({ name: 'a' }, { name: 'x' }, { name: 'b' })), 'one');
     const object = apply(live, web(containers({ name: 'b' }, { name: 'a' })), 'two');
     assert.deepEqual(withoutOwners(object), web(containers({ name: 'x' }, { name: 'b' }, { name: 'a' })));
@@ -322,7 +322,7 @@ describe('ownership on create', () => {
     },
   };
 
-  test('the creator owns each field, including maps, lists and pointer fields themselves', () => {
+  test('the creator of an object owns every field, and also the maps, lists and structs that contain those fields', () => {
     const there = { '.': {} };
     const written = fieldsV1OfObject('Pod', pod, () => false);
     assert.equal(
@@ -362,7 +362,7 @@ describe('ownership on create', () => {
     );
   });
 
-  test('a later updater owns the fields that it adds, and removed fields lose all owners', () => {
+  test('an update gives its manager the fields that it adds, and removes deleted fields from every manager', () => {
     assert.ok(deployments);
     const metadata = { name: 'web', uid: '', creationTimestamp: '', resourceVersion: '' };
     const before = { ...web({ strategy: { type: 'Recreate' } }), metadata };

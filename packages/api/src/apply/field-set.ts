@@ -89,7 +89,10 @@ export function isEqual(a: FieldSet, b: FieldSet): boolean {
   return isEmpty(difference(a, b)) && isEmpty(difference(b, a));
 }
 
-/** Converts to FieldsV1: `{"f:spec":{"f:replicas":{}}}`. A path that is a member and also has children gets the key `.`. */
+/**
+ * Converts a field set to the FieldsV1 format, such as `{"f:spec":{"f:replicas":{}}}`. If a path with children is itself in the set, it
+ * also gets the key `.`.
+ */
 export function toFieldsV1(set: FieldSet): Record<string, unknown> {
   return fieldsV1Of(set, false);
 }

@@ -63,8 +63,9 @@ export interface ApplyOptions {
 const BEFORE_FIRST_APPLY = 'before-first-apply';
 
 /**
- * Applies a configuration to the live object (undefined if there is none yet) and returns the result. An apply without changes returns an
- * object that is equal to the live one. Throws ApiError: 400 malformed, 409 conflicts, 422 no manager.
+ * Applies a configuration to the live object and returns the result. `live` is undefined if the object does not exist yet. If nothing
+ * changes, the result is equal to `live`. Throws ApiError: 400 for a malformed configuration, 409 for conflicts, and 422 if the field
+ * manager is missing.
  */
 export function applyServerSide(
   resource: ServedResource,
@@ -173,7 +174,10 @@ function readApplied(resource: ServedResource, patch: unknown, { manager }: Appl
   }
 }
 
-/** Returns a copy with the applied zero values removed and the required fields filled in. */
+/**
+ * Returns a copy of the object in canonical form. Zero values that the apply request contained are removed, and required fields are filled
+ * in.
+ */
 function canonical({ schema }: ServedResource, object: KubeObject): KubeObject {
   const isCustom = definitionOf(schema).conform !== undefined;
   const copy = isCustom ? { ...structuredClone(object) } : conform(schema, object).object;
@@ -184,7 +188,8 @@ function canonical({ schema }: ServedResource, object: KubeObject): KubeObject {
 function ownersOf(resource: ServedResource, live: KubeObject): Owner[] {
   const owners = readOwners(live.metadata.managedFields);
   if (owners.length > 0) return owners;
-  // Treat the whole object as if one client had just written it with an update.
+  // The object has no managedFields, so attribute all of its fields to a single manager, as if that manager had written them with an
+  // update.
   const made = compare(resource.schema, {}, live).changed;
   const fields = withinReach(made, resource, '');
   const { apiVersion } = resource;

@@ -51,7 +51,7 @@ function mergedOrder(live: readonly string[], applied: readonly string[]): strin
       liveAt++;
       continue;
     }
-    // An element that is in both lists is placed according to the applied order.
+    // An element that is in both the live list and the applied list takes its position from the applied list.
     const isEarly = right !== undefined && left !== right && sharedAt < shared.length;
     if (left !== undefined && (order.has(left) || (isEarly && shared[sharedAt] !== left))) {
       liveAt++;
@@ -85,8 +85,8 @@ function pruneAt(place: Place, value: unknown, gone: FieldSet, kept: FieldSet | 
     const below = gone.children.get(element);
     const left =
       below === undefined ? part.value : pruneAt(part.place, part.value, below, kept?.children.get(element));
-    // As in upstream, remove a field that the schema declares when it loses its last owner. Children that never had an owner are removed
-    // with it.
+    // As in upstream, a field that is declared in the schema is removed when it loses its last owner. This also removes any of its children
+    // that never had an owner.
     const isAbandoned = below !== undefined && part.isDeclared && !hasOwner(kept, element);
     const isEmptied = isContainer(left) && Object.keys(left).length === 0;
     // Keep `metadata` even if it has lost its last owner, because an applied object always has a name.

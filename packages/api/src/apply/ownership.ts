@@ -32,7 +32,7 @@ export function fieldsOf(definitionName: string, object: object): FieldSet {
 function addFields(place: Place, value: unknown, set: FieldSet): void {
   const parts = partsOf(place, value);
   if (parts === undefined || parts.size === 0) {
-    // An empty associative list sets no fields.
+    // An empty associative list adds nothing to the field set.
     set.isMember = parts === undefined || !Array.isArray(value);
     return;
   }
@@ -63,7 +63,8 @@ function compareAt(place: Place, before: unknown, after: unknown, found: Compari
   const now = partsOf(place, after);
   if (old === undefined || now === undefined) {
     addWhole(place, after, found.changed, true);
-    // One of the values is atomic, so the field counts as changed. If the old value had separately owned parts, mark those as removed.
+    // The old or the new value is atomic, so the whole field counts as changed. If the old value had separately owned parts, mark those as
+    // removed.
     if (old !== undefined) addWhole(place, before, found.removed, true);
     return;
   }
@@ -94,8 +95,8 @@ function addWhole(place: Place, value: unknown, set: FieldSet, isPresent: boolea
 }
 
 /**
- * Adds the paths below `part` to `set`. For a map key or list element, also adds the path of `part` itself. For a field that the schema
- * declares, that path is not added.
+ * Adds the paths below `part` to `set`. The path of `part` itself is added only if `part` is a map entry or a list element, not if it is a
+ * field that the schema declares.
  */
 function addPart(element: string, part: Part, set: FieldSet): void {
   const child = childOf(set, element);
@@ -125,8 +126,8 @@ export function fieldsV1OfObject(
 type FieldsV1 = Record<string, unknown>;
 
 /**
- * Converts a value's field set to FieldsV1. Returns undefined for an atomic value. If `isPresent` is true, the field exists in every
- * object, so only its contents are owned.
+ * Converts a value's field set to FieldsV1. Returns undefined for an atomic value. `isPresent` means that the field exists in every object.
+ * A field manager then owns only the field's contents, not the field itself.
  */
 function fieldsV1Of(place: Place, value: unknown, isPresent: boolean): FieldsV1 | undefined {
   const json: FieldsV1 = isPresent ? {} : { '.': {} };

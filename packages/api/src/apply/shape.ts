@@ -16,7 +16,7 @@ export interface Part {
   readonly place: Place;
   /** True for a declared field, false for a map's key or a list's element. */
   readonly isDeclared: boolean;
-  /** Whether upstream serializes the field in every object. Only the contents of such a field have owners. */
+  /** Whether upstream always serializes this field. Managers can own the contents of such a field, but not the field itself. */
   readonly isAlwaysPresent: boolean;
 }
 
@@ -98,7 +98,7 @@ export function isAssociative(place: Place): place is Field {
   return 'listType' in place && (place.listType === 'map' || place.listType === 'set');
 }
 
-/** Default values of keys, as in upstream's schema. */
+/** Default values for the merge keys of list items, as in upstream's schema. */
 const KEY_DEFAULTS: Readonly<Record<string, unknown>> = { protocol: 'TCP' };
 
 /** Returns the path element of a list item: `k:{"name":"web"}` with the keys in alphabetical order, or `v:"x"` if the list is a set. */

@@ -280,7 +280,7 @@ describe('decodeAs', () => {
     });
   });
 
-  test('reads a body without apiVersion and kind', () => {
+  test('decoding fills in apiVersion and kind if the body omits them', () => {
     const { object } = decodeAs<object>('Eviction', bytes({ metadata: { name: 'p' } }), undefined);
     assert.deepEqual(object, { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name: 'p' } });
   });

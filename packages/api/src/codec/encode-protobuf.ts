@@ -178,7 +178,7 @@ function writeBytes(writer: ProtobufWriter, number: number, value: Uint8Array): 
   finishMessage(writer, number, end);
 }
 
-/** Writes the tag and the length of everything that was written since `end`. */
+/** Writes a message's tag and length prefix. `end` is the writer's length before the message was written. */
 function finishMessage(writer: ProtobufWriter, number: number, end: number): void {
   writer.varint(writer.length - end);
   writeTag(writer, number, LENGTH_DELIMITED);

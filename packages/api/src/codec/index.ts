@@ -68,7 +68,7 @@ export function conformObject(resource: ServedResource, value: unknown): Decoded
   return { object: typed(object, resource) as Decoded['object'], unknown };
 }
 
-/** A request body in any format, with only its apiVersion and kind read so far. */
+/** A partly decoded request body in any format. So far, only its apiVersion and kind have been read. */
 interface ParsedBody {
   readonly apiVersion: string;
   readonly kind: string;

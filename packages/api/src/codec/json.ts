@@ -2,7 +2,7 @@
 import { errorMessage } from '@kubelab/component-base/errors';
 import { DecodeError } from '../schema/decode-error.ts';
 
-/** Limit for nested objects and arrays. API objects stay below 30. */
+/** The maximum nesting depth of objects and arrays. Real API objects are less than 30 levels deep. */
 export const NESTING_MAX = 500;
 
 /** The maximum number of duplicate fields to report. */

@@ -5,7 +5,7 @@ export interface ProtobufField {
   readonly number: number;
   /** The field's name in JSON. Empty if the value's fields belong to the parent in JSON, like embedded structs in Go. */
   readonly name: string;
-  /** A scalar type, or a message of the table. */
+  /** The name of a protobuf scalar type, or of another message in the protobuf table. */
   readonly type: string;
   readonly label: 'repeated' | 'map' | undefined;
 }
@@ -14,7 +14,7 @@ export interface ProtobufMessage {
   readonly byNumber: ReadonlyMap<number, ProtobufField>;
   /** The fields in descending order of field number, because the encoder writes backwards. */
   readonly descending: readonly ProtobufField[];
-  /** If set, the JSON form of the message is just this list. */
+  /** Set if the message only wraps one repeated field. In JSON, such a message is a plain array. */
   readonly list: ProtobufField | undefined;
 }
 

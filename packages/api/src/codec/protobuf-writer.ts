@@ -1,12 +1,12 @@
 import { varintSize, writeVarint } from '@kubelab/component-base/protobuf';
 
 /**
- * Writes Protocol Buffers' wire format from the end to the beginning, so that the length of each message is already known when it has to be
- * written before it.
+ * Writes the Protocol Buffers wire format backwards, from the last byte to the first. Each message is thus written before its length
+ * prefix, so the length is already known when it is needed.
  */
 export class ProtobufWriter {
   #buffer: Buffer;
-  /** Position of the first byte written so far. */
+  /** The index at which the written data starts. It decreases with each write, because the buffer is filled from the end. */
   #at: number;
 
   constructor(capacityBytes = 16 * 1024) {

@@ -58,7 +58,10 @@ export function objectOfProtobuf(body: Uint8Array): object | undefined {
   return { kind, apiVersion, ...decodeProtobuf(name, raw) };
 }
 
-/** Decodes only the `metadata` of a body with one object of any kind, including PartialObjectMetadata. Throws DecodeError. */
+/**
+ * Decodes only the `metadata` from a protobuf body that holds a single object. The object may be of any kind, including
+ * PartialObjectMetadata. Throws DecodeError.
+ */
 export function metadataOfProtobuf(body: Uint8Array): object {
   return decodeProtobuf('v1.PartialObjectMetadata', readEnvelope(body).raw);
 }

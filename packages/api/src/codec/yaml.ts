@@ -20,7 +20,7 @@ export function yaml(): typeof Yaml {
   return library;
 }
 
-/** Throws DecodeError. */
+/** Parses a YAML document. Throws DecodeError if it is invalid. */
 export function parseYaml(text: string): Parsed {
   const { Composer, LineCounter } = yaml();
   const lines = new LineCounter();

@@ -20,7 +20,7 @@ export interface DiscoveryFailure {
 export interface DiscoveredResources {
   /** Each resource once, in its most preferred version. The core group comes first, then the other groups in the server's order. */
   readonly resources: readonly DiscoveredResource[];
-  /** Each resource in every version that serves it, in the same order, with preferred versions first. */
+  /** Like `resources`, but with one entry for each version of a resource. Preferred versions come first. */
   readonly allVersions: readonly DiscoveredResource[];
   /** Group versions that could not be read. They may have resources that are missing from this result. */
   readonly failures: readonly DiscoveryFailure[];

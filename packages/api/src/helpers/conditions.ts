@@ -47,7 +47,7 @@ export function transitionTime(
   return old?.status === status ? (old.lastTransitionTime ?? nowText) : nowText;
 }
 
-/** Returns a copy of the list with `condition` added, or replacing the existing condition of the same type. */
+/** Returns a copy of the list that contains `condition`. An existing condition of the same type is replaced. */
 export function setCondition<C extends ConditionLike>(
   list: readonly C[] | undefined,
   condition: C,

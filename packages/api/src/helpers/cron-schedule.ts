@@ -80,7 +80,7 @@ function parseField(text: string, field: Field): Values {
   return { allowed, isStar };
 }
 
-/** Parses `*`, `?`, `5`, `1-5` or `1-30/2`. `5/10` extends to the field's maximum. */
+/** Parses a range such as `*`, `?`, `5`, `1-5` or `1-30/2`. A range like `5/10` goes from 5 to the field's maximum, in steps of 10. */
 function parseRange(
   part: string,
   field: Field,

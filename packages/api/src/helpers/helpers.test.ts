@@ -98,7 +98,7 @@ test('object keys are built from, and split into, namespace and name', () => {
   assert.deepEqual(splitKey('a'), { namespace: undefined, name: 'a' });
 });
 
-test('a boolean query parameter is false only if it is absent, 0, or false in any letter case', () => {
+test("a boolean query parameter is true unless it is absent, '0' or 'false' (case-insensitive)", () => {
   const cases: [string | null, boolean][] = [
     [null, false],
     ['0', false],

@@ -44,8 +44,8 @@ export function isSidecar(container: { readonly restartPolicy?: string | undefin
 export const MEMBERS_SCHEDULER = 'kubelab-members';
 
 /**
- * Whether the pod represents a process of the lab, such as an API server or a node's kube-proxy. It runs no containers. The supervisor of
- * that process writes the pod's status, so kubelets and controllers ignore the pod.
+ * Whether the pod is a placeholder for one of the lab's own processes, such as an API server or a node's kube-proxy. Such a pod runs no
+ * containers. Its status is written by the supervisor of the process, so kubelets and controllers ignore it.
  */
 export function isMemberPod(pod: {
   readonly spec?: { readonly schedulerName?: string | undefined } | undefined;

@@ -1,6 +1,6 @@
 /**
- * Parses a boolean query parameter like every Kubernetes server: only a missing parameter, `0` and `false` (in any case) are false. Clients
- * write `true`, `True` (Python) or `1`, or only the parameter's name.
+ * Parses a boolean query parameter as Kubernetes servers do. It is false only if it is missing, `0` or `false` (case-insensitive). For
+ * true, clients send `true`, `True` (Python), `1`, or the parameter without a value.
  */
 export function queryBoolean(text: string | null | undefined): boolean {
   return text !== null && text !== undefined && text !== '0' && text.toLowerCase() !== 'false';

@@ -18,7 +18,7 @@ const CASES: readonly (readonly [string, Toleration, boolean])[] = [
 for (const [title, toleration, isCovered] of CASES)
   test(`toleration: ${title}`, () => assert.equal(tolerates(toleration, gpu), isCovered));
 
-test('the search for an untolerated taint ignores taints whose effect was not requested', () => {
+test('untolerated() considers only taints with one of the given effects', () => {
   assert.equal(untolerated([gpu], undefined, ['NoSchedule']), gpu);
   assert.equal(untolerated([gpu], undefined, ['NoExecute']), undefined);
   assert.equal(untolerated([gpu], [{ operator: 'Exists' }], ['NoSchedule']), undefined);

@@ -92,7 +92,7 @@ export function volumeMismatch(volume: AnyVolume, claim: AnyClaim): string | und
 export interface MatchOptions {
   /** Whether the volume is accessible from the pod's node. Default: all volumes are. */
   readonly isReachable?: (volume: AnyVolume) => boolean;
-  /** Only consider volumes that are pre-bound to the claim. Binding any other volume has to wait for the claim's first pod. */
+  /** If true, only volumes that are pre-bound to the claim can match. Other volumes must not be bound until a pod uses the claim. */
   readonly onlyReserved?: boolean;
   /** Whether the volume was just assigned to another claim. */
   readonly isTaken?: (volume: AnyVolume) => boolean;

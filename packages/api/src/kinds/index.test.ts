@@ -5,7 +5,7 @@ import * as builtIn from './built-in.ts';
 import { clientRulesOf } from './client-rules.ts';
 import { rulesOf } from './index.ts';
 
-test('every resource version uses one of the rule sets that are defined for built-in kinds', () => {
+test('the rules of every API version of every resource are among the rule sets for built-in kinds', () => {
   const listed = new Set<unknown>(Object.values(builtIn));
   assert.deepEqual(
     everyResource.filter(({ rules }) => !listed.has(rules)),

@@ -6,7 +6,10 @@ import { areReleased, fromReleased } from './released-rules.ts';
 
 type Kinds = typeof kinds;
 
-/** All kinds of the published API. Other versions, with names like `ResourceV1beta1DeviceClass`, share the rules of their kind. */
+/**
+ * The names of all kinds in the published API. Names with a version, such as `ResourceV1beta1DeviceClass`, are excluded, because all
+ * versions of a kind share the same rules.
+ */
 type BuiltInKind = Exclude<keyof Kinds, `${string}V${number}${string}`> | 'EventsV1Event';
 
 const TYPES: Readonly<Record<BuiltInKind, NamedResource>> = kinds;

@@ -1,18 +1,18 @@
 /**
- * Adapts custom resource rules that use the deprecated `ReleasedRules` interface. A `ReleasedRules` function replaces the logic that all
- * kinds share. A `KindRules` function runs in addition to that logic.
+ * Adapts custom resource rules from the deprecated `ReleasedRules` interface to `KindRules`. The interfaces differ in how they treat the
+ * logic that all kinds share: a `ReleasedRules` function replaces it, while a `KindRules` function runs in addition to it.
  */
 import type { KindRules } from '../kind-rules.ts';
 import type { KubeObject } from '../meta.ts';
 import { finalizerWarnings } from './shared/metadata.ts';
 
-/** @deprecated Set `isCustom`, and use `subresources` and `validateStatus`. */
+/** @deprecated Use `KindRules` with `isCustom`, `subresources` and `validateStatus` instead. */
 export interface ReleasedRules extends KindRules {
   readonly hasMergeKeys: boolean;
   prepareForUpdate?(object: KubeObject, old: KubeObject, subresource?: string): void;
 }
 
-/** Detects the deprecated form, which sets `hasMergeKeys` but not `isCustom`. */
+/** Reports whether the rules use the deprecated `ReleasedRules` interface, which sets `hasMergeKeys` but not `isCustom`. */
 export function areReleased(rules: KindRules): rules is ReleasedRules {
   return rules.hasMergeKeys !== undefined && rules.isCustom === undefined;
 }

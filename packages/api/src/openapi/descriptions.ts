@@ -125,7 +125,10 @@ export function commentsIn(source: string): Map<string, string> {
   return comments;
 }
 
-/** The openings of sentences that call a field alpha or beta, or mention its feature gate. They are outdated, so they are removed. */
+/**
+ * Matches the start of sentences that describe a field as alpha or beta, or that mention its feature gate. Such sentences are outdated, so
+ * they are removed from descriptions.
+ */
 const STAGE_PHRASES = [
   /This (field +|value )?is (an? )?(alpha|beta)\b/,
   /To use this field, you must enable/,

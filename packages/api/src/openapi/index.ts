@@ -1,7 +1,8 @@
 /**
- * OpenAPI documents. v3 has an index and one document for each group version; v2 is a single document. Servers write them incrementally as
- * bytes (`writeOpenapiV3`, `writeOpenapiV2`). The functions that return objects are for code that reads the documents. The index only needs
- * the documents' hashes, which are derived from the schema table.
+ * Builds the OpenAPI documents. OpenAPI v3 has an index and one document per group version, and v2 is a single document.
+ *
+ * Servers use `writeOpenapiV3` and `writeOpenapiV2`, which write a document incrementally as bytes. Code that needs to inspect a document
+ * uses the functions that return objects. The v3 index needs only each document's hash, which is derived from the schema table.
  */
 import { createHash } from 'node:crypto';
 import table from '../generated/schema.json' with { type: 'json' };
@@ -23,7 +24,7 @@ export { encodeDocumentV2, V2_PROTOBUF } from './v2-protobuf.ts';
 
 /** The version of the API description from which the table was generated. */
 const API_VERSION = 'v1.36.0';
-/** Increase this whenever the documents change without a change to the schema table. */
+/** Increase this whenever the generated OpenAPI documents change but the schema table does not. */
 const FORMAT = 5;
 
 type Served = readonly ServedResource[];
@@ -113,7 +114,7 @@ function servedUnder(path: string, served: Served): Served {
   return documentsOf(served).get(path) ?? [];
 }
 
-/** `api/v1`, `apis/apps/v1`. */
+/** Returns the path of a group version, such as `api/v1` or `apis/apps/v1`. */
 function pathOf({ group, apiVersion }: { readonly group: string; readonly apiVersion: string }): string {
   return group === '' ? `api/${apiVersion}` : `apis/${apiVersion}`;
 }

@@ -33,7 +33,7 @@ describe('the OpenAPI v3 index', () => {
     assert.equal(new Set(Object.values(index.paths).map((p) => p.serverRelativeURL)).size, want.size);
   });
 
-  test('has no document for a group version that is not served', () => {
+  test('there is no OpenAPI v3 document for a group version that is not served', () => {
     assert.equal(openapiV3('apis/apps/v1beta1'), undefined);
   });
 });
@@ -81,7 +81,7 @@ describe('an OpenAPI v3 document', () => {
     });
   }
 
-  test('contains the descriptions for kubectl explain', () => {
+  test('an OpenAPI v3 document contains the descriptions that kubectl explain shows', () => {
     const [, core] = documents.find(([path]) => path === 'api/v1') ?? [];
     const pod = core?.components.schemas['io.k8s.api.core.v1.Pod'];
     assert.deepEqual(pod?.['x-kubernetes-group-version-kind'], [{ group: '', version: 'v1', kind: 'Pod' }]);
@@ -123,7 +123,7 @@ export type Other = string;
   });
 });
 
-test('fields and list elements have enums, and descriptions do not mention outdated feature stages', () => {
+test('OpenAPI schemas list enum values, and their descriptions do not mention outdated feature stages', () => {
   const schemas = schemasFor(['Service', 'PersistentVolume', 'Job'], readDescriptions());
   const fieldOf = (definition: string, name: string) =>
     (schemas[`io.k8s.api.${definition}`] as { properties: Record<string, Record<string, unknown>> })

@@ -5,7 +5,7 @@ import type { ServedResource, ServedSubresource } from '../scheme.ts';
 import { operationId, operationTag } from './operation-ids.ts';
 import { type Json, PATCH_REF, schemaRef } from './schemas.ts';
 
-/** Query parameters, by the group of actions that accept them; see the API reference of any collection. */
+/** The query parameters of list and watch requests, as in the Kubernetes API reference. The constants below cover the other actions. */
 const LIST_QUERY = {
   allowWatchBookmarks: 'boolean',
   continue: 'string',
@@ -18,7 +18,10 @@ const LIST_QUERY = {
   timeoutSeconds: 'integer',
   watch: 'boolean',
 };
-/** kubectl only leaves validation to the server if `fieldValidation` is listed here. */
+/**
+ * The query parameters of write requests. `fieldValidation` must be listed, or kubectl validates objects itself instead of leaving that to
+ * the server.
+ */
 const WRITE_QUERY = { dryRun: 'string', fieldManager: 'string', fieldValidation: 'string' };
 const { allowWatchBookmarks: _bookmarks, watch: _watch, ...SELECTION_QUERY } = LIST_QUERY;
 const DELETE_QUERY = {
@@ -58,7 +61,7 @@ const OPTIONS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
 const COMMON_QUERY = { pretty: 'string' };
 const PATCH_QUERY = { ...WRITE_QUERY, force: 'boolean' };
 
-/** All query parameters. Those with the same name have the same type. */
+/** The types of all query parameters, by name. A parameter has the same type in every operation. */
 export const QUERY_TYPES: Readonly<Record<string, string>> = {
   ...LIST_QUERY,
   ...PATCH_QUERY,

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Json } from './schemas.ts';
 import type { OperationV2, ParameterV2, PathItemV2 } from './v2-paths.ts';
 
-/** The part of a server's document that concerns one group version. */
+/** The part of an aggregated API server's OpenAPI document that describes one API group version. */
 export interface RemoteDocument {
   readonly paths: Readonly<Record<string, PathItemV2>>;
   readonly definitions: Json;
@@ -51,8 +51,8 @@ function pathItemOf(item: Json, shared: Json): PathItemV2 {
 }
 
 /**
- * Resolves name conflicts between an aggregated server's definitions and existing ones. `known` looks up an existing definition by name. A
- * definition whose name is taken is omitted if it is identical, and renamed otherwise.
+ * Resolves name conflicts between an aggregated server's definitions and existing ones. `known` looks up an existing definition by name. If
+ * a name is taken, the new definition is omitted when it is identical to the existing one, and renamed otherwise.
  */
 export function withoutConflicts(
   { paths, definitions }: RemoteDocument,
@@ -76,8 +76,8 @@ export function withoutConflicts(
 }
 
 /**
- * Compares two definitions, ignoring their group, version and kind. Those differ even for shared types such as options, because each server
- * registers them under its own API groups.
+ * Compares two definitions, ignoring `x-kubernetes-group-version-kind`. That field differs even for shared types such as DeleteOptions,
+ * because each server registers those types under its own API groups.
  */
 function isSame(a: Json, b: Json): boolean {
   return isDeepStrictEqual({ ...a, [KIND]: undefined }, { ...b, [KIND]: undefined });

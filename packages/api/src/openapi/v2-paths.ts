@@ -1,4 +1,7 @@
-/** Converts the paths of an OpenAPI v3 document to v2, where the body is a parameter and media types are separate. */
+/**
+ * Converts the paths of an OpenAPI v3 document to v2. In v2, the request body is a parameter, and media types are listed in `consumes` and
+ * `produces`.
+ */
 import type { Json } from './schemas.ts';
 
 export interface OperationV2 extends Json {

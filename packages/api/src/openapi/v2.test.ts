@@ -158,7 +158,7 @@ function result(steps: Generator<void, Buffer[]> | undefined): Buffer {
   }
 }
 
-test('writing an OpenAPI document incrementally gives the same bytes as encoding it at once, even when cached', () => {
+test('the incremental OpenAPI writer gives the same bytes as one-shot encoding, with a cold or a warm cache', () => {
   for (const _ of ['new pieces', 'kept pieces']) {
     assert.ok(result(writeOpenapiV2('json')).equals(Buffer.from(JSON.stringify(document))));
     assert.ok(result(writeOpenapiV2('protobuf')).equals(encodeDocumentV2(document)));

@@ -1,6 +1,6 @@
 /**
- * OpenAPI v2: a single document for everything. kubectl uses it for checks that the server cannot do: a `List` in a file, and kinds that
- * are not served. Older versions also use it to check whether `dryRun` is supported.
+ * Builds the OpenAPI v2 document, which covers all API groups. kubectl uses it for the validation that the server cannot do, such as
+ * validating a `List` in a file or a kind that is not served. Older kubectl versions also use it to check whether `dryRun` is supported.
  */
 import type { Json } from './schemas.ts';
 import { withSharedParameters } from './v2-parameters.ts';
@@ -27,11 +27,14 @@ const PRESERVES = 'x-kubernetes-preserve-unknown-fields';
 const KIND = 'x-kubernetes-group-version-kind';
 const V3_REF = '#/components/schemas/';
 
-/** v2 does not support these keywords. Only the `$ref` that v3 wraps in `allOf` is kept. */
+/** OpenAPI v2 does not support these keywords, so they are dropped. If one wraps a `$ref`, as `allOf` does in v3, the `$ref` is kept. */
 const COMBINED = new Set(['allOf', 'anyOf', 'oneOf']);
 const LEFT_OUT = new Set(['default', 'not']);
 
-/** Converts a schema to v2, where references have a different prefix and may have a description next to them. */
+/**
+ * Converts an OpenAPI v3 schema to v2. In v2, a `$ref` has a different prefix, and can have a description beside it without being wrapped
+ * in `allOf`.
+ */
 function inV2(schema: Json): Json {
   const entries = Object.entries(withoutOpenParts(schema)).flatMap(([key, inner]): [string, unknown][] => {
     if (LEFT_OUT.has(key)) return [];
@@ -51,13 +54,15 @@ function inV2(schema: Json): Json {
 }
 
 /**
- * Removes `properties`, `items` and the type from a schema that is nullable or preserves unknown fields, so that kubectl accepts any
- * content there. kubectl does not support nested schemas on such values. It does not support an array type without `items` either.
+ * Removes `properties` and `items` from a schema that is nullable or preserves unknown fields, so that kubectl accepts any content there.
+ * kubectl does not support nested schemas on such values.
+ *
+ * `type` is removed too, unless it is a non-nullable scalar type. kubectl does not support an array type without `items`.
  */
 function withoutOpenParts(schema: Json): Json {
   if (schema['nullable'] !== true && schema[PRESERVES] !== true) return withoutNullableRequired(schema);
   const { nullable, properties: _properties, items: _items, type, ...rest } = schema;
-  // For an embedded resource, the required fields are removed too.
+  // The properties were removed above. For an embedded resource, remove the `required` list too.
   if (schema['x-kubernetes-embedded-resource'] === true) delete rest['required'];
   const isTyped = nullable !== true && type !== undefined && type !== 'array' && type !== 'object';
   return isTyped ? { type, ...rest } : rest;

@@ -1,4 +1,6 @@
-/** The protobuf fields that OpenAPI documents need. They are collected as a tree, and then written by the codec's writer. */
+/**
+ * Encodes the protobuf field types that OpenAPI documents need. The fields are collected in a tree, and then written with `ProtobufWriter`.
+ */
 import { ProtobufWriter } from '../codec/protobuf-writer.ts';
 
 /** A field, or a sequence of fields. */

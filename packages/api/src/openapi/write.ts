@@ -1,7 +1,9 @@
 /**
- * Serializes OpenAPI documents in chunks, one per resource and one per definition. A chunk is cached for as long as it is served, so a
- * change only re-encodes the affected chunks. The generator yields after encoding each new chunk, so that the process can serve other
- * requests. If all chunks are cached, it never yields.
+ * Serializes OpenAPI documents in chunks, one per resource and one per definition. Each chunk is cached while its resource or definition is
+ * served, so only changed chunks are re-encoded.
+ *
+ * The serializer is a generator. It yields after encoding each new chunk, so that the process can serve other requests. If all chunks are
+ * cached, it never yields.
  */
 import type { Definition } from '../schema/index.ts';
 import type { ServedResource } from '../scheme.ts';
@@ -13,11 +15,11 @@ import { pathsInV2, schemaInV2 } from './v2.ts';
 import { SHARED_PARAMETERS } from './v2-parameters.ts';
 import { joinDocumentV2, pathPieces, schemaPiece } from './v2-protobuf.ts';
 
-/** The format of a document: how pieces are written and joined. */
+/** An output format for OpenAPI documents. It defines how paths and schemas are encoded, and how they are joined into one document. */
 interface Form {
   readonly pathsOf: (paths: Json) => Buffer;
   readonly schemaOf: (id: string, schema: Json) => Buffer;
-  /** Encodes the paths of aggregated API servers. Only set for formats that merge them in. */
+  /** Encodes the paths of aggregated API servers. Only set for document formats that include those paths. */
   readonly remotePathsOf?: (paths: RemoteDocument['paths']) => Buffer;
   readonly remoteSchemaOf?: (id: string, schema: Json) => Buffer;
   readonly join: (version: string, paths: readonly Buffer[], schemas: readonly Buffer[]) => Buffer[];
@@ -71,8 +73,8 @@ const kept: Readonly<Record<FormName, Kept>> = {
 };
 
 /**
- * Writes the OpenAPI document for the `served` resources, with all definitions that are reachable from `names`. The caller must start again
- * if definitions change while the generator is paused, because one may have been removed.
+ * Writes the OpenAPI document for the `served` resources, with all definitions that are reachable from `names`. If definitions change while
+ * the generator is paused, the caller must start over, because a definition may have been removed.
  */
 export function* writeDocument(
   form: FormName,

@@ -69,7 +69,7 @@ function hasMember(root: unknown, path: string): boolean {
 /** Runs a `test` operation with a plain deep-equality check. The library's version computes a diff of lists, which takes quadratic time. */
 function testOne(root: unknown, { path, value }: Rfc6902.TestOperation): void {
   const actual: unknown = rfc6902().Pointer.fromJSON(path).get(root);
-  // Kubernetes does not distinguish a missing member from one that is null.
+  // Kubernetes treats a missing JSON property the same as a null one.
   if (!isDeepStrictEqual(actual ?? null, value ?? null))
     throw unprocessablePatch(new FailedTest(`testing value ${path} failed`));
 }

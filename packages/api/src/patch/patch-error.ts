@@ -2,8 +2,9 @@ import { type ApiError, apiErrorFrom, errors } from '../errors.ts';
 import { invalid } from '../field-errors.ts';
 
 /**
- * Returns the error for a well-formed patch that cannot be applied, because of a failed `test` or a missing path. As in upstream, the
- * response does not include `why`. Putting it in `details.causes` would make kubectl print it instead of the message.
+ * Returns the error for a well-formed patch that cannot be applied, because of a failed `test` operation or a missing path.
+ *
+ * As in upstream, `why` is not sent to the client. If it were in `details.causes`, kubectl would print it instead of the error message.
  */
 export function unprocessablePatch(why: string | Error): ApiError {
   const error = apiErrorFrom({
@@ -17,8 +18,8 @@ export function unprocessablePatch(why: string | Error): ApiError {
 }
 
 /**
- * The error for a strategic merge patch whose lists cannot be merged. The message includes the reason, as it does in upstream (which uses
- * status 500).
+ * Returns the error for a strategic merge patch whose lists cannot be merged. As in upstream, the message includes the reason. The status
+ * is 422, whereas upstream uses 500.
  */
 export function unmergeablePatch(why: string): ApiError {
   return apiErrorFrom({ code: 422, reason: 'Invalid', message: why, details: {} });

@@ -84,7 +84,7 @@ describe('JSON patch', () => {
     ],
   ];
   for (const [name, operations, code, text] of refused) {
-    test(`rejects ${name}`, () => {
+    test(`jsonPatch rejects ${name}`, () => {
       assert.throws(() => jsonPatch({ a: 1, pad: 'x'.repeat(1000) }, operations), isRefused(code, text));
     });
   }
@@ -289,7 +289,7 @@ describe('strategic merge patch', () => {
     });
   }
 
-  test('behaves like a merge patch if there are no lists or directives', () => {
+  test('a strategic merge patch behaves like a merge patch if there are no lists or directives', () => {
     const plain = fc.object({
       withNullPrototype: false,
       values: [fc.integer(), fc.string(), fc.constant(null)],
@@ -364,7 +364,7 @@ describe('applyPatch', () => {
     });
   });
 
-  test('rejects a result with wrong field types with 422', () => {
+  test('applyPatch fails with 422 if the patched object has a field of the wrong type', () => {
     const wrong = patch(
       '[{"op":"replace","path":"/spec/replicas","value":"two"}]',
       'application/json-patch+json',

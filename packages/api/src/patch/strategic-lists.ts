@@ -70,8 +70,8 @@ function applyElementDirectives(
 }
 
 /**
- * Sorts a merged list. Elements that `order` names follow that order, and the rest follow `serverOrder`. The two groups are then
- * interleaved, so that each remaining element stays before those that followed it in `serverOrder`.
+ * Sorts a merged list. Elements that are listed in `order` are sorted by `order`, and the unlisted ones by `serverOrder`. The two groups
+ * are then interleaved: an unlisted element is placed before the first listed element that follows it in `serverOrder`.
  */
 export function orderBy(
   merged: readonly unknown[],

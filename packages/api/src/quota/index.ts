@@ -64,7 +64,7 @@ function scopesOf({ spec }: DeepReadonly<ResourceQuota>): DeepReadonly<ScopedRes
   ];
 }
 
-/** Returns an error message if the object omits amounts that the quota requires. */
+/** Returns an error message if the quota requires a resource request or limit that the object does not specify. */
 export function quotaDemand(
   resource: NamedResource,
   object: Seen,

@@ -10,7 +10,7 @@ import { oncePer } from '@kubelab/component-base';
 import { type Definition, definitionOf, type Field } from './table.ts';
 import { isObject } from './values.ts';
 
-/** Required fields that are pointers in upstream, where a missing value differs from an empty one. */
+/** Types that upstream stores as pointers even in required fields. For these types, a missing value differs from an empty one. */
 const POINTERS = new Set(['LabelSelector', 'LocalObjectReference', 'ParentReference', 'SecretReference']);
 
 /** Recursively fills in missing required fields, modifying the object in place. */

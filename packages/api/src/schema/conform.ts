@@ -13,7 +13,7 @@ import { convertScalar, WRONG_TYPE, zeroOf } from './scalars.ts';
 import { type Conformed, type Definition, definitionOf, type Field } from './table.ts';
 import { isObject } from './values.ts';
 
-/** Upstream has the same limit. */
+/** The maximum number of strict decoding errors that are reported. Upstream has the same limit. */
 const STRICT_ERRORS_MAX = 100;
 
 /**

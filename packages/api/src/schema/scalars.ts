@@ -5,8 +5,8 @@ import type { ScalarType } from './table.ts';
 const INT32_MAX = 2 ** 31 - 1;
 const INT32_MIN = -(2 ** 31);
 /**
- * The int64 bound, beyond which upstream rejects a number. Numbers beyond 2⁵³ are accepted, although JSON parsing has already lost some of
- * their digits.
+ * The largest magnitude of an int64. Upstream rejects larger numbers. Numbers between 2⁵³ and this limit are accepted, although JSON
+ * parsing has already rounded them.
  */
 const INT64_ABS_MAX = 2 ** 63;
 

@@ -55,7 +55,7 @@ describe('the schema table', () => {
     }
   });
 
-  test('keeps Kubernetes’ well-known merge strategies', () => {
+  test('the schema table has the well-known Kubernetes merge strategies', () => {
     const field = (definition: string, name: string) => definitionOf(definition).fields.get(name);
     assert.equal(field('PodSpec', 'containers')?.mergeKey, 'name');
     assert.deepEqual(field('PodSpec', 'volumes')?.patchStrategies, ['merge', 'retainKeys']);

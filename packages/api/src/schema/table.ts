@@ -18,13 +18,16 @@ export type ScalarType =
   | 'time'
   | 'micro-time'
   | 'int-or-string'
-  /** Any object: RawExtension, FieldsV1. */
+  /** An arbitrary JSON object, such as a RawExtension or FieldsV1. */
   | 'any'
   /** Any JSON value, including zero values. Used for fields such as a schema's `default`. */
   | 'json';
 
 export interface Field {
-  /** `object-or-any`: an object of the definition, or a simpler value (`additionalProperties: false`). */
+  /**
+   * `object-or-any` accepts either an object of the definition `ref` or a simpler value, such as the boolean in
+   * `additionalProperties: false`.
+   */
   readonly type: ScalarType | 'object' | 'object-or-any' | 'array' | 'map';
   /** For `object` and `object-or-any`: the definition's name. */
   readonly ref: string | undefined;
@@ -87,7 +90,7 @@ interface DefinitionRow {
   readonly mapType?: string;
 }
 
-// The cast avoids the inferred type, which would have 500 members, one for each definition.
+// The cast replaces the type that TypeScript infers for the JSON, which would have a property for each of the 500 definitions.
 const table = new Map(Object.entries(rows as unknown as Record<string, DefinitionRow>));
 const built = new Map<string, Definition>();
 const scalars = new Map<string, Field>();

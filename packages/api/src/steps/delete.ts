@@ -21,9 +21,12 @@ import type { KubeObject } from '../meta.ts';
 export { type DeletionOptions, FOREGROUND_FINALIZER, ORPHAN_FINALIZER };
 
 export type DeletionPlan =
-  /** Remove the object. If `object` is set, store it first, so that watchers see a pod's deletionTimestamp even without a grace period. */
+  /**
+   * Remove the object. If the `object` field is set, write that version before the removal. Watchers then see a pod's deletionTimestamp
+   * even if there is no grace period.
+   */
   | { readonly action: 'remove'; readonly object?: KubeObject }
-  /** Store this object instead. It has a deletionTimestamp and is removed later. */
+  /** Store `object`, which has a deletionTimestamp, instead of removing it now. The removal happens later. */
   | { readonly action: 'mark'; readonly object: KubeObject }
   /** The object is already being deleted, and this request changes nothing. */
   | { readonly action: 'none' };
@@ -101,8 +104,8 @@ function shortened(object: KubeObject, options: DeletionOptions, nowMs: number):
   const seconds = asked < 0 ? 1 : asked;
   if (seconds >= current) return undefined;
   const deadlineMs = Date.parse(deletionTimestamp) - (current - seconds) * 1000;
-  // If the new deadline would be in the past, use the current time. A nonzero grace period becomes one second, so that the kubelet still
-  // has to confirm the deletion.
+  // If the new deadline would be in the past, use the current time instead. In that case, reduce a nonzero grace period to one second
+  // rather than zero, so that the kubelet still has to confirm the deletion.
   return deadlineMs < nowMs
     ? withDeadline(object, nowMs, Math.min(seconds, 1))
     : withDeadline(object, deadlineMs, seconds);

@@ -72,7 +72,7 @@ test("a StatefulSet's claim templates and service name are validated on create",
   assert.match(update('101%'), /must not be greater than 100%$/);
 });
 
-test('only the scheduling and resource fields of a suspended Job without pods can be changed', () => {
+test('the pod template of a suspended Job without pods can change only in its scheduling and resource fields', () => {
   const job = (pod: object, status: object = {}, suspend = true) => ({
     spec: {
       suspend,

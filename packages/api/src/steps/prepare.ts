@@ -41,8 +41,8 @@ export function prepareForCreate(rt: StrategyResource, object: WithStatus): void
 }
 
 /**
- * Prepares a replacement in place. `subresource` is the endpoint (`status`, `resize`, …), or undefined for the object itself. `old` is
- * not changed, but `object` may share parts with it afterwards.
+ * Modifies `object` so that it is ready to replace `old`. `subresource` is the subresource being updated (`status`, `resize`, …), or
+ * undefined for the object itself. `old` is not changed, but `object` may share nested values with it afterwards.
  */
 export function prepareForUpdate(
   rt: StrategyResource,

@@ -175,7 +175,7 @@ test("DEL-1 the first delete sets a pod's deletionTimestamp, and a second can on
   assert.equal(planDeletion(pods, first.object, { gracePeriodSeconds: 0 }, NOW).action, 'remove');
 });
 
-test('DEL-1 a shortened grace period does not end in the past', () => {
+test('DEL-1 shortening the grace period never moves deletionTimestamp into the past', () => {
   const deleted = pod({}, { deletionTimestamp: '2026-01-31T09:00:10Z', deletionGracePeriodSeconds: 30 });
   const plan = planDeletion(pods, deleted, { gracePeriodSeconds: 5 }, NOW);
   assert(plan.action === 'mark');

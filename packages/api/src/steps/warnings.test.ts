@@ -166,7 +166,7 @@ test('warns about deprecated storage annotations, policies and plugins', () => {
   assert.deepEqual(warnings('pods', { spec: { nodeSelector: { constructor: 'a' }, containers: [] } }), []);
 });
 
-test('warns about questionable settings in StatefulSets, large Jobs and service accounts', () => {
+test('questionable settings in StatefulSets, large Jobs and ServiceAccounts produce warnings', () => {
   assert.deepEqual(warnings('statefulsets', { spec: { revisionHistoryLimit: -1, template: {} } }), [
     'spec.revisionHistoryLimit: a negative value retains all historical revisions; a value >= 0 is recommended',
   ]);

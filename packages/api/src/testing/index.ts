@@ -33,7 +33,7 @@ export function anyObject(
 ): Record<string, unknown> {
   const object: Record<string, unknown> = {};
   for (const [field, type] of definitionOf(name).fields) {
-    // Fields near the root are more likely, because most rules concern them.
+    // Fields near the root are set more often, because most validation rules apply to them.
     if (random(10) < 8 - depth) object[field] = anyValue(type, random, depth + 1);
   }
   return object;

@@ -1,6 +1,6 @@
 /**
- * Splits DER into tags, lengths and contents. kubelab only uses it to check the outer length, and parses with `@peculiar/x509`. The rest is
- * kept because `@kubelab/api/der` is a public API.
+ * Splits DER into tags, lengths and contents. kubelab itself uses this module only to check the outer length, and leaves the parsing to
+ * `@peculiar/x509`. The module's other functions are kept because `@kubelab/api/der` is a public API.
  */
 
 /** Thrown for malformed or unexpected DER. The messages match Go's `encoding/asn1`. */

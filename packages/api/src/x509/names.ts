@@ -20,8 +20,8 @@ export interface AlternativeNames {
 export function subjectOf(name: Name): Subject {
   const textsOf = (type: 'CN' | 'O') => {
     const texts = name.getField(type);
-    // Reject attribute values of unknown types, because a TLS server might read one as a name. `getField` returns such a value as plain
-    // hex, but `toJSON` marks it, so the two results differ.
+    // Reject attribute values of unknown types, because a TLS server might read such a value as a name. They are detected by comparing
+    // `getField` with `toJSON`: the first returns the value as plain hex, and the second adds a marker.
     const marked = name.toJSON().flatMap((attributes) => attributes[type] ?? []);
     if (texts.some((text, i) => text !== marked[i]))
       throw new Error('x509: invalid RDNSequence: invalid attribute value: unsupported string type');

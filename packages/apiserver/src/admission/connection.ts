@@ -11,7 +11,7 @@ export async function admitConnection(call: Call, admission: Admission): Promise
     // Pass an empty query, so that it is not parsed as write options. The real query configures the connection or is meant for the proxied
     // server.
     ...attributesOf({ ...call, query: new URLSearchParams() }, 'CONNECT', undefined, undefined),
-    // The options object has no metadata. Plugins that handle CONNECT expect that.
+    // The options object has no metadata, so it is not a real `KubeObject`. Plugins that handle CONNECT do not expect any metadata.
     object: { kind: call.subresource?.kind, apiVersion: 'v1', ...optionsOf(call) } as unknown as KubeObject,
   };
   await admission.admit(attributes);

@@ -159,7 +159,7 @@ test('plugins can be disabled by name, and unknown names are rejected', async (t
   );
 });
 
-test('plugins that are off by default can be turned on, and PodSecurity has defaults and exemptions', async (t) => {
+test('off-by-default admission plugins can be enabled, and PodSecurity applies configured defaults and exemptions', async (t) => {
   const configuration = fileWith(`
 apiVersion: apiserver.config.k8s.io/v1
 kind: AdmissionConfiguration

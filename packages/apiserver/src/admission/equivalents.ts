@@ -28,7 +28,7 @@ export async function viewAs(attributes: Attributes, resource: ServedResource): 
   return { ...attributes, resource, object, old, requested: attributes };
 }
 
-/** Converts the patched object back to the version of the original request, and applies it to that request. */
+/** Replaces the object in the original request with `patched`, converted back to that request's API version. */
 export async function changeThrough(view: Attributes, patched: KubeObject): Promise<void> {
   const { requested } = view;
   if (requested === undefined) return changeTo(view, patched);

@@ -59,7 +59,10 @@ export interface ExpressionScope {
   /** Whether `params` is declared, which is only the case for policies with parameters. */
   readonly hasParams?: boolean;
   readonly paramsType?: CelType | undefined;
-  /** False for a `messageExpression`, which can only use the authorizer through the policy's variables. */
+  /**
+   * Whether the `authorizer` variable is declared. It is false for a `messageExpression`, which can only use the authorizer indirectly,
+   * through the policy's variables.
+   */
   readonly hasAuthorizer?: boolean;
   /** The variables of a policy; each may refer to previous ones. */
   readonly variables?: readonly Variable[];

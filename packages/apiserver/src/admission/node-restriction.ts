@@ -129,7 +129,7 @@ function podStatus(attributes: Attributes, node: string): void {
 
 function ownPod(attributes: Attributes, node: string, pod: Pod | undefined, action: string): void {
   if (pod?.spec.nodeName === node) return;
-  // A missing pod is reported elsewhere.
+  // If the pod does not exist, do not reject the request here. That error is reported elsewhere.
   if (pod === undefined && attributes.operation !== 'CREATE') return;
   throw refused(attributes, `node "${node}" can only ${action} with spec.nodeName set to itself`);
 }
@@ -233,7 +233,7 @@ function resourceSlice(attributes: Attributes, node: string): void {
   throw refused(attributes, `can only ${verb} ResourceSlice with the same NodeName as the requesting node`);
 }
 
-/** Restricts a kubelet to the object that has the same name as its node. */
+/** Throws unless the requested object has the same name as the kubelet's node. */
 function sameName(attributes: Attributes, node: string, namespace?: string): void {
   if (namespace !== undefined && attributes.namespace !== namespace) {
     throw refused(attributes, `can only access leases in the "${namespace}" system namespace`);

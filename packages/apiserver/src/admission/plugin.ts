@@ -34,10 +34,13 @@ export interface Attributes {
   readonly tracer?: RequestTracer | undefined;
 }
 
-/** Additional changes that a write causes. They are stored in the same transaction, so that they happen exactly once. */
+/**
+ * Changes to other objects that must accompany a write. They are stored in the same transaction as the write, so that they happen exactly
+ * once.
+ */
 export interface Charge {
   readonly amend: readonly Amendment[];
-  /** Called when the write has completed or failed, so that waiting writes can continue. */
+  /** Called when the write has completed or failed, so that other writes that are waiting for it can continue. */
   settle(): void;
 }
 

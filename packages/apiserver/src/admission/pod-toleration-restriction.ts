@@ -66,7 +66,7 @@ export function podTolerationRestriction(
   };
 }
 
-/** Removes tolerations that another one covers. Of two equal tolerations, the first is kept. */
+/** Removes each toleration that is already covered by another toleration. If two are equal, the first is kept. */
 function merged(tolerations: readonly Toleration[]): Toleration[] {
   return tolerations.filter(
     (one, i) =>

@@ -90,7 +90,7 @@ test("changing a Service's type to LoadBalancer is charged once to the services.
   assert.deepEqual(await usedOf(api, 'q'), { 'services.loadbalancers': '1' });
 });
 
-test('an update that moves a pod into a scope is charged', async (t) => {
+test("a pod counts against a scoped quota once an update makes it match the quota's scope", async (t) => {
   const api = await Harness.start();
   t.after(() => api.stop());
   await api.namespace('team');
@@ -106,7 +106,7 @@ test('an update that moves a pod into a scope is charged', async (t) => {
   assert.match((await limit('b', 60)).json.message, /exceeded quota: terminating/);
 });
 
-test('creating a pod waits for the status of a new or changed quota; after one timeout, later creates do not wait', async (t) => {
+test('pod creation waits for a new or changed quota to get its status, unless an earlier wait timed out', async (t) => {
   let sleeps = 0;
   let aheadMs = 0;
   const api = await Harness.start({

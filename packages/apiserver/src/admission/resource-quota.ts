@@ -45,8 +45,8 @@ export function resourceQuotaAdmission(deps: {
   const { lookup, clock, upToDate, flags } = deps;
   const locks = new NamespaceLocks();
   /**
-   * Quota limits that did not reach the quota's status before `waitForStatus` timed out. Later writes do not wait for them, so only one
-   * write is delayed while the quota controller is down.
+   * The quotas for which `waitForStatus` has timed out. Later writes do not wait for these quotas again, so an outage of the quota
+   * controller delays only one write.
    */
   const overdue = new Set<string>();
 
@@ -140,7 +140,7 @@ function addUsage(
   const exceeded = Object.keys(asked).filter(
     (counted) => compareQuantities(next[counted] ?? '0', hard[counted] ?? '0') > 0,
   );
-  // A status update reports what has already happened, so it is charged but never rejected.
+  // A status update reports what has already happened, so it counts against the quota but is never rejected.
   if (exceeded.length > 0 && attributes.subresource !== 'status') {
     const only = (list: Readonly<Record<string, string | number>>) =>
       resourceListText(maskList(list, exceeded));

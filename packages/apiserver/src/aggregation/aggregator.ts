@@ -46,7 +46,7 @@ export interface RemoteVersion {
   readonly priorities: { readonly group: number; readonly version: number };
   /** The resources from its APIResourceList. */
   readonly resources: readonly RemoteResource[];
-  /** The URL of its OpenAPI v3 document, with the document's hash. */
+  /** The URL of this API version's OpenAPI v3 document. The URL includes the document's hash. */
   readonly openapi: string | undefined;
   readonly isAvailable: boolean;
 }

@@ -31,7 +31,10 @@ const unavailable = (reason: string, message: string): Examination => ({
   availability: { status: 'False', reason, message },
 });
 
-/** Checks, in upstream's order, that the Service exists, has the port and endpoints, and responds to discovery. */
+/**
+ * Checks that the Service exists, exposes the requested port, has endpoints, and responds to discovery. The checks run in the same order as
+ * in upstream.
+ */
 export async function examineBackend({ spec }: APIService, ask: Ask, lookup: Lookup): Promise<Examination> {
   const { group = '', version = '', service } = spec;
   const { namespace = '', name = '', port = 443 } = service ?? {};

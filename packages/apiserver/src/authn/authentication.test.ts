@@ -163,7 +163,7 @@ test('S1 anonymous users can only read health and version', async () => {
   assert.equal(path.json.message, 'forbidden: User "system:anonymous" cannot get path "/metrics"');
 });
 
-test('S3 a token is invalid once its service account is deleted, even if that is recreated', async () => {
+test('S3 a token is invalid once its service account is deleted, even if the account is recreated', async () => {
   await api.make('/api/v1/namespaces/ns/serviceaccounts', { metadata: { name: 'mortal' } });
   const path = '/api/v1/namespaces/ns/serviceaccounts';
   const bound = (await api.ask(`POST ${path}/mortal/token`, { body: { spec: {} } })).json.status.token;

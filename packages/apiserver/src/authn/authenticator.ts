@@ -12,8 +12,8 @@ export interface TokenAuthenticator {
 export interface FoundToken {
   readonly user: User;
   /**
-   * The requested audiences for which the token is valid. Undefined if the token names no audiences. Such a token is only valid for the API
-   * server.
+   * Those of the requested audiences that the token is valid for. Undefined if the token has no audiences of its own, which makes it valid
+   * only for the API server.
    */
   readonly audiences: readonly string[] | undefined;
 }
@@ -27,7 +27,7 @@ export interface AuthenticatedToken {
 /** Specifies which requests without credentials are treated as anonymous. Other requests without credentials are rejected. */
 export interface AnonymousRule {
   readonly enabled: boolean;
-  /** Limits anonymous access to these paths. If there are none, all paths are allowed. */
+  /** Limits anonymous access to these paths. If no paths are listed, anonymous access is allowed on all paths. */
   readonly conditions?: readonly { readonly path: string }[];
 }
 
@@ -45,7 +45,7 @@ export interface FrontProxy {
  *   S1 an invalid credential leads to a 401, never to an anonymous request
  */
 export class Authenticator {
-  /** The API's own audiences. */
+  /** The token audiences that identify the API server itself. */
   readonly audiences: readonly string[];
   /** The token authenticators, in the order in which they are tried. */
   readonly tokens: TokenAuthenticator[] = [];

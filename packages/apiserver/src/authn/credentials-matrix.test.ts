@@ -12,7 +12,8 @@ const DAY_MS = 86_400_000;
 const HOUR_SECONDS = 3600;
 
 /**
- * Returns the expected status code. The first credential that is checked determines the result, and an invalid credential is never ignored.
+ * Returns the expected status code. The client certificate decides the result if there is one, and otherwise the token does. An invalid
+ * certificate is rejected even if the token is valid.
  */
 function expected(certificate: 'none' | 'right' | 'wrong', token: 'none' | 'right' | 'wrong'): number {
   if (certificate !== 'none') return certificate === 'right' ? 201 : 401;

@@ -9,8 +9,8 @@ import {
 } from '../core/user.ts';
 
 /**
- * An impersonation mode. Except for the legacy mode, each needs two permissions: `impersonate:<mode>` on the user, and
- * `impersonate-on:<mode>:<verb>` on the request.
+ * An impersonation mode. Every mode except the legacy one requires two permissions: `impersonate:<mode>` for the impersonated user, and
+ * `impersonate-on:<mode>:<verb>` for the requested resource.
  */
 export interface Mode {
   readonly constraint: string | undefined;
@@ -57,7 +57,7 @@ function constrained(name: string, appliesTo: Mode['appliesTo']): Mode {
   };
 }
 
-/** Rejects identities that no constrained impersonation permission can grant. */
+/** Rejects identities that can never be impersonated through constrained impersonation, whatever the caller's permissions. */
 function rejectDangerous({ resource, name, subresource }: AccessRequest): void {
   const why =
     resource === 'groups' && name === GROUP_MASTERS

@@ -3,7 +3,7 @@ import { suite, test } from 'node:test';
 import type { AccessRequest } from '../authz/authorizer.ts';
 import { Impersonation } from './impersonation.ts';
 
-/** A node agent's request to list pods while impersonating its own node. */
+/** A request to list pods, from a per-node agent that impersonates the node it runs on. */
 const access: AccessRequest = {
   isResource: true,
   verb: 'list',

@@ -24,7 +24,10 @@ export class Impersonation {
   readonly #authorizer: Authorizer;
   readonly #modes: readonly Mode[];
 
-  /** If `isConstrained` is false, only the legacy `impersonate` verb is checked, which allows all requests of the impersonated user. */
+  /**
+   * If `isConstrained` is false, only the legacy `impersonate` verb is checked. That verb lets the caller do anything that the impersonated
+   * user may do.
+   */
   constructor(authorizer: Authorizer, { isConstrained }: { readonly isConstrained: boolean }) {
     this.#authorizer = authorizer;
     this.#modes = isConstrained ? [...MODES, legacyMode] : [legacyMode];

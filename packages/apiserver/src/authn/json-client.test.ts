@@ -25,7 +25,7 @@ test('a keep-alive connection that the server has closed is replaced', async (t)
   await assert.rejects(client.ask(10_000, {}), /socket hang up/);
 });
 
-test('a webhook call is tried up to five times after 429, 500 and 504, and once after other codes', async (t) => {
+test('a webhook call gets up to five attempts on 429, 500 or 504, and is not retried on other status codes', async (t) => {
   const server = await WebhookServer.start();
   const client = new JsonClient({
     url: `https://127.0.0.1:${server.port}/`,

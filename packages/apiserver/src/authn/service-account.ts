@@ -14,7 +14,7 @@ export interface KubernetesClaims {
   readonly pod?: Named | undefined;
   readonly node?: Named | undefined;
   readonly secret?: Named | undefined;
-  /** In seconds since 1970. A client that still uses the token after this time should have renewed it. */
+  /** The time by which the client should have replaced this token, in seconds since 1970. */
   readonly warnafter?: number | undefined;
 }
 
@@ -59,8 +59,8 @@ export class ServiceAccountTokens implements TokenAuthenticator {
   }
 
   /**
-   * Issues a token. `warnAfterSeconds` is the age at which the client should have renewed it. Callers only set that if the token stays
-   * valid for longer.
+   * Issues a token that is valid for `seconds`. `warnAfterSeconds` is the age by which the client should have renewed the token. Callers
+   * pass it only if it is less than `seconds`.
    */
   async issue(
     claims: KubernetesClaims,

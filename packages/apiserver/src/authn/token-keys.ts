@@ -32,8 +32,9 @@ function algorithmOf(key: KeyObject): Algorithm {
 }
 
 /**
- * Returns the token's claims if it was signed by one of the keys and is currently valid, and undefined otherwise. The key determines the
- * algorithm (S1).
+ * Returns the token's claims if the token was signed by one of the keys and is currently valid. Otherwise returns undefined.
+ *
+ * S1: the signature algorithm is determined by the key, not by the token.
  */
 export async function verifyToken(
   keys: readonly VerificationKey[],
@@ -49,7 +50,7 @@ export async function verifyToken(
       try {
         return (await jwtVerify(token, key, { ...options, algorithms: [algorithm] })).payload;
       } catch (error) {
-        // With a key ID there is only one candidate. Without one, try the next key.
+        // If verification fails, try the next key. There is only one key to try if the token has a key ID.
         if (!(error instanceof errors.JOSEError)) throw error;
       }
     }

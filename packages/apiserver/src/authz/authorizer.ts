@@ -42,15 +42,15 @@ export interface ListedRules {
   readonly problem?: string | undefined;
 }
 
-/** These paths are requested even before the RBAC caches have loaded. */
+/** Health check paths. They are always allowed, because they are requested even before the RBAC caches have loaded. */
 const PROBES = new Set(['/healthz', '/livez', '/readyz']);
 
 /**
  * Calls each authorizer in turn until one allows the request. If none does, the request is forbidden, and the error includes each
  * authorizer's reason. Members of `system:masters` may do anything.
  *
- * Before denying a request, it syncs the caches with etcd once and checks again if they changed. A role binding may have just been created
- * through another API server.
+ * A role binding may have just been created through another API server. So before a request is denied, the caches are synced with etcd
+ * once. If the caches changed, the request is checked again.
  */
 export class UnionAuthorizer implements Authorizer {
   #authorizers: readonly Authorizer[];

@@ -8,7 +8,7 @@ import { Harness } from '../testing/harness.ts';
 import { authorizersOf } from './configuration.ts';
 import { modesOf } from './modes.ts';
 
-test("authorizers run in order; a webhook's denial is final, and it is only called if its match conditions hold", async (t) => {
+test('authorizers run in order, and a denial from a webhook whose match conditions hold is final', async (t) => {
   const asked: string[] = [];
   const server = createServer((request, response) => {
     const chunks: Buffer[] = [];

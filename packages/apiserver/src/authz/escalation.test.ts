@@ -12,13 +12,13 @@ const WRITING = ['get', 'list', 'create', 'update', 'patch', 'delete'];
 const VERBS = ['get', 'create', 'delete'];
 const RESOURCES = ['pods', 'secrets', 'configmaps', 'roles', 'clusterroles'];
 
-test(`S2 no sequence of edits escalates a user's permissions (seed ${SEED}, ESCALATION_SEED=… to repeat)`, async (t) => {
+test(`S2 no sequence of edits escalates a user's permissions (rerun with ESCALATION_SEED=${SEED})`, async (t) => {
   const api = await Harness.start();
   t.after(() => api.stop());
   const random = seededRandom(SEED);
   const pick = <T>(list: readonly T[]): T => list[random.int(list.length)] as T;
 
-  /** Returns which requests, out of a small fixed set, the user is allowed to make. */
+  /** Checks a small fixed set of requests, and returns those that the user is allowed to make. */
   const reach = async (as: string): Promise<Set<string>> => {
     const found = new Set<string>();
     for (const verb of VERBS) {

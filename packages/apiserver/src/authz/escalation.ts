@@ -53,7 +53,9 @@ export function escalationGuard(rbac: Rbac, authorizer: Authorizer, lookup: Look
     },
   };
 
-  /** Throws ApiError 404 if the role does not exist, because the permissions of a role that is created later cannot be checked. */
+  /**
+   * Throws ApiError 404 if the role does not exist. Otherwise the role could be created later, with permissions that were never checked.
+   */
   async function expectRole({ kind, name }: RoleRef, namespace: string): Promise<void> {
     const found = await (kind === 'Role'
       ? lookup.fresh(Role, `${namespace}/${name}`)

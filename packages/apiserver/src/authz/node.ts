@@ -63,7 +63,10 @@ export class NodeAuthorizer implements Authorizer {
     }
   }
 
-  /** Returns no rules, and marks the list as incomplete for a kubelet, whose permissions depend on the pods on its node. */
+  /**
+   * Always returns an empty list of rules. If the user is a kubelet, the list is marked as incomplete, because a kubelet's permissions
+   * depend on the pods on its node.
+   */
   listRules(user: User): ListedRules {
     const isNode = nodeOf(user) !== undefined;
     return { rules: [], ...(isNode && { problem: 'node authorizer does not support user rule resolution' }) };
@@ -180,8 +183,8 @@ function ownLease(request: AccessRequest, node: string): Decision {
 }
 
 /**
- * Allows access only to the object that is named after the node. A create request has no name in its path, so NodeRestriction checks the
- * body.
+ * Allows access only to the object that has the same name as the node. Create requests are allowed here, because their path contains no
+ * name. The NodeRestriction admission plugin checks the name in their body.
  */
 function ownObject(
   { verb, name, subresource }: AccessRequest,
@@ -197,7 +200,7 @@ function ownObject(
 
 function selectsNode(selector: string | undefined, node: string): boolean {
   if (selector === undefined || selector === '') return false;
-  // An invalid selector is rejected later with a proper message.
+  // Ignore parse errors here, because a later step rejects an invalid selector with a proper message.
   return attempt(() => parseFieldSelector(selector).exact('spec.nodeName')) === node;
 }
 

@@ -25,8 +25,8 @@ export interface BoundRules {
 }
 
 /**
- * Role-based access control, based on the watch cache. A request is allowed if a rule allows it, in a role that is bound to the user or to
- * one of their groups. No rule can deny a request.
+ * Role-based access control (RBAC). It reads roles and bindings from the watch cache. A request is allowed if it matches a rule of any role
+ * that is bound to the user or to one of the user's groups. There are no deny rules.
  */
 export class Rbac implements Authorizer {
   readonly #caches: Record<'roles' | 'clusterRoles' | 'roleBindings' | 'clusterRoleBindings', ResourceCache>;

@@ -11,8 +11,8 @@ import { attempt } from '@kubelab/component-base';
 import type { AccessRequest } from './authorizer.ts';
 
 /**
- * Formats an access review's field selector as text, omitting unsupported requirements. That is safe, because a broader selector requires
- * the user to have access to more objects.
+ * Formats an access review's field selector as text, omitting unsupported requirements. Omitting them is safe: the selector then matches
+ * more objects, so the user needs at least the same permissions.
  */
 export function fieldSelectorText(selector: FieldSelectorAttributes | undefined): string | undefined {
   if (selector?.rawSelector) return selector.rawSelector;
@@ -66,7 +66,10 @@ export function selectorAttributes({
   };
 }
 
-/** Returns no requirements for an invalid selector, because the request's handler rejects it later. */
+/**
+ * Returns the requirements that `read` parses from a selector, or an empty list if the selector is invalid. The request's handler rejects
+ * an invalid selector later.
+ */
 function requirementsOf<T>(read: () => T[]): T[] {
   return attempt(read) ?? [];
 }

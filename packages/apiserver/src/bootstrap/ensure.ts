@@ -4,7 +4,7 @@ import { applyDefaults, prepareForCreate, prepareForUpdate, type ServedResource 
 import { rfc3339 } from '@kubelab/component-base';
 import type { RelatedKeys, Objects } from '../registry/objects.ts';
 
-/** The store allows 128 operations in one transaction. */
+/** The number of objects to create per transaction. It keeps a transaction within etcd's limit of 128 operations. */
 const TXN_OBJECTS_MAX = 60;
 
 /**
@@ -26,7 +26,7 @@ export function wanted<T extends KubeObject>(
   object: T,
   complete?: (stored: T, wanted: T) => T | undefined,
 ): Wanted {
-  // The object stored under this key is of the right kind.
+  // The cast is safe, because the object that is stored under this key has the type `T`.
   return { resource, object, complete } as unknown as Wanted;
 }
 

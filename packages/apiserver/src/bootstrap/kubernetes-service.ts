@@ -63,7 +63,8 @@ export class MasterService {
   }
 
   async stop(): Promise<void> {
-    // Do not delete the etcd key if this server never started. If its port was in use, the key belongs to the other server on that port.
+    // If this server never started, do not delete its lease key in etcd. The start may have failed because the port was in use, and then
+    // the key belongs to the server that has the port.
     if (!this.#isRunning) return;
     this.#isRunning = false;
     this.#timer?.cancel();
@@ -85,7 +86,7 @@ export class MasterService {
       const claims = (object: Service) => allocator.allocate(object, undefined, new Set());
       await ensureOne(objects, served(Service), this.#service(), claims);
     } catch (error) {
-      // Another server has created the Service.
+      // Ignore AlreadyExists, which means that another API server created the Service first.
       if (isStatus(error, 'AlreadyExists')) return;
       if (!(error instanceof ClaimTakenError)) throw error;
       log.error('the cluster IP of the kubernetes Service is already allocated', { clusterIP });
@@ -144,8 +145,8 @@ export class MasterService {
       subsets: byPort.map(({ addresses, ports }) => ({ addresses: addresses.map((ip) => ({ ip })), ports })),
     };
     await this.#write(Endpoints, endpoints);
-    // An EndpointSlice has only one list of ports, so only the servers on the first port are listed. Servers only use different ports if
-    // they share an address, for example as processes on one machine.
+    // An EndpointSlice has a single port list for all its endpoints, so list only the API servers that use the first port. The ports differ
+    // only if the servers share an address, for example when they are processes on one machine.
     const first = byPort[0];
     const slice: EndpointSlice = {
       kind: 'EndpointSlice',
@@ -207,7 +208,10 @@ function groupByPort(alive: readonly string[]): Record<string, string[]> {
   return groups;
 }
 
-/** Returns `--advertise-address` if it is set, or else a specific `--bind-address`, or else the first non-loopback address. */
+/**
+ * Returns `--advertise-address` if it is set. Otherwise returns `--bind-address`, unless that is `0.0.0.0` or `::`. The last fallback is
+ * the machine's first non-loopback address.
+ */
 export function advertiseAddress(flags: ApiServerFlags): string {
   const configured = flags['advertise-address'];
   if (configured !== undefined) return configured;

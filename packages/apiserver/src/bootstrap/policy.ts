@@ -15,7 +15,10 @@ const AUTOUPDATE = 'rbac.authorization.kubernetes.io/autoupdate';
 type RoleLike = KubeObject & { rules?: PolicyRule[] | null; aggregationRule?: unknown };
 type BindingLike = KubeObject & { roleRef: RoleRef; subjects?: Subject[] };
 
-/** Returns the bootstrap roles and bindings. If they already exist, missing rules and subjects are added, and nothing is removed. */
+/**
+ * Returns the bootstrap roles and bindings. When one of them already exists in the cluster, bootstrapping adds its missing rules or
+ * subjects and removes nothing.
+ */
 export function wantedPolicy(): Wanted[] {
   const clusterRoles = rbac('clusterroles');
   const clusterRoleBindings = rbac('clusterrolebindings');

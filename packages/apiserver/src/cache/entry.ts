@@ -260,7 +260,8 @@ export function spliceRevision(stored: Uint8Array, revision: number): Uint8Array
 }
 
 /**
- * Returns whether only `kind` and `apiVersion` precede `metadataAt`, which proves that this offset is the object's top-level `metadata`.
+ * Reports whether `kind` and `apiVersion` are the only fields before the offset `metadataAt`. If so, the `metadata` key at that offset is
+ * the top-level one, not a nested one.
  */
 function isPlainHead(head: Buffer, metadataAt: number): boolean {
   const text = head.toString('latin1', 0, metadataAt);

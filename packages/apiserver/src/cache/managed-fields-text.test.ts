@@ -6,7 +6,7 @@ import { CacheEntry, encodeForStore } from './entry.ts';
 
 fc.configureGlobal({ seed: 1 });
 
-test('a cache entry can return an arbitrary object both with and without its managedFields', () => {
+test('a cache entry can return its object with or without managedFields, for any object', () => {
   const word = fc.oneof(
     fc.string(),
     fc.constantFrom('"managedFields":[', '\\', '"}]', '{[', ',"managedFields":[{}]'),

@@ -7,8 +7,8 @@ import type { KubeObject } from '@kubelab/api';
 type Fields = Record<string, unknown>;
 
 /**
- * A tree of field names, in which `true` marks a field that is written as `null`. A subtree applies to an object or to each element of a
- * list.
+ * A tree of field names, in which `true` marks a field that is written as `null`. If a field holds a list, its subtree applies to each
+ * element.
  */
 interface Places {
   readonly [field: string]: true | Places;

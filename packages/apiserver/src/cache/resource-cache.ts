@@ -176,7 +176,8 @@ export class ResourceCache {
     const missed = this.#history.since(revision);
     if (missed === undefined) return undefined;
     const watcher = this.#open({ filter, afterRevision: revision, initial: [], ...options });
-    // Filter by index value (topic) first, because running the watch's selectors on an old object version would parse it again.
+    // Skip events whose index values (`topics`) do not match the watch. This is cheaper than evaluating the watch's selectors, which
+    // requires parsing each old object version again.
     const topic = filter.indexed && topicOf(filter.indexed.index, filter.indexed.value);
     for (const event of missed)
       if (topic === undefined || event.topics?.includes(topic) === true) watcher.offer(new Change(event));
@@ -234,13 +235,13 @@ export class ResourceCache {
     event.entry.releaseObject();
   }
 
-  /** Adds the entry to all indexes, and returns its index values (topics). */
+  /** Adds the entry to all indexes and returns its topics. A topic combines an index name with one of the entry's values for that index. */
   #addToIndexes(entry: CacheEntry): readonly string[] {
     const topics: string[] = [];
     for (const [name, values] of this.#indexFunctions)
       for (const value of values(entry.object)) topics.push(topicOf(name, value));
     for (const topic of topics) addTo(this.#keysByTopic, topic, entry.key);
-    // Copy the array to drop its spare capacity, which would be most of its size.
+    // Store a copy of the array. The original has spare capacity from growing, which takes up most of its memory.
     if (topics.length > 0) this.#topicsByKey.set(entry.key, topics.slice());
     return topics;
   }

@@ -42,7 +42,9 @@ function decoded(value: Buffer): KubeObject {
   return object as KubeObject;
 }
 
-/** Removes Go's zero values and nulls from a built-in kind, sets its defaults, and converts it to the version that is stored here. */
+/**
+ * Normalizes an object of a built-in kind: removes nulls and Go's zero values, sets defaults, and converts it to kubelab's storage version.
+ */
 function canonical(object: KubeObject): KubeObject {
   const resource = kindFor(object.apiVersion ?? '', object.kind ?? '');
   if (resource === undefined) return object;

@@ -102,7 +102,7 @@ test('A2 an object that starts to match a selector is ADDED, and one that stops 
   cache.stop();
 });
 
-test('A2 a watch from before the retained history is rejected', async () => {
+test('A2 a watch is rejected if its start revision is older than the retained history', async () => {
   const { store, cache, pods } = await fixture();
   await put(store, 'a');
   await cache.start();

@@ -39,7 +39,7 @@ export class WatchCache {
   readonly #waiters = new Set<RevisionWaiter>();
   readonly #listeners: (() => void)[] = [];
   #revision = 0;
-  /** The revision that the cache had when the store was last restored from a snapshot. */
+  /** The revision that the cache had reached just before etcd was last restored from a snapshot. */
   #lostRevision = 0;
   #synced = false;
   #watch: StoreWatch | undefined;
@@ -253,8 +253,8 @@ export class WatchCache {
         },
         onProgress: (revision) => this.#reached(Math.max(revision, this.#revision)),
         onConnected: (revision) => {
-          // A lower revision may just come from a lagging etcd member, so confirm with a linearizable read. If that fails, the next reader
-          // retries.
+          // If etcd reports a lower revision than the cache has, the etcd member may simply be lagging. Check the revision with a
+          // linearizable read. If that read fails, the next reader of the cache retries it.
           if (revision < this.#revision) this.storeRevision().catch(() => undefined);
         },
         onClosed: (reason, error) => {

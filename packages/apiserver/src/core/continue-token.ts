@@ -4,7 +4,7 @@ import { attempt } from '@kubelab/component-base';
 /** Marks a list that continues at the latest revision, because its original revision was compacted. */
 export const NEWEST_REVISION = -1;
 
-/** The position at which the next page of a list starts, and its revision. */
+/** The contents of a continue token: the revision at which a list is read, and the key at which its next page starts. */
 export interface ContinueToken {
   readonly revision: number;
   /** The first key (`namespace/name`) of the next page. */

@@ -70,7 +70,7 @@ for (const [accept, want] of ACCEPTS) {
   });
 }
 
-test('kinds without protobuf messages fall back to another format, but their metadata supports protobuf', () => {
+test('a kind without a protobuf schema is served in another format, but its metadata can be served as protobuf', () => {
   const protobuf = 'application/vnd.kubernetes.protobuf';
   const forms = { hasMessages: false, hasTable: true };
   assert.equal(negotiate(protobuf, forms), undefined);
@@ -102,7 +102,7 @@ const RULES: [string, 'list' | 'watch', string | number][] = [
   ['resourceVersion=5&resourceVersionMatch=Exact&continue=x', 'list', 422],
 ];
 for (const [query, verb, want] of RULES) {
-  test(`the ${verb} query "${query}" gives the resourceVersion semantics or error code ${want}`, () => {
+  test(`parsing the ${verb} query "${query}" results in ${want}`, () => {
     const run = () => listOptions(new URLSearchParams(query), verb).version.type;
     if (typeof want === 'string') assert.equal(run(), want);
     else assert.throws(run, (error) => isStatus(error) && error.code === want);

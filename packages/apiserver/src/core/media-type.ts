@@ -21,8 +21,8 @@ const ACCEPT_TYPES_MAX = 32;
 /** The formats that a resource supports. */
 export interface Forms {
   /**
-   * Whether objects of this kind can be encoded as protobuf. For custom resources, only metadata-only responses can. Tables are never
-   * encoded as protobuf.
+   * Whether objects of this kind can be encoded as protobuf. Custom resources support protobuf only in metadata-only responses. Tables are
+   * never encoded as protobuf.
    */
   readonly hasMessages: boolean;
   /** Whether the resource has a table form. Reviews and bindings, which can only be created, do not. */

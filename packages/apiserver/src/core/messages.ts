@@ -8,7 +8,7 @@ import type { LargeBody } from './large-body.ts';
 /** A request in the form that both listeners produce. Tests create it directly. */
 export interface ApiRequest {
   readonly method: string;
-  /** Percent-encoded and without the query. */
+  /** The URL path, percent-encoded and without the query string. */
   readonly path: string;
   readonly query: URLSearchParams;
   /** The request headers, with lowercase names. */

@@ -2,7 +2,7 @@ import { type Cause, TRACE_LIMITS, type TraceNote, type Work } from '@kubelab/ap
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** The year 2255. Later times would not be exact as microseconds. */
+/** The latest accepted time, in the year 2255. A later time, converted to microseconds, would not fit exactly in a JavaScript number. */
 const TIME_MS_MAX = 9e12;
 
 /**

@@ -120,8 +120,8 @@ function objectType(schema: Schema, isResource: boolean): CelType {
     if (escapeField(property) !== name && !(property === name && /^[a-z]+$/.test(name))) return undefined;
     const own = propertyOf(schema, property);
     const ofResource = isResource ? propertyOf(RESOURCE, property) : undefined;
-    // Expressions can always access `metadata.name` and `metadata.generateName`. Other metadata fields are only accessible if the schema
-    // declares `apiVersion`, `kind` and those two fields.
+    // Expressions can always access `metadata.name` and `metadata.generateName`. To access other metadata fields, the schema must declare
+    // all of `apiVersion`, `kind`, `metadata.name` and `metadata.generateName`.
     const found =
       property === 'metadata' && !describesNames(schema) ? (ofResource ?? own) : (own ?? ofResource);
     return found === undefined ? undefined : celTypeOf(found);

@@ -1,4 +1,7 @@
-/** Deletes the objects of a deleted CustomResourceDefinition, and then removes its finalizer. The conditions are upstream's. */
+/**
+ * Deletes the custom objects of a deleted CustomResourceDefinition, and then removes the CRD's finalizer. It sets the same status
+ * conditions on the CRD as upstream.
+ */
 import { type CustomResourceDefinition, ignoring, type KubeObject } from '@kubelab/api';
 import { planDeletion, type ServedResource } from '@kubelab/api/server';
 import { errorMessage, rfc3339 } from '@kubelab/component-base';

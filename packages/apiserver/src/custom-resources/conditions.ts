@@ -25,7 +25,7 @@ export function withCondition(status: Status | undefined, condition: Condition, 
 }
 
 /**
- * Computes a CRD's status: its accepted names, and whether it is established. If names conflict, the CRD that had a name accepted first
+ * Computes a CRD's status: its accepted names, and whether it is established. If two CRDs want the same name, the one that already has it
  * keeps it. `others` are the other CRDs in the group.
  */
 export function planStatus(

@@ -1,6 +1,8 @@
 /**
- * Watches CustomResourceDefinitions: serves the established ones, writes their names and conditions, and deletes the objects of a deleted
- * definition. Every API server does all of this. Writes are conditional, so only the first one has an effect.
+ * The CustomResourceDefinition controller. It serves established CRDs, updates their accepted names and conditions, and deletes the custom
+ * objects of a deleted CRD. It runs in every API server, which is safe because its writes are conditional and only the first server's write
+ * takes effect.
+ *
  * Reads: customresourcedefinitions and all custom objects (cache). Writes: customresourcedefinitions/status, deletions.
  */
 import { CustomResourceDefinition, ignoring, type KubeObject, semanticEqual } from '@kubelab/api';

@@ -254,7 +254,7 @@ suite('conversion webhooks', () => {
     return `${reason}: ${message}`;
   };
 
-  test('a deleted CRD remains while its objects cannot be converted, and its condition names the webhook', async () => {
+  test("a CRD's deletion is blocked while its objects cannot be converted, and a condition names the failing webhook", async () => {
     await api.make(sites('v2'), { metadata: { name: 'held', finalizers: ['example.com/hold'] }, spec: {} });
     await patchDefinition(definition('v1').spec);
     answer = () => 'no json';

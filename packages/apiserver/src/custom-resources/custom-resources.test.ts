@@ -282,7 +282,7 @@ suite('custom resources', () => {
     assert.ok('com.example.stable.v1.CronTab' in v2.json.definitions);
   });
 
-  test('OpenAPI v2 omits the fields of a kind that preserves unknown ones, so that kubectl accepts them', async () => {
+  test('OpenAPI v2 lists no fields for a kind that preserves unknown fields, so that kubectl accepts any field', async () => {
     const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } };
     const names = { plural: 'frees', kind: 'Free' };
     const versions = [{ name: 'v1', served: true, storage: true, schema }];

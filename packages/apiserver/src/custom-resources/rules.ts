@@ -128,7 +128,7 @@ interface Place {
   readonly old: unknown;
   readonly path: string;
   readonly isResource: boolean;
-  /** True if the value has not changed. An update is not rejected for an error that existed before. */
+  /** True if the update did not change the value. Validation errors in an unchanged value do not cause the update to be rejected. */
   readonly isUnchanged: boolean;
 }
 

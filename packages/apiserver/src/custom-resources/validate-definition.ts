@@ -94,8 +94,8 @@ type PartCheck = (
 ) => Iterable<FieldError>;
 
 /**
- * The per-version fields of a CRD, each with its check. If a field is the same in all versions, its errors are reported directly under
- * `spec`, because upstream's internal type stores it there.
+ * The per-version fields of a CRD, each with its validation function. If a field has the same value in all versions, its errors are
+ * reported directly under `spec`, because that is where upstream's internal type stores such a field.
  */
 const PARTS: readonly { field: keyof Version; shared?: string; check: PartCheck }[] = [
   { field: 'schema', shared: 'validation', check: schemaErrors },

@@ -11,7 +11,7 @@ import { compileRules } from './rules.ts';
 import { isEmbedded, type Schema } from './schema.ts';
 import { innerOf, rootPlace, schemaAt, type SchemaPlace } from './schema-places.ts';
 
-/** Upstream's limits for the cost of rules, estimated in advance. */
+/** Upstream's limits on the estimated cost of CEL rules, per rule and per schema. */
 const RULE_COST_MAX = 10_000_000;
 const SCHEMA_COST_MAX = 100_000_000;
 const REASONS = ['FieldValueDuplicate', 'FieldValueForbidden', 'FieldValueInvalid', 'FieldValueRequired'];

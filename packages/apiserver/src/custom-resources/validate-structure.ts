@@ -132,7 +132,7 @@ function below(at: string, errors: readonly FieldError[]): FieldError[] {
   return errors.map((error) => ({ ...error, field: error.field === '<nil>' ? at : `${at}.${error.field}` }));
 }
 
-/** Builds an object that has `value` at `metaPath`, which is a path into `apiVersion`, `kind` or `metadata`. */
+/** Wraps `value` in a minimal object, so that it is located at `metaPath`. The path starts with `apiVersion`, `kind` or `metadata`. */
 function surrounding(metaPath: readonly string[], value: unknown): Json {
   const inner = metaPath.reduceRight<unknown>((part, name) => ({ [name]: part }), value) as Json;
   return { apiVersion: 'validation/v1', kind: 'Validation', ...inner };

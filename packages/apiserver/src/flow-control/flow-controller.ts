@@ -68,7 +68,10 @@ export class FlowController {
     return this.#mutating;
   }
 
-  /** Returns a seat immediately if one is free. Otherwise returns a promise that resolves when the request gets a seat. Throws 429. */
+  /**
+   * Returns a seat (a concurrency slot) immediately if one is free. Otherwise returns a promise that resolves when the request gets a seat.
+   * Throws a 429 error if the request is rejected.
+   */
   enter(info: RequestInfo, user: User): Seat | Promise<Seat> {
     if (isLongRunning(info)) return NO_SEAT;
     this.#refresh();

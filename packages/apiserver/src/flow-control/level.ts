@@ -128,7 +128,7 @@ export class Level {
     };
   }
 
-  /** Dequeues the next request, from the queue that has been served the fewest seats. */
+  /** Dequeues the next request. It is taken from the queue whose requests have used the fewest seats so far. */
   next(): (() => void) | undefined {
     const chosen = this.#nextQueue();
     const one = chosen?.waiting.shift();

@@ -64,7 +64,8 @@ export class GrpcListener {
         errors.badRequest(`unknown verb ${JSON.stringify(String(request.verb).slice(0, 40))}`),
       );
     const query = new URLSearchParams(request.query);
-    // Do not spread the message: fields that were not sent are inherited from its prototype and would be lost.
+    // Do not copy the message with `...request`. Fields that the client did not send are inherited from the prototype, and a spread would
+    // drop them.
     const { path, contentType, body, trace } = request;
     const apiRequest = this.#request(call, {
       method,

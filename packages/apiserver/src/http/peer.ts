@@ -26,8 +26,8 @@ export function peerOfSocket(
 }
 
 /**
- * The CAs for clients and for front proxies. Both connect to the same port, so the issuer of a certificate tells the server which of the
- * two has connected.
+ * The CAs for clients and for front proxies. Clients and front proxies connect to the same port, so the server tells them apart by the
+ * issuer of their certificate.
  */
 export interface Authorities {
   readonly clients: readonly X509Certificate[];

@@ -34,7 +34,8 @@ export function upgradeHandler(server: ApiServer) {
 
 async function connect(call: Call, connection: Upgraded, server: ApiServer): Promise<void> {
   if (call.info.subresource === 'proxy') {
-    // Also require the `create` permission for the node proxy, because a GET request with an upgrade can run exec on the kubelet.
+    // The node proxy also requires the `create` permission, because a GET request that upgrades the connection can reach the kubelet's exec
+    // endpoint.
     if (call.info.resource === 'nodes') await call.mayAlso('create');
     const { lookup, kubelets, objects } = server;
     const backend = await backendOf(call, { lookup, kubelets, random: objects.random });

@@ -75,7 +75,9 @@ export function isLog({ method, path, query }: ApiRequest): boolean {
   return requestInfo(method, path, query).subresource === 'log';
 }
 
-/** Sends a container's log to clients that can only read streams over WebSocket, as binary messages or in base64. */
+/**
+ * Streams a container's log over WebSocket, for clients that cannot read other kinds of stream. The messages are binary or base64-encoded.
+ */
 export async function logOverWebSocket(
   request: ApiRequest,
   connection: Upgraded,

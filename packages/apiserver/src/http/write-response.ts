@@ -143,7 +143,10 @@ export function warningHeaders(warnings: readonly string[]): string[] {
   return shortened;
 }
 
-/** Formats `299 - "text"` without control characters. Node writes one byte per header character, so the text is encoded as UTF-8 first. */
+/**
+ * Formats the value of a `Warning` header (`299 - "text"`), replacing control characters with spaces. The value is encoded as UTF-8 here,
+ * because Node.js writes each character of a header as a single byte.
+ */
 function warningHeader(text: string): string {
   const clean = text
     .replaceAll(/\p{Cc}/gu, ' ')

@@ -137,8 +137,8 @@ export async function textOf(response: IncomingMessage): Promise<string> {
 }
 
 /**
- * Converts `url` to a KubeletAddress. The endpoint's certificate is issued either to the lab's control service or to the process that holds
- * the container engine's socket.
+ * Converts `url` to a KubeletAddress. The server at that URL is either the lab's control service or the process that has access to the
+ * container engine's socket. `nodeName` is the name that its certificate is issued to.
  */
 function membersEndpoint(url: string | undefined): KubeletAddress | undefined {
   if (url === undefined) return undefined;

@@ -24,8 +24,8 @@ export async function podLog(call: Call, kubelets: KubeletClient, lookup: Lookup
   const pod = await podOf(lookup, info);
   const container = containerOf(pod, query.get('container'));
   const { nodeName } = pod.spec;
-  // A built-in component has no container log: it writes to its node's log, which is fetched from `kubelets.members`. Hollow (simulated)
-  // nodes run no built-in components.
+  // A built-in component writes to its node's log instead of a container log, so fetch the log through `kubelets.members`. This does not
+  // apply on hollow (simulated) nodes, which run no built-in components.
   const isBuiltIn =
     builtInContainer(pod) === container &&
     kubelets.members !== undefined &&
@@ -33,7 +33,7 @@ export async function podLog(call: Call, kubelets: KubeletClient, lookup: Lookup
       true;
   const source =
     isMemberPod(pod) || isBuiltIn ? kubelets.members : nodeName ? kubeletOf(nodeName, lookup) : undefined;
-  // A pod without a node has an empty log, which is not an error.
+  // If the pod has not been scheduled to a node, return an empty log instead of an error.
   const stream = { kind: 'stream', code: 200, headers: { 'content-type': 'text/plain' } } as const;
   if (source === undefined) return { ...stream, body: nothing() };
   const options = new URLSearchParams();

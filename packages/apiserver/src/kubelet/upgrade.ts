@@ -10,8 +10,8 @@ import type { KubeletClient, Refusal, Upgraded } from './client.ts';
 import { containerOf, kubeletOf, podOf } from './locate.ts';
 
 /**
- * Headers that are not forwarded to the kubelet. They include the client's credentials, and the body length and encoding, because no body
- * is sent.
+ * Headers that are not forwarded to the kubelet, such as the client's credentials. The headers for body length and encoding are dropped
+ * because no body is forwarded.
  */
 const WITHHELD = new Set([
   'authorization',
@@ -46,7 +46,7 @@ export async function connectToKubelet(
   relay(connection, backend);
 }
 
-/** Connects the client directly with the backend. A rejection is forwarded unchanged. */
+/** Pipes data between the client and the backend. If the backend rejected the upgrade, forwards its response to the client unchanged. */
 export function relay(
   { socket, head }: { readonly socket: Duplex; readonly head: Buffer },
   backend: Upgraded | Refusal,

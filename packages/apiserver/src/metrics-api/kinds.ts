@@ -7,7 +7,7 @@ const SCHEMAS = `io.k8s.metrics.pkg.apis.metrics.${VERSION}.`;
 
 defineMetrics(SCHEMAS, METRICS_GROUP, VERSION);
 
-/** The resources that the metrics server provides in other clusters. */
+/** The `metrics.k8s.io` resources. In a standard Kubernetes cluster, metrics-server provides them. */
 export const METRICS_RESOURCES: readonly ServedResource[] = [
   metricsResource('nodes', 'NodeMetrics', false),
   metricsResource('pods', 'PodMetrics', true),

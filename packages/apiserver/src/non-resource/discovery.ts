@@ -26,7 +26,7 @@ export function discoveryRoutes(
   aggregator: Aggregator,
 ): NonResourceRoute[] {
   const documents = new Map<string, Aggregated>();
-  /** The version of the served resources that the cached documents were built from. */
+  /** The values of `served.version` and `aggregator.version` at the time when the cached documents were built. */
   let madeFor = '';
   const aggregated = (
     base: 'core' | 'apis',
@@ -111,8 +111,8 @@ function listOf(apiVersion: string, served: readonly ServedResource[]): BodyResp
 }
 
 /**
- * Returns the aggregated discovery version of the first supported type in `Accept`. Returns undefined for plain JSON, which selects the
- * legacy discovery lists.
+ * Returns the version of aggregated discovery that the `Accept` header asks for. The first supported media type decides. Returns undefined
+ * if that type is plain JSON, which selects legacy discovery.
  */
 function aggregatedVersion(accept: string | undefined): 'v2' | 'v2beta1' | undefined {
   for (const media of acceptedClauses(accept ?? '')) {

@@ -7,8 +7,8 @@ const ETCD_TIMEOUT_MS = 2000;
 /** Maps each startup step to the upstream post-start hooks that it replaces. A hook's health check passes once that step is done. */
 const HOOKS = {
   /**
-   * A single cache replaces all of upstream's informers, and admission reads from it. Existing custom resources are served once the cache
-   * has loaded.
+   * The upstream hooks that are complete once the watch cache has loaded. This one cache replaces all of upstream's informers, including
+   * those for admission. Existing custom resources are also served from then on.
    */
   cache: [
     'start-apiserver-admission-initializer',
@@ -26,7 +26,10 @@ const HOOKS = {
   ],
   kubernetesService: ['bootstrap-controller'],
   localApiServices: ['kube-apiserver-autoregistration'],
-  /** The aggregator is one worker, which registers APIServices, checks their availability and fetches their OpenAPI documents. */
+  /**
+   * The `apiservice-*` checks all refer to one worker, the aggregator. It registers APIServices, checks their availability and fetches
+   * their OpenAPI documents.
+   */
   workers: [
     'start-service-ip-repair-controllers',
     'start-apiextensions-controllers',
@@ -36,8 +39,8 @@ const HOOKS = {
     'apiservice-openapi-controller',
   ],
   /**
-   * The bootstrap roles are created earlier, but this check also waits until the components that run inside the API server's process have
-   * started.
+   * Despite its name, this check waits for more than the bootstrap roles. It passes only after the components that run inside the API
+   * server's process have started too.
    */
   bootstrap: ['rbac/bootstrap-roles'],
 };

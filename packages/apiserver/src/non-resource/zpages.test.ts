@@ -20,7 +20,7 @@ suite('zpages', () => {
     assert.match((await api.ask('GET /flagz')).text, /\nsecure-port=6443\n/);
   });
 
-  test('statusz and flagz return API objects to clients that request their kind', async () => {
+  test('statusz and flagz return API objects if the Accept header asks for the Statusz or Flagz kind', async () => {
     const form = (kind: string, version = 'v1beta1') => ({
       headers: { accept: `application/json;as=${kind};v=${version};g=config.k8s.io` },
     });

@@ -22,7 +22,7 @@ export interface OptionalPart<F = object> {
   ): Promise<void>;
   /** Returns an admission plugin that checks whether the user may make a write. No flag can disable this plugin. */
   guard?(context: Context<F> & { readonly lookup: Lookup; readonly authorizer: Authorizer }): AdmissionPlugin;
-  /** An API group that is only served if this part's guard is installed. */
+  /** An API group that is only served if the admission plugin from `guard` is installed. */
   readonly guardedGroup?: string;
   /** Reports whether the volume needs a service account token with this audience. If so, the pod's kubelet may request that token. */
   needsToken?(volume: Volume, pod: Pod, audience: string, lookup: Lookup): Promise<boolean>;

@@ -21,8 +21,8 @@ export async function dialAddress(host: string, port: number, signal: AbortSigna
 }
 
 /**
- * Connects to the built-in component that this pod represents. No kubelet runs such a pod, but the API server can reach the component's
- * process directly.
+ * Connects to a pod that represents a built-in component. No kubelet runs such a pod, so the API server connects directly to the
+ * component's process.
  */
 export async function dialMember({ metadata, status }: DeepReadonly<Pod>, port: number, signal: AbortSignal) {
   const host = metadata.namespace === 'kube-system' ? status?.podIP : undefined;

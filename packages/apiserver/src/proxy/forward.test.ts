@@ -101,7 +101,7 @@ const LINKS: [string, string][] = [
   ['<p title="/x">a < b</p>', '<p title="/x">a < b</p>'],
 ];
 for (const [html, want] of LINKS) {
-  test(`links are rewritten to the proxy path where needed in ${html}`, async () => {
+  test(`the proxy adds its path prefix to the links that need it: ${html}`, async () => {
     assert.equal(rewriteLinks(html, '/p', 'lab'), want);
     // The result must not depend on how the HTML is split into chunks.
     assert.equal(

@@ -38,8 +38,8 @@ const ATTRIBUTE = /([\w-]+)(\s*=\s*)(?:"([^"]*)"|'([^']*)'|([^\s"'>]+))/g;
 const TAG_LENGTH_MAX = 64 * 1024;
 
 /**
- * Rewrites an absolute path on the backend so that it goes through the proxy. Relative paths already go through the proxy, so they are
- * returned unchanged. So are URLs on other hosts.
+ * Rewrites an absolute path on the backend so that it goes through the proxy. URLs on other hosts are returned unchanged. Relative paths
+ * are also unchanged, because they already go through the proxy.
  */
 export function proxiedUrl(url: string, prefix: string, host: string): string {
   const [, , authority, rest = ''] = /^(https?:)?\/\/([^/?#]*)(.*)$/i.exec(url) ?? [url, '', undefined, url];

@@ -35,8 +35,8 @@ export async function bodyAs<T extends object>(call: Call, definitionName: strin
 }
 
 /**
- * Parses the body of a PATCH. For server-side apply, duplicate fields are checked here. For other patch types, they are reported later,
- * together with unknown fields.
+ * Parses the body of a PATCH. Duplicate fields are reported here for server-side apply. For other patch types, duplicates are reported
+ * later, together with unknown fields.
  */
 export async function patchOfBody(call: Call): Promise<Patch> {
   const patch = parsePatch(await call.request.body(), call.request.headers['content-type']);

@@ -15,7 +15,7 @@ export interface Call {
   readonly query: URLSearchParams;
   /**
    * The subresource to record in managed fields, if it differs from `subresource`. For example, a `scale` request is handled as a write to
-   * the parent object.
+   * the parent object, but is still recorded as `scale`.
    */
   readonly ownedThrough?: string;
   /** The texts for the response's `Warning` headers. Handlers may add more. */

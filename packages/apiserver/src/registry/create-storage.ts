@@ -27,7 +27,8 @@ export interface Storage {
 }
 
 /**
- * Writes to these API groups need an authorization check that an optional part provides. A server without that part does not serve them.
+ * Writes to these API groups need an authorization check that is implemented in an optional part. If that part is missing, the groups are
+ * not served.
  */
 const GUARDED_GROUPS = ['resource.k8s.io'];
 

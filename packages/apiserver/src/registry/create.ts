@@ -42,8 +42,8 @@ export async function createObject(call: Call, registry: Registry): Promise<Outc
 }
 
 /**
- * Takes a decoded object through all steps of a create: identity, defaults, admission, strategy, allocation, validation and storage. If
- * `owners` is `applied`, server-side apply has already set the managed fields. Otherwise the creator owns all fields.
+ * Creates a decoded object by running these steps: identity, defaults, admission, strategy, allocation, validation and storage. If `owners`
+ * is `applied`, server-side apply has already set the managed fields. Otherwise the creator owns all fields.
  */
 export async function storeNew(
   call: Call,
@@ -76,8 +76,9 @@ export async function storeNew(
 }
 
 /**
- * Rejects a new object that has a resourceVersion. The value 0 is allowed, because kubeadm sends it. Upstream does this check in its
- * storage layer, so to match it, the error has no `reason` and dry runs skip the check.
+ * Rejects a new object that has a resourceVersion. The value 0 is allowed, because kubeadm sends it.
+ *
+ * The error has no `reason`, and dry runs skip the check. Both match upstream, which does this check in its storage layer.
  */
 function dropVersion({ metadata }: { metadata: Partial<KubeObject['metadata']> }, dryRun: boolean): void {
   if (!dryRun && Number(metadata.resourceVersion) > 0) {
@@ -118,7 +119,7 @@ function withClaims(
   return withAllocation(
     allocator,
     () => asked,
-    // Each attempt starts with the original object, without the values chosen before.
+    // Each attempt starts from the original object, without the values that earlier attempts allocated.
     (allocate) => write(allocate(Object.assign(object, structuredClone(asked)), undefined)),
   );
 }
@@ -229,8 +230,8 @@ function requestOptions(
 }
 
 /**
- * Checks that the object's namespace matches the request path. On a cluster-scoped object the namespace is dropped instead, because many
- * clients set it.
+ * Checks that the object's namespace matches the request path. If a cluster-scoped object has a namespace, it is removed instead of causing
+ * an error, because many clients set one.
  */
 export function checkPlace(call: Call, object: KubeObject): void {
   const { metadata } = object;

@@ -37,7 +37,7 @@ export async function dispatch(call: Call, registry: Registry, handlers: Handler
     return handler(call);
   }
   const verbs = subresource === undefined ? resource.verbs : subresource.verbs;
-  // Creates must use the collection's path, and changes must use the object's path.
+  // A create request must use the collection's path, and a request that changes an object must use the object's path.
   const isWrongPath =
     subresource === undefined &&
     (((info.name === '') !== ON_COLLECTION.has(info.verb) && !MAY_SELECT.has(info.verb)) ||

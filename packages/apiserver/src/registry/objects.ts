@@ -19,7 +19,7 @@ import type { RequestTracer } from '../trace/request-tracer.ts';
 
 /** The change that an update makes, decided from the object's current state. */
 export type Change =
-  /** If the object has no managed fields, the existing ones are kept. */
+  /** Writes `object`. If it has no `managedFields`, those of the stored object are kept. */
   | { readonly type: 'put'; readonly object: KubeObject; readonly with?: RelatedKeys | undefined }
   | { readonly type: 'delete'; readonly with?: RelatedKeys | undefined }
   /** Leave the object unchanged. */
@@ -38,12 +38,12 @@ export interface RelatedKeys {
 
 export interface Amendment {
   readonly key: string;
-  /** The version on which the new value is based. */
+  /** The key's modRevision in etcd at the time when the new value was computed. */
   readonly modRevision: number;
   readonly value: Uint8Array;
 }
 
-/** Thrown if an amended key was changed concurrently, in which case the write must be recomputed. */
+/** Thrown if another write has changed the key of an `Amendment` in the meantime. The caller must then recompute its write. */
 export class AmendmentConflictError extends Error {}
 
 /** Adds the amendments to `relatedKeys`, so that both are written in one transaction. */
@@ -55,7 +55,7 @@ export function withAmendments(
   return { claim: relatedKeys?.claim ?? [], release: relatedKeys?.release ?? [], amend };
 }
 
-/** Thrown if another object has already claimed the key. */
+/** Thrown if a write tries to claim an etcd key that another object has already claimed. */
 export class ClaimTakenError extends Error {
   readonly key: string;
   constructor(key: string) {
@@ -66,7 +66,7 @@ export class ClaimTakenError extends Error {
 
 export interface Changed {
   readonly type: 'put' | 'delete' | 'none';
-  /** The new state. For a deletion it is the last state, with the deletion's version. */
+  /** The object after the change. For a deletion, this is the object's last state, with the resourceVersion of the deletion. */
   readonly entry: CacheEntry;
 }
 
@@ -255,8 +255,8 @@ export class Objects {
         const cached = current;
         current = await this.#read(resource, key);
         isFresh = true;
-        // If etcd has the same revision as the cache, do not run `decide` again, because that would call webhooks twice. Do run it again if
-        // the read from etcd shows that the object is stored in an outdated form. Even a no-op update must rewrite such an object.
+        // If etcd has the same revision as the cache, do not run `decide` again, because that would call webhooks twice. The exception is
+        // an object that etcd stores in an outdated form, because even a no-op update must rewrite it.
         const isSame = current?.revision === cached?.revision;
         if (!isSame || (current !== undefined && isOutdated(current))) continue;
       }
@@ -286,7 +286,7 @@ export class Objects {
     try {
       return await decide(current && (await viewOf(resource, current)));
     } catch (error) {
-      // REG-1: the cached object may be stale, so return the error as a `Refusal` to be rechecked against etcd.
+      // REG-1: the error may be caused by a stale cached object. Return it as a `Refusal`, so that the caller checks again against etcd.
       if (isFresh || error instanceof StoreError || isSettled(error)) throw error;
       return new Refusal(error);
     }
@@ -401,8 +401,8 @@ class Refusal {
 const SETTLED = new WeakSet<object>();
 
 /**
- * Marks an error as final, meaning that a newer version of the object would fail too. `update` then throws it without rereading the object
- * from etcd (REG-1).
+ * Marks an error as final: retrying with a newer version of the object would not help. `update` throws such an error without rereading the
+ * object from etcd (REG-1).
  */
 export function settled<E extends Error>(refusal: E): E {
   SETTLED.add(refusal);

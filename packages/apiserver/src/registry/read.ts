@@ -26,7 +26,9 @@ export function refuseUnreadable(reason: string | undefined): void {
   if (reason !== undefined) throw errors.internalError(reason);
 }
 
-/** Waits until the cache is recent enough for the resourceVersion rule. Throws 504 if the cache does not reach that version in time. */
+/**
+ * Waits until the cache is recent enough for the request's `resourceVersion`. Throws a 504 error if the cache does not catch up in time.
+ */
 export async function reach(objects: Objects, rule: VersionRule): Promise<void> {
   switch (rule.type) {
     case 'most-recent':
@@ -70,7 +72,7 @@ interface PageRequest {
   readonly sinceMs: number;
 }
 
-/** Reads one page of a list from the cache. The cached objects must be the same as they were at `at.revision`. */
+/** Reads one page of a list from the cache. Call this only if the cached objects have not changed since `at.revision`. */
 async function pageNow(call: Call, objects: Objects, at: PageRequest): Promise<Outcome> {
   const { selection, start } = at;
   refuseUnreadable(objects.of(call.resource).unreadableUnder(selection.key ?? selection.keyPrefix));

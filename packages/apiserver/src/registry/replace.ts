@@ -41,7 +41,7 @@ export async function replace(
       : undefined;
   const dryRun = isDryRun(call.query.getAll('dryRun'));
   let asked: KubeObject | undefined;
-  /** The object to respond with if nothing is stored. */
+  /** The object to return to the client if the update does not write anything to etcd. */
   let answer: CacheEntry | undefined;
   const changed = await withAllocation(
     allocator,
@@ -102,7 +102,8 @@ async function decide(
         });
   const attributes = attributesOf(call, 'UPDATE', object, old);
   await registry.admission.admit(attributes);
-  // Drop the fields of disabled feature gates first, so that they do not count as a change and increment the generation.
+  // Drop fields whose feature gate is disabled before `prepareForUpdate` runs. Otherwise they would count as a change and increment the
+  // generation.
   registry.gated.dropDisabled(resource, object, old);
   prepareForUpdate(resource, object, copyJson(old), call.subresource?.name);
   if (call.subresource === undefined)

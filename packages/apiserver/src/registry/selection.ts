@@ -18,7 +18,7 @@ export const BY_NODE = 'spec.nodeName';
 
 /** The objects to which a list, watch or deletecollection applies. */
 export interface Selection extends WatchFilter {
-  /** Whether labels or fields restrict the selection in addition to the key. */
+  /** Whether a label or field selector filters the objects further, after they have been selected by key. */
   readonly isNarrowed: boolean;
   /** Evaluates the field selectors on a custom resource's own fields. The object must first be converted to the requested API version. */
   readonly matchesView?: ((view: CacheEntry) => boolean) | undefined;

@@ -32,7 +32,7 @@ export async function updateObject(call: Call, registry: Registry): Promise<Outc
 export async function patchObject(call: Call, registry: Registry): Promise<Outcome> {
   const patch = await patchOfBody(call);
   if (patch.kind === 'apply') return applyObject(call, registry, patch.value);
-  // Most patches do not mention `managedFields`, and are applied to a copy of the object without them.
+  // A patch that does not mention `managedFields` is applied to a copy of the object without that field. This is the common case.
   const needsWhole = patch.text.includes('managedFields');
   return replace(call, registry, (old, current) => {
     const decoded = applyPatch(call.resource, needsWhole ? current.whole() : old, patch);

@@ -17,7 +17,7 @@ const WATCH_TIMEOUT_MAX_SECONDS = 24 * 3600;
 export async function watchObjects(call: Call, objects: Objects): Promise<Outcome> {
   const options = listOptions(call.query, 'watch');
   if (options.version.type === 'exact') throw errors.badRequest('watches do not support exact matching');
-  // The path of a single object (`/watch/…/name`) is treated as a selection by name.
+  // A watch on the path of a single object (`/watch/…/name`) is treated like a field selector on `metadata.name`.
   const selection = selectionOf(call.resource, call.info.namespace, withName(call, options));
   const watcher = await open(call, objects, options, selection);
   return {

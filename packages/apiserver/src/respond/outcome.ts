@@ -113,8 +113,8 @@ function listBytes(head: object, entries: readonly CacheEntry[], projection: Pro
 }
 
 /**
- * Reports whether list items include their `kind`. As in upstream, the items of custom resource lists do. In responses to kubelab's own
- * components, all items do.
+ * Reports whether the items in a list response include their `kind`. This is true for custom resources, as in upstream. It is also true for
+ * every list that is sent to kubelab's own components.
  */
 function hasTypedItems({ resource, omitsManagedFields }: Projection): boolean {
   return omitsManagedFields || resource.rules.isCustom === true;

@@ -15,7 +15,7 @@ import { partialMetadata, type Projection } from './projection.ts';
 
 export const PROTOBUF_TYPE = 'application/vnd.kubernetes.protobuf';
 
-/** Number of objects that are encoded at once. Other requests are served in between. */
+/** The number of objects that are encoded in one batch. Other requests are served between batches. */
 const LIST_PART_OBJECTS = 250;
 
 /** Converts a JSON response to protobuf, if a protobuf message is defined for its type. */

@@ -100,8 +100,8 @@ function tableProjection({ resource, query, output, nowMs }: Projection): (event
   const includeObject = includeObjectOf(query);
   const apiVersion = `meta.k8s.io/${output.version}`;
   let hasColumns = false;
-  // Builds the Table row for a bookmark. A Table has no annotations, so `k8s.io/initial-events-end` is set on the row's object. An object
-  // with that annotation is sent even with `includeObject=None`.
+  // Builds the Table row for a bookmark. A Table has no annotations, so the annotation `k8s.io/initial-events-end` is set on the row's
+  // `object`. In that case the row includes its `object` even with `includeObject=None`.
   const bookmarkRow = (event: Bookmark, width: number) => {
     const type =
       includeObject === 'Object'

@@ -18,7 +18,7 @@ const service = (name: string, spec: object = {}) => ({
   spec: { ports: [{ port: 80 }], ...spec },
 });
 
-test('a Service gets a cluster IP from the range and its IP families, and deleting it releases the IP', async () => {
+test('a new Service is assigned a cluster IP and IP families, and deleting the Service releases the IP', async () => {
   const made = await api.make(PATH, service('a'));
   assert.match(made.spec.clusterIP, /^10\.96\.0\.\d+$/);
   assert.deepEqual(
@@ -35,7 +35,7 @@ test('a Service gets a cluster IP from the range and its IP families, and deleti
   );
 });
 
-test("an IPAddress is created and deleted with a Service's IP, and a manually created one reserves its address", async () => {
+test("a Service's cluster IP has a matching IPAddress, and a user-created IPAddress reserves its address", async () => {
   const path = '/apis/networking.k8s.io/v1/ipaddresses';
   const made = await api.make(PATH, service('addressed'));
   const address = made.spec.clusterIP as string;
@@ -113,7 +113,8 @@ test('node ports are allocated from the range until it is exhausted, and are rel
 });
 
 test('a dry-run create does not allocate the cluster IP, but fails if that IP is already allocated', async () => {
-  // Use an address in the static band, which is not picked at random, so that the Services above cannot have taken it.
+  // Use an address from the static band of the Service range. Random allocation avoids that band, so the Services above cannot have taken
+  // the address.
   const clusterIP = '10.96.0.9';
   const { json } = await api.ask(`POST ${PATH}?dryRun=All`, { body: service('dry', { clusterIP }) });
   assert.equal(json.spec.clusterIP, clusterIP);

@@ -41,7 +41,7 @@ interface AllocatorDeps {
 export class ServiceAllocator implements Allocator {
   readonly #deps: AllocatorDeps;
 
-  /** Adds an index to the Service cache, so the allocator must be created before the caches are loaded. */
+  /** The allocator must be created before the caches are loaded, because this constructor adds an index to the Service cache. */
   constructor(deps: AllocatorDeps) {
     this.#deps = deps;
     deps.lookup.cache(Service).addIndex(BY_CLAIM, (object) => [...claimsOf((object as Service).spec)]);
@@ -113,7 +113,7 @@ export class ServiceAllocator implements Allocator {
   #pickAddress(family: IpFamily, avoid: ReadonlySet<string>): string {
     const address = this.#deps.ips.pick(
       family,
-      // Also skip an address whose IPAddress object was found to exist, because a user may have created it manually.
+      // Also skip addresses that are already known to have an IPAddress object, because a user may have created one manually.
       (candidate) => this.#isTaken(ipKey(candidate), avoid) || avoid.has(ipAddressKey(candidate)),
       this.#deps.random,
     );

@@ -5,9 +5,10 @@ import { prefixEnd, type Store } from '../store/store.ts';
 import { claimsOf, claimValue, IP_KEYS, PORT_KEYS } from './allocator.ts';
 
 /**
- * Repairs the etcd keys that reserve each cluster IP and node port for one Service (SVC-1). This is needed after upstream's API server has
- * used the same etcd, because it does not write these keys. Creates missing keys, and deletes keys that have no Service. Skips any key or
- * Service that changes concurrently.
+ * Repairs the etcd keys that reserve cluster IPs and node ports for Services (SVC-1). Upstream's API server does not write these keys, so
+ * they need repair after it has used the same etcd.
+ *
+ * Creates missing keys, and deletes keys that have no Service. Skips any key or Service that changes concurrently.
  */
 export async function repairClaims(store: Store, objects: Objects): Promise<void> {
   const ranges = await Promise.all(

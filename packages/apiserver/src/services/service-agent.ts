@@ -27,7 +27,7 @@ export class TrustingAgent extends Agent {
   override createConnection(options: object, callback?: Connected): undefined {
     this.connect(options).then(
       (socket) => callback?.(null, socket),
-      // The cast is needed because the callback's declared type does not allow an error without a stream.
+      // The cast is needed because the callback's type requires a stream argument even when an error is passed.
       (error: unknown) => (callback as ((error: unknown) => void) | undefined)?.(error),
     );
     return undefined;

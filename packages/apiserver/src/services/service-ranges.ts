@@ -56,8 +56,8 @@ export class ServiceRanges {
 }
 
 /**
- * Parses a ServiceCIDR's ranges, skipping any that are too large or too small to allocate from. The result is memoized, because cached
- * objects never change.
+ * Parses a ServiceCIDR's ranges, skipping any that are too large or too small to allocate from. The result is memoized for each object,
+ * which is safe because objects in the watch cache are immutable.
  */
 const rangesOf = oncePer(({ spec }: ServiceCIDR) =>
   (spec?.cidrs ?? []).flatMap((cidr) => attempt(() => new IpRange(cidr)) ?? []),

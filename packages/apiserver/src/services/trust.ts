@@ -47,14 +47,17 @@ export function connectTrusted(options: ConnectionOptions, nowMs: () => number):
 function refusal(socket: TLSSocket, options: ConnectionOptions, nowMs: number): Error | undefined {
   const { authorized, authorizationError: code } = socket;
   const failed = authorized ? undefined : String(code);
-  // Some versions of Node only return the certificate on the first call.
+  // Call this method only once, because in some Node.js versions later calls do not return the certificate.
   const peer = socket.getPeerX509Certificate();
   const untrusted = failed === SELF_SIGNED ? sameSubjectFailure(peer, options.ca, nowMs) : failed;
   if (untrusted !== undefined) return Object.assign(new Error(untrusted), { code: untrusted });
   return identityError(options.servername || options.host || '', peer?.toLegacyObject());
 }
 
-/** Verifies a certificate that has the same subject as its CA, because OpenSSL mistakes it for a self-signed one. */
+/**
+ * Verifies a certificate whose subject is the same as its CA's subject. OpenSSL cannot do this, because it mistakes such a certificate for
+ * a self-signed one.
+ */
 function sameSubjectFailure(
   peer: X509Certificate | undefined,
   ca: ConnectionOptions['ca'],

@@ -5,8 +5,8 @@ import type { Store } from './store.ts';
 const KEY = 'compact_rev_key';
 
 /**
- * Compacts revisions that are older than one interval, so that etcd does not grow forever. In each interval, the first server to write the
- * key does the compaction (upstream: `etcd3/compact.go`).
+ * Compacts revisions that are older than the compaction interval, so that etcd does not grow forever. In each interval, the first API
+ * server to write `compact_rev_key` does the compaction (upstream: `etcd3/compact.go`).
  */
 export class Compactor {
   readonly #store: Store;

@@ -18,7 +18,9 @@ export interface KeyValue {
   readonly key: string;
   readonly value: Uint8Array;
   readonly modRevision: number;
-  /** The reason why the value cannot be read, if its encryption key is missing or wrong. `value` is empty then. */
+  /**
+   * An error message, set if the value cannot be decrypted because its encryption key is missing or wrong. In that case, `value` is empty.
+   */
   readonly unreadable?: string;
   /** True if the value is not encrypted with the current key, and so should be written again. */
   readonly isOutdated?: boolean;

@@ -138,7 +138,7 @@ function scaleOf(object: KubeObject, resource: ServedResource): Scale {
     kind: 'Scale',
     apiVersion: 'autoscaling/v1',
     metadata: { name, namespace, uid, resourceVersion, creationTimestamp },
-    // Upstream omits `replicas` when it is 0, and scripts and policies must see the same here.
+    // Omit `replicas` when it is 0, as upstream does, because scripts and policies must see the same Scale object as in upstream.
     spec: wanted === 0 ? {} : { replicas: wanted },
     status: { replicas: found, ...(selector === '' ? {} : { selector }) },
   };

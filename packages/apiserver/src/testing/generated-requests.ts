@@ -133,7 +133,7 @@ export async function sendGenerated(options: {
       const answer =
         response.kind === 'body' ? Buffer.from(wholeBody(response.body)).toString().slice(0, 600) : '';
       const summary = `request ${i}: ${line} ${JSON.stringify(asked)} → ${response.code} ${answer}`;
-      // Kubernetes rejects a new object that has a resourceVersion with a 500.
+      // One 500 response is expected: Kubernetes returns it when a create request sets a resourceVersion.
       const isExpected =
         [503, 504].includes(response.code) || answer.includes('resourceVersion should not be set');
       assert.ok(response.code < 500 || isExpected, summary);

@@ -28,8 +28,8 @@ interface MemoryWatch {
 }
 
 /**
- * etcd's model in memory for tests: a log of changes, revisions, transactions and watches. Events arrive one turn of the event loop after
- * their write.
+ * An in-memory model of etcd for tests, with a change log, revisions, transactions and watches. A watch event is delivered one event loop
+ * turn after the write that caused it.
  */
 export class MemoryStore implements Store {
   revision = 1;
@@ -106,7 +106,10 @@ export class MemoryStore implements Store {
     this.#watches.clear();
   }
 
-  /** Rolls back to a revision, like an etcd that is restored from a snapshot. Watches reconnect and wait for their next revision. */
+  /**
+   * Rolls back to a revision, like an etcd that is restored from a snapshot. Each watch reconnects, and still waits for the revision that
+   * it expected before the rollback.
+   */
   restore(revision: number): void {
     this.#changes.length = this.#changes.findLastIndex((change) => change.revision <= revision) + 1;
     this.revision = revision;

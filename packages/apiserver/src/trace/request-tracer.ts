@@ -63,8 +63,8 @@ export class RequestTracer {
   }
 
   /**
-   * Call this before the write to etcd, while the old version of the object is still parsed. `object` is undefined for a removal, and
-   * `before` is undefined for a new object. Returns the function to call if the transaction succeeds.
+   * Call this before writing to etcd, while the parsed form of the old object is still in memory. `object` is undefined for a deletion, and
+   * `before` is undefined for a creation. Returns a function to call if the transaction succeeds.
    */
   storing(
     resource: ServedResource,
@@ -99,8 +99,8 @@ export class RequestTracer {
   }
 
   /**
-   * Wraps a watch's event source to record a trace step for each change after `revision` that it delivers. The server records these itself,
-   * because operators send no trace header.
+   * Wraps a watch's event source, and records a trace step whenever the watch delivers a change newer than `revision`. The server has to
+   * record these steps itself, because operators send no trace header.
    */
   watching(resource: ServedResource, source: EventSource, revision: number): EventSource {
     const { user, request } = this.#of;

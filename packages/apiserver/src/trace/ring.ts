@@ -6,9 +6,10 @@ export const RING_CHARACTERS_MAX = 4 * 1024 * 1024;
 const WATCHERS_MAX = 1000;
 
 /**
- * A ring buffer of one server's latest trace steps. Each step is stored as one string, which is cheap for the garbage collector and keeps
- * no request alive. Most steps are never read, so trace headers are only parsed on demand.
- * TRACE-1: the ring never holds more than `RING_CHARACTERS_MAX`.
+ * A ring buffer of one server's latest trace steps. Each step is stored as one string, which is cheap for the garbage collector and holds
+ * no reference to the request. Most steps are never read, so trace headers are only parsed on demand.
+ *
+ * TRACE-1: the ring never holds more than `RING_CHARACTERS_MAX` characters.
  */
 export class TraceRing {
   /** Identifies this ring, so that cursors from before a server restart can be recognized. */

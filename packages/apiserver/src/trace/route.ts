@@ -11,8 +11,9 @@ import type { TraceRing } from './ring.ts';
 const SERVICES = { group: '', resource: 'services', kind: 'Service' } as const;
 
 /**
- * Returns the `/debug/traces` route. Readers need the `get` permission on this path. kube-proxy needs `post`: its work causes no API write
- * that could be traced, so it reports that work here.
+ * Returns the `/debug/traces` route. Reading traces requires the `get` permission on this path.
+ *
+ * kube-proxy needs the `post` permission to report its work here, because that work causes no API writes that could be traced.
  */
 export function traceRoute(ring: TraceRing, authorizer: Authorizer, clock: Clock): NonResourceRoute {
   return {

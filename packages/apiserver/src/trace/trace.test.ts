@@ -206,7 +206,7 @@ suite("the API server's trace ring", () => {
   });
 });
 
-test('TRACE-1 a full trace buffer drops its oldest entries, and a cursor from another buffer returns all the rest', () => {
+test('TRACE-1 a full trace buffer drops its oldest entries, and an unknown cursor returns all remaining entries', () => {
   const ring = new TraceRing('now');
   const step = {
     verb: 'create',

@@ -1,6 +1,8 @@
 /**
- * The fields that the API server accepts although kubelab does not implement them. The warnings and `docs/reference/unimplemented.md` are
- * generated from this table. `scripts/api-fields.test.ts` checks that every other field is listed with the component that acts on it.
+ * The fields that the API server accepts although kubelab does not implement them. The API server's warnings and
+ * `docs/reference/unimplemented.md` are generated from this table.
+ *
+ * `scripts/api-fields.test.ts` checks that each field outside this table is mapped to the component that implements it.
  */
 import type { KubeObject } from '@kubelab/api';
 import type { Feature } from '@kubelab/component-base/feature-gates';
@@ -13,9 +15,9 @@ export interface Gap {
   readonly when?: Condition;
   /** What happens instead of the field's normal effect. */
   readonly instead: string;
-  /** Set if an Event or pod status also tells the user that the field is unimplemented. The value is its `reason`. */
+  /** The `reason` of the Event or pod status that also tells the user that the field is unimplemented, if there is one. */
   readonly event?: string;
-  /** If set, the API server does not warn, because whether the field works depends on the node or the provisioner. */
+  /** If set, the API server returns no warning for the field, because support for it depends on the node or the provisioner. */
   readonly isEventOnly?: true;
   /** The field works if this feature gate is enabled. */
   readonly needsGate?: Feature;
@@ -28,7 +30,10 @@ export interface Condition {
   matches(value: unknown, parent: Readonly<Record<string, unknown>>): boolean;
 }
 
-/** Describes when the field is unimplemented, as text with a leading space. Empty if it is always unimplemented. */
+/**
+ * Returns the condition under which the field is unimplemented, such as " with the value true" (with a leading space). Returns an empty
+ * string if the field is always unimplemented.
+ */
 export function conditionText({ when, needsGate }: Gap): string {
   if (needsGate !== undefined) return ` without the ${needsGate} feature gate`;
   return when === undefined ? '' : ` ${when.text}`;

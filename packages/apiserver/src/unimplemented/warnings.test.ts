@@ -68,7 +68,7 @@ test('a field that needs a feature gate causes a warning only while the gate is 
   deepEqual(await dryRun(PODS, { spec }, enabled), []);
 });
 
-test('unimplemented fields in a pod template cause warnings, and an update warns only about fields that it sets', async () => {
+test('unimplemented pod template fields cause warnings, but on update only if the update sets them', async () => {
   const path = '/apis/batch/v1/namespaces/ns/cronjobs';
   const at = 'spec.jobTemplate.spec.template.spec';
   const withPod = (spec: object) => ({ jobTemplate: { spec: { template: { spec } } } });

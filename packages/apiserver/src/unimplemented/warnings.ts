@@ -19,9 +19,9 @@ const BUILT_IN = new Set(everyResource.map(({ schema }) => schema));
 
 export class GapWarnings {
   readonly #gaps: readonly Gap[];
-  /** Keyed by definition name. */
+  /** The fields to check, by schema definition name. */
   readonly #plans = new Map<string, Plan>();
-  /** The fields to check for each kind. Each version's definition name maps to the fields of the kind's storage version. */
+  /** The fields to check for each kind, keyed by definition name. All versions of a kind use the fields of its storage version. */
   readonly #kinds = new Map<string, Plan>();
 
   constructor(features: FeatureGates) {

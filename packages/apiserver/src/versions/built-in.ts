@@ -20,7 +20,7 @@ import {
   warningsFor,
 } from '@kubelab/api/server';
 
-/** Resources that are stored as a resource of another group. */
+/** Maps a resource to the resource of another API group that it is stored as. */
 const STORED_AS: Readonly<Record<string, string>> = { 'events.k8s.io/v1/events': 'v1/events' };
 
 const nameOf = ({ apiVersion, resource }: ServedResource): string => `${apiVersion}/${resource}`;
@@ -85,7 +85,7 @@ function versionConversion(conversion: Conversion, storedApiVersion: string): Ve
   };
 }
 
-/** Returns the kind's rules for this version. Rules that inspect objects are applied after converting to the storage version. */
+/** Returns the kind's rules for this API version. Each rule that inspects an object first converts the object to the storage version. */
 function rulesThrough({ rules }: ServedResource, stored: ServedResource, conversion: Conversion): KindRules {
   const toStored = (object: KubeObject): KubeObject => conversion.toStored(structuredClone(object));
   /** Converts the object to the storage version, applies `change`, and converts the result back in place. */
@@ -102,7 +102,7 @@ function rulesThrough({ rules }: ServedResource, stored: ServedResource, convers
     through(object, (other) => prepareForUpdate(stored, other, toStored(old), subresource));
   return {
     ...rules,
-    // Invalid finalizers and a missing spec are reported when the stored version is validated.
+    // Skip the checks for invalid finalizers and a missing spec here. They run when the object is validated in its storage version.
     acceptsAnyFinalizer: true,
     needsSpec: false,
     applyDefaults: (object) => through(object, (other) => applyDefaults(stored, other)),

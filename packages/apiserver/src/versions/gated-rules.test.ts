@@ -54,7 +54,7 @@ test('fields behind a disabled feature gate are dropped, unless the stored objec
   equal(kept.spec.template.spec.hostnameOverride, 'db');
 });
 
-test('a dropped field changes neither the generation nor the resourceVersion', async (t) => {
+test('a field dropped by a disabled feature gate changes neither the generation nor the resourceVersion', async (t) => {
   const api = await start(t, []);
   const body = { apiVersion: 'apps/v1', kind: 'StatefulSet', ...statefulSet };
   const apply = async () =>

@@ -26,7 +26,7 @@ const POLICIES = /^mutatingadmissionpolic(ies|ybindings)$/;
 export class GatedRules {
   readonly features: FeatureGates;
   readonly validation: ValidationOptions;
-  /** The fields of disabled gates, by resource. */
+  /** For each resource, the paths of the fields whose feature gate is disabled. */
   readonly #disabled: ReadonlyMap<string, readonly (readonly Segment[])[]>;
 
   constructor(features: FeatureGates) {

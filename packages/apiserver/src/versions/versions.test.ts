@@ -7,7 +7,7 @@ import { enabledResources } from './runtime-config.ts';
 const served = (settings: readonly string[]): Set<string> =>
   new Set(enabledResources(settings).map(({ apiVersion }) => apiVersion));
 
-test('serves stable versions by default, and alpha and beta versions if they are enabled', () => {
+test('the API server serves stable versions by default, and alpha and beta versions only if they are enabled', () => {
   equal(served([]).has('resource.k8s.io/v1'), true);
   equal(served([]).has('resource.k8s.io/v1beta1'), false);
   equal(served(['api/beta=true']).has('resource.k8s.io/v1beta1'), true);

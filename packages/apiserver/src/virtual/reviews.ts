@@ -114,7 +114,10 @@ function requestOf(spec: SubjectAccessReviewSpec, user: User): AccessRequest {
   };
 }
 
-/** Builds the 201 response for a review. Decoding sets a missing `metadata.name` to an empty string, so an empty name is removed. */
+/**
+ * Builds the 201 response for a review. An empty `metadata.name` is omitted, because the decoder fills in an empty string when the request
+ * has no name.
+ */
 function created(review: {
   readonly metadata?: { readonly name?: string | undefined } | undefined;
   readonly status: object;

@@ -30,7 +30,7 @@ export class Bindings {
     return params.every((inner, i) => inner === type.params[i]) ? type : { ...type, params };
   }
 
-  /** Whether a value of type `a` can be used where `b` is expected. Binds type parameters in the process. */
+  /** Reports whether a value of type `a` can be used where `b` is expected. As a side effect, it binds type parameters. */
   isAssignable(a: CelType, b: CelType): boolean {
     if (b.kind === 'param') {
       const fits = this.#bind(a, b);

@@ -4,7 +4,7 @@ import { type CelType, opaque } from '../types.ts';
 import { Opaque } from '../values.ts';
 import { declareMember, type Overload } from './declare.ts';
 
-/** The subject of an authorization check: a path or a resource. */
+/** What an authorization check asks about: a verb on a path or on a resource. */
 export interface AuthorizerQuestion {
   readonly verb: string;
   /** Check this account instead of the user who sent the request. */

@@ -14,7 +14,7 @@ import { CelMap, type CelValue, isList, type Opaque, Optional, typeOfValue } fro
 /** One signature of a function. */
 export interface Overload {
   readonly name: string;
-  /** cel-go's id of this overload, if its cost depends on it. */
+  /** The overload's ID in cel-go. Only needed if the cost of a call depends on the overload. */
   readonly id: string;
   /** Whether it is called as `target.name(…)`. The target is then the first argument. */
   readonly isMember: boolean;

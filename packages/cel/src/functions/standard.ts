@@ -219,7 +219,10 @@ const text: readonly Overload[] = [
   declareMember('matches(string, string) bool', matches, 'matches_string'),
 ];
 
-/** All parts are counted from 0, except the year and `getDate`. The week begins on Sunday. */
+/**
+ * The CEL functions that extract a part of a timestamp. All are zero-based, except `getFullYear` and `getDate`. Day 0 of the week is
+ * Sunday.
+ */
 const DATE_PARTS: Readonly<Record<string, (date: Date) => number>> = {
   getFullYear: (date) => date.getUTCFullYear(),
   getMonth: (date) => date.getUTCMonth(),

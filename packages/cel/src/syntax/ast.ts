@@ -27,7 +27,7 @@ export interface SelectNode extends Node {
   readonly field: string;
   /** `has(operand.field)`. */
   readonly isTest: boolean;
-  /** Set by the checker if the whole chain refers to one variable or type: `google.protobuf.Duration`. */
+  /** Set by the checker if the whole dotted expression is the name of one variable or type, such as `google.protobuf.Duration`. */
   qualifiedName?: string;
 }
 
@@ -38,7 +38,7 @@ export interface CallNode extends Node {
   /** For a function with a namespace (`sets.contains`), the checker stores the whole name here. */
   name: string;
   isNamespaced?: boolean;
-  /** Set by the checker: the overloads that are possible with the arguments' types. */
+  /** The overloads that match the argument types. The checker sets this field. */
   overloads?: readonly Overload[];
 }
 

@@ -127,8 +127,8 @@ function presenceTest({ args: [field] }: CallNode): Expression {
 }
 
 /**
- * Binds a variable as cel-go does, using a comprehension over an empty list. The bound variable is the accumulator, and starts with the
- * bound value.
+ * Binds a variable to a value as cel-go does, by building a comprehension over an empty list. The variable is the comprehension's
+ * accumulator, and the value is its initial value.
  */
 function bind([variable, value, result]: readonly (Expression | undefined)[], position: number): Expression {
   return {

@@ -127,7 +127,7 @@ class Parser {
         continue;
       }
       const name = this.#take();
-      // After a dot every word is a field's name, including `in` and the names of literals.
+      // After a dot, any word is a field name, even `in` or a literal such as `true`.
       if (name.kind !== 'identifier' && name.kind !== 'quoted-identifier') {
         throw new SyntaxIssue(name.position, `no viable alternative at input '.${name.text}'`);
       }
@@ -169,7 +169,7 @@ class Parser {
       // The lexer returns `[?` for a list that begins with an optional item.
       if (token.text === '[?') return this.#list(position, true);
       if (token.text === '{') return this.#map(position);
-      // A leading dot only means that the name is resolved from the root.
+      // Skip a leading dot. It only means that the name is resolved in the root scope.
       if (token.text === '.' && this.#peek().kind === 'identifier') return this.#primary();
     }
     if (token.kind !== 'identifier') {

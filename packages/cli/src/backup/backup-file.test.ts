@@ -57,7 +57,7 @@ suite('backup files', () => {
   test('a failed backup leaves no partial file behind', async () => {
     const scratch = await mkdtemp(join(folder, 'empty-'));
     const path = join(folder, 'half');
-    // The snapshot file does not exist.
+    // This backup fails because `scratch` contains no snapshot file.
     await assert.rejects(writeBackup(path, { header: HEADER, scratch, labFolder: folder, folders: [] }));
     assert.deepEqual(
       (await readdir(folder)).filter((name) => name.startsWith('half')),

@@ -102,7 +102,7 @@ async function readFirstEntry(path: string): Promise<string | undefined> {
   const entries = extract();
   const source = createReadStream(path);
   let readError: Error | undefined;
-  // Only count a system call error as a failure to read the file. Errors from later pipeline stages are also emitted on `source`.
+  // `source` also emits the errors of later pipeline stages. Only an error from a system call means that the file could not be read.
   source.once('error', (error) => (readError = 'syscall' in error ? error : undefined));
   // Ignore the pipeline's error. The pipeline is aborted after the first entry, because the rest of the file is not needed.
   const feeding = pipeline(source, createGunzip(), entries).catch(() => undefined);
@@ -114,7 +114,7 @@ async function readFirstEntry(path: string): Promise<string | undefined> {
       return (await buffer(entry)).toString('utf8');
     }
   } catch (error) {
-    // Any other error means that the file is not a gzipped tar, or is truncated.
+    // Rethrow a `TarRefusal`. Any other error means that the file is truncated or is not a gzipped tar.
     if (error instanceof TarRefusal) throw error;
   } finally {
     source.destroy();

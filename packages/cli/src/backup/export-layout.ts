@@ -4,8 +4,9 @@ import type { Manifest } from './manifest.ts';
 
 /**
  * The export folders, in the order that `kubectl apply -R` reads them: CRDs, cluster-scoped objects, namespaced objects, then `4-last`.
- * That folder has objects that depend on others, such as a pod that needs its ServiceAccount. It also has objects that could reject others,
- * such as a webhook whose pods are not running yet.
+ *
+ * `4-last` holds objects that depend on others, such as a pod that needs its ServiceAccount. It also holds objects that could block the
+ * creation of others, such as a webhook configuration whose pods are not running yet.
  */
 export const DEFINITIONS = '1-definitions';
 const CLUSTER = '2-cluster';

@@ -4,7 +4,7 @@ import { PersistentVolume, Pod } from '@kubelab/api';
 import { FakeKubeClient } from '@kubelab/client/testing';
 import { leftOutOfBackup } from './left-out.ts';
 
-test("a backup warns that user-created volumes and static pods are left out, but does not warn about the lab's own", async () => {
+test('a backup warns that it omits volumes and static pods only if the user created them', async () => {
   const client = new FakeKubeClient();
   const provisioned = { 'pv.kubernetes.io/provisioned-by': 'node.storage.kubelab.dev' };
   await client.create(PersistentVolume, { metadata: { name: 'own' }, spec: { hostPath: { path: '/data' } } });

@@ -56,7 +56,7 @@ suite('objects as manifests for another cluster', () => {
     assert.deepEqual(job.spec, { template: { metadata: { labels: { app: 'a' } }, spec: {} } });
   });
 
-  test('exporting a claim removes its volumeName, unless its author set it', () => {
+  test('exporting a PersistentVolumeClaim removes volumeName only if the controller set it', () => {
     const spec = { volumeName: 'pvc-1', storageClassName: 'standard', accessModes: [] };
     const annotations = { 'pv.kubernetes.io/bound-by-controller': 'yes' };
     const bound = manifest('PersistentVolumeClaim', { spec, metadata: { name: 'web', annotations } });
@@ -145,7 +145,7 @@ suite('objects as manifests for another cluster', () => {
     assert.match(text, /d: "<<"\n/);
   });
 
-  test('files are sorted in the order for applying them, and long names are shortened', () => {
+  test('file paths sort in the order in which the files must be applied, and long names are shortened', () => {
     const long = fileOf(manifest('ConfigMap', { metadata: { name: 'x'.repeat(253) } }), 'configmaps');
     assert.ok((long.split('/').at(-1) ?? '').length <= 255);
     assert.equal(fileOf(manifest('Pod'), 'pods'), '4-last/shop/pods/web.yaml');

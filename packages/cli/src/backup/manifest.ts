@@ -14,7 +14,7 @@ type Fields = Readonly<Record<string, unknown>>;
 export interface LabDefaults {
   /** The default storage class, which is used for claims that do not specify one. */
   readonly storageClass?: string | undefined;
-  /** How many seconds pods stay on a node that is not ready. */
+  /** The lab's default `tolerationSeconds` values, which determine how long pods stay on a node that is not ready. */
   readonly tolerationSeconds: readonly number[];
 }
 

@@ -30,7 +30,7 @@ const named = (name: string, more: object = {}) => ({ metadata: { name, namespac
 const names = (found: readonly { object: { apiVersion: string; metadata: { name: string } } }[]) =>
   found.map(({ object }) => `${object.apiVersion} ${object.metadata.name}`);
 
-test('each resource is exported once, and falls back to another API version if the preferred one cannot be read', async () => {
+test('each resource is exported once, in another API version if the preferred version cannot be read', async () => {
   const { found, failures } = await readFrom({
     'a.io/v1/news/New': [named('new')],
     'a.io/v1/hooks/Hook': new Error('conversion webhook failed'),

@@ -67,7 +67,10 @@ async function listInAnyVersion(client: Reader, versions: readonly ServedType[])
   throw new Error(problems.join('; '));
 }
 
-/** Reports each established CRD that serves no version. It may still have stored objects, but they cannot be read. */
+/**
+ * Returns a message for each established CRD that has no served version. Such a CRD may still have objects in etcd, but they cannot be read
+ * through the API.
+ */
 function unreadDefinitions(objects: readonly Manifest[], read: ReadonlySet<string>): string[] {
   return objects
     .filter(

@@ -10,8 +10,8 @@ export const STOPPING = { key: 'kubelab.dev/stopping', effect: 'NoSchedule' };
 const API_MS = 5000;
 
 /**
- * Signals a node shutdown to the kubelet, which then terminates its pods in order and exits. `$1` is the path of the kubelet's kubeconfig,
- * which identifies its process.
+ * A script that tells the kubelet that its node is shutting down. The kubelet then terminates its pods in order and exits. The script finds
+ * the kubelet's process by its kubeconfig path, which is passed as `$1`.
  */
 const TELL = `
 for pid in $(ls /proc); do
@@ -28,7 +28,7 @@ done`;
 
 /** Adds or removes the taint of a stopping node. Errors are ignored, so that a node can be stopped and started while the API is down. */
 export async function setStopping(lab: OpenLab, { name }: MemberPlan, isStopping: boolean): Promise<void> {
-  // This machine has no administrator credentials for a node that joined another lab.
+  // Skip a node that joined another lab, because this machine has no administrator credentials for that lab.
   if (!describeLab(lab.plan).hasControlPlane) return;
   using client = await adminClient(lab);
   try {

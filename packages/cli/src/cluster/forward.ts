@@ -7,7 +7,7 @@ import type { DriverLab } from '@kubelab/lab';
 import { adminAccess } from '@kubelab/lab/api';
 import { forwardedConnection, PORT_FORWARD_PROTOCOL, SpdyConnection } from '@kubelab/streams';
 
-/** A port of a pod that is reached through the API server. */
+/** A pod port to connect to through the API server. */
 export interface PodPort {
   readonly namespace: string;
   readonly pod: string;

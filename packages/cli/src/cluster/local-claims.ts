@@ -60,7 +60,7 @@ function isBeingReclaimed({ spec, status }: PersistentVolume): boolean {
   return status?.phase === 'Released' && spec?.persistentVolumeReclaimPolicy !== 'Retain';
 }
 
-/** A short timeout, because a stopped lab never responds and still has to be removed. */
+/** This timeout is short, because a stopped lab never responds and the wait delays its removal. */
 const ANSWER_MS = 1500;
 
 /** Returns the claims whose data is deleted with the lab, as `namespace/name`. These are the claims whose volumes the lab provisioned. */
@@ -86,7 +86,10 @@ export function claimNameOf({ metadata, spec, status }: PersistentVolume): strin
   return `${spec?.claimRef?.namespace}/${spec?.claimRef?.name}`;
 }
 
-/** Deletes the volumes' claims. They stay in Terminating while a pod uses them, and a StatefulSet then recreates them. */
+/**
+ * Deletes the claims that are bound to the volumes. A claim stays in Terminating while a pod uses it. If the claim belongs to a
+ * StatefulSet, the StatefulSet recreates it once it is gone.
+ */
 export async function deleteClaims(client: KubeClient, volumes: readonly PersistentVolume[]): Promise<void> {
   // Skip Released volumes, because their claimRef may now refer to a different claim.
   for (const { spec } of volumes.filter(({ status }) => status?.phase === 'Bound')) {
@@ -95,7 +98,7 @@ export async function deleteClaims(client: KubeClient, volumes: readonly Persist
   }
 }
 
-/** Deletes the volumes of a removed node, whose provisioner can no longer do so. */
+/** Deletes the PersistentVolumes of a removed node, because the node's provisioner can no longer delete them. */
 export async function deleteVolumes(client: KubeClient, volumes: readonly PersistentVolume[]): Promise<void> {
   for (const { metadata } of volumes)
     await client.delete(PersistentVolume, { name: metadata.name }).catch(ignoring('NotFound'));

@@ -43,7 +43,7 @@ export async function printAllLogs(lab: OpenLab, options: AllLogsOptions): Promi
     ]),
     ...(await removedLogs(lab, client, options)),
   ];
-  // With --follow, skip lines from after `startedAt` here, because `followAll` prints them.
+  // With --follow, skip lines logged at or after `startedAt`, because `followAll` prints them.
   const isOver = (line: LogLine) => options.follow && !isBefore(line, { time: startedAt, text: '' });
   for await (const line of mergeByTime(past)) if (!isOver(line)) print(line);
   if (options.follow) await followAll(lab, client, options, startedAt);
@@ -165,7 +165,10 @@ interface FollowOptions {
   readonly isThere: () => Promise<boolean>;
 }
 
-/** Prints a run's lines until it exits. If the connection breaks, it resumes after the last line. */
+/**
+ * Prints the log lines of one run of a container, until the container exits. If the connection breaks, printing resumes after the last
+ * printed line.
+ */
 async function followRun(
   lab: OpenLab,
   run: Run,

@@ -13,7 +13,7 @@ import { FILES, labs, type Suggestions } from '../completion/suggestions.ts';
 export interface Command {
   /** Runs the command and returns its exit code. */
   run(argv: readonly string[]): Promise<number>;
-  /** For shell completion. Without it, the shell completes file names. */
+  /** Describes the command's flags and arguments for shell completion. If it is not set, the shell completes file names. */
   readonly syntax?: Syntax;
 }
 
@@ -22,8 +22,8 @@ export interface Syntax {
   readonly wordsMax: number;
   readonly suggest: Suggestions;
   /**
-   * For a command with subcommands, returns the syntax that applies after `words`. In that case, `flags` holds the flags of all
-   * subcommands.
+   * Returns the syntax of the arguments that follow `words`. Only commands with subcommands have this method. Their `flags` property
+   * contains the flags of all subcommands.
    */
   after?(words: readonly string[]): Syntax;
 }
@@ -34,7 +34,7 @@ export type CommandTable = Readonly<Record<string, { readonly summary: string; l
 export type CommandFlags = Readonly<Record<string, FlagSpec & { readonly suggest?: Suggestions }>>;
 
 export interface CommandSpec<S extends CommandFlags> {
-  /** `kill <member>` */
+  /** The usage line, such as `kill <member>`. */
   readonly usage: string;
   readonly summary: string;
   readonly flags: S;
@@ -102,7 +102,7 @@ function wrongCount(words: readonly string[], most: number): string {
 function shortFlags(specs: FlagSpecs, word: string): FlagWord[] {
   const [, short, equals, value = ''] = /^(-[a-zA-Z])(=?)(.*)$/s.exec(word) ?? [];
   if (short === undefined) throw new UsageError(`unexpected argument "${word}"`);
-  // A word such as `-name` is a long flag with one dash, not `-n ame`.
+  // Treat a word such as `-name` as a mistyped `--name`, not as `-n` with the value `ame`.
   const [long = ''] = word.slice(1).split('=');
   if (Object.hasOwn(specs, long)) throw new UsageError(`unknown flag: -${long}`, `did you mean --${long}?`);
   const typed = SHORT[short] ?? '';

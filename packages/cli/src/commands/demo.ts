@@ -14,7 +14,7 @@ import { kubelabHere, tell } from '../terminal.ts';
 import { defineCommand, toggle } from './command.ts';
 
 const POLL_MS = 500;
-/** The minimum time between progress messages, so that a quick start prints none. */
+/** The minimum time between progress messages. If the demo starts faster than this, no progress is printed. */
 const TELL_MS = 5000;
 const WAIT_MS = 300_000;
 
@@ -64,7 +64,10 @@ async function remove(client: KubeClient, waitMs: number): Promise<void> {
   tell('The demo and its data were deleted.');
 }
 
-/** Fails immediately if the lab is stopped. Otherwise waits for the API, which Compose may have only just started. */
+/**
+ * Fails immediately if the lab is stopped. Otherwise waits until the API server responds, because Docker Compose may have started it only a
+ * moment ago.
+ */
 async function awaitApi(client: KubeClient, lab: OpenLab, waitMs: number): Promise<void> {
   const states = await lab.driver.status(lab);
   for (const kind of ['lb', 'apiserver'] as const) {

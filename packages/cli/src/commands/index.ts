@@ -112,7 +112,7 @@ const GROUPS: Readonly<Record<string, CommandTable>> = {
 
 export const COMMANDS: CommandTable = Object.fromEntries(Object.values(GROUPS).flatMap(Object.entries));
 
-/** The programs that each replace a Kubernetes component or etcd. */
+/** The kubelab programs that have an upstream counterpart: a Kubernetes component or etcd. */
 const WITH_UPSTREAM = ['etcd-lite', 'apiserver', 'scheduler', 'controller-manager', 'kubelet', 'kube-proxy'];
 
 export function usage(): string {

@@ -17,7 +17,9 @@ import { type Reporter, SILENT } from '../operations/reporter.ts';
 import { terminalReporter, warn } from '../terminal.ts';
 import type { Command } from './command.ts';
 
-/** The kind release that this command was compared with. Some callers choose their flags based on this version. */
+/**
+ * The kind release against which this command's behavior was checked. Some tools that call kind choose their flags based on this version.
+ */
 const KIND_VERSION = '0.31.0';
 const ARCHITECTURE = process.arch === 'x64' ? 'amd64' : process.arch;
 /** The output of `kind version`. The third word names kubelab, where the real kind prints its Go version. */

@@ -33,8 +33,8 @@ function clientCommand(
   summary: string,
   provide: (lab: OpenLab, mayFetch: boolean) => Promise<string>,
 ): Command {
-  // This environment variable is set to the installed client's path when the client is run. If that client is a wrapper that calls this
-  // command again, the variable prevents an endless loop.
+  // The name of an environment variable that prevents an endless loop if the installed client is a wrapper that calls this command again.
+  // This command sets the variable to the client's path when it runs the client.
   const called = `KUBELAB_${name.toUpperCase()}_CALLED`;
   const command = defineCommand({
     usage: `${name} [--name <lab>] [--yes] [--] <${name} arguments>`,

@@ -20,7 +20,8 @@ export const labs = defineCommand({
   },
   async run({ flags }) {
     const names = await labNames();
-    // The Compose lab is not listed if the home folder has a lab of the same name, or if the container engine is not responding.
+    // Add the Compose lab if it can be opened, which needs a responding container engine. Skip it if the home folder has a lab of the same
+    // name.
     if (!names.includes(COMPOSE_LAB) && (await openCompose(COMPOSE_LAB).catch(() => undefined)))
       names.unshift(COMPOSE_LAB);
     const rows = await Promise.all(names.map(describe));

@@ -236,12 +236,12 @@ function report(words: readonly string[], format: string): number {
 async function verify(words: readonly string[], options: LessonLabOptions, waitMs: number): Promise<number> {
   if (words.length === 0) throw new UsageError('an argument is missing', 'kubelab learn --verify <folder>');
   const folders = words.flatMap(foldersNamed);
-  // Report an error in a single lesson before starting a lab for it.
+  // If there is only one lesson, check it now, so that an error is reported before a lab is started.
   if (folders.length === 1) await labFor(readLesson(folders[0] ?? ''), options);
   const labs = new Map<string, string[]>();
   for (const folder of folders) {
     const [lesson] = ifValid(folder);
-    // Ignore errors for now. In a course, a lesson that cannot run on this machine fails later, when it is verified.
+    // Ignore errors from `labFor` here. If one lesson of a course cannot run on this machine, it fails later, when it is verified.
     const { name } = lesson === undefined ? options : await labFor(lesson, options).catch(() => options);
     labs.set(name, [...(labs.get(name) ?? []), folder]);
   }

@@ -49,7 +49,7 @@ suite('removing a node with local volumes', () => {
       });
   });
 
-  test("removing a node is allowed if other nodes also have its volume's data, or the volume is being deleted", async () => {
+  test('a node with a volume can be removed if other nodes also have the data, or if the volume is being deleted', async () => {
     const deleted = { ...ON_NODE, persistentVolumeReclaimPolicy: 'Delete' };
     for (const client of [await cluster('Bound', on('zone', 'a')), await cluster('Released', deleted)])
       assert.deepEqual(await vacate(client, 'node-2', KEEP), []);

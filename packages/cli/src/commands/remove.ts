@@ -75,8 +75,8 @@ interface RemoveFlags {
 }
 
 /**
- * Drains the node, except with --force. With --delete-data, also deletes the claims whose data exists only on this node, and returns their
- * volumes. If the drain fails, no claims are deleted.
+ * Drains the node, unless --force is set. With --delete-data, also deletes the PersistentVolumeClaims whose data exists only on this node,
+ * and returns their volumes. If the drain fails, no claims are deleted.
  */
 export async function vacate(
   client: KubeClient,

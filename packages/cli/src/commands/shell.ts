@@ -37,7 +37,7 @@ export const cp = defineCommand({
       );
     if (source.member === undefined && !existsSync(source.path))
       throw new UsageError(`file not found: ${source.path}`);
-    // Copies as `cp` does: into an existing folder, otherwise under the new name.
+    // As with `cp`, if the target is an existing folder, the source is copied into it. Otherwise the target is the path of the copy.
     const read = ['sh', '-c', READ, 'sh', source.path];
     const write = ['sh', '-c', WRITE, 'sh', target.path];
     const words = [await commandOf(lab, source.member, read), await commandOf(lab, target.member, write)];
@@ -50,8 +50,8 @@ export const cp = defineCommand({
 const READ = 'tar -C "$(dirname -- "$1")" -cf - "./$(basename -- "$1")"';
 
 /**
- * A script that unpacks a tar stream to the target path. It uses a temporary folder first, because the archive stores the file under its
- * original name. The three glob patterns together also match hidden files.
+ * A script that unpacks a tar stream to the target path. It unpacks into a temporary folder first, because the file's name in the archive
+ * may differ from the target name. Three glob patterns are needed to include hidden files.
  */
 const WRITE = `
 target=$1; shift

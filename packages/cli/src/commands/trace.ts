@@ -61,7 +61,7 @@ export const trace = defineCommand({
     const receiver = flags.otlp === undefined ? undefined : otlpUrl(flags.otlp);
     const lab = await openLab(flags.name);
     requireCapability(lab.plan, 'keepsTraces');
-    // The object is read first, so that the trace includes the write of its current version.
+    // Read the object before the trace, so that the trace includes the write that produced the object's current version.
     const subject = await subjectOf(lab, object, await chooseNamespace(lab, flags.namespace));
     const found = await findTrace(lab, subject, flags.revision);
     process.stdout.write(render(found, lab.plan.name));

@@ -17,11 +17,17 @@ import { adminClient } from '../cluster/clients.ts';
 import { gatherView } from '../status/gather.ts';
 
 const POLL_MS = 40;
-/** Stages that have not happened within this time are reported as missing. */
+/** Stages of the cluster's reaction to the fault are reported as missing if they are not reached within this time. */
 const GIVE_UP_MS = 5 * 60_000;
-/** If the cluster's reaction to the fault reaches no new stage for this long, the command checks whether something blocks it. */
+/**
+ * How long to wait for the next stage of the cluster's reaction to the fault. After that, the command checks whether something is blocking
+ * progress.
+ */
 const STILL_MS = 4000;
-/** A short timeout for API requests. They hang while etcd is down, which would distort the times reported for the stages. */
+/**
+ * The timeout for API requests. It is short because requests hang while etcd is down, and a long wait would distort the time reported for
+ * each stage.
+ */
 const ANSWER_MS = 1000;
 
 /** Causes a fault in a member and prints the cluster's reaction stage by stage, as the dashboard's stopwatch does. */
@@ -108,7 +114,7 @@ async function watchNode(lab: OpenLab, name: string): Promise<Observer> {
   };
 }
 
-/** Observes the leader among the etcd members, schedulers or controller managers. */
+/** Observes which member of `member`'s kind is the leader. The kind is etcd, scheduler or controller manager. */
 function watchLeader(lab: OpenLab, member: MemberPlan): Observer {
   return {
     async look() {

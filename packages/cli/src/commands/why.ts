@@ -104,7 +104,7 @@ async function subjectOf(
   if (/^(pods?|po)$/.test(first)) return { ...PODS, namespace, name };
   if (!isOneWord) return findSubject(read, object, namespace);
   const exists = (path: string) => read(path).then(Boolean, () => false);
-  // A namespace may have the same name as a kind. In that case the pod takes precedence.
+  // `a/b` can mean either KIND/NAME or NAMESPACE/POD. If such a pod exists, it takes precedence.
   if (await exists(`${pathOf(PODS, first)}/${encodeURIComponent(name)}`))
     return { ...PODS, namespace: first, name };
   return findSubject(read, object, namespace).catch(async (error: unknown) => {
@@ -138,7 +138,7 @@ async function withUnits(
   return { ...diagnosis, outcome: 'problem', summary: answer, details: [], explanation };
 }
 
-/** Adds `--name` to the kubelab commands in the next step, so that they act on this lab. */
+/** Adds `--name` to the kubelab commands that the diagnosis suggests as the next step, so that they act on this lab. */
 function forLab(diagnosis: Diagnosis, { plan }: DriverLab): Diagnosis {
   const { explanation } = diagnosis;
   const next =

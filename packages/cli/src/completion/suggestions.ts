@@ -2,13 +2,16 @@
 import { LabFolder, labNames, openCompose } from '@kubelab/lab';
 import type { Timings } from '@kubelab/lab/plan';
 
-/** Lists names that exist now. `lab` is the value of `--name`, and `words` are the arguments before the one being completed. */
+/**
+ * Returns completion candidates, such as the names of existing labs or nodes. `lab` is the value of `--name`, and `words` are the arguments
+ * before the one being completed.
+ */
 export type Source = (
   lab: string,
   words: readonly string[],
 ) => readonly string[] | Promise<readonly string[]>;
 
-/** The shell completes a file name if no other suggestion matches. */
+/** Tells the shell to complete file names if no other suggestion matches. */
 export const FILES = Symbol('files');
 
 export type Suggestions = readonly (string | Source | typeof FILES)[];

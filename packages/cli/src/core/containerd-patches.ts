@@ -10,8 +10,8 @@ import { readToml, type TomlSetting } from './toml.ts';
 const CRI_PLUGIN = /^(cri|io\.containerd\.(grpc\.v1\.cri|cri\.v1\.(images|runtime)))$/;
 
 /**
- * CRI plugin settings, each with the values that match how kubelab's nodes already behave. `SystemdCgroup` may have either value, because
- * both cgroup drivers enforce the same limits.
+ * Maps each CRI plugin setting to the values that describe how kubelab's nodes already behave. `SystemdCgroup` may be true or false,
+ * because both cgroup drivers enforce the same limits.
  */
 const ALWAYS: Readonly<Record<string, readonly string[]>> = {
   enable_cdi: ['true'],

@@ -18,7 +18,7 @@ const versioned = (version: string, patch: string) =>
   `{apiVersion: kubeadm.k8s.io/${version}, ${patch.slice(1)}`;
 
 suite('kubeadm patches', () => {
-  test("the cluster's patches apply before the node's, and merge patches before JSON patches", async () => {
+  test('cluster-level patches are applied before node-level patches, and merge patches before JSON patches', async () => {
     const add = '[{op: add, path: /apiServer/extraArgs/-, value: {name: oidc-client-id, value: json}}]';
     const { extraArgs, certSans, network, notices } = await read({
       kubeadmConfigPatchesJSON6902: [{ kind: 'ClusterConfiguration', patch: add }],
@@ -85,7 +85,7 @@ suite('kubeadm patches', () => {
     );
   });
 
-  test('control-plane nodes are tainted unless they are alone or a patch sets their taints', async () => {
+  test('a control-plane node is tainted by default, unless it is the only node or a kubeadm patch sets its taints', async () => {
     const taintsOf = async (...nodes: object[]) => (await read({ nodes })).nodes?.map(({ taints }) => taints);
     const set = (kind: string, taints: string) => ({
       kubeadmConfigPatches: [`{kind: ${kind}Configuration, nodeRegistration: {taints: ${taints}}}`],
@@ -263,7 +263,7 @@ suite('other settings of kind files', () => {
       assert.throws(() => readToml(text), /^Error: expected/);
   });
 
-  test('without the docker driver, URLs whose host is a container name cause a notice', async () => {
+  test('a config URL whose host is a container name causes a notice, unless the lab uses the docker driver', async () => {
     const config = await read({
       containerdConfigPatches: [
         '[plugins.cri.registry.mirrors."localhost:5000"]\nendpoint = ["http://registry:5000", "https://a.test"]',
@@ -290,7 +290,7 @@ suite('other settings of kind files', () => {
     );
   });
 
-  test("mapping the API server's port publishes the API, unless that conflicts with the networking settings", async () => {
+  test('a port mapping for port 6443 publishes the API, unless it conflicts with the networking settings', async () => {
     const mapped = async (port: object, networking = {}, role = 'control-plane') => {
       const extraPortMappings = [{ containerPort: 6443, hostPort: 7443, ...port }];
       const { apiAddress, apiPort, nodes, notices } = await read({
@@ -355,7 +355,7 @@ suite('other settings of kind files', () => {
     }
   });
 
-  test("a mount of the host's /proc is reported only with the netns driver", async () => {
+  test("mounting the host's /proc causes a warning only with the netns driver", async () => {
     const noticeCount = async (hostPath: string, driver: 'netns' | 'docker') => {
       const config = await read({ nodes: [{ extraMounts: [{ hostPath, containerPath: '/host' }] }] });
       const notices: string[] = [];
@@ -377,7 +377,7 @@ suite('other settings of kind files', () => {
     assert.match(notices.join('\n'), /^100 ports are published on 127.0.0.1 only: .*$/);
   });
 
-  test("a mount that would contain the kubelet's log folder is reported", async () => {
+  test("an extra mount of /var/log is ignored with a notice, because it would contain the kubelet's logs", async () => {
     const extraMounts = ['/var/log', '/var/log/audit'].map((containerPath) => ({
       hostPath: '/a',
       containerPath,

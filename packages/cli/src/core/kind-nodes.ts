@@ -1,4 +1,4 @@
-/** Reads the nodes of a kind file, and combines them with the result of their kubeadm patches. Pure. */
+/** Reads the nodes from a kind configuration file and adds the settings from their kubeadm patches. Pure. */
 import { KUBERNETES_VERSION } from '@kubelab/component-base';
 import {
   isWithin,
@@ -32,7 +32,7 @@ export interface KindReader {
 const AUTHORITIES = ['ca.crt', 'sa.key', 'front-proxy-ca.crt'].map((name) => `${KUBEADM_PKI}/${name}`);
 
 /**
- * Paths that kind configurations mount into nodes but that kubelab's nodes do not use, each with the reason. In kind, such mounts persist
+ * Maps each path that kubelab's nodes do not use to the reason why. Configuration files for kind mount these paths into nodes to persist
  * data or supply files.
  */
 const UNUSED_PATHS: Readonly<Record<string, string>> = {
@@ -103,8 +103,8 @@ function readKindPort(value: unknown, path: string, { tell, loopbackPorts }: Kin
 }
 
 /**
- * Finds a kind port mapping that the lab can use to publish its API server. A lab publishes the API on only one port and address, so the
- * mapping must not conflict with the `networking` settings.
+ * Finds a port mapping in the kind configuration that the lab can use to publish its API server. A lab publishes the API on only one port
+ * and address, so the mapping must not conflict with the port and address in the `networking` section.
  */
 export function apiMapping(
   nodes: readonly KindNode[],

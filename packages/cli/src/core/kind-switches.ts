@@ -1,6 +1,6 @@
 /**
- * Checks the feature gates and API versions in a kind file. The file may target another Kubernetes version, so unknown gates and APIs are
- * reported instead of rejected. Pure.
+ * Checks the feature gates and API versions in a config file for the `kind` tool. The file may target another Kubernetes version, so
+ * unknown gates and APIs are reported instead of rejected. This module is pure.
  */
 import { everyResource } from '@kubelab/api/server';
 import { UsageError } from '@kubelab/component-base';
@@ -9,8 +9,10 @@ import { featureGatesFlag } from '@kubelab/component-base/feature-gates';
 const GATES = featureGatesFlag['feature-gates'];
 
 /**
- * Returns the feature gates that can be set, and reports the others. If `isOfComponent` is true, also warns about gates that have no
- * effect. `kubelab up` already prints that warning for lab-wide gates.
+ * Returns the feature gates that can be set, and warns about the rest.
+ *
+ * Set `isOfComponent` for the gates of a single component, to also warn about gates that have no effect. For lab-wide gates, `kubelab up`
+ * prints that warning itself.
  */
 export function usableGates(
   gates: readonly string[],

@@ -2,7 +2,7 @@ import { type FlagSpecs, parseFlags, UsageError } from '@kubelab/component-base'
 import { kubeletFlags } from '@kubelab/kubelet/flags';
 import type { KubeletArgs } from '@kubelab/lab/plan';
 
-/** The kubelet flags that the lab sets itself. Overriding them would break the node. */
+/** The kubelet flags that kubelab sets on every node. Overriding them would break the node. */
 const OWN: ReadonlySet<string> = new Set(
   [
     ['kubeconfig', 'bootstrap-kubeconfig', 'master', 'hostname-override', 'node-ip', 'address', 'port'],

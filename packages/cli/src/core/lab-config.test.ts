@@ -64,7 +64,7 @@ suite('a lab from a file', () => {
     ['[1]', /expected a map/],
   ];
   for (const [yaml, message, hint] of wrong) {
-    test(`"${yaml}" is rejected with the name of the key`, () => {
+    test(`the configuration "${yaml}" is rejected with an error that points to the mistake`, () => {
       assert.throws(
         () => read(yaml),
         (error) => {
@@ -146,7 +146,7 @@ suite("kind's configuration files", () => {
 });
 
 suite("k3d's configuration files", () => {
-  test('servers and agents become nodes, and node filters select their settings', () => {
+  test('k3d servers and agents become nodes, and nodeFilters decide which nodes a setting applies to', () => {
     const config = read(`
       apiVersion: k3d.io/v1alpha5
       kind: Simple
@@ -178,7 +178,7 @@ suite("k3d's configuration files", () => {
     ]);
   });
 
-  test('k3d node filters accept ranges, a port is mapped to only one matching node, and ignored settings are reported', () => {
+  test('k3d node filters accept ranges, but a port is mapped to only one of the matching nodes', () => {
     const { nodes = [], notices } = read(`
       kind: Simple
       agents: 3

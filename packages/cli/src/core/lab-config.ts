@@ -61,7 +61,7 @@ export function readLabConfig(
   return config;
 }
 
-/** Returns only the keys that the file sets, so that an existing lab keeps its other values. */
+/** Returns only the settings that the file specifies, so that an existing lab keeps its current values for the rest. */
 function readPartChoices(fields: Fields, file: string): Partial<LabConfig> {
   const words = fields.texts('upstream')?.flatMap(splitList);
   const upstreamDir = fields.text('upstreamDir');

@@ -1,4 +1,4 @@
-/** kubectl accepts flags before its command, so people type `kubelab -n shop why …` too. Pure. */
+/** Handles flags that come before the command, as in `kubelab -n shop why …`. People type them there because kubectl allows it. Pure. */
 import { UsageError } from '@kubelab/component-base';
 
 const VALUE_FOLLOWS = /^(-[no]|--(name|namespace|output))$/;
@@ -19,7 +19,7 @@ export function commandIndex(argv: readonly string[]): number {
   return at;
 }
 
-/** Moves the leading flags after the command. */
+/** Reorders the arguments so that the command comes first, followed by any flags that preceded it. */
 export function commandFirst(argv: readonly string[]): readonly string[] {
   const at = commandIndex(argv);
   const command = argv[at];

@@ -21,7 +21,7 @@ test('lines from several logs are merged by timestamp', async () => {
   );
 });
 
-test('a timestamp without a fraction sorts before the same second with one', () => {
+test('a whole-second timestamp sorts before a timestamp with a fraction in the same second', () => {
   const [whole, part] = [parseLine('2026-01-01T00:00:05Z a'), parseLine('2026-01-01T00:00:05.1Z b')];
   assert.ok(isBefore(whole, part));
   assert.ok(!isBefore(part, whole));

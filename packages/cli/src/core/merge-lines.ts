@@ -11,7 +11,7 @@ interface Head<T> {
   line: T;
 }
 
-/** Merges logs that are each in order. Each log is read at most one line ahead. */
+/** Merges logs by time. Each log must already be sorted. Buffers at most one line per log. */
 export async function* mergeByTime<T extends LogLine>(logs: readonly AsyncIterable<T>[]): AsyncGenerator<T> {
   const starts = logs.map(async (log): Promise<Head<T> | undefined> => {
     const lines = log[Symbol.asyncIterator]();

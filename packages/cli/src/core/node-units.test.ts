@@ -51,7 +51,7 @@ test("a crash-looping kubelet is explained by its own error, not by systemd's la
   }
 });
 
-test('if the container runtime is stopped, it is reported as the cause of a crash-looping kubelet', () => {
+test('a stopped container runtime is reported as the cause of a crash-looping kubelet', () => {
   const found = explain(unit('kubelet', CRASHING), unit('containerd', STOPPED));
   assert.deepEqual([found?.cause, found?.answer], ['runtime', 'containerd on node node-2 is stopped.']);
 });

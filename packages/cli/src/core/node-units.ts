@@ -4,8 +4,8 @@ import type { Explanation } from '@kubelab/inspect/why';
 import { readableLine } from '@kubelab/lab/plan';
 
 /**
- * Prints the state of the kubelet and containerd systemd units, separated by an empty line. Each state is followed by that unit's last log
- * lines since it started.
+ * A script that prints one block for each of the systemd units kubelet and containerd, with an empty line after each block. A block has the
+ * unit's state and the last log lines of its current run.
  */
 export const UNITS_SCRIPT = `for unit in kubelet containerd; do
   systemctl show --property=Id,LoadState,ActiveState,SubState,UnitFileState,NRestarts,Job $unit || exit

@@ -6,7 +6,7 @@ import { expectsDocker, realNodesAdvice, reasonAgainstDocker, requireFeatures } 
 const NO_TOOL: Gap = { feature: 'nftables', why: 'nft is not installed' };
 const NO_CGROUPS: Gap = { feature: 'cgroups', why: '/sys/fs/cgroup is not writable' };
 
-test('a missing host feature rules out the Docker driver only if Docker nodes also lack it and have no workaround', () => {
+test('a missing host feature rules out the Docker driver only if Docker nodes cannot work without it', () => {
   assert.equal(reasonAgainstDocker([BRIDGE_GAP, NO_TOOL]), undefined);
   assert.match(reasonAgainstDocker([BRIDGE_GAP, controllerGap('memory')]) ?? '', /memory cgroup controller/);
 });
@@ -26,7 +26,7 @@ test('kubelab assumes that the user wants Docker if DOCKER_HOST is set, or if th
   assert.match(realNodesAdvice({ mend: 'start it' }, { isRestricted: true }), /Docker.*start it.*privileged/);
 });
 
-test("the missing host features saved in a lab's plan are replaced with those of the current machine", () => {
+test("withGaps replaces a plan's saved list of missing host features with the list for the current machine", () => {
   assert.deepEqual(withGaps({ gaps: [NO_TOOL] }, []), {});
   assert.deepEqual(withGaps({ gaps: [NO_TOOL] }, [NO_CGROUPS]), { gaps: [NO_CGROUPS] });
 });

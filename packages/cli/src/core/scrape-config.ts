@@ -3,7 +3,7 @@ import { describeLab, inside, type LabPlan, type MemberPlan, membersOf } from '@
 export interface ScrapeFiles {
   /** The token of a service account that may read metrics. */
   readonly token: string;
-  /** etcd requires a client certificate from its own CA. */
+  /** The client certificate for scraping etcd, which accepts only certificates from its own CA. */
   readonly etcdCert: string;
   readonly etcdKey: string;
 }

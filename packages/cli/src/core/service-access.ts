@@ -6,7 +6,7 @@ type ServicePort = NonNullable<DeepReadonly<Service>['spec']['ports']>[number];
 
 /** An address at which this machine can reach a port of a Service. */
 export interface ServiceAddress {
-  /** `http://10.89.0.201`, or `10.89.0.201:3306` for protocols that browsers do not support. */
+  /** A URL such as `http://10.89.0.201`. For protocols that browsers do not support, a host and port such as `10.89.0.201:3306`. */
   readonly address: string;
   readonly by: string;
   /** The address to which a test connection is made. */
@@ -22,7 +22,7 @@ export interface LabAccess {
   readonly webPorts?: { readonly plain: number; readonly tls: number } | undefined;
 }
 
-/** Well-known ports of protocols other than HTTP. The name of a port takes precedence. */
+/** Well-known port numbers of protocols other than HTTP. They are only checked for ports that have no `name` or `appProtocol`. */
 const OTHER_PROTOCOLS = new Set([
   21, 22, 25, 53, 389, 1883, 2379, 3306, 5432, 5672, 6379, 9092, 11_211, 27_017,
 ]);

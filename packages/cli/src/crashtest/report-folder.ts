@@ -27,8 +27,8 @@ async function newFolder(parent: string, prefix: string): Promise<string> {
 }
 
 /**
- * Moves an earlier report into a subfolder if the report has findings, and returns the subfolder. A replay moves only the summary files,
- * because the user is still working through the findings.
+ * If `folder` contains an earlier report with findings, moves that report into a subfolder and returns the subfolder. With `isReplay`, only
+ * the summary files are moved, because the user is still working through the findings.
  */
 export async function keepEarlierReport(folder: string, isReplay: boolean): Promise<string | undefined> {
   const names = await readdir(folder);

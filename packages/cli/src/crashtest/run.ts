@@ -33,13 +33,16 @@ export interface Crashtest {
   /** The content of the `--accepted` file. */
   readonly accepted: string;
   readonly labName: string;
-  /** Selects the upstream binaries on which findings are confirmed. Without it, findings are not confirmed. */
+  /** Selects the upstream Kubernetes binaries that are used to confirm findings. If undefined, the confirmation step is skipped. */
   readonly upstream: UpFlags | undefined;
   readonly budgetMs: number | undefined;
   readonly timeoutMs: number;
   readonly reportFolder: string | undefined;
   readonly signal: AbortSignal;
-  /** Receives the report before the labs are removed, because a canceled CI job has only a few seconds left to save it. */
+  /**
+   * Called with the report before the labs are removed. A canceled CI job has only a few seconds to save the report, so it cannot wait for
+   * the cleanup.
+   */
   onReport(report: Report): Promise<void>;
 }
 

@@ -89,8 +89,8 @@ export class ScratchLab implements AsyncDisposable {
 }
 
 /**
- * Wraps the reporter so that `signal` only aborts the startup between steps. This ensures that nothing is still being created when the lab
- * is removed.
+ * Wraps the reporter so that `signal` is only checked between startup steps, and never interrupts a step. This ensures that nothing is
+ * still being created when the lab is removed.
  */
 function stoppingAt(signal: AbortSignal, report: Reporter): Reporter {
   return {

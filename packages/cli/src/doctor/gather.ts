@@ -35,7 +35,7 @@ const ANSWER_MS = 15_000;
 
 interface Subject {
   readonly folder: LabFolder;
-  /** The lab in that folder, if there is one. */
+  /** The plan of the lab in `folder`, or undefined if the folder has no lab. */
   readonly plan: LabPlan | undefined;
   readonly driver?: DriverName | undefined;
 }

@@ -9,7 +9,7 @@ import { MODULES } from './core/facts.ts';
 import { engineKernel, missingModules, ownKernel } from './kernel.ts';
 import { answers, GIB, MAC } from './testing/machines.ts';
 
-test("reads the host's memory, cgroup version and inotify limit, and the free space for a folder that does not exist yet", {
+test("ownKernel reads the host's resources and limits, even if the given folder does not exist yet", {
   skip: process.platform !== 'linux',
 }, async () => {
   const kernel = await ownKernel(join(tmpdir(), 'not yet', 'there'), release());
@@ -30,7 +30,7 @@ test("if no image is available, a VM's memory and cgroup settings are taken from
   });
 });
 
-test('finds built-in and installed modules, and skips the check without the module lists', async (t) => {
+test('missingModules checks built-in and installed modules, and returns undefined if the module lists are absent', async (t) => {
   const folder = onlyPrograms(t, {});
   assert.equal(await missingModules(folder), undefined);
   const installed = MODULES.filter((name) => name !== 'overlay' && name !== 'veth');

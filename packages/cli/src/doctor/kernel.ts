@@ -5,7 +5,10 @@ import type { RunningEngine } from '@kubelab/lab/plan';
 import { tryRun } from '@kubelab/lab/processes';
 import { type KernelFacts, MODULES } from './core/facts.ts';
 
-/** Prints one fact per line, on this machine or in a container. `$1` is a folder on the disk to measure, and need not exist yet. */
+/**
+ * A shell script that prints one system fact per line. It runs on this machine or in a container. `$1` is a folder whose disk is checked
+ * for free space. The folder does not have to exist yet.
+ */
 const SCRIPT = `
 if [ -e /sys/fs/cgroup/cgroup.controllers ]; then echo cgroup 2 $(cat /sys/fs/cgroup/cgroup.controllers)
 elif [ -d /sys/fs/cgroup ]; then echo cgroup 1 $(ls /sys/fs/cgroup | tr , ' '); fi

@@ -11,7 +11,7 @@ export interface Discovered {
   readonly ca: string;
   /** This machine's address on the connection to the API server. */
   readonly ownAddress: string;
-  /** The address of the lab's machine on the same connection. */
+  /** The address of the lab's machine, as seen on the connection to the API server. */
   readonly labAddress: string;
 }
 

@@ -57,7 +57,8 @@ export async function writeJoinObjects(client: KubeClient, lab: DriverLab): Prom
     { apiGroups: [''], resources: ['serviceaccounts/token'], resourceNames: accounts, verbs: ['create'] },
   ];
   await grant(client, inSystem('kubelab:join'), [group(JOIN_GROUP)], joinRules);
-  // Nodes on other machines record their end of the network link in this ConfigMap, and the supervisor creates the lab's end.
+  // Each node on another machine writes its own tunnel endpoint to this ConfigMap. The supervisor then creates the lab's side of the
+  // tunnel.
   await ensure(client, ConfigMap, { metadata: inSystem(JOIN_LINKS), data: {} });
   const linkRules = [onConfig(JOIN_LINKS, ['get', 'list', 'watch', 'update'])];
   await grant(client, inSystem('kubelab:links'), [group(JOIN_GROUP), user('kubelab:members')], linkRules);
@@ -73,7 +74,7 @@ export async function writeJoinObjects(client: KubeClient, lab: DriverLab): Prom
   await bind(client, 'kubelab:node-ingress', 'kubelab:ingress', account('kubelab-ingress'));
 }
 
-/** Publishes the cluster's CA and the API's `host:port`. */
+/** Publishes the cluster's CA certificate and the API server's `host:port` in the `cluster-info` ConfigMap. */
 export async function writeClusterInfo(
   client: KubeClient,
   { folder }: DriverLab,

@@ -14,7 +14,7 @@ export interface JoinedFiles {
   readonly server: string;
   readonly ca: string;
   readonly token: string;
-  /** A node without containers only runs a kubelet. */
+  /** Whether the node runs containers. If not, it runs only a kubelet, and needs no other credentials. */
   readonly hasContainers: boolean;
 }
 
@@ -42,7 +42,8 @@ export async function writeJoinedFiles(client: KubeClient, files: JoinedFiles): 
     );
     await write(`${component}.conf`, tokenKubeconfig(server, ca, status.token));
   }
-  // Create the default certificate for Ingresses that do not specify one. Clients do not need to trust it.
+  // Create the default TLS certificate, which is used for Ingresses that specify none. It is signed by a new CA, because clients are not
+  // expected to trust it.
   const { createAuthority, issueCertificate } = await import('@kubelab/pki');
   const authority = await createAuthority('kubelab-ingress-ca', Date.now());
   const names = { commonName: 'kubelab-ingress', dnsNames: ['localhost', '*.kubelab.localhost'] };

@@ -63,13 +63,13 @@ test('kind load looks for an image in the Docker engine that runs the cluster', 
   const { PATH } = process.env;
   process.env.PATH = home;
   t.after(() => Object.assign(process.env, { PATH }));
-  // The nodes are checked after the images.
+  // Images are checked before nodes, so the "unknown node" error shows that the image was found.
   await assert.rejects(loadDockerImages('dev', ['web:1'], ['other'], SILENT), /unknown node/);
   await assert.rejects(loadDockerImages('none', ['web:1'], [], SILENT), /no nodes found/);
 });
 
 suite("a cluster in the user's kubeconfig", () => {
-  test('the cluster is added to the --kubeconfig file, or else the first existing file in $KUBECONFIG, or else the last', async () => {
+  test('the kubeconfig to update is chosen by --kubeconfig first, and then by $KUBECONFIG', async () => {
     assert.equal(kubeconfigTarget(undefined), at('.kube/config'));
     process.env.KUBECONFIG = `${at('a')}::${at('b')}:${at('c')}`;
     assert.equal(kubeconfigTarget(undefined), at('c'));
@@ -93,7 +93,7 @@ suite("a cluster in the user's kubeconfig", () => {
     assert.deepEqual(await readdir(home), ['a', 'b', 'labs']);
   });
 
-  test('the entries of a real kind cluster with the same name are kept', async () => {
+  test('deleting a cluster keeps the kubeconfig entries of a real kind cluster with the same name', async () => {
     const real = 'clusters:\n- name: kind-dev\n  cluster: {server: "https://127.0.0.1:2"}\n';
     await writeFile(at('a'), real);
     await deleteCluster('dev', at('a'), SILENT);

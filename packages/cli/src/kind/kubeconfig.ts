@@ -54,8 +54,8 @@ export async function removeKindContext(
 }
 
 /**
- * Returns the server address for an internal kubeconfig. If the lab has joined the Docker network `kind`, the address is an API server's
- * container name, because the load balancer is only reachable on the lab's own network.
+ * Returns the server address for an internal kubeconfig. Normally this is the load balancer, which is reachable only on the lab's own
+ * network. If the lab has joined the Docker network `kind`, it is the container name of an API server instead.
  */
 async function internalServer(plan: DriverLab['plan']): Promise<object> {
   const [member] = membersOf(plan, plan.isOnKindNetwork === true ? 'apiserver' : 'lb');

@@ -8,8 +8,8 @@ const LISTS = ['clusters', 'users', 'contexts'] as const;
 type ListName = (typeof LISTS)[number];
 const CURRENT = 'current-context';
 /**
- * The name of a kubeconfig extension on a lab's context. It records which context was current before the lab's. kubectl preserves
- * extensions.
+ * The name of a kubeconfig extension that is stored in a lab's context. The extension records which context was current before the switch
+ * to the lab. kubectl preserves extensions.
  */
 const PREVIOUS = 'kubelab.dev/previous-context';
 
@@ -144,8 +144,8 @@ class KubeconfigText {
     const contexts = before.contexts ?? [];
     const noted = previousOf(contexts.find((entry) => entry?.name === name));
     const previous = contexts.some((entry) => entry?.name === noted) ? (noted ?? '') : '';
-    // Other labs' contexts may name the removed context as their previous one. Point them to the context that was current before it
-    // instead.
+    // Another lab's context may record the removed context as its previous context. In that case, replace the reference with the removed
+    // context's own previous context.
     for (const [index, entry] of contexts.entries()) {
       if (previousOf(entry) !== name) continue;
       const place = entry.context?.extensions?.findIndex((each) => each.name === PREVIOUS);

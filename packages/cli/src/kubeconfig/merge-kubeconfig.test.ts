@@ -49,12 +49,12 @@ suite('editing the text of a kubeconfig', () => {
     ]);
   });
 
-  test('removing a lab restores the quotes, comments, line endings and current context', () => {
+  test("removing a lab restores the kubeconfig's original text, including its formatting and current context", () => {
     for (const text of [THEIRS, THEIRS.replaceAll('\n', '\r\n')]) assert.equal(remove(add(add(text))), text);
     assert.equal(remove(THEIRS), 'unchanged');
   });
 
-  test('the original context is restored whichever of two labs is removed first', () => {
+  test('the original context is restored after two labs are removed in either order', () => {
     const both = add(add(THEIRS), 'kubelab-b');
     assert.equal(remove(remove(both), 'kubelab-b'), THEIRS);
     assert.equal(remove(remove(both, 'kubelab-b')), THEIRS);

@@ -12,7 +12,10 @@ import type { Kubeconfig } from './kubeconfig-text.ts';
 const LOCK_TRIES = 40;
 const LOCK_POLL_MS = 50;
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
-/** Matches text that kubelab adds to a kubeconfig: the name of a lab's entry, or of the extension that marks a kind cluster. */
+/**
+ * Matches the names that kubelab adds to a kubeconfig. These are the names of a lab's entries and the name of the extension that marks a
+ * kind cluster.
+ */
 const OWN_ENTRY = /name"?: *"?kubelab[-.]/;
 
 /** Adds the lab's context to the user's kubeconfig, makes it the current one and returns its name. Other contexts are kept. */
@@ -86,8 +89,8 @@ export async function changeKubeconfig(
 }
 
 /**
- * Applies `change` to the file. With `keepsOriginal`, the original is backed up, but not if it contains a lab's private key. The backup
- * would retain that key after the lab is deleted.
+ * Applies `change` to the file. If `keepsOriginal` is set, the original is backed up first. An original that contains a lab's private key
+ * is never backed up, because the backup would keep that key after the lab is deleted.
  */
 async function rewrite(
   path: string,
@@ -98,7 +101,7 @@ async function rewrite(
   const before = isThere ? await readText(path) : '';
   const after = change(before);
   if (after === undefined) return;
-  // This also works for a symbolic link whose target does not exist yet.
+  // `writeFile` also works if `path` is a symbolic link whose target does not exist yet.
   if (!isThere) return await writeFile(path, after, { mode: 0o600 });
   await access(path, constants.W_OK);
   if (keepsOriginal && !OWN_ENTRY.test(before) && !existsSync(`${path}.before-kubelab`))
@@ -122,7 +125,8 @@ async function lock(path: string): Promise<Disposable> {
 }
 
 /**
- * Removes the file on disposal, or earlier if the process exits or is killed by a signal. A leftover lock file would also block kubectl.
+ * Removes the lock file when the returned object is disposed, or earlier if the process exits or is killed by a signal. A leftover lock
+ * file would block kubectl as well as kubelab.
  */
 function removedAtEnd(file: string): Disposable {
   const remove = () => {

@@ -47,7 +47,10 @@ export async function unpackEntry(archive: string, name: string, target: string)
   return false;
 }
 
-/** Reads the proxy environment variables. Adds `http://` to a proxy without a scheme, which curl and Go accept but Node.js does not. */
+/**
+ * Reads the proxy environment variables. Adds `http://` to proxy URLs that have no scheme, because Node.js requires a scheme, although curl
+ * and Go do not.
+ */
 function proxiesOf(env: Environment): Record<string, string> {
   const read = (name: string) => env[name] || env[name.toUpperCase()] || '';
   const url = (proxy: string) => (proxy === '' || proxy.includes('://') ? proxy : `http://${proxy}`);

@@ -16,7 +16,7 @@ const status = () => Promise.resolve(new Map([['node-1', { container: 'node-1' }
 const lab = { plan: { driver: 'docker' }, driver: { status } } as unknown as OpenLab;
 const onLinux = { skip: process.platform !== 'linux' && "the image's kubectl only runs on Linux" };
 
-/** Sets up a machine with an empty cache, a release site, and a `docker` whose image contains kubectl 1.32. */
+/** Sets up an empty cache, a fake download server for kubectl, and a fake `docker` command whose image contains kubectl 1.32. */
 async function machine(t: TestContext) {
   const folder = await mkdtemp(join(tmpdir(), 'kubelab-kubectl-'));
   const state = { folder, isOnline: true, requests: 0 };
@@ -66,7 +66,7 @@ test("if the download fails, the image's kubectl is used", onLinux, async (t) =>
 });
 
 for (const version of ['v1.32.3', RELEASE]) {
-  test(`kubectl ${version} in an older kubelab's cache is reused, and is replaced only if it is not the matching release`, async (t) => {
+  test(`kubectl ${version} cached by an older kubelab is reused, unless another release is required`, async (t) => {
     const state = await machine(t);
     const legacy = join(state.folder, `kubelab/kubectl-for-${RELEASE}-${process.platform}-${process.arch}`);
     await mkdir(legacy, { recursive: true });

@@ -17,8 +17,8 @@ function legacyPath(): string {
 }
 
 /**
- * Returns the path of a cached kubectl: the version that kubelab implements, or else the newest. If none is cached, returns the path to
- * which that version would be downloaded.
+ * Returns the path of a cached kubectl. It prefers the Kubernetes version that kubelab implements, and otherwise takes the newest one. If
+ * no kubectl is cached, it returns the download path for the preferred version.
  */
 export function keptKubectl(): string {
   const versions = (attempt(() => readdirSync(userCache())) ?? [])
@@ -29,15 +29,17 @@ export function keptKubectl(): string {
 }
 
 /**
- * Provides kubectl on a machine where it is not installed, and returns its path. If the user agrees, the release that matches the lab is
- * downloaded. Otherwise the older kubectl is copied from the image. kubectl runs on the host, so that local files, editors and
- * `port-forward` work.
+ * Provides kubectl on a machine where it is not installed, and returns its path. If the user agrees, downloads the release that matches the
+ * lab. Otherwise copies kubectl from the lab's image, which has an older version.
+ *
+ * kubectl runs on the host, so that local files, editors and `port-forward` work.
  */
 export async function provideKubectl(lab: OpenLab, mayFetch: boolean): Promise<string> {
   if (keptKubectl() === legacyPath())
     await keep('kubectl', (target) => copyFile(legacyPath(), target).then(() => versionOf(target)));
   const kept = [keptKubectl()].find(existsSync);
-  // Reuse the cached kubectl, so that a user who accepted another version is not asked again.
+  // Reuse the cached kubectl if it is the expected release. Without `mayFetch`, reuse any cached version, so that a user who already chose
+  // a different version is not asked again.
   if (kept !== undefined && (kept === cachedPath('kubectl', RELEASE) || !mayFetch)) return kept;
   let failure: unknown;
   try {

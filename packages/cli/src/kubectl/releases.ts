@@ -13,7 +13,7 @@ export interface Release {
   readonly version: string;
   /** The download URL. The file's SHA-256 checksum is published at the same URL with the suffix `.sha256`. */
   readonly url: string;
-  /** The program's path in the archive. Absent if the file is the program itself. */
+  /** The program's path in the archive. Absent if the download is the program itself rather than an archive. */
   readonly entry?: string;
 }
 

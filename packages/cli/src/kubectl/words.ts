@@ -1,8 +1,8 @@
 import { UsageError } from '@kubelab/component-base';
 
 /**
- * Splits the arguments of `kubelab kubectl` and `kubelab helm` into kubelab's and the tool's. kubelab's flags must come first, because the
- * tool has its own `--name` and `--`. The first other argument and everything after it go to the tool.
+ * Splits the arguments of `kubelab kubectl` or `kubelab helm` into those for kubelab and those for the tool. kubelab's flags must come
+ * first, because the tool also uses `--name` and `--`. Everything from the first argument that is not a kubelab flag is passed to the tool.
  */
 export function splitArguments(argv: readonly string[]): { own: string[]; theirs: string[] } {
   let count = 0;

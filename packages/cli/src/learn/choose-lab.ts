@@ -1,6 +1,8 @@
 /**
- * Chooses which of two labs runs a lesson. The ordinary lab, NAME, runs its control plane outside the nodes, so that lessons can break an
- * etcd cluster. The second lab, NAME-systemd, has kubeadm-style nodes. It is only created when a lesson needs them.
+ * Chooses which of two labs a lesson runs in.
+ *
+ * The ordinary lab, NAME, runs its control plane outside the nodes, so that lessons can break an etcd cluster. The second lab,
+ * NAME-systemd, has kubeadm-style nodes, and is only created when a lesson needs such nodes.
  */
 import { attempt, UsageError } from '@kubelab/component-base';
 import { LabFolder, type OpenLab } from '@kubelab/lab';
@@ -22,12 +24,15 @@ export function isSystemdName(name: string): boolean {
   return name.endsWith(SUFFIX);
 }
 
-/** Returns the lab name without its `-systemd` suffix. As a `--name` value, the result refers to both lesson labs. */
+/**
+ * Returns the lab name without its `-systemd` suffix. Passed to `--name`, this base name refers to both lesson labs: the one with systemd
+ * and the one without.
+ */
 export function baseName(name: string): string {
   return isSystemdName(name) ? name.slice(0, -SUFFIX.length) : name;
 }
 
-/** Selects whichever of the two lesson labs started a lesson most recently. */
+/** Selects the ordinary lab or the systemd lab, depending on where a lesson was started most recently. */
 export function currentLab<T extends Named>(options: T): T {
   const { name, driver } = options;
   const startedMs = (lab: string) => Number(attempt(() => readPlace(new LabFolder(lab)))?.round ?? 0);
@@ -35,15 +40,20 @@ export function currentLab<T extends Named>(options: T): T {
   return isOther ? { ...options, name: name + SUFFIX } : options;
 }
 
-/** Makes `name` the lesson lab that later commands act on, by ending the lesson in the other lesson lab. */
+/**
+ * Makes later commands act on the lab `name`. There are two labs for lessons, with and without systemd, so this ends the lesson in the
+ * other one.
+ */
 export function makeCurrent(name: string): void {
   const other = attempt(() => new LabFolder(isSystemdName(name) ? baseName(name) : name + SUFFIX));
   if (other !== undefined) writePlace(other, undefined);
 }
 
 /**
- * Chooses the lab for this lesson. The systemd lab is unavailable without Docker. In that case a third-party lesson runs in the ordinary
- * lab, which reports the missing features. The lesson may still work there, because its need for systemd is only guessed from its text.
+ * Chooses the lab for this lesson: the ordinary lab or the systemd lab, which requires Docker.
+ *
+ * If the systemd lab is unavailable, a third-party lesson runs in the ordinary lab, which reports the missing features. The lesson may
+ * still work there, because kubelab only guesses from its text that it needs systemd.
  */
 export async function labFor<T extends Named>(lesson: Lesson, options: T): Promise<T> {
   if (isSystemdName(options.name) || !needsSystemd(lesson)) return options;
@@ -57,11 +67,12 @@ export async function labFor<T extends Named>(lesson: Lesson, options: T): Promi
 }
 
 /**
- * Throws a usage error if the lesson needs the other lesson lab (ordinary or systemd). LEARN-2: the other lab is never started from the
- * dashboard or from a lesson's terminal.
+ * There are two labs for lessons: an ordinary one and one with systemd. Throws a usage error if `lab` is the wrong one for this lesson.
+ * LEARN-2: the other lab is never started from the dashboard or from a lesson's terminal.
  */
 export async function requireSuitable(lab: OpenLab, lesson: Lesson, { driver }: Named): Promise<void> {
-  // Killercoda scenarios are written for clusters with systemd, so the systemd lab suits them even if they do not need systemd.
+  // The systemd lab can run every Killercoda scenario, even one that does not need systemd, because Killercoda scenarios are written for
+  // clusters with systemd.
   if (describeLab(lab.plan).hasSystemd && (lesson.cluster !== undefined || needsSystemd(lesson))) return;
   const { name } = await labFor(lesson, { name: baseName(lab.plan.name), driver });
   if (name === lab.plan.name || (isSystemdName(lab.plan.name) && !describeLab(lab.plan).hasSystemd)) return;

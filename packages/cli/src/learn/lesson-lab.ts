@@ -111,7 +111,7 @@ export function hostOf(lab: OpenLab, options: LessonLabOptions): Host {
     async approve(lesson) {
       const isRestart = readPlace(lab.folder)?.folder === lesson.folder;
       if (!isRestart) await requireSuitable(lab, lesson, options);
-      // A restart of the current lesson from inside the lab needs no consent, because it only runs scripts that have already run.
+      // Do not ask for consent if the current lesson is restarted from inside the lab, because the same scripts have already run.
       if (!isRestart || !isWithinLesson()) await requireConsent([lesson], lab.plan.driver, yes);
     },
     async install(programs) {
@@ -127,7 +127,7 @@ export function hostOf(lab: OpenLab, options: LessonLabOptions): Host {
       ensureTutor(lab.folder, [...THIS_COMMAND, 'learn', '--tutor', `--name=${lab.plan.name}`]),
     async reset() {
       const { resetToSave } = await import('../operations/saves.ts');
-      // Repairs are not reported, because they only undo what the previous lesson broke on purpose.
+      // Do not report what the reset repaired, because the previous lesson broke it on purpose.
       await resetToSave(lab.plan.name, { save: FIRST_READY }, report);
     },
     async programs() {

@@ -86,7 +86,10 @@ function flagsOf(options: LabOptions): string[] {
   return [...given.map(([name, value]) => `--${name}=${value}`), ...flags];
 }
 
-/** Parses `export NAME='value'` lines, as printed by `kubelab env`. It is exported because released versions of the library export it. */
+/**
+ * Parses `export NAME='value'` lines, as printed by `kubelab env`. This function stays public for compatibility with released versions of
+ * the library.
+ */
 export function parseExports(text: string): Record<string, string> {
   const lines = text.matchAll(/^export (\w+)=(?:'((?:[^']|'\\'')*)'|(\S*))$/gm);
   return Object.fromEntries(

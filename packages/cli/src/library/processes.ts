@@ -1,7 +1,8 @@
 /**
- * Runs a lab's operations in a helper process (`serve.ts`), because they need Node 24, change `process.env` and handle signals. The library
- * itself loads in the importing process, on Node 18 or newer. This file and `index.ts` must therefore import no other kubelab code except
- * `user-folders.ts`.
+ * Runs a lab's operations in a helper process (`serve.ts`), because the operations need Node 24, change `process.env` and handle signals.
+ *
+ * This file and `index.ts` run in the user's own process, which may use any Node version from 18 on. The only other kubelab code that they
+ * may import is therefore `user-folders.ts`.
  */
 import { spawn } from 'node:child_process';
 import type { Socket } from 'node:net';
@@ -88,8 +89,8 @@ class Helper {
   }
 
   /**
-   * Reports whether this helper can be reused: it must still be running, and its environment and working directory must match those of the
-   * importing process.
+   * Reports whether this helper process can be reused. It must still be running, and its environment and working directory must match those
+   * of the calling process.
    */
   canRunIn(env: NodeJS.ProcessEnv): boolean {
     return this.#child.stdin.writable && this.#context === contextOf(env);

@@ -24,8 +24,8 @@ function callsOn(name: string) {
     return [lab, requireMembers(lab.plan, [member])] as const;
   };
   return {
-    // `up` runs as the full command, because the library's `flags` and `onOutput` options expose that command's flags and output. `load`
-    // also takes its command's flags.
+    // Run `up` and `load` through their CLI commands, because library users can pass command-line flags to both. The library also exposes
+    // the output of `up`, through `onOutput`.
     up: (flags: readonly string[]) => up.run(['--name', name, ...flags]),
     down: async () => void (await downLab({ name }, report)),
     env: async () => labVariables(await openLab(name)),
@@ -59,8 +59,8 @@ export async function serveLibrary(name: string): Promise<number> {
     for (const signal of SIGNALS) process.off(signal, ignore);
     const [call, argument] = JSON.parse(line) as [keyof Calls, never];
     const result = await calls[call](argument);
-    // Ignore signals between calls. Ctrl+C reaches this process too, but it must stay alive because the caller's signal handler may still
-    // send it a call.
+    // Ignore signals between calls. Ctrl+C reaches both the parent process and this one. This process must stay alive, because the parent's
+    // signal handler may still send it a call.
     for (const signal of SIGNALS) process.on(signal, ignore);
     // The record separator distinguishes the result from other output (RFC 7464).
     process.stdout.write(`\x1e${JSON.stringify({ result })}\n`);

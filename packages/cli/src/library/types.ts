@@ -1,4 +1,4 @@
-/** The options of a lab for tests and scripts. All are optional. */
+/** The options for creating a lab from a test or script. All are optional. */
 export interface LabOptions {
   /** The default is a new unique name. */
   readonly name?: string;
@@ -6,15 +6,15 @@ export interface LabOptions {
   readonly driver?: 'docker' | 'netns' | 'hollow';
   /** Runs the members in one process. The default driver is then `hollow`. */
   readonly light?: boolean;
-  /** The default is 1. */
+  /** The number of nodes. The default is 1. */
   readonly nodes?: number;
   /** The number of etcd members. The default is 1. */
   readonly etcd?: number;
   /** The default is 1. */
   readonly apiservers?: number;
   /**
-   * The set of timings to use. `kubernetes` selects upstream's. The default is `lab`; with the `light` option it is `light`, which is
-   * slower.
+   * The set of timings to use. `kubernetes` selects the timings of upstream Kubernetes. The default is `lab`. If the `light` option is set,
+   * the default is the slower `light` set.
    */
   readonly timings?: 'lab' | 'light' | 'kubernetes';
   /** The path of a configuration file, as for `kubelab up --config`. */
@@ -25,7 +25,7 @@ export interface LabOptions {
   readonly images?: readonly string[];
   /** The folder that holds the lab. The default is a new one, which is removed with the lab. */
   readonly home?: string;
-  /** A file, such as `run.html`, that receives a recording of the lab when it is removed or the process exits. */
+  /** A file, such as `run.html`, to write a recording of the lab to. It is written when the lab is removed or the process exits. */
   readonly record?: string;
   /** Called with each line that kubelab prints while the lab starts. */
   readonly onOutput?: (line: string) => void;

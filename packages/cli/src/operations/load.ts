@@ -25,7 +25,7 @@ const CONTAINERD_LOAD = ['ctr', '--namespace', 'k8s.io', 'images', 'import', '-'
 export type ImageSource = { readonly file: string } | { readonly image: string };
 
 export interface LoadOptions {
-  /** The name to give to the image in an archive. */
+  /** The name under which to load the image, if the source is an archive. */
   readonly name?: string | undefined;
   /** Loads the images into these nodes only. They have to be running. */
   readonly nodes?: readonly MemberPlan[] | undefined;
@@ -97,8 +97,8 @@ async function loadIntoNodes(
       const ended = new Promise<number>((resolve) => child.once('close', (code) => resolve(code ?? 1)));
       // Ignore EPIPE. The pipe breaks if the child process fails, and the child's error message is more useful.
       await pipeline(createReadStream(archive), child.stdin).catch(() => undefined);
-      // Ignore a failure on a node whose kubelet does not register itself. Such a node's container runtime is not running while the node
-      // waits for its Node object.
+      // Ignore the failure if the node's kubelet does not register itself. On such a node, the container runtime only starts once the Node
+      // object exists.
       if ((await ended) !== 0 && registersItself(node.node?.kubeletExtraArgs))
         throw new Error(`${node.name} could not load the image`);
     }),

@@ -10,7 +10,7 @@ export interface Reporter {
   readonly out: Output;
   /** Resolves with the user's answer. Absent if there is no user to ask. */
   readonly ask?: ((question: string) => Promise<string>) | undefined;
-  /** Runs the steps that start a lab in order, and shows their progress. */
+  /** Runs a lab's startup steps in order, and shows their progress. */
   readonly runSteps: (steps: readonly Step[], plan: LabPlan) => Promise<void>;
 }
 
@@ -23,8 +23,8 @@ export interface Step {
   readonly title: string;
   readonly isSkipped?: boolean;
   /**
-   * Runs the step. The step calls `progress` to report what it is waiting for. If it gives up without failing, it calls `skip` with the
-   * reason.
+   * Runs the step. The step calls `progress` to report what it is waiting for. To end as skipped instead of failed, it calls `skip` with
+   * the reason.
    */
   run(progress: (line: string) => void, skip: (reason: string) => void): Promise<unknown>;
 }

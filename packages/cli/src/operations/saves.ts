@@ -17,7 +17,7 @@ const WAITING = 'waiting for another save or reset of this lab';
 
 export interface ResetOptions {
   readonly save: string;
-  /** Also recreates the pods that have not changed. */
+  /** If true, the reset recreates even the pods that have not changed. */
   readonly restartsPods?: boolean;
   readonly waitMs?: number;
   /** If set, the current state is saved first so that the reset can be undone. */

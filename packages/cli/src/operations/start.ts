@@ -67,8 +67,8 @@ export async function startMembers(lab: OpenLab, members: readonly MemberPlan[])
 }
 
 /**
- * Starts every member that the user has not stopped, and waits until the nodes are Ready and DNS responds. Standby replicas start last.
- * Running members are left alone, unless their certificates are renewed.
+ * Starts every member that the user has not stopped, and waits until the nodes are Ready and DNS responds. Standby replicas start last. A
+ * member that is already running is left alone, unless this call renews its certificates.
  */
 export async function bringUp(
   lab: OpenLab,
@@ -96,8 +96,8 @@ async function startCluster(lab: OpenLab, report: Reporter, waitMs: number): Pro
   const before = await driver.status(lab);
   await requireFreePort(lab, before);
   const failing = new FailingMembers(lab, before);
-  // Find the static pod manifests that the user has removed. They are not restored, because a node with systemd starts like a rebooted
-  // machine.
+  // Find the static pod manifests that the user has removed, to warn about them. They are not restored, because starting a systemd node
+  // should behave like rebooting a real machine.
   const removed = describeLab(plan).hasSystemd ? await withoutManifests(lab) : [];
   for (const { name, host } of removed)
     report.warn(
@@ -113,7 +113,7 @@ async function startCluster(lab: OpenLab, report: Reporter, waitMs: number): Pro
   return withoutPlugin;
 }
 
-/** Returns the steps that start the lab, and a `withoutPlugin` list that is filled in while they run. */
+/** Returns the steps that start the lab. Also returns the list `withoutPlugin`, which the steps fill in as they run. */
 function startSteps(
   waiter: Omit<Waiter, 'tell'>,
   { before, removed }: { before: ReadonlyMap<string, MemberStatus>; removed: readonly MemberPlan[] },
@@ -211,7 +211,7 @@ function startSteps(
   return { steps: steps.filter((step) => step !== false), withoutPlugin };
 }
 
-/** Starts a lab that consists of a single node that has joined another lab. */
+/** Starts a joined lab, whose only member is a node that belongs to another lab's cluster. */
 async function startJoined(lab: OpenLab): Promise<readonly string[]> {
   await lab.driver.clearLeftovers(lab);
   await lab.driver.prepare(lab, () => undefined);

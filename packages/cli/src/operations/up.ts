@@ -115,7 +115,7 @@ async function resolveRequest(
     tell(notify === undefined ? `warning: ${warning}` : warning);
   const choice = { mayInstall: settings.yes === true, report, insteadOfHollow, notify };
   const known = current && describeLab(current);
-  // Probe the machine again, because the user may since have installed what the lab's nodes lacked.
+  // If host features were missing last time, check the machine again, because the user may have installed them in the meantime.
   const isStale = known?.usesHostPrograms === true && known.gaps.length > 0;
   const { driver, gaps = [] } =
     current === undefined || isStale ? await usableDriver(current?.driver ?? wanted.driver, choice) : current;

@@ -7,8 +7,8 @@ const UNREAD_SECRETS =
   'Warning: some Secrets could not be read, so copies of their values may remain in other objects and in logs.';
 
 /**
- * Returns the recording with its secrets redacted. `secrets` lists Secret versions, including any that are missing from the history. An
- * undefined entry stands for a version that could not be read.
+ * Returns the recording with its secrets redacted. `secrets` contains versions of Secret objects, including versions that the recording
+ * lacks. An entry is undefined if that version could not be read.
  */
 export function cleanRecording(raw: Recording, secrets: readonly (object | undefined)[]): Recording {
   const { history, members, traces } = raw;

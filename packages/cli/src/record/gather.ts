@@ -27,7 +27,10 @@ const NO_HISTORY: History = { first: 1, last: 1, kinds: [], versions: [] };
 const NO_TRACES: Recording['traces'] = { steps: [], missing: [], cursor: '' };
 /** The maximum number of placement tables that the scheduler keeps. */
 const TABLES_MAX = 1000;
-/** How many placement tables to request at once. The scheduler returns them in one ConfigMap, which fits this many tables of 100 nodes. */
+/**
+ * How many placement tables to request at once. The scheduler returns them all in one ConfigMap, which has room for this many tables in a
+ * 100-node cluster.
+ */
 const TABLES_AT_ONCE = 25;
 const ANSWER_MS = 30_000;
 

@@ -63,7 +63,10 @@ export function describeKind(
 /** The text that a table printer shows for an age when the current time is NaN. `cellsOf` uses it to locate ages in cells. */
 const SOME_AGE = humanDuration(Number.NaN);
 
-/** Returns the object's table row as it was when the object was written. Each age in the row is replaced with the timestamp behind it. */
+/**
+ * Returns the object's table row as of the time when the object was written. Each age in the row is replaced with the timestamp from which
+ * it was computed.
+ */
 export function cellsOf(printer: Printer, object: KubeObject, nowMs: number): Cell[] {
   try {
     const timeless = printer.cells(object, Number.NaN);

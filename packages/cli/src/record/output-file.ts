@@ -8,7 +8,7 @@ import { invalidValue } from '../core/flag-values.ts';
 
 const BYTES_MIN = 500_000;
 const BYTES_MAX = 200_000_000;
-/** Words that users type as a subcommand because they assume that recording must be started and stopped. */
+/** Words that users may mistake for subcommands, if they assume that a recording has to be started and stopped. */
 const SUBCOMMANDS = /^(?:start|stop|begin|end|on|off|status|pause|resume)$/i;
 
 /** Parses a size into bytes. Accepts a Kubernetes quantity (`2M`, `2Mi`) or a common file size notation (`2MB`, `2 MiB`, `500kb`). */

@@ -179,7 +179,7 @@ export function finishHistory(
   return { ...history, kinds, versions };
 }
 
-/** Timestamps further in the future than this are assumed to be set by users, and are ignored. */
+/** A timestamp that is more than this far in the future is ignored, on the assumption that a user set it. */
 const CLOCKS_DIFFER_MS = 60_000;
 
 /** Returns the timestamps in an object. They give a lower bound for the time of the write, which etcd does not store. */

@@ -16,8 +16,8 @@ export interface LogOptions {
 }
 
 /**
- * The size limit for one log. `ALL_CHARACTERS_MAX` also limits the total of the component logs and, separately, the total of the pod logs.
- * Each log gets an equal share of its total.
+ * The size limit for one log. In addition, `ALL_CHARACTERS_MAX` is divided equally among the component logs. The pod logs share a separate
+ * budget of the same size.
  */
 const LOG_CHARACTERS_MAX = 1_000_000;
 const ALL_CHARACTERS_MAX = 50_000_000;
@@ -106,7 +106,8 @@ export async function podLogs(
         const whole = `${metadata.namespace}/${metadata.name}/${name}`;
         const query = `container=${name}&timestamps=true&tailLines=${LINES_MAX}`;
         const path = `/api/v1/namespaces/${metadata.namespace}/pods/${metadata.name}/log?${query}`;
-        // Ignore errors. If the previous container has already been removed, its log is read from the logs that the node retains.
+        // Ignore errors here. If the previous container has already been removed, the code below reads the copy of its log that the node
+        // retains.
         if (restartCount > 0) keep(whole, await ask(`${path}&previous=true`).catch(() => ''));
         await ask(path).then(
           (text) => keep(whole, text),
@@ -129,8 +130,8 @@ export async function podLogs(
   });
   for (const [why, names] of unread)
     tell(`The logs of ${someOf(names, NAMES_MAX)} are missing, because ${why}.`);
-  // Join the logs of each container's runs. Each starts with a timestamp, so sorting puts them in order. Remove duplicates, because a
-  // container's last run is read twice while the container is waiting to restart.
+  // Join the logs from all runs of each container. Each log starts with a timestamp, so sorting puts them in order. Remove duplicates,
+  // because the log of the last run is read twice while a container is waiting to restart.
   const logs = [...runs].map(([name, texts]) => ({ name, text: [...new Set(texts)].sort().join('') }));
   const long = [...runs].flatMap(([name, texts]) =>
     texts.some((text) => text.split('\n').length > LINES_MAX) ? [name] : [],

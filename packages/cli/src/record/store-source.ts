@@ -41,7 +41,8 @@ interface Watched {
 }
 
 /**
- * Opens etcd's history on a running member, or else from a member's data files. `isUp` reports whether a member is running and reachable.
+ * Opens etcd's history through a running member. If no member responds, reads a member's data files instead. `isUp` reports whether a
+ * member is running and reachable.
  */
 export async function openStore(lab: OpenLab, isUp: (member: MemberPlan) => boolean): Promise<StoreSource> {
   const members = membersOf(lab.plan, 'etcd');

@@ -58,7 +58,7 @@ type Role = Pick<MemberReport, 'role' | 'term' | 'index'>;
 /** With a majority available, an election finishes within this time. */
 const ELECTION_MS = 2000;
 
-/** Queries the driver, each etcd member and the API. Those that do not respond are left out. */
+/** Gathers the lab's status from the driver, each etcd member and the API. Sources that do not respond are left out. */
 export async function gatherView(lab: OpenLab): Promise<LabView> {
   const asked = storeRoles(lab);
   const [states, stores, api] = await Promise.all([lab.driver.status(lab), asked, readApi(lab, asked)]);
@@ -129,7 +129,7 @@ async function readApi(lab: OpenLab, stores: Promise<ReadonlyMap<string, Role>>)
 async function failWithoutLeader(stores: Promise<ReadonlyMap<string, Role>>): Promise<void> {
   await delay(ELECTION_MS, undefined, { ref: false });
   const roles = [...(await stores).values()];
-  // If no member could be reached, there may still be a leader.
+  // Do not fail if no etcd member responded, because that does not prove that there is no leader.
   if (roles.length === 0 || roles.some(({ role }) => role === 'leader')) return;
   throw new Error('etcd has no leader');
 }

@@ -31,7 +31,10 @@ export async function offerPackages(
   await installPackages(report.out, others);
 }
 
-/** Installs the node packages, or `others`, with one line of progress. The output of apt is only shown on failure. */
+/**
+ * Installs the packages that nodes need, or the packages in `others` if it is given. Shows a single progress line, and prints apt's output
+ * only on failure.
+ */
 export async function installPackages(out: Output, others?: readonly string[]): Promise<void> {
   const title = `Installing ${(others ?? PACKAGES).join(' ')} `;
   let shown = 0;

@@ -40,7 +40,7 @@ test('rootful podman is used through the Docker CLI', {
   assert.match(heard.said(), /a podman engine is running/);
 });
 
-test("if access to the system Docker is denied, the user's rootless engine is used, or its missing requirement is reported", {
+test("if access to the system Docker is denied, chooseDriver tries the user's rootless engine", {
   skip: process.platform !== 'linux' && 'needs Linux',
 }, async (t) => {
   const system = dockerScript({ client: 'Docker', endpoint: 'unix:///var/run/docker.sock' });
@@ -58,7 +58,7 @@ test("if access to the system Docker is denied, the user's rootless engine is us
   assert.equal(process.env.DOCKER_HOST, `unix://${folder}/docker.sock`);
 });
 
-test('an engine that is starting is waited for', async (t) => {
+test('chooseDriver waits for a container engine that is still starting', async (t) => {
   onlyPrograms(t, { docker: `${STARTING}\n${dockerScript(ENGINES.desktopOnMac)}` });
   assert.equal((await chooseDriver(listener())).driver, 'docker');
 });

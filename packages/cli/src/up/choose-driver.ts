@@ -24,7 +24,10 @@ const HELPFUL: Readonly<Record<string, string>> = {
 
 export interface Choice {
   readonly mayInstall: boolean;
-  /** If set, fail with this hint instead of falling back to hollow nodes. It is ignored in a sandbox where real nodes are impossible. */
+  /**
+   * If set, fail with this hint instead of falling back to hollow nodes. In a sandbox that cannot run real nodes at all, the fallback still
+   * happens.
+   */
   readonly insteadOfHollow?: string | undefined;
   /** Shows a warning even if the caller is quiet. */
   readonly notify?: ((notice: string) => void) | undefined;
@@ -86,8 +89,8 @@ export async function usableDriver(wanted: DriverName | undefined, choice: Choic
 }
 
 /**
- * Returns the kernel features that the driver's nodes lack, or throws with the reason if the driver does not work on this machine. Call it
- * before writing any of the lab's files.
+ * Checks that the driver works on this machine, and throws with the reason if it does not. Returns the kernel features that the lab's nodes
+ * will lack. Call this before writing any of the lab's files.
  */
 export async function requireDriver(driver: DriverName, choice: Choice): Promise<readonly Gap[]> {
   if (driver === 'docker') {
@@ -105,7 +108,7 @@ export async function requireDriver(driver: DriverName, choice: Choice): Promise
 /** Installs missing tools, and returns whether nodes can run in namespaces. */
 async function setUpNetns(choice: Choice): Promise<NetnsProbe> {
   const before = await probeNetns();
-  // Without root or without namespaces, installing tools does not help.
+  // If the probe failed because root access or namespace support is missing, installing tools would not help.
   if (!before.ok && before.missing === undefined) return before;
   const helpful = await missingTools(Object.keys(HELPFUL));
   const missing = [...(before.missing ?? []), ...(await missingTools(['nft'])), ...helpful];

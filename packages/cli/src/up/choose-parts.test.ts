@@ -141,7 +141,7 @@ test('an upstream API server that is too old is rejected before a lab is planned
   await assert.rejects(up(['--upstream=apiserver', `--upstream-dir=${old}`]), /1\.33, but .* 1\.34 or newer/);
 });
 
-test('an existing control plane in containers keeps its flags, even if the patches in a kind file set different ones', async () => {
+test('patches in a kind config file do not change the flags of an existing containerized control plane', async () => {
   const patch = '{kind: ClusterConfiguration, apiServer: {extraArgs: {event-ttl: 5m}}}';
   const file = JSON.stringify({ kind: 'Cluster', kubeadmConfigPatches: [patch] });
   for (const argv of [[], ['--apiserver-arg=api-audiences=a']]) {

@@ -69,8 +69,8 @@ type Wanted = Pick<LabRequest, 'driver' | 'light' | 'controlPlanePods' | 'ipFami
 const ANSWER_MS = 60_000;
 
 /**
- * Chooses the control plane's programs and their flags. The flags of `up` take precedence over the file, and the file over the existing
- * lab. Throws a usage error for every problem that can be detected before the lab is changed.
+ * Chooses the control plane's programs and their flags. The flags of `kubelab up` override the configuration file, which overrides the
+ * existing lab's settings. Throws a usage error for every problem that can be detected before the lab is changed.
  */
 export async function chooseParts(
   flags: PartFlags,
@@ -107,8 +107,8 @@ export async function chooseParts(
   for (const part of parts) upstream[part] = await programFor(part, folder, current?.upstream?.[part]);
   const isFixed = current !== undefined && (wanted.driver === 'docker' || wanted.controlPlanePods === true);
   const differs = (args: PartArgs) => JSON.stringify(args) !== JSON.stringify(current?.extraArgs ?? {});
-  // Keep an existing lab's component flags if the patches in its kind configuration would change them. Earlier versions ignored these
-  // patches, and the same command must still start a lab that they created.
+  // For an existing lab, ignore the patches in the kind configuration if they would change the component flags. Earlier kubelab versions
+  // ignored such patches, and a lab created by one of those versions must still start with the same command.
   const keepsArgs =
     isFixed &&
     config.pathsFrom !== undefined &&
@@ -178,8 +178,8 @@ function requireProcesses(what: string, { driver, controlPlanePods }: Wanted): v
 }
 
 /**
- * Throws a usage error if the primary IP family is IPv6. kube-apiserver would then need two addresses: IPv4 for the load balancer, and IPv6
- * for pods, which use the primary family. It can listen on only one.
+ * Throws a usage error if the primary IP family is IPv6. kube-apiserver can listen on only one address, but it would need two: an IPv4
+ * address for the load balancer, and an IPv6 address for pods, which use the primary family.
  */
 function requireIpv4First({ ipFamily, network }: Wanted, current: LabPlan | undefined): void {
   const { serviceCidr } = current ?? labNetworks(ipFamily ?? 'ipv4', network);
@@ -276,8 +276,8 @@ const OWN_FLAGS: Readonly<Record<Part, () => Promise<FlagSpecs>>> = {
 };
 
 /**
- * Validates a component's extra flags. For an upstream binary, runs it with these flags and `--version`. The binary parses all flags before
- * it prints its version. The run also proves that the binary works on this machine.
+ * Validates a component's extra flags. An upstream binary is run with these flags plus `--version`, which works because it parses all flags
+ * before it prints its version. That run also shows that the binary works on this machine.
  */
 async function checkArgs(
   part: Part,
@@ -306,7 +306,7 @@ async function checkArgs(
   return undefined;
 }
 
-/** Each running API server keeps a key under this prefix, which expires soon after the server exits. */
+/** The etcd key range in which each running API server keeps a key. The key expires soon after its server exits. */
 const API_SERVERS = {
   key: Buffer.from('/registry/masterleases/'),
   rangeEnd: Buffer.from('/registry/masterleases0'),

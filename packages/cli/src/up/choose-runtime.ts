@@ -23,7 +23,7 @@ export async function chooseRuntime(
   return 'docker';
 }
 
-/** Throws unless CRI-O is usable. kubelab does not install CRI-O, so it only works with drivers whose nodes run the host's binaries. */
+/** Throws unless CRI-O is usable. kubelab does not install CRI-O, so CRI-O requires a driver whose nodes run the host's binaries. */
 export async function requireCrio(
   driver: DriverName,
   missing: (names: readonly string[]) => Promise<readonly string[]> = missingTools,

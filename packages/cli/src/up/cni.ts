@@ -17,7 +17,7 @@ export function cniChoice(text: string | undefined, current: LabPlan | undefined
   return cni;
 }
 
-/** Throws a usage error if the nodes could not run the user's plugin. */
+/** Throws a usage error if the user wants to install their own CNI plugin but the nodes cannot run one. */
 export function requireCniSupport({
   cni,
   driver,

@@ -13,7 +13,10 @@ import {
 } from '@kubelab/lab/plan';
 import type { Tell } from '../core/kubeadm/settings.ts';
 
-/** With more ports than this, a single warning covers them all, because some files map the whole NodePort range. */
+/**
+ * The maximum number of ports that each get their own warning. Above that, one warning covers all ports, because some configuration files
+ * map the whole NodePort range.
+ */
 const PORT_NOTICES_MAX = 5;
 
 /** Returns the configuration without the settings that the driver cannot apply, and reports each of them. */
@@ -24,8 +27,8 @@ export function withinDriverLimits(given: LabConfig, driver: DriverCapabilities,
   for (const { containerPort } of (config.nodes ?? []).flatMap(({ ports = [] }) => ports.filter(isDropped)))
     tell(`port ${containerPort}/UDP is ignored: only the docker driver can publish UDP ports`);
   const mounts = (config.nodes ?? []).flatMap((node) => node.mounts ?? []);
-  // With the netns driver, a mount of /proc cannot show the host's processes. The node already has its own /proc by the time it mounts host
-  // paths.
+  // With the netns driver, mounting the host's /proc cannot show the host's processes, because the node has replaced /proc with its own
+  // before it mounts host paths.
   if (!driver.needsEngine && mounts.some(({ hostPath }) => /^\/proc(\/\d+(\/|$)|$)/.test(hostPath)))
     tell("a mount of /proc shows the node's processes: only the docker driver can show the host's");
   const paths = mounts.map((mount) => mount.containerPath);

@@ -2,7 +2,7 @@
 import { UsageError } from '@kubelab/component-base';
 import type { DriverName, Obstacle } from '@kubelab/lab/plan';
 
-/** Thrown if the settings require one of the drivers in `drivers`. */
+/** Thrown if the settings do not work with the chosen driver. `drivers` lists the drivers that support them. */
 export class WrongDriverError extends UsageError {
   readonly drivers: readonly DriverName[];
 

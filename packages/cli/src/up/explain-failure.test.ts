@@ -21,7 +21,7 @@ function explain(status: () => Promise<ReadonlyMap<string, MemberStatus>>): Prom
   return explainFailure(lab, failing);
 }
 
-test('a failed start shows the log of the crash-looping component, and only the warnings and errors from doctor', async (t) => {
+test("a failed start shows the crash-looping component's log and the problems that kubelab doctor finds", async (t) => {
   onlyPrograms(t, {});
   const text = await explain(() =>
     Promise.resolve(new Map([['etcd-3', { state: 'restarting', restarts: 2 }]])),

@@ -5,7 +5,7 @@ import { nameFlag } from '../core/text.ts';
 
 /** A member that exits this many times during startup is not expected to recover. */
 const EXITS_MAX = 5;
-/** The restart limit for a systemd unit, which is restarted every 10 seconds. */
+/** A crashing systemd unit that has been restarted this many times is not expected to recover. systemd restarts it every 10 seconds. */
 const UNIT_RESTARTS_MAX = 2;
 const UNITS_MS = 5000;
 

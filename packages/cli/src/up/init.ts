@@ -7,8 +7,8 @@ import { WrongDriverError } from './errors.ts';
 type Needs = Partial<Pick<LabRequest, 'runtime'>> & { readonly driver?: LabRequest['driver'] | undefined };
 
 /**
- * Returns the init process for a new or existing lab, and the driver and runtime that it requires. Throws a usage error for invalid or
- * conflicting settings.
+ * Chooses the init process for a new or existing lab. Also returns the driver and container runtime that this init process requires. Throws
+ * a usage error for invalid or conflicting settings.
  */
 export function initChoice(
   text: string | undefined,

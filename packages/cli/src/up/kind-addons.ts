@@ -19,7 +19,10 @@ import { kindObjects } from './core/kind-objects.ts';
 import { NAMESPACE } from './core/kind-workloads.ts';
 import { dnsReady, until, type Waiter, WaitTimeout } from './wait-ready.ts';
 
-/** Marks kube-system once the add-ons are installed, so that objects that a user deletes later are not recreated. */
+/**
+ * An annotation that is set on the kube-system namespace once the add-ons are installed. It keeps kubelab from recreating add-on objects
+ * that a user deletes later.
+ */
 const INSTALLED = 'kubelab.dev/kind-addons-installed';
 const CONTROL_PLANE = ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler'];
 const PODS_MS = 60_000;
@@ -39,7 +42,7 @@ export async function kindAddonsReady(waiter: Waiter, skip: (reason: string) => 
     await install(client, lab);
     return undefined;
   });
-  // Without a CNI plugin the nodes are NotReady, and CoreDNS stays Pending.
+  // Do not wait for pods if the lab has no CNI plugin, because the nodes are NotReady and CoreDNS stays Pending.
   if (lab.plan.cni === 'none') return;
   const patient = { ...waiter, waitMs: Math.min(waiter.waitMs, PODS_MS) };
   const ready = isNew
@@ -65,7 +68,7 @@ async function install(client: KubeClient, lab: DriverLab): Promise<void> {
   await client.patch(Namespace, { name: NAMESPACE }, patch, { type: 'merge' });
 }
 
-/** Lists the workloads that are not ready yet. If a pod is unschedulable, Deployments are not waited for. */
+/** Lists the workloads that are not ready yet. Deployments are left out if any pod is unschedulable. */
 async function missingPods(client: KubeClient): Promise<string | undefined> {
   const scope = { namespace: NAMESPACE };
   const [pods, deployments, daemonSets] = await Promise.all([

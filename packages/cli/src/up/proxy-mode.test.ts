@@ -40,7 +40,7 @@ test('an unknown --proxy-mode or --ipvs-scheduler is rejected, as is --ipvs-sche
   assert.throws(() => proxyChoice({ 'ipvs-scheduler': 'lc' }, undefined), /only has an effect in ipvs mode/);
 });
 
-test('the kernel only needs IPVS for real nodes in ipvs mode', async () => {
+test('the kernel is checked for IPVS only in ipvs mode, and not for hollow nodes', async () => {
   const said: string[] = [];
   const choice = { mayInstall: false, report: { ...SILENT, info: (line: string) => void said.push(line) } };
   const without = () => Promise.resolve(false);
@@ -60,7 +60,9 @@ test('the netns driver installs ipvsadm with apt, and fails if it is still missi
   assert.match(await readFile(join(folder, 'calls'), 'utf8'), / install .*--no-remove ipvsadm\n/);
 });
 
-test('on a kernel without IPVS, up rejects the mode before it creates anything', { skip }, async (t) => {
+test('"kubelab up" rejects --proxy-mode ipvs before it creates anything if the kernel lacks IPVS', {
+  skip,
+}, async (t) => {
   const home = await mkdtemp(join(tmpdir(), 'kubelab-proxy-mode-'));
   t.after(() => rm(home, { recursive: true }));
   const words = [join(import.meta.dirname, '../main.ts'), 'up', '--driver', 'netns', '--proxy-mode', 'ipvs'];

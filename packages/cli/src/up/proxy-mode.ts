@@ -32,8 +32,8 @@ export function proxyChoice(flags: UpFlags, current: KubeProxyOptions | undefine
 }
 
 /**
- * Returns the kube-proxy options from a configuration file. The options in a kind file are ignored if the lab already exists and has no
- * proxy mode set, because earlier versions ignored them too.
+ * Returns the kube-proxy options from a configuration file. For an existing lab that has no proxy mode set, the options in a config file
+ * for the `kind` tool are ignored, because earlier versions of kubelab ignored them too.
  */
 export function proxyOfFile(
   config: LabConfig,

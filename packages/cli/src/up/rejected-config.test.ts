@@ -10,7 +10,7 @@ import { testAllocator } from '@kubelab/lab/testing';
 import { withStartHint } from './rejected-config.ts';
 import { readConfigFile, requestOf } from './request.ts';
 
-test('if the lab already exists, the error for a rejected configuration file explains how to start it', async (t) => {
+test('if a configuration file is rejected but its lab already exists, the error explains how to start the lab', async (t) => {
   const home = await mkdtemp(join(tmpdir(), 'kubelab-test-'));
   t.after(() => rm(home, { recursive: true }));
   process.env['KUBELAB_HOME'] = home;

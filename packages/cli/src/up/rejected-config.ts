@@ -5,8 +5,8 @@ import { expandK3dVariables } from '../core/k3d-config.ts';
 import { FILE_BYTES_MAX } from './request.ts';
 
 /**
- * Extends a configuration error with a hint on how to start the existing lab, if any, without the file. The lab may have been created by an
- * earlier version that accepted this file. `labName` maps the name in the file to the lab's name.
+ * If the lab already exists, adds a hint to a configuration error on how to start the lab without the configuration file. An earlier
+ * version of kubelab may have accepted this file and created the lab. `labName` maps the name in the file to the lab's name.
  */
 export async function withStartHint(
   error: unknown,

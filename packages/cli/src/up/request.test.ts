@@ -17,7 +17,7 @@ async function read(text: string) {
   return readConfigFile(join(folder, 'lab.yaml'));
 }
 
-test('a relative hostPath is relative to a kubelab config file, but to the working directory for a kind config file', async () => {
+test("a relative hostPath resolves against the file's folder (kubelab config) or the working directory (kind config)", async () => {
   const mounts = '[{hostPath: data, containerPath: /data}]';
   const pathOf = async (text: string) => (await read(text)).nodes?.[0]?.mounts?.[0]?.hostPath;
   assert.equal(await pathOf(`nodes: [{mounts: ${mounts}}]`), join(folder, 'data'));
@@ -49,7 +49,7 @@ test('a light lab defaults to one hollow node, and cannot be converted to a regu
     assert.throws(() => requestOf('lab', flags, none, current), message);
 });
 
-test('a lab without a CNI plugin uses containerd on real nodes, and its CNI setting persists', async () => {
+test('a lab with `cni: none` needs real nodes and containerd, and keeps its CNI setting', async () => {
   const none = { notices: [] };
   for (const text of ['cni: none', '{kind: Cluster, networking: {disableDefaultCNI: true}}']) {
     const config = await read(text);

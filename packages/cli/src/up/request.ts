@@ -178,7 +178,10 @@ export function requestOf(
   };
 }
 
-/** Merges feature gates or API versions from the file and the flags, which take precedence. Undefined means unchanged. */
+/**
+ * Merges the feature gates or API versions from the configuration file with those from the flags. The flags take precedence. Returns
+ * undefined if neither sets any, which leaves the current setting unchanged.
+ */
 function switches(
   file: readonly string[] | undefined,
   flags: readonly string[] = [],
@@ -224,8 +227,8 @@ function controlPlanePods(name: string, text: string | undefined, current: LabPl
 }
 
 /**
- * Throws a usage error if the lab has too many nodes for a driver that runs containers. Such a lab never falls back to hollow nodes
- * automatically.
+ * Throws a usage error if the lab has too many nodes for a driver that runs containers. kubelab does not switch to hollow nodes
+ * automatically in this case.
  */
 export function requireRoom({ driver, nodes }: ReturnType<typeof requestOf>): void {
   if (driver === 'hollow' || nodes <= NODES_MAX) return;
@@ -262,7 +265,7 @@ export function requireHosts(
       'hollow nodes run no containers, so they cannot run the control plane',
       'use "--driver docker" or "--driver netns"; without "--control-plane", components are still shown as pods',
     );
-  // Reject new API servers, because a container's host names and mounts are fixed when it is created.
+  // Reject a request to add API servers, because a container's host names and mounts are fixed when it is created.
   if (driver === 'docker' && current !== undefined && apiservers > membersOf(current, 'apiserver').length)
     throw new UsageError(
       `the control-plane nodes of lab "${current.name}" are containers, so API servers cannot be added`,

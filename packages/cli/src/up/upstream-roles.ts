@@ -7,8 +7,8 @@ import { adminClient } from '../cluster/clients.ts';
 const apiGroup = 'rbac.authorization.k8s.io';
 
 /**
- * Creates the RBAC roles and bindings that the lab's other members need on the upstream kube-apiserver. In roles that already exist, rules
- * are only added.
+ * Creates the RBAC roles and bindings that the lab's other components need when the lab uses the upstream kube-apiserver. If a role already
+ * exists, rules are added to it but never removed.
  */
 export async function addLabRoles(lab: OpenLab): Promise<void> {
   // Check /readyz first, which only succeeds once the server has created its default roles and namespaces.

@@ -10,7 +10,7 @@ test('supported versions cause no warning', () => {
   assert.deepEqual(checkVersions(programs, {}), []);
 });
 
-test('an API server or etcd that is too old is rejected, and so is one that emulates an old version', () => {
+test('an API server or etcd is rejected if its version or its emulated version is too old', () => {
   assert.throws(() => checkVersions({ apiserver: kube('1.33.9') }, {}), /1\.33, but .* 1\.34 or newer/);
   assert.throws(() => checkVersions({ apiserver: kube('1.9.0') }, {}), /version 1\.9,/);
   assert.throws(() => checkVersions({ etcd: etcd('3.3.25') }, {}), /3\.3, but .* 3\.5 or newer/);

@@ -33,7 +33,10 @@ function intervalMs({ share, minMs, maxMs }: typeof POLL, startMs: number): numb
   return Math.min(maxMs, Math.max(minMs, share * (performance.now() - startMs)));
 }
 
-/** The context for waiting on a lab. `tell` reports what is still missing, and the wait fails early if a member is crash-looping. */
+/**
+ * The settings for waiting until a lab is ready. `tell` reports what is still missing. The wait fails early if a component is
+ * crash-looping.
+ */
 export interface Waiter {
   readonly lab: OpenLab;
   readonly failing: FailingMembers;
@@ -105,10 +108,10 @@ export async function rolesReady(waiter: Waiter): Promise<void> {
 }
 
 /**
- * Waits until every node is Ready. Returns the names of nodes that only lack the user's CNI plugin, which count as ready.
+ * Waits until every node is Ready. A node that only lacks the user's CNI plugin counts as ready, and the names of such nodes are returned.
  *
- * A node in `started` must have reported its status since `sinceMs`, because the API still has its old status. With systemd, every node
- * must also have renewed its Lease since then, because a running node may have no kubelet.
+ * A node in `started` must have reported its status since `sinceMs`, because until then the API shows its old status. With systemd, a node
+ * can be running without a kubelet, so every node must also have renewed its Lease since `sinceMs`.
  */
 export async function nodesReady(
   waiter: Waiter,
@@ -227,7 +230,10 @@ async function listNodes(lab: DriverLab): Promise<readonly Node[]> {
   return (JSON.parse(await readApiText(lab, NODES_PATH)) as { readonly items: readonly Node[] }).items;
 }
 
-/** Returns the names of the nodes whose Leases have been renewed since `sinceMs`. Unlike heartbeat times, renewal times are exact. */
+/**
+ * Returns the names of the nodes whose Leases have been renewed since `sinceMs`. Leases are used because their `renewTime` is exact, unlike
+ * the heartbeat time in a Node's status.
+ */
 async function renewedSince(lab: DriverLab, sinceMs: number): Promise<Set<string>> {
   const { items } = JSON.parse(await readApiText(lab, NODE_LEASES_PATH)) as { readonly items: Lease[] };
   const renewed = items.filter(({ spec }) => Date.parse(spec.renewTime ?? '') >= sinceMs);

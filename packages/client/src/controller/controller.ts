@@ -39,8 +39,8 @@ export function createController(spec: ControllerSpec, deps: RuntimeDeps): Contr
   const log = deps.log.child({ controller: spec.name });
   const queue = new WorkQueue({ clock });
   /**
-   * For tracing: the writes that caused each key to be queued. `delayedFor` holds the same for delayed requeues, and is only used if no new
-   * write has queued the key.
+   * For tracing: the writes that caused each key to be queued. `delayedFor` holds the writes behind each delayed requeue. Its entry for a
+   * key is only used if no newer write has queued that key.
    */
   const queuedFor = new Map<ObjectKey, readonly Cause[]>();
   const delayedFor = new Map<ObjectKey, readonly Cause[]>();
@@ -106,8 +106,8 @@ export function createController(spec: ControllerSpec, deps: RuntimeDeps): Contr
 }
 
 /**
- * The context of one reconcile call. Its logger and signal are created lazily, because most calls have nothing to do and cost less than
- * creating them.
+ * The context of one reconcile call. Its logger and abort signal are created lazily. Most calls have nothing to do, so creating these two
+ * would cost more than the call itself.
  */
 class PassContext implements ReconcileContext {
   readonly #key: ObjectKey;

@@ -45,7 +45,7 @@ export class Expectations {
     this.expect(key, { deletions });
   }
 
-  /** Call this when a new object of this controller appears in the cache, or when a creation has failed. */
+  /** Call this when an object that the controller created appears in the cache, or when creating one has failed. */
   creationObserved(key: ObjectKey, count = 1): void {
     const expected = this.#byKey.get(key);
     if (expected !== undefined) expected.createCount = Math.max(0, expected.createCount - count);

@@ -24,16 +24,16 @@ export class WorkQueue {
   readonly #backoffMaxMs: number;
   /** Keys that are waiting for `get`, in order. Each is also in `#dirty`, and none is in `#processing`. */
   readonly #queue: ObjectKey[] = [];
-  /** Keys that need a pass. */
+  /** Keys that need to be processed. */
   readonly #dirty = new Set<ObjectKey>();
-  /** Keys whose pass is in progress. */
+  /** Keys that are currently being processed. */
   readonly #processing = new Set<ObjectKey>();
   readonly #waiting = new Map<ObjectKey, { dueMs: number; timer: Timer }>();
   readonly #resting = new Set<Timer>();
   readonly #failureCounts = new Map<ObjectKey, number>();
   readonly #getters: ((key: ObjectKey | undefined) => void)[] = [];
   #isShutDown = false;
-  /** The total number of adds, excluding duplicates, and the number of retries. */
+  /** Counters for added keys and for retries. Duplicate adds are not counted. */
   addCount = 0;
   retryCount = 0;
 

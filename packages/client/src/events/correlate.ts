@@ -31,7 +31,7 @@ export type Verdict =
   | { readonly action: 'count'; readonly key: string; readonly message: string; readonly series: EventSeries }
   | { readonly action: 'drop' };
 
-/** One event object on the server. */
+/** An Event object on the API server, with the number of occurrences that it records. */
 export interface EventSeries {
   readonly name: string;
   readonly namespace: string;

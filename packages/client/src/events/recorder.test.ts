@@ -85,7 +85,7 @@ test('EVT-3 events are rate limited per object, and the limit recovers over time
   assert.equal(client.objects(Event)[0]?.count, 26);
 });
 
-test('connection errors are retried, rejections are not, and neither blocks the caller', async () => {
+test('the event recorder retries connection errors but not rejected requests, and never blocks the caller', async () => {
   const { clock, client, raise } = setUp();
   client.intercept(failing({ verb: 'create' }, new TransportError('x', 'reset', { maybeSent: true }), 2));
   await raise('first');

@@ -54,8 +54,8 @@ export function createEventRecorder(client: KubeClient, options: EventRecorderOp
       try {
         return await send(event, verdict, name);
       } catch (error) {
-        // If the name belongs to a different event, retry with a new name. Do not retry other server errors, such as a terminating
-        // namespace.
+        // If another Event already has this name, retry with a new name. Do not retry after any other error response, such as the one for a
+        // terminating namespace.
         const isOthers = isStatus(error, 'AlreadyExists') && !mayBeCreated;
         if ((isStatus(error) && !isOthers) || attempt === SEND_ATTEMPTS_MAX) {
           log.debug('failed to record event', { reason: event.reason, err: errorMessage(error) });

@@ -8,7 +8,7 @@ const NAME = 'mine';
 export function secondScheduler({ client, informers, events }: kube.ControllerDeps): kube.ControllerSpec {
   const nodes = informers.of(Node);
   const pods = informers.of(Pod);
-  /** The node of each pod, including bindings that the watch has not delivered yet. */
+  /** The node that each pod is bound to. This includes bindings that this scheduler has made but has not yet seen in its watch. */
   const places = new Map<kube.ObjectKey, string | undefined>();
   const see = (pod: kube.DeepReadonly<Pod>) =>
     isPodActive(pod) ? places.set(objectKey(pod), pod.spec.nodeName) : places.delete(objectKey(pod));

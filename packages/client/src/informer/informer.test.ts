@@ -156,7 +156,7 @@ test('informers are shared per resource and scope, support indexes, and replay o
   stop.abort();
 });
 
-test('with optionalGroups, the informer of a non-core resource syncs as empty until the server serves that resource', async () => {
+test('with optionalGroups, an informer for a non-core resource that is not served yet syncs with an empty list', async () => {
   const { clock, client, stop } = setUp();
   const deps = { clock, random: seededRandom(1), log: silentLogger };
   const informers = createInformerFactory(client, deps, { optionalGroups: true });

@@ -3,19 +3,19 @@
  * object differ even less, so this saves most of a large cache's memory. It is safe because cached objects are read-only.
  */
 
-/** Deeper parts are not compared, because a custom resource may be nested more deeply than the stack allows. */
+/** The maximum depth to which objects are compared. Without a limit, a deeply nested custom resource could overflow the stack. */
 const DEPTH_MAX = 16;
 
 type Parts = Record<string | number, unknown>;
 
-/** Replaces each part of `object` with the corresponding part of `like` if their JSON is the same. `like` is not changed. */
+/** Makes `object` reuse the nested values of `like` wherever the two have the same JSON at the same path. `like` is not changed. */
 export function shareParts(object: object, like: object | undefined): void {
   if (like !== undefined && !Object.isFrozen(object)) shareFields(object as Parts, like as Parts, 0);
 }
 
 /**
- * Makes `parts[key]` reuse the parts of `like[key]` that are equal to its own. Returns true if the two values are completely equal, as
- * `shareItems` and `shareFields` do.
+ * Compares `parts[key]` with `like[key]`, and replaces each equal part of the former with a reference to the part in the latter. Returns
+ * true if the two values are completely equal.
  */
 function share(parts: Parts, like: Parts, key: string | number, depth: number): boolean {
   const own = parts[key];
@@ -25,7 +25,7 @@ function share(parts: Parts, like: Parts, key: string | number, depth: number): 
     if (Array.isArray(own) !== Array.isArray(other)) return false;
     if (!(Array.isArray(own) ? shareItems : shareFields)(own, other, depth + 1)) return false;
   }
-  // Even equal strings are separate copies in memory, so share them too.
+  // Share strings too, because two equal strings can still be separate copies in memory.
   parts[key] = other;
   return true;
 }

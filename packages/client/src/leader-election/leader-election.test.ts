@@ -44,7 +44,7 @@ function setUp() {
   return { clock, server, story, leaders, run, lease };
 }
 
-/** Wraps the API in a connection that can drop either requests or only responses. */
+/** Wraps the fake API client in a simulated connection. The connection can drop requests, or deliver them and drop the responses. */
 function behindLine(server: FakeKubeClient, clock: FakeClock) {
   const line = { isCut: false, losesAnswers: false };
   const lost = () => new TransportError('x', 'timed out', { maybeSent: true, timedOut: true });
@@ -119,7 +119,7 @@ test('LE-3 a partitioned leader steps down first, and the other candidate takes 
   await b.ended;
 });
 
-test('LE-1 lease expiry is measured from the last observed change, regardless of other clocks', async () => {
+test("LE-1 a lease's expiry is timed from when its last change was observed locally, not from its timestamps", async () => {
   const { clock, server, story, run } = setUp();
   const old = rfc3339Micro(0);
   const spec = {
@@ -245,7 +245,7 @@ function onSlowMachine(server: FakeKubeClient, clock: FakeClock, machine: { requ
   return Object.create(server, { get: slow('get'), create: slow('create'), update: slow('update') });
 }
 
-test('LE-4 on a slow machine the lease duration grows, so the leader survives a 6 s stall, and later shrinks again', async () => {
+test('LE-4 the lease duration grows while the machine is slow, so the leader survives a 6 s stall', async () => {
   const { clock, server, story, run, lease } = setUp();
   const machine = { requestMs: 300 };
   const a = run('a', onSlowMachine(server, clock, machine));

@@ -107,14 +107,14 @@ class Elector {
   async tryAcquireOrRenew(dueMs: number): Promise<boolean> {
     const { clock, identity, log, leaseDurationMs, renewDeadlineMs } = this.#options;
     try {
-      // The lease holder skips the read, because its last write is the latest version. It therefore sends only one request per retry
-      // period.
+      // The lease holder does not need to read the Lease first, because its own last write is the latest version. It therefore sends only
+      // one request per retry period.
       if (this.holder !== identity) await this.#look('0');
       const seen = this.#seen;
       const isTaken = seen !== undefined && holderOf(seen) !== identity && isHeld(seen, clock.monotonic());
       if (!isTaken) {
-        // Compute the deadline before the write. This is safe, because other instances only start timing the lease later, when they see the
-        // renewal (LE-3).
+        // Compute the deadline before sending the write. Other instances start timing the lease only when they see the renewal, so this
+        // deadline always passes before they consider the lease expired (LE-3).
         const deadlineMs = clock.monotonic() + this.#stretch * renewDeadlineMs;
         // Until the write is confirmed, use the earlier of the old and new deadlines. The write may shorten the lease, and it may take
         // effect even if its response is lost.

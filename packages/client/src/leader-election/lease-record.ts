@@ -2,7 +2,8 @@ import type { DeepReadonly, Lease, LeaseSpec } from '@kubelab/api';
 import { rfc3339Micro } from '@kubelab/component-base';
 
 /**
- * The lease as last read, and the time of its last change on this process's monotonic clock. Other instances' clocks are never used (LE-1).
+ * The Lease as it was last read, and when this process last saw it change. That time is from the local monotonic clock, because the clocks
+ * of other replicas are never used (LE-1).
  */
 export interface Observation {
   readonly lease: DeepReadonly<Lease>;
@@ -30,7 +31,9 @@ export function holderOf(seen: Observation): string {
   return seen.lease.spec.holderIdentity ?? '';
 }
 
-/** Reports whether the lease has a holder and has not expired, measured from its last observed change. */
+/**
+ * Reports whether the lease has a holder and has not expired. The lease duration counts from when this process last saw the lease change.
+ */
 export function isHeld(seen: Observation, nowMs: number): boolean {
   const durationMs = (seen.lease.spec.leaseDurationSeconds ?? 0) * 1000;
   return holderOf(seen) !== '' && nowMs < seen.atMs + durationMs;

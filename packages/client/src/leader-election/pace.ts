@@ -3,7 +3,7 @@
  * seconds. On an overloaded machine, each new leader would lose it while still filling its caches, before doing any work.
  */
 
-/** The median of this many rounds is used, so that a single slow round during a server failure has no effect. */
+/** How many recent rounds the estimate is based on. It uses their median, so a single slow round during a server failure has no effect. */
 const ROUNDS = 5;
 /** The lease duration is at least this many times the duration of one election round. */
 const ROUNDS_PER_LEASE = 100;
@@ -13,7 +13,7 @@ const LEASE_MS_MAX = 15_000;
 export class Pace {
   #roundsMs: readonly number[] = [];
 
-  /** Records the time from a round's scheduled start until its response. */
+  /** Records how long one leader election round took, from its scheduled start until the API server responded. */
   record(roundMs: number): void {
     this.#roundsMs = [...this.#roundsMs, roundMs].slice(-ROUNDS);
   }

@@ -17,7 +17,7 @@ export type AccessAttributes =
 export interface ReviewClients {
   readonly tokenClient?: KubeClient | undefined;
   readonly accessClient?: KubeClient | undefined;
-  /** Without `--client-ca-file`, trust the client CA that the API server publishes. */
+  /** If true and `--client-ca-file` is not set, the component trusts the client CA that the API server publishes. */
   readonly looksUpClientCa?: boolean | undefined;
 }
 

@@ -77,8 +77,8 @@ export async function serveSecurely(options: ServingOptions): Promise<() => void
   const auth = new DelegatedAuth(options);
   const slis = new HealthMetrics();
   let https: Promise<() => Promise<HttpsServer>> | undefined;
-  // The TLS server and any new certificate are only created on the first connection. Creating them would slow down startup, and most
-  // processes never get a request.
+  // Create the TLS server, and a certificate if one is needed, when the first connection arrives. Doing it earlier would slow down startup,
+  // and most processes never get a request.
   const close = await servePort({ port: flags['secure-port'], host: flags['bind-address'] }, (socket) => {
     https ??= httpsServer(
       options,

@@ -39,7 +39,10 @@ export class FakeWriter {
     return copy;
   }
 
-  /** Applies a write to the fields that the main or the status endpoint may change, and updates dependent fields. */
+  /**
+   * Applies an update. A status update changes the status and annotations, and any other update changes everything except the status. Also
+   * maintains server-managed fields such as `generation`.
+   */
   replace<T extends KubeObject>(type: ResourceType<T>, old: T, wanted: T, options: WriteOptions): T {
     const before = old as Fields;
     const asked = wanted as Fields;

@@ -24,7 +24,7 @@ export async function serveObjects(
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const folder = await mkdtemp(join(tmpdir(), 'kubelab-api-'));
-  // Connections are not closed forcibly, so a leaked client makes the test hang.
+  // Do not force connections to close, so that the test hangs if it leaks a client.
   t.after(() => Promise.all([once(server.close(), 'close'), rm(folder, { recursive: true })]));
   const cluster = { server: `http://127.0.0.1:${(server.address() as AddressInfo).port}` };
   const kubeconfig = {

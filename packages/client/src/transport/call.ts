@@ -36,7 +36,7 @@ export async function callServers(
     const since = server.lost.signal;
     const leftMs = Math.max(deadlineMs - startMs, 1);
     try {
-      // A read uses only half of the remaining time, so that another server can be tried if this one hangs.
+      // Give a read only half of the remaining time, so that another server can be tried if this one hangs.
       const attemptMs = isRead && servers.count > 1 ? leftMs / 2 : leftMs;
       const response = await (await deps.transportTo(server)).call(request, attemptMs);
       servers.heard(server);

@@ -8,7 +8,10 @@ import type { ClientConfig } from '../types.ts';
 import { refusalOf } from './call.ts';
 import { type Transport, TransportError, type TransportResponse, type WatchFrame } from './transport.ts';
 
-/** The idle time before TCP keepalive probes start. A dead peer is detected after ten more seconds, with one probe per second. */
+/**
+ * How long a connection is idle before TCP keepalive probes start. One probe is sent per second, and the peer counts as dead after ten
+ * unanswered probes.
+ */
 const TCP_KEEPALIVE_MS = 5_000;
 const WATCH_ANSWER_TIMEOUT_MS = 10_000;
 /** The maximum size of a watch event. A server that sends a larger event is considered incompatible. */

@@ -3,7 +3,7 @@ import { type Clock, must, type Random } from '@kubelab/component-base';
 const BACKOFF_FIRST_MS = 100;
 const BACKOFF_MAX_MS = 2_000;
 
-/** The abort reason for watches when the client moves away from a healthy server. */
+/** The reason with which watches are aborted when the client switches from a healthy API server to another one. */
 export const MOVED = new Error('the client has moved to another server');
 
 /** An API server in the client's list, and its health state. */
@@ -15,13 +15,16 @@ export interface Server {
   retryAtMs: number;
   /** The time of the server's last response (monotonic ms). */
   heardAtMs: number;
-  /** Aborted when the server is considered down or the client moves away. Its watches then end, and restart with another server. */
+  /**
+   * Aborted when the server is considered down, or when the client switches to another server. The watches on this server then end, and are
+   * restarted on another one.
+   */
   lost: AbortController;
 }
 
 /**
- * Chooses the server to use: the same one as long as it works, then the next in the list. A failed server is not used for a time that
- * doubles with each failure.
+ * Chooses which server to use. It keeps the current server while that works, and then moves to the next in the list. A failed server is
+ * skipped for a backoff period that doubles with each failure.
  */
 export class Servers {
   readonly #clock: Clock;
@@ -91,8 +94,9 @@ export class Servers {
   }
 
   /**
-   * Puts the server into backoff and ends its watches. Requests that fail together count as one failure. To detect this, the caller passes
-   * `since`, the server's `lost` signal at the time its request started.
+   * Puts the server into backoff and ends its watches. Requests that fail together count as one failure.
+   *
+   * `since` is the server's `lost` signal from when the request started. If it is already aborted, this call does nothing.
    */
   failed(server: Server, why: Error, since: AbortSignal): void {
     if (since.aborted) return;

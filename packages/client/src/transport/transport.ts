@@ -17,7 +17,7 @@ export interface Transport {
 }
 
 export interface TransportResponse extends CallResponse {
-  /** The value of the `Retry-After` header, if the transport has one. */
+  /** The value of the `Retry-After` header, if the transport provides it. */
   readonly retryAfterSeconds?: number | undefined;
 }
 

@@ -255,7 +255,7 @@ for (const [name, open] of [
       await ended;
     });
 
-    test('a server crash fails watches and calls with TransportError, and another server takes over', async () => {
+    test('when a server crashes, its watches fail with TransportError and the client switches to another server', async () => {
       const [first, second] = [await open(), await open()];
       const pair = createClient({ servers: [first.url, second.url], userAgent: 'tester/1' }, deps);
       const watching = (async () => {
@@ -314,7 +314,7 @@ for (const [name, open] of [
       await second.stop();
     });
 
-    test('when a GET finds a server hanging, it is retried on another server and watches on the hung one fail', async () => {
+    test('a GET to a hung server is retried on another server, and the watches on the hung server fail', async () => {
       const [first, second] = [await open(), await open()];
       const pair = createClient({ servers: [first.url, second.url], userAgent: 'tester/1' }, deps);
       const watching = (async () => {

@@ -41,7 +41,7 @@ const INTERNAL = words(`
   StreamingCollectionEncodingToProtobuf UnlockWhileProcessingFIFO WatchCacheInitializationPostStartHook WatchListClient
 `);
 
-test('every default-on feature gate is listed as implemented, internal to upstream, or unimplemented', () => {
+test('every feature gate that is on by default is listed in IMPLEMENTED, INTERNAL or FEATURE_GAPS', () => {
   const enabled = Object.entries(KNOWN_FEATURES).flatMap(([name, { isDefault }]) => (isDefault ? name : []));
   assert.deepEqual(
     [...IMPLEMENTED, ...INTERNAL, ...Object.keys(FEATURE_GAPS)].toSorted(),

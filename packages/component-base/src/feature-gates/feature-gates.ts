@@ -43,7 +43,7 @@ export class FeatureGates {
 }
 
 function readSetting(setting: string): readonly [name: string, isOn: boolean] {
-  // kube-apiserver's help prefixes each gate with its component name, so the prefix is accepted and removed.
+  // Accept the prefix `kube:`, because `kube-apiserver --help` lists each feature gate with it.
   const [name = '', text] = setting
     .replace(/^kube:/, '')
     .split(/=(.*)/s, 2)

@@ -3,9 +3,10 @@ import { setTimeout as delay } from 'node:timers/promises';
 const INTERVAL_MS = { min: 50, max: 1000 };
 
 /**
- * Polls until `check` returns a truthy value, and returns it. On a timeout, throws with the last error or value in the message.
+ * Polls until `check` returns a truthy value, and returns that value. On a timeout, throws an error that includes the last error or value.
  *
- * Without `everyMs`, the interval grows to a tenth of the time waited so far, because a check that starts kubectl takes CPU from the lab.
+ * Unless `everyMs` is set, the polling interval grows to a tenth of the time waited so far. This leaves more CPU for the lab, because some
+ * checks start a kubectl process.
  */
 export async function eventually<T>(
   what: string,

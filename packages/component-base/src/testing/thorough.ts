@@ -1,6 +1,6 @@
 /**
- * Lets quick and slow tests share their setup in one file. Normally only the quick tests are declared. With `KUBELAB_TEST_THOROUGH=1`, only
- * the slow ones are. `npm run test:long` sets that variable and runs the files that import `longTest`.
+ * Lets quick and slow tests share their setup in one file. By default, only the quick tests run. With `KUBELAB_TEST_THOROUGH=1`, only the
+ * slow tests run. `npm run test:long` sets that variable and runs the files that import `longTest`.
  */
 import { test as nodeTest, type TestFn, type TestOptions } from 'node:test';
 

@@ -16,7 +16,7 @@ import { isDecided, withCondition } from './state.ts';
 const KUBELET_CLIENT = 'kubernetes.io/kube-apiserver-client-kubelet';
 const KUBELET_SERVING = 'kubernetes.io/kubelet-serving';
 
-/** Requests for serving certificates are rechecked until they reach this age. */
+/** A CSR for a serving certificate that cannot be approved yet is checked again until it is this old. */
 const NEW_MS = 60_000;
 
 export function approvingController(
@@ -38,7 +38,8 @@ export function approvingController(
       const isServing = signerName === KUBELET_SERVING && approvesServing;
       let why = isServing ? reasonForServing(request) : undefined;
       if (signerName === KUBELET_CLIENT) why = await reasonForClient(request);
-      // Retry a new request, because a node that has just joined may send its request before its addresses have reached all caches.
+      // Check a recently created request again later. A node that has just joined may send its request before the node's addresses have
+      // reached all caches.
       if (why === undefined && isServing && isNew(request)) return { requeueAfterMs: 1000 };
       if (why === undefined) return done;
       const condition = { type: 'Approved', reason: 'AutoApproved', message: why };

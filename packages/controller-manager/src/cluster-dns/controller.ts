@@ -51,7 +51,7 @@ export function clusterDnsController(
     workers: 1,
     watch(enqueue) {
       enqueue(KEY);
-      // A pass scans all nodes, so ignore events of nodes without a DNS server, such as hollow nodes.
+      // Each reconcile scans all nodes, so avoid triggering one for changes to nodes that run no DNS server, such as hollow nodes.
       onAny(
         nodes,
         (node) => addresses.some((ip) => dnsEndpoints([node], ipFamilyOf(ip)).length > 0) && enqueue(KEY),

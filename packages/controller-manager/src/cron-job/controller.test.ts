@@ -206,7 +206,7 @@ for (const [name, spec, last, now, want] of cases) {
   });
 }
 
-test('a schedule that no date matches is reported', async (t) => {
+test('a CronJob gets an InvalidSchedule event if its schedule matches no date', async (t) => {
   const { events, stop } = await start({ schedule: '0 0 31 2 *' });
   t.after(stop);
   assert.deepEqual([events[0]?.type, events[0]?.reason], ['Warning', 'InvalidSchedule']);

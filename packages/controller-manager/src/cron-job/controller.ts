@@ -67,8 +67,8 @@ export function cronJobController({ client, informers, events, clock }: Controll
     } finally {
       wasUpToDate = await writeStatus(cron, own, progress);
     }
-    // CRJ-1: only delete finished Jobs if the CronJob's status was already up to date. Otherwise the status write triggers another pass,
-    // which deletes them.
+    // CRJ-1: delete finished Jobs only if the CronJob's status did not need an update. If the status was just written, that write triggers
+    // another reconcile, which deletes the Jobs.
     if (wasUpToDate) await allOrThrow(plan.forget.map((job) => removeJob(cron, job)));
     if (plan.nextMs === undefined) return done;
     return { requeueAfterMs: Math.max(1, Math.min(WAIT_MAX_MS, plan.nextMs - clock.now())) };
@@ -87,8 +87,8 @@ export function cronJobController({ client, informers, events, clock }: Controll
   }
 
   /**
-   * Plans the CronJob. If its schedule or time zone is invalid, records an event and returns undefined. The error is reported once after
-   * each change and is not retried.
+   * Calls `planCronJob`. If the schedule or time zone is invalid, records an event and returns undefined. The sync is not retried, so the
+   * error is reported once per change.
    */
   function tryPlan(cron: CachedCronJob, own: readonly Cached<Job>[]): CronPlan | undefined {
     try {

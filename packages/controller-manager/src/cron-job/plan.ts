@@ -19,7 +19,7 @@ const INSTANTIATED = 'cronjob.kubernetes.io/instantiate';
 const SCHEDULED_AT = 'batch.kubernetes.io/cronjob-scheduled-timestamp';
 
 export interface CronPlan {
-  /** The scheduled time that is due now. */
+  /** The scheduled time of the run that is now due, if there is one. */
   readonly dueMs?: number;
   /** Running Jobs to delete first, if `concurrencyPolicy` is `Replace`. */
   readonly replace: readonly CachedJob[];

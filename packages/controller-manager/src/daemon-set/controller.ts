@@ -26,7 +26,10 @@ import {
 } from './plan.ts';
 
 const WORKERS = 2;
-/** The API server stores the template's generation in this annotation, and each pod has it as a label. */
+/**
+ * The API server stores the pod template's generation in this DaemonSet annotation. Each pod has the generation in its `POD_GENERATION`
+ * label.
+ */
 const TEMPLATE_GENERATION = 'deprecated.daemonset.template.generation';
 const POD_GENERATION = 'pod-template-generation';
 

@@ -161,7 +161,10 @@ export function planDaemons(
   return retryMs === Number.POSITIVE_INFINITY ? plan : { ...plan, retryMs };
 }
 
-/** Returns the surplus daemon pods of a node, which should have only one. With `maxSurge`, one old and one new pod may stay. */
+/**
+ * Returns the daemon pods on a node that exceed the limit. A node normally keeps one pod. With `maxSurge`, it may keep one old pod and one
+ * new pod.
+ */
 function surplus(set: CachedDaemonSet, active: readonly CachedPod[], hash: string): CachedPod[] {
   const sorted = active.toSorted(byCreation);
   if ((set.spec.updateStrategy?.rollingUpdate?.maxSurge ?? 0) === 0) return sorted.slice(1);

@@ -86,8 +86,8 @@ export function deploymentController({ client, informers, events, clock }: Contr
       await allOrThrow(plan.updates.map((draft) => updateSet(deployment, draft)));
       await allOrThrow(plan.forget.map((set) => deleteSeen(client, ReplicaSet, set)));
     } catch (error) {
-      // Write the status even though a write has failed, because the error may persist. Skip this after a conflict, which the next pass
-      // resolves.
+      // Update the Deployment's status even though a ReplicaSet write failed, because that error may keep recurring. A conflict is the
+      // exception, since the next reconcile resolves it.
       if (!isStatus(error, 'Conflict')) await writeStatus(deployment, plan.status);
       throw error;
     }

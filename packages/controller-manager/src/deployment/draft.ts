@@ -44,7 +44,7 @@ export function isChanged(draft: SetDraft): boolean {
   );
 }
 
-/** Scales a set, and records the Deployment's current size in the set's annotations. */
+/** Scales a ReplicaSet, and records the Deployment's desired and maximum replica counts in the ReplicaSet's annotations. */
 export function scaleTo(draft: SetDraft, deployment: CachedDeployment, replicas: number): void {
   draft.replicas = replicas;
   Object.assign(draft.annotations, sizeAnnotations(deployment));

@@ -20,7 +20,7 @@ export function rolloutLimits(deployment: CachedDeployment): { maxSurge: number;
   const { maxSurge: surge, maxUnavailable: unavailable } = deployment.spec.strategy?.rollingUpdate ?? {};
   const maxSurge = scaledValue(surge ?? DEFAULT_SHARE, replicas, 'up') ?? 0;
   const maxUnavailable = scaledValue(unavailable ?? DEFAULT_SHARE, replicas, 'down') ?? 0;
-  // If both were rounded to zero, the rollout could never progress.
+  // If both limits round to zero, the rollout could never progress, so allow one pod to be unavailable.
   if (maxSurge === 0 && maxUnavailable === 0) return { maxSurge, maxUnavailable: Math.min(1, replicas) };
   return { maxSurge, maxUnavailable: Math.min(maxUnavailable, replicas) };
 }

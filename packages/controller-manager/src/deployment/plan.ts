@@ -91,8 +91,8 @@ export function planDeployment(view: DeploymentView, nowMs: number): DeploymentP
 }
 
 /**
- * Plans one step of a rolling update. `fresh` is the ReplicaSet with the Deployment's current template. If it does not exist, returns the
- * ReplicaSet to create.
+ * Plans one step of a rolling update. `fresh` is the ReplicaSet with the Deployment's current template. If there is none yet, this function
+ * returns the ReplicaSet to create.
  */
 function planRollingUpdate(
   { deployment }: DeploymentView,
@@ -126,7 +126,10 @@ function hasRunningPods(sets: readonly CachedSet[], podsOf: DeploymentView['pods
   return sets.flatMap(podsOf).some((pod) => !isPodTerminal(pod));
 }
 
-/** Adds a `Progressing` condition that says an existing ReplicaSet was found, unless the status already has a condition of that type. */
+/**
+ * Adds a `Progressing` condition to report that an existing ReplicaSet was found. Does nothing if the status already has a `Progressing`
+ * condition.
+ */
 function noteFound(status: DeploymentStatus, set: CachedSet, nowMs: number): DeploymentStatus {
   const conditions = status.conditions ?? [];
   if (conditions.some(({ type }) => type === 'Progressing')) return status;

@@ -67,8 +67,8 @@ function withoutHash(template: Cached<PodTemplateSpec> | undefined): unknown {
 }
 
 /**
- * Copies the Deployment's annotations to the new ReplicaSet, and gives it the highest revision. If a rollback reuses an old ReplicaSet, its
- * earlier revisions are kept in an annotation.
+ * Copies the Deployment's annotations to the new ReplicaSet, and gives that ReplicaSet the highest revision number. If a rollback reuses an
+ * old ReplicaSet, the revision numbers that it had before are recorded in an annotation.
  */
 export function syncRevision(
   draft: SetDraft,

@@ -60,7 +60,7 @@ test('the new ReplicaSet scales up as far as maxSurge allows', () => {
   assert.equal(newSetReplicas(deployment, 0, 0), 10);
 });
 
-test("if no ReplicaSet matches the Deployment's template yet, scaling up adds replicas to the newest one first", () => {
+test("if no ReplicaSet matches the Deployment's template yet, scaling up adds to the newest ReplicaSet first", () => {
   const setOf = (name: string, hour: number) =>
     draftOf({
       metadata: {
@@ -99,7 +99,10 @@ class Rollout {
   size(): number {
     return sum(this.sets, (set) => set.spec.replicas ?? 0);
   }
-  /** Returns the number of pods that remain available after each ReplicaSet has scaled down, deleting its broken pods first. */
+  /**
+   * Returns how many pods will still be available once each ReplicaSet has scaled down. Assumes that a ReplicaSet deletes its unavailable
+   * pods first.
+   */
   available(): number {
     return sum(this.sets, (set) => Math.min(set.spec.replicas ?? 0, set.status?.availableReplicas ?? 0));
   }
@@ -140,7 +143,10 @@ class Rollout {
     );
   }
 
-  /** Simulates a ReplicaSet controller and kubelets that do a random part of their work. Sometimes a pod breaks. */
+  /**
+   * Simulates one step of the ReplicaSet controller and the kubelets, in which they complete a random part of their pending work. If
+   * `mayFail` is true, a pod may also become unavailable.
+   */
   world(mayFail: boolean): void {
     for (const set of this.sets) {
       const wanted = set.spec.replicas ?? 0;

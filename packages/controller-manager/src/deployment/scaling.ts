@@ -40,8 +40,8 @@ export function planScaling(
 }
 
 /**
- * Returns the ReplicaSet that gets all replicas: the active one, or else the new one, or else the latest old one. Returns undefined if
- * several are active.
+ * Returns the ReplicaSet that should get all replicas. This is the active ReplicaSet, meaning the one that has replicas. If none is active,
+ * it is the new ReplicaSet, or else the most recent old one. Returns undefined if several are active.
  */
 function activeOrLatest(fresh: SetDraft | undefined, old: readonly SetDraft[]): SetDraft | undefined {
   const all = fresh === undefined ? old : [...old, fresh];

@@ -57,8 +57,8 @@ export function progressing(status: 'True' | 'False' | 'Unknown', reason: string
 }
 
 /**
- * Sets a condition. If its status and reason are the same as before, it is left unchanged. If only its status is the same, it keeps its
- * transition time.
+ * Sets a condition. An existing condition with the same status and reason is left unchanged, unless `evenIfSame` is set.
+ * `lastTransitionTime` only changes when the status does.
  */
 export function withCondition(
   conditions: Conditions,

@@ -25,7 +25,7 @@ const pod = (name: string, owner?: { apiVersion: string; kind: string }): NewObj
 const start = (prepare: (client: FakeKubeClient) => void) =>
   startHarness((deps) => [disruptionController(deps)], { prepare });
 
-test('a PDB with a percentage or maxUnavailable allows no disruptions of bare pods, whose expected count is unknown', async (t) => {
+test('a PDB with maxUnavailable allows no disruptions of pods that have no controller', async (t) => {
   const { client, events, stop } = await start((fake) => {
     fake.seed(PodDisruptionBudget, budget({ maxUnavailable: 1 }));
     fake.seed(Pod, pod('a'), pod('b'));

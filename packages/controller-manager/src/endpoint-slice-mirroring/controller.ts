@@ -99,8 +99,8 @@ function isMirrored(source: Cached<Endpoints>, service: Cached<Service> | undefi
 type MirrorSlice = NewObject<EndpointSlice> & { metadata: { name: string } };
 
 /**
- * Builds one slice for each subset and address family. The names are derived from both, so that the same Endpoints always give the same
- * slices.
+ * Builds one EndpointSlice for each subset and address family. A slice's name is derived from the subset's index and the family, so the
+ * same Endpoints object always yields the same slices.
  */
 function mirror(source: Cached<Endpoints>): MirrorSlice[] {
   const { name, namespace, labels } = source.metadata;

@@ -212,7 +212,7 @@ test('the pods of a deleted node get no more traffic, unless publishNotReadyAddr
   }
 });
 
-test('EPS-1 EPS-2 slices track random pod churn, hold at most 100 endpoints each, and are not rewritten without a change', () => {
+test('EPS-1 EPS-2 slices follow random pod changes with at most 100 endpoints each and no needless writes', () => {
   const podArb = fc.record({
     id: fc.integer({ min: 0, max: 399 }),
     ready: fc.boolean(),

@@ -28,7 +28,7 @@ import { allocateZones } from './topology.ts';
 
 export type CachedSlice = Cached<EndpointSlice>;
 
-/** EPS-1: upstream's `--max-endpoints-per-slice`. */
+/** EPS-1: the maximum number of endpoints in a slice. Upstream sets it with `--max-endpoints-per-slice`. */
 export const ENDPOINTS_MAX = 100;
 
 /** The content of a slice without its metadata. */

@@ -45,7 +45,7 @@ test('zones are weighted by the CPU of their Ready worker nodes', () => {
   );
 });
 
-test('topology hints move endpoints to zones with too few, and are omitted if a zone would be overloaded', () => {
+test('topology hints assign spare endpoints to other zones, and are omitted if a zone would be overloaded', () => {
   const half = new Map([
     ['a', 0.5],
     ['b', 0.5],

@@ -5,7 +5,7 @@
 import { amountOf, isNodeReady, type Node } from '@kubelab/api';
 import type { Cached } from '../shared/objects.ts';
 
-/** The maximum overload of a zone's endpoints, as a fraction of their fair share of the traffic. */
+/** The fraction by which the traffic to a zone's endpoints may exceed their fair share. */
 const OVERLOAD_MAX = 0.2;
 const ZONE = 'topology.kubernetes.io/zone';
 const CONTROL_PLANE = ['node-role.kubernetes.io/control-plane', 'node-role.kubernetes.io/master'];

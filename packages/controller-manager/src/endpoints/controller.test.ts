@@ -4,7 +4,7 @@ import { Endpoints, Service } from '@kubelab/api';
 import { startHarness } from '../testing/harness.ts';
 import { endpointsController } from './controller.ts';
 
-test('user-created Endpoints are kept until their Service exists, and are deleted with it', async (t) => {
+test('user-created Endpoints can exist without a Service, but are deleted when their Service is deleted', async (t) => {
   const metadata = { name: 'outside', namespace: 'default' };
   const own = { metadata, subsets: [{ addresses: [{ ip: '192.0.2.1' }] }] };
   const { client, quiet, stop } = await startHarness((deps) => [endpointsController(deps)]);

@@ -25,8 +25,8 @@ export function endpointsController({ client, informers, events }: ControllerDep
 
   const triggerTimes = new TriggerTimes();
   /**
-   * The uids of Endpoints whose Service was seen being deleted. Only these are cleaned up. Other Endpoints without a Service are kept,
-   * because a user may create Endpoints before their Service.
+   * The uids of Endpoints whose Service was deleted while this controller was watching. Only these are cleaned up. Other Endpoints without
+   * a Service are kept, because a user may create the Endpoints first and the Service later.
    */
   const leftOver = new Map<ObjectKey, string>();
 

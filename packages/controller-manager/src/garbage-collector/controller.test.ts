@@ -75,7 +75,7 @@ test('the dependents of a deleted owner are deleted recursively', async (t) => {
   assert.deepEqual(names(harness.client), ['other']);
 });
 
-test('a reference to an owner in another namespace is invalid and is reported; dependents with a valid reference stay', async (t) => {
+test('a cross-namespace owner reference is reported as invalid, and only the dependent that has it is deleted', async (t) => {
   const stop = new AbortController();
   const harness = await startHarness((deps) => [garbageCollector(deps, { signal: stop.signal })], {
     prepare: (client) => {
@@ -196,7 +196,7 @@ test('objects of a new kind are garbage collected as soon as its CRD exists, wit
   assert.deepEqual(names(client), []);
 });
 
-test('dependents are deleted even if their owner is deleted before its new kind is first listed', async (t) => {
+test("deleting an owner deletes its dependents, even if the garbage collector has not listed the owner's kind yet", async (t) => {
   const { client, pass, owner } = await withNewKind(t);
   client.intercept(
     failing({ verb: 'list', resource: 'serviceaccounts' }, errors.serviceUnavailable('down'), 1000),
@@ -208,7 +208,7 @@ test('dependents are deleted even if their owner is deleted before its new kind 
   assert.deepEqual(names(client), []);
 });
 
-test('Orphan keeps the dependents and removes their owner references', async (t) => {
+test('deleting an owner with the Orphan policy keeps its dependents and removes their owner references', async (t) => {
   const harness = await start({ a: [], b: [ref('a')] });
   t.after(harness.stop);
   await remove(harness, 'a', 'Orphan');

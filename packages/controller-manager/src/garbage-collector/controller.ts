@@ -92,7 +92,8 @@ export function garbageCollector(
     const owners = node.owners.map(({ uid }) => graph.get(uid));
     const invalid = node.owners.filter((owner) => !isValidReference(owner, node, graph.get(owner.uid)));
     for (const owner of invalid) reportCrossNamespaceOwner(owner, node);
-    // If all owners are in the graph and exist, there is nothing to check. Deleting an owner will trigger another pass.
+    // If all owners are in the graph and none is waiting for its dependents to be deleted, there is nothing to check. Deleting an owner
+    // later triggers another reconcile.
     const areThere = owners.every((owner) => owner !== undefined && owner.state !== 'waits-for-dependents');
     if (areThere && invalid.length === 0) return done;
     if (owners.includes(undefined) && isStillListing()) return { requeueAfterMs: SYNC_RETRY_MS };
@@ -184,16 +185,16 @@ export function garbageCollector(
     await deleteSeen(client, type, seen, { propagationPolicy: plan.policy });
   }
 
-  /** Checks the owner's state in the API server, because the graph may be stale and deletions must not be based on it. */
+  /** Reads the owner's state from the API server. The graph may be stale, so a deletion must not be based on the graph alone. */
   async function judge(owner: Cached<OwnerReference>, namespace: string | undefined): Promise<OwnerVerdict> {
     if (absent.has(owner, namespace)) return 'absent';
     const { group } = parseGroupVersion(owner.apiVersion);
     const type = served.find((candidate) => candidate.group === group && candidate.kind === owner.kind);
     if (type === undefined) {
-      // An owner of an unknown kind is absent if its deletion was observed. This happens when a CustomResourceDefinition is deleted: its
-      // objects are removed, and then the kind itself.
+      // The owner's kind is no longer served after its CustomResourceDefinition has been deleted. The objects are removed before the kind
+      // is, so treat the owner as absent if the collector saw its deletion.
       if (graph.wasDeleted(owner.uid)) return 'absent';
-      // Throwing keeps the dependent and retries the pass later.
+      // Throw, so that the dependent is not deleted and is checked again later.
       throw new Error(`owner of unknown kind ${owner.kind} in ${owner.apiVersion}`);
     }
     // Treat the owner as existing, so that a cluster-scoped object with a namespaced owner is never collected. Such a reference is invalid,
@@ -233,7 +234,10 @@ export function garbageCollector(
     return restAfter(waitingFor.length);
   }
 
-  /** Handles an orphaning deletion: removes the owner from the `ownerReferences` of its dependents, and then lets the owner be deleted. */
+  /**
+   * Handles a deletion with the `Orphan` policy. Removes the owner from the `ownerReferences` of its dependents, and then lets the owner be
+   * deleted.
+   */
   async function removeFromDependents(node: GraphNode): Promise<Result> {
     if (!monitors.hasSynced()) return { requeueAfterMs: SYNC_RETRY_MS };
     await allOrThrow(

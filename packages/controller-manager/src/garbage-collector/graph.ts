@@ -70,7 +70,7 @@ export class OwnerGraph {
     }
     const look = new Set<string>();
     if (node.owners.length > 0 || node.state !== 'live') look.add(node.uid);
-    // An owner in foreground deletion may have been waiting for this object.
+    // Recheck any previous owner that is in foreground deletion, because it may have been waiting for this dependent.
     for (const { uid } of old?.owners ?? [])
       if (this.#nodes.get(uid)?.state === 'waits-for-dependents') look.add(uid);
     if (node.state === 'waits-for-dependents')
@@ -84,7 +84,7 @@ export class OwnerGraph {
     return this.forget(uid);
   }
 
-  /** Removes an object that may still exist, but can no longer be read. */
+  /** Removes an object from the graph without marking it as deleted. Use this if the object can no longer be read but may still exist. */
   forget(uid: string): string[] {
     const old = this.#nodes.get(uid);
     if (old === undefined) return [];

@@ -106,8 +106,8 @@ export class Monitors {
       if (SHARED.includes(type) || (next?.version === type.version && next.kind === type.kind)) continue;
       stop();
       this.#running.delete(id);
-      // Only forget the objects if the resource is no longer served. If only its version has changed, the new monitor's first list replaces
-      // them.
+      // Forget the objects only if the resource is no longer served. If just its version has changed, the new monitor replaces the objects
+      // when it first lists them.
       if (next === undefined) for (const uid of graph.uidsOf(type)) look(graph.forget(uid));
     }
     for (const [id, type] of wanted) if (!this.#running.has(id)) this.#running.set(id, this.#start(type));

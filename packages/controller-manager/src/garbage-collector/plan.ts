@@ -12,7 +12,7 @@ export type DeletionPolicy = 'Orphan' | 'Foreground' | 'Background';
 
 export type Collection =
   | { readonly type: 'keep' }
-  /** If only some of the owners are gone, only the references to those owners are removed. */
+  /** Removes the references to owners that are gone, and keeps the object because it has other owners. */
   | { readonly type: 'drop-owners'; readonly uids: readonly string[] }
   | {
       readonly type: 'delete';

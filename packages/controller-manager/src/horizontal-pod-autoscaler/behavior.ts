@@ -7,7 +7,7 @@ type Rules = Cached<HPAScalingRules>;
 /** Recent recommendations and changes, the only state of an autoscaler. */
 export interface ScalingHistory {
   readonly recommendations: { readonly atMs: number; readonly replicas: number }[];
-  /** Number of replicas added; negative if removed. */
+  /** The recent scaling events. `count` is the number of replicas that were added, and is negative for a scale-down. */
   readonly changes: { readonly atMs: number; readonly count: number }[];
 }
 

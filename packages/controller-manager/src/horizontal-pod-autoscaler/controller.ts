@@ -141,7 +141,10 @@ export function horizontalPodAutoscaler(deps: ControllerDeps, flags: AutoscalerF
     };
   }
 
-  /** Returns the highest replica count that any metric proposes. No count is returned if failed metrics make it uncertain (HPA-2). */
+  /**
+   * Returns the highest replica count that any metric proposes. Returns no count if the result is uncertain because some metrics could not
+   * be read (HPA-2).
+   */
   async function measureAll(
     hpa: CachedAutoscaler,
     key: ObjectKey,

@@ -5,7 +5,7 @@ import type { CachedPod } from '../shared/pods.ts';
 import type { PodMetric, PodMetrics } from './metrics-client.ts';
 
 export interface ReplicaLimits {
-  /** Ratios within this distance of 1 cause no change. */
+  /** No scaling happens while the ratio of a metric to its target is between `1 - toleranceDown` and `1 + toleranceUp`. */
   readonly toleranceUp: number;
   readonly toleranceDown: number;
 }
@@ -18,11 +18,11 @@ export interface PodView extends ReplicaLimits {
   readonly start: StartPeriods;
 }
 
-/** The periods after a pod starts in which its CPU usage is not representative of its load. */
+/** How long a pod counts as starting up. During startup, its CPU usage does not reflect its real load. */
 export interface StartPeriods {
   /** For this long after a pod starts, its CPU samples only count if they were taken after it became ready. */
   readonly cpuInitializationMs: number;
-  /** A pod that became unready within this time after its start counts as never ready. */
+  /** If a pod became unready within this period after it started, it is treated as if it had never been ready. */
   readonly initialReadinessDelayMs: number;
 }
 
@@ -30,7 +30,7 @@ export interface Proposal {
   readonly replicas: number;
   /** The current average usage per pod, in milli-units. */
   readonly averageValue: number;
-  /** The usage in percent of the requests. */
+  /** The resource usage as a percentage of the pods' resource requests. */
   readonly utilization?: number;
 }
 
@@ -69,8 +69,8 @@ export function replicasByAverage(view: PodView, target: number, isCpu = false):
 }
 
 /**
- * Computes the replica count for a metric that is not per pod. `ratio` is the metric divided by its target, and is multiplied by the number
- * of ready pods. When scaling up from zero, the ratio itself is the replica count.
+ * Computes the replica count for a metric that is not per pod. `ratio` is the metric's value divided by its target. The replica count is
+ * `ratio` times the number of ready pods, or just `ratio` when scaling up from zero.
  */
 export function replicasByRatio(
   view: Pick<PodView, 'currentReplicas' | 'pods' | 'toleranceUp' | 'toleranceDown'>,

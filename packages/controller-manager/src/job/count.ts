@@ -1,7 +1,9 @@
 /**
  * Counts the finished pods of a Job in three steps (JOB-1): add their uids to `uncountedTerminatedPods`, remove their finalizers, then move
- * them from that list into the counters. Indexed Jobs skip the list for successful pods, because the set of completed indexes cannot count
- * a pod twice.
+ * them from that list into the counters.
+ *
+ * Successful pods of an Indexed Job bypass `uncountedTerminatedPods`. They are recorded in the set of completed indexes, so they cannot be
+ * counted twice.
  */
 import { isPodTerminal, isTerminating, type Job, type JobStatus } from '@kubelab/api';
 import type { Cached } from '../shared/objects.ts';
@@ -38,7 +40,10 @@ function countsAsFailed(job: Cached<Job>, pod: CachedPod): boolean {
   return judgeFailure(job, pod).action !== 'Ignore';
 }
 
-/** Counts all finished pods: those in the counters, those in the uncounted list, and those in neither yet. */
+/**
+ * Counts all finished pods. The total includes the Job's status counters, the pods in `uncountedTerminatedPods`, and finished pods that the
+ * status does not include yet.
+ */
 export function tally(job: Cached<Job>, pods: readonly CachedPod[]): { succeeded: number; failed: number } {
   const { succeeded = 0, failed = 0, uncountedTerminatedPods: listed = {} } = job.status ?? {};
   const known = new Set([...(listed.succeeded ?? []), ...(listed.failed ?? [])]);
@@ -59,12 +64,12 @@ export interface Ledger {
   /** Pods whose finalizer can be removed once the status is written. */
   readonly release: readonly CachedPod[];
   readonly status: Pick<JobStatus, 'succeeded' | 'failed' | 'uncountedTerminatedPods'>;
-  /** Whether all finished pods are in the counters. */
+  /** Whether all finished pods have been counted in the Job's `succeeded` and `failed` counters. */
   readonly isSettled: boolean;
 }
 
 export interface LedgerOptions {
-  /** The Job has failed: pods that still run count as failures. */
+  /** Whether the Job has failed. If so, pods that are still running count as failures. */
   readonly isFailing: boolean;
   /** The Job is finishing or being deleted, so it needs no more pods. */
   readonly isOver: boolean;
@@ -74,7 +79,10 @@ export interface LedgerOptions {
   readonly kept: ReadonlySet<CachedPod>;
 }
 
-/** Adds newly finished pods to the uncounted list, and moves those whose finalizer is gone into the counters. */
+/**
+ * Adds newly finished pods to `status.uncountedTerminatedPods`. Once a listed pod's finalizer has been removed, the pod leaves that list
+ * and is counted in `status.succeeded` or `status.failed`.
+ */
 export function advanceLedger(
   job: Cached<Job>,
   pods: readonly CachedPod[],

@@ -74,8 +74,8 @@ export function planJob(job: CachedJob, pods: readonly CachedPod[], nowMs: numbe
   const active = pods.filter(isPodActive);
   const terminatingPods = pods.filter((pod) => isTerminating(pod) && !isPodTerminal(pod));
   const decided = decidedCondition(job);
-  // Consider only pods with the tracking finalizer; the others are already counted or no longer tracked. Once the Job's result is decided,
-  // pods that get deleted do not count as index failures.
+  // Consider only pods with the tracking finalizer, because the others are already counted or no longer tracked. Once the Job's result is
+  // decided, deleting a pod does not count as a failure of its completion index.
   const tracked = pods.filter(isTracked);
   const failures = decided === undefined ? tracked.filter((pod) => hasFailed(job, pod)) : [];
   const indexes = isIndexed(job) ? completedIndexes(job, tracked) : undefined;
@@ -105,7 +105,7 @@ export function planJob(job: CachedJob, pods: readonly CachedPod[], nowMs: numbe
   const isRemoved = new Set(remove);
   const busy = new Set([...(indexes ?? []), ...(lost ?? []), ...active.map(indexOf)]);
   const last = lost === undefined ? new Map<number, CachedPod>() : lastFailures(job, tracked, busy);
-  // If the Job waits for a pod to finish before replacing it, terminating pods still count towards its parallelism.
+  // If the Job replaces pods only after they have finished, terminating pods still count towards its parallelism.
   const held = active.length + (replacesOnlyEnded(job) ? terminatingPods.length : 0);
   const missing = remove.length > 0 ? 0 : Math.min(PODS_PER_PASS_MAX, Math.max(0, wanted - held));
   if (replacesOnlyEnded(job)) for (const pod of terminatingPods) busy.add(indexOf(pod));
@@ -198,7 +198,7 @@ function podsToRemove(
 }
 
 interface Demand {
-  /** Indexes that have a pod or a result. */
+  /** The completion indexes that already have a pod or have finished. */
   readonly busy: ReadonlySet<number | undefined>;
   /** The last failed pod of each index. Only used with `backoffLimitPerIndex`, where each index has its own backoff. */
   readonly last: ReadonlyMap<number, CachedPod>;

@@ -44,7 +44,7 @@ test('NS-1 objects of a kind that was added after the previous namespace deletio
   assert.deepEqual(client.objects(ServiceAccount), []);
 });
 
-test('NS-3 a terminating pod blocks the deletion of all other content, and its removal triggers the next pass', async (t) => {
+test("NS-3 a namespace's other objects are deleted only after its last terminating pod is gone", async (t) => {
   const { client, pass, stop } = await start((fake) => {
     going(fake);
     fake.seed(ConfigMap, { metadata: { name: 'a', namespace: 'shop' } });

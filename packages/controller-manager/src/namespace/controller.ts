@@ -18,7 +18,10 @@ import { deletionStatus, isEmptied } from './plan.ts';
 
 const FINALIZER = 'kubernetes';
 const DISCOVERY_MAX_AGE_MS = 30_000;
-/** A pod deletion triggers the next pass at once. Other remaining content is polled at this interval. */
+/**
+ * How often to check again while a terminating namespace still contains objects. The deletion of a pod triggers a check without waiting for
+ * this interval.
+ */
 const REMAINING_RETRY_MS = 1_000;
 const POD_GONE_DELAY_MS = 50;
 
@@ -84,8 +87,8 @@ export function namespaceController({ client, informers, clock }: ControllerDeps
   }
 
   /**
-   * Checks whether any resource in `missing` may still have objects under another API version (NS-1). Their known versions are no longer
-   * served, so discovery is repeated.
+   * `missing` lists resources that are no longer served under the API version that was discovered for them. Repeats discovery to check
+   * whether any of them may still have objects under another version (NS-1).
    */
   async function mayHaveMoved(
     namespace: Cached<Namespace>,

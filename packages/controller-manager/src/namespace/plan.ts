@@ -7,7 +7,7 @@ export interface Remaining {
   /** The resource in upstream's `GroupResource` format, which always contains a dot, such as `pods.` or `deployments.apps`. */
   readonly resource: string;
   readonly count: number;
-  /** The finalizers of these objects, once for each object that has one. */
+  /** The finalizers of the remaining objects. A finalizer is listed once for each object that has it. */
   readonly finalizers: readonly string[];
 }
 

@@ -9,13 +9,14 @@ export class CidrSet {
   readonly #partBits: number;
   readonly #partSize: bigint;
   /**
-   * Caches the range of subnets that each CIDR from the last call overlaps. Parsing all CIDRs again for each new node would take seconds.
+   * For each CIDR that was passed in the last call, the range of node subnets that it overlaps. Without this cache, parsing all CIDRs again
+   * for each new node would take seconds.
    */
   #parsed = new Map<string, readonly [from: number, to: number]>();
   /** Number of nodes for which the cluster CIDR has room. */
   readonly size: number;
 
-  /** Throws if the text is not a CIDR, or if the mask does not divide it. */
+  /** Throws if `clusterCidr` is not a valid CIDR, or if it cannot be split into subnets with the prefix length `nodeMaskSize`. */
   constructor(clusterCidr: string, nodeMaskSize: number) {
     const cluster = parseNetwork(clusterCidr);
     if (cluster === undefined) throw new Error(`--cluster-cidr ${clusterCidr} is not a valid CIDR`);

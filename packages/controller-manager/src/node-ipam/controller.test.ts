@@ -51,7 +51,7 @@ test('with dual-stack ranges each node gets a pod CIDR of each family', async (t
   );
 });
 
-test('a node gets a CIDRNotAvailable event if the cluster CIDR is exhausted, and a pod CIDR once one is freed', async (t) => {
+test('when pod CIDRs run out, a node gets a CIDRNotAvailable event, and is assigned the next CIDR that is freed', async (t) => {
   const { client, quiet, events, stop } = await start(
     { a: undefined, b: undefined, c: undefined },
     '10.244.0.0/23',

@@ -13,7 +13,9 @@ import type { ControllerManagerFlags } from '../flags.ts';
 import { refOf } from '../shared/objects.ts';
 import { CidrSet } from './cidr-set.ts';
 
-/** Deleting a node triggers a new pass. This retry interval is a fallback in case that event is missed. */
+/**
+ * How long to wait before retrying when no pod CIDR is free. This is only a fallback, because deleting a node normally triggers a retry.
+ */
 const FULL_RETRY_MS = 30_000;
 const WORKERS = 16;
 

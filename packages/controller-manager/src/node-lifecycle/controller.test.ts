@@ -125,7 +125,7 @@ test('the taints are removed from a node that recovers', async (t) => {
   assert.equal(ready(client, 'node-2')?.status, 'True');
 });
 
-test('NL-1 after a controller restart, a node with an old lease gets the startup grace period until its first heartbeat', async (t) => {
+test('NL-1 after a controller restart, a node with an old lease gets the startup grace period to renew it', async (t) => {
   const { client, live, stop } = await start(['node-1', 'node-2']);
   t.after(stop);
   await live(STARTUP_GRACE_MS - 2_000, 'node-1');
@@ -134,7 +134,7 @@ test('NL-1 after a controller restart, a node with an old lease gets the startup
   assert.equal(ready(client, 'node-2')?.status, 'Unknown');
 });
 
-test('NL-1 a new leader gives no startup grace period to a node that renewed its lease while the leader was on standby', async (t) => {
+test('NL-1 a node gets no startup grace period if it renewed its lease while the new leader was still on standby', async (t) => {
   const nowMs = new FakeClock().now();
   const renewals = { died: nowMs - 5_000, starting: nowMs - 15_000, 'clock-ahead': nowMs + 60_000 };
   const prepare = (client: FakeKubeClient) => {
@@ -256,7 +256,7 @@ test('when most of ten nodes go down at once, they are tainted one by one at the
   assert(count() >= 1 && count() <= 3, `${count()} of seven`);
 });
 
-test('NL-4 the grace period grows if all heartbeats are infrequent, but a dead node is still detected', async (t) => {
+test('NL-4 the grace period grows if all nodes send heartbeats less often, but a dead node is still detected', async (t) => {
   const { client, live, stop } = await start(['node-1', 'node-2', 'node-3']);
   t.after(stop);
   for (let round = 0; round < 5; round++) {
@@ -293,12 +293,12 @@ test('NL-4 a single API server stall does not extend the grace period of a dead 
   const graceMs = 4_000;
   const heartbeats = new NodeHeartbeats({ graceMs, startupGraceMs: 30_000, nowMs: 0 });
   heartbeats.recordRequestMs(20, 1_000);
-  // Concurrent requests for several nodes count as one stall.
+  // Slow requests that run at the same time, such as one per node, count as a single stall.
   for (const tookMs of [2_500, 2_400, 2_300]) heartbeats.recordRequestMs(tookMs, 5_000);
   assert.equal(heartbeats.graceMs('node-1', 5_000 + graceMs), graceMs);
   heartbeats.recordRequestMs(20, 5_000 + graceMs);
   assert.equal(heartbeats.graceMs('node-1', 5_000 + graceMs), graceMs);
-  // A second stall indicates a slow machine.
+  // After a second stall, the machine is considered slow and the grace period is extended.
   heartbeats.recordRequestMs(1_000, 12_000);
   assert.equal(heartbeats.graceMs('node-1', 12_000 + graceMs), 30_000);
 });

@@ -48,8 +48,8 @@ const LEASE_NAMESPACE = 'kube-node-lease';
 const WORKERS = 8;
 
 /**
- * Creates the node lifecycle controller. It reads leases with `cacheClient`, because upstream's role for this controller cannot read them.
- * `processStartMs` is the wall-clock time at which this process started, which can be long before it became the leader.
+ * Creates the node lifecycle controller. It reads Leases with `cacheClient`, because upstream's RBAC role for this controller does not
+ * allow reading them. `processStartMs` is the wall-clock time at which this process started, which can be long before it became the leader.
  */
 export function nodeLifecycleController(
   deps: ControllerDeps,
@@ -99,14 +99,14 @@ export function nodeLifecycleController(
           wakeZonesOnChange(enqueue);
         },
       });
-      // Every node renews its lease every few seconds. Renewals are recorded without starting a pass.
+      // Every node renews its lease every few seconds, so renewals are only recorded. Only a node's first heartbeat triggers a reconcile.
       const renewed = (lease: Cached<Lease>, isHeartbeat: boolean) => {
         const { name, namespace } = lease.metadata;
         if (namespace === LEASE_NAMESPACE && nodes.get(name) !== undefined) {
           if (heartbeats.record(name, clock.monotonic(), isHeartbeat)) enqueue(name);
         } else heartbeats.recordContact(clock.monotonic());
       };
-      // A lease that is merely listed does not count as a heartbeat, because its last renewal may be arbitrarily old.
+      // Only an update of a lease counts as a heartbeat. A newly listed lease does not, because its last renewal may be arbitrarily old.
       leases.addHandler({
         onAdd: (lease) => renewed(lease, false),
         onUpdate: (_old, lease) => renewed(lease, true),
@@ -125,8 +125,8 @@ export function nodeLifecycleController(
     }
     let nowMs = clock.monotonic();
     const isSuspect = heartbeats.isSuspect(name, nowMs);
-    // Read a late node's lease from the API server on each check, so that it is read several times before the node is marked Unknown. This
-    // also measures the current request latency.
+    // If a node's heartbeat is overdue, read its lease directly from the API server on each check. That way the lease is read several times
+    // before the node is marked Unknown. Each read also measures the current request latency.
     const mayTurnSilent = isSuspect && readiness(seen) === 'True' && heartbeats.isKnownAlive(name);
     if (mayTurnSilent || (isSuspect && heartbeats.msSinceContact(nowMs) > checkIntervalMs)) {
       await readLease(name);
@@ -136,7 +136,8 @@ export function nodeLifecycleController(
     const leftMs = heartbeats.msLeft(name, nowMs);
     let node = seen;
     if (leftMs <= 0) {
-      // Only mark the node Unknown if this process has just heard from the API server. That shows that the problem is on the node's side.
+      // Only mark the node Unknown if this process has just heard from the API server. Otherwise the missing heartbeats might be a problem
+      // with this process's connection, not with the node.
       assert(heartbeats.msSinceContact(nowMs) <= heartbeats.contactGapMs, 'NL-3');
       node = await markSilent(seen);
     }
@@ -197,7 +198,7 @@ export function nodeLifecycleController(
   }
 
   function decisionFor(node: CachedNode): { readonly decision: EvictionDecision; readonly waitMs?: number } {
-    // Return early for Ready nodes. Most passes are for those, and counting all other nodes is unnecessary for them.
+    // Return early for a Ready node. Most passes are for Ready nodes, and they do not need the scan of all other nodes below.
     if (evictionTaintOf(node) === undefined) return { decision: 'spare' };
     if (areAllDown(withLatest(node), isRecentlyAlive)) return { decision: 'spare' };
     if (hasEvictionTaint(node)) return { decision: 'evict' };
@@ -255,7 +256,7 @@ export function nodeLifecycleController(
 
   function tell(node: CachedNode, reason: string, message: string): void {
     const { name } = node.metadata;
-    // Events about nodes use the name as uid, because kubectl describe searches for that.
+    // Use the node's name as the UID in the event, because `kubectl describe node` looks up events that way.
     events.event({ kind: 'Node', metadata: { name, uid: name } }, 'Normal', reason, message);
   }
 }

@@ -12,11 +12,14 @@
 
 /** A node counts as unresponsive once its last heartbeat is older than this factor times the longest recent gap between heartbeats. */
 const PAUSES_PER_GRACE = 3;
-/** A node counts as recently alive until its last heartbeat is older than this factor times its longest gap between heartbeats. */
+/**
+ * A node counts as recently alive while the age of its last heartbeat is at most its longest gap between heartbeats, multiplied by this
+ * factor.
+ */
 const PAUSES_WHILE_ALIVE = 1.5;
 /**
- * The factor for estimating the interval between lease renewals from this process's request latency. Between two renewals, a kubelet on the
- * same machine does about as much work as ten such requests.
+ * This process's API request latency is multiplied by this factor to estimate the interval between a kubelet's Lease renewals. Between two
+ * renewals, a kubelet on the same machine does about as much work as ten API requests.
  */
 const REQUESTS_PER_PAUSE = 10;
 /** A measured heartbeat gap or request latency is remembered for at least this long, and for at most twice as long. */
@@ -80,8 +83,9 @@ export class NodeHeartbeats {
     const isFirst = !known.isKnownAlive;
     const pauseMs = nowMs - known.lastMs;
     const graceMs = this.graceMs(node, nowMs);
-    // Ignore a heartbeat gap during which only this node was down, because it says nothing about normal intervals. Slowness looks
-    // different: a slow node is late every time, and on a slow machine the other nodes are late too.
+    // Ignore a heartbeat gap during which only this node was down, because such a gap says nothing about normal intervals. Gaps that are
+    // caused by slowness still count, and can be told apart: a slow node is late every time, and on a slow machine the other nodes are late
+    // too.
     const wasOnlyOneDown =
       pauseMs > graceMs && known.lastPauseMs <= graceMs / 2 && this.msSinceOutage(nowMs) >= pauseMs;
     if (!isFirst && !wasOnlyOneDown && pauseMs <= PAUSES_PER_GRACE * graceMs)
@@ -92,7 +96,7 @@ export class NodeHeartbeats {
     return isFirst;
   }
 
-  /** Called when any lease changes or the API server responds, which shows that this process is up to date. */
+  /** Records that this process is in contact with the API server. Called whenever a Lease changes or the API server responds. */
   recordContact(nowMs: number): void {
     const gapMs = nowMs - this.#lastContactMs;
     this.#lastContactMs = nowMs;
@@ -179,8 +183,8 @@ export class NodeHeartbeats {
 }
 
 /**
- * Tracks the highest request latency that has occurred at least twice. A single slow response does not show that the machine is slow. The
- * exception is the most recent request, whose latency counts on its own for `newestCountsMs`.
+ * Tracks the highest request latency that has occurred at least twice, because one slow response does not show that the machine is slow. As
+ * an exception, the latest request counts even if its latency has not occurred again, but only for `newestCountsMs`.
  */
 class RepeatedWaits {
   readonly #newestCountsMs: number;

@@ -88,7 +88,8 @@ export function hasEvictionTaint(node: CachedNode): boolean {
 function evictionTaints(node: CachedNode, decision: EvictionDecision): string[] {
   const key = evictionTaintOf(node);
   if (key === undefined || decision === 'spare') return [];
-  // If the decision is `hold`, a node that already has an eviction taint gets the one that matches its condition. Other nodes get none.
+  // With the decision `hold`, no new node gets an eviction taint. A node that already has one stays tainted, with the taint that matches
+  // its current condition.
   return decision === 'evict' || hasEvictionTaint(node) ? [key] : [];
 }
 

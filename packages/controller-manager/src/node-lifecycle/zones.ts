@@ -45,7 +45,10 @@ export function zonesOf(
   );
 }
 
-/** Whether all zones are fully disrupted. In that case the problem is probably this process's connection, so no pods are evicted. */
+/**
+ * Whether all zones are fully disrupted, which means that no node is healthy. The likely cause is then the controller manager's own network
+ * connection, so no pods are evicted.
+ */
 export function areAllDown(
   nodes: readonly CachedNode[],
   isRecentlyAlive: (node: CachedNode) => boolean,
@@ -68,7 +71,7 @@ function rateOf(state: ZoneState, size: number, limits: EvictionLimits): number 
 export class ZonePace {
   readonly #zones = new Map<string, { state: ZoneState; nextMs: number }>();
 
-  /** Returns the milliseconds until the zone's next token, or 0 or less if a token may be available. */
+  /** Returns the milliseconds until the zone's next eviction token. A result of 0 or less means that a token may be available now. */
   msUntilToken(name: string, nowMs: number): number {
     return (this.#zones.get(name)?.nextMs ?? 0) - nowMs;
   }

@@ -114,7 +114,7 @@ test('PV-1 a volume reserved for one claim is not bound to another', async (t) =
   ]);
 });
 
-test('PV-2 when its claim is deleted, a volume is released, deleted or made available according to its policy', async (t) => {
+test('PV-2 when a claim is deleted, its volume is released, deleted or made available as the reclaim policy says', async (t) => {
   const harness = await start((client) => {
     client.seed(PersistentVolume, volume('kept'));
     client.seed(PersistentVolumeClaim, claim(), claim({ storageClassName: 'shared' }, 'made'));
@@ -131,7 +131,7 @@ test('PV-2 when its claim is deleted, a volume is released, deleted or made avai
   assert.equal(harness.client.find(Node, 'node-1')?.metadata.annotations?.[REMOVE_FOLDERS], `shared/${made}`);
 });
 
-test('the "standard" StorageClass provisions an expandable volume on the first consumer\'s node, and not before', async (t) => {
+test('the "standard" StorageClass waits for the first consumer, then provisions an expandable volume on its node', async (t) => {
   const wanted = claim({ storageClassName: 'standard' });
   const harness = await start((client) => void client.seed(PersistentVolumeClaim, wanted));
   t.after(harness.stop);

@@ -170,8 +170,8 @@ export function persistentVolumeBinder(
   }
 
   /**
-   * Writes the volume first and then the claim, each only if something is missing. If it is interrupted, the next pass completes the
-   * binding.
+   * Binds the claim by updating the volume first and then the claim. An object that is already up to date is not written. If this is
+   * interrupted, the next reconcile completes the binding.
    */
   async function bind(claim: CachedClaim, seen: CachedVolume): Promise<void> {
     if (claim.metadata.deletionTimestamp !== undefined && !isBindCompleted(claim)) return;
@@ -190,8 +190,8 @@ export function persistentVolumeBinder(
       });
     }
     const { accessModes, csi } = volume.spec ?? {};
-    // For an external CSI volume, keep the claim's current capacity. It must only change once the driver has resized the volume on the
-    // node. This does not apply to the lab's directory volumes, which have no real size.
+    // If the volume belongs to an external CSI driver, keep the claim's current capacity, which must not change until the driver has
+    // resized the volume on the node. The lab's own directory volumes are exempt, because they have no real size.
     const isGrownElsewhere = csi !== undefined && !isOurs(csi.driver) && bound.status?.phase === 'Bound';
     const capacity = isGrownElsewhere ? bound.status?.capacity : volume.spec?.capacity;
     const attributes = volume.spec?.volumeAttributesClassName;

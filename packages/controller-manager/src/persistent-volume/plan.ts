@@ -108,7 +108,7 @@ function wait(type: Notice['type'], reason: string, message: string): ClaimPlan 
   return { do: 'wait', notice: { type, reason, message } };
 }
 
-/** The next step for a volume, given the claim to which its claimRef refers (by uid). */
+/** The next action for a volume. It depends on the claim whose uid is in the volume's claimRef. */
 export type VolumePlan =
   | { readonly do: 'nothing'; readonly phase: 'Available' | 'Bound' | 'Released' | undefined }
   /**

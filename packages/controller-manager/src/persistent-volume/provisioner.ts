@@ -15,7 +15,10 @@ import { PROVISIONED_BY, type CachedClaim, type CachedClass, type CachedVolume }
 
 export const NODE_DRIVER = 'node.storage.kubelab.dev';
 export const SHARED_DRIVER = 'shared.storage.kubelab.dev';
-/** The provisioner name that kind and k3s use, and that appears in their tutorials. Its volumes are also folders on one node. */
+/**
+ * The name of the provisioner in kind and k3s, which appears in their tutorials. Like `NODE_DRIVER`, that provisioner stores each volume as
+ * a folder on one node.
+ */
 const LOCAL_PATH = 'rancher.io/local-path';
 export const HOSTNAME = 'kubernetes.io/hostname';
 /** The Node annotation that lists the folders to remove, as comma-separated `node/pvc-…` and `shared/pvc-…` entries. */
@@ -26,8 +29,8 @@ export function isOurs(provisioner: string | undefined): boolean {
 }
 
 /**
- * Returns the built-in driver that handles a provisioner's claims, if there is one. `LOCAL_PATH` claims go to the real local-path
- * provisioner if a pod runs it, and otherwise to the built-in node driver.
+ * Returns the built-in driver that handles a provisioner's claims, if there is one. The built-in node driver handles `LOCAL_PATH` claims
+ * only if no pod runs the real local-path provisioner.
  */
 export function driverFor(provisioner: string, pods: () => readonly CachedPod[]): string | undefined {
   if (isOurs(provisioner)) return provisioner;
@@ -109,7 +112,8 @@ export function volumeFor(
 }
 
 /**
- * Returns the entry for `REMOVE_FOLDERS` and the host name of the node that has the folder. The host name is undefined for a shared folder.
+ * Locates a volume's folder. `entry` identifies the folder in the `REMOVE_FOLDERS` annotation. `hostname` is the node that has the folder,
+ * or undefined if the folder is shared.
  */
 export function folderOf(
   volume: CachedVolume,

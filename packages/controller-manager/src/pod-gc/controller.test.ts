@@ -62,7 +62,7 @@ test('PGC-1 a node that is missing only from the cache keeps its pods', async (t
   assert.deepEqual(names(client), ['p1']);
 });
 
-test('unscheduled terminating pods are deleted at once, and above the threshold the oldest terminated pods are deleted', async (t) => {
+test('pod GC deletes terminating pods that have no node, and the oldest finished pods in excess of the threshold', async (t) => {
   const ended = { status: { phase: 'Succeeded' } };
   const { client, pass, stop } = await start((fake) => {
     fake.seed(Node, { metadata: { name: 'n' }, spec: {} });

@@ -89,7 +89,7 @@ export function replicaController(deps: ControllerDeps, kind: ReplicaKind): Cont
     }
     const nextCheckMs = await writeStatus(set, owned, failed?.failure);
     if (failed !== undefined) throw failed.error;
-    // While a set is resizing, it is reconciled again as soon as the cache shows its last writes.
+    // While a ReplicaSet is scaling, reconcile it again without a pause, as soon as the cache reflects the controller's latest writes.
     return restAfter(isResizing ? 0 : owned.length, nextCheckMs);
   }
 

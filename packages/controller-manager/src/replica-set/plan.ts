@@ -44,8 +44,8 @@ export function planReplicas(
 }
 
 /**
- * Returns how many pods one pass may create: the number of active pods, clamped between 100 and `BURST_PODS_MAX`. The status is only
- * written once per pass, so this limit keeps a large ReplicaSet's progress visible.
+ * Returns how many pods one pass may create: the number of active pods, clamped between 100 and `BURST_PODS_MAX`. The status is written
+ * only once per pass, so without this limit a large ReplicaSet would show no progress for a long time.
  */
 function createMax(activeCount: number): number {
   return Math.min(Math.max(100, activeCount), BURST_PODS_MAX);
@@ -55,7 +55,7 @@ export function wantedReplicas(owner: CachedOwner): number {
   return owner.spec.replicas ?? 1;
 }
 
-/** The error of this pass, for the `ReplicaFailure` condition. */
+/** An error from the current reconcile, which is reported in the `ReplicaFailure` condition. */
 export interface ReplicaFailure {
   readonly reason: 'FailedCreate' | 'FailedDelete';
   readonly message: string;

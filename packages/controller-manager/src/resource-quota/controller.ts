@@ -35,8 +35,8 @@ const RESYNC_MS = 300_000;
 /** The interval between discovery retries while a quota counts a resource that the API server does not serve. */
 const REDISCOVER_MS = 30_000;
 /**
- * The delay before usage is counted a second time. An object that was admitted before the quota's status had a limit was never charged to
- * the quota. The first count misses it if it has not been stored yet.
+ * The delay before a quota's usage is counted a second time. Admission does not charge objects to a quota until the quota's status lists
+ * its limits. If such an object has not been stored yet, the first count misses it.
  */
 const RECOUNT_MS = 1000;
 
@@ -86,7 +86,8 @@ export function resourceQuotaController(deps: ControllerDeps, signal: AbortSigna
     async reconcile(key) {
       const { namespace, name } = splitKey(key);
       if (quotas.get(key) === undefined) return done;
-      // RQ-1: the quota has to be read before the objects that it counts. Upstream's role allows list, but not get.
+      // RQ-1: read the quota before the objects that it counts. Use a list request, because upstream's role for this controller does not
+      // allow get.
       const { items } = await client.list(ResourceQuota, {
         namespace,
         fieldSelector: `metadata.name=${name}`,
@@ -110,7 +111,7 @@ export function resourceQuotaController(deps: ControllerDeps, signal: AbortSigna
           unknown.push(...quotaNamesOf(type, names));
         }
       }
-      // A resource that cannot be listed keeps its last count, and does not block the others.
+      // If a resource cannot be listed, keep its previous count, and still update the counts of the other resources.
       const known = names.filter((each) => !unknown.includes(each));
       const status = {
         hard,

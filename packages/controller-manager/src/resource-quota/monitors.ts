@@ -10,7 +10,10 @@ interface Handlers {
   readonly onNotServed: () => void;
 }
 
-/** Watches the resources that a quota counts. Only the namespace and footprint of each object are kept. */
+/**
+ * Watches the resources that a quota counts. For each object, it keeps only the namespace and a summary of the object's quota usage and
+ * scopes.
+ */
 export class UsageMonitors {
   readonly #deps: ControllerDeps;
   readonly #signal: AbortSignal;

@@ -1,6 +1,7 @@
 /**
- * Tokens controller — fills Secrets of type kubernetes.io/service-account-token with a signed token, and removes those whose service
- * account is gone. (Pods do not need them, because the kubelet gives them bound tokens.)
+ * Tokens controller — writes a signed token into each Secret of type kubernetes.io/service-account-token, and deletes the Secret if its
+ * service account no longer exists. Pods do not need these Secrets, because the kubelet gives them bound tokens.
+ *
  * Reads: such secrets, serviceaccounts (cache; a missing account is confirmed with the API server). Writes: secrets.
  */
 import { Secret, ServiceAccount } from '@kubelab/api';

@@ -8,7 +8,10 @@ const PHASE_ORDER: Readonly<Record<string, number>> = { Pending: 0, Unknown: 1, 
 
 interface Ranked {
   readonly pod: CachedPod;
-  /** The number of pods on the same node that belong to the same ReplicaSet, or to another one with the same controller. */
+  /**
+   * The number of related pods on the same node. Pods are related if they belong to the same ReplicaSet, or to ReplicaSets with the same
+   * owner.
+   */
   readonly neighbours: number;
 }
 

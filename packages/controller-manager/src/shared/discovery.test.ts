@@ -1,4 +1,7 @@
-/** Tests the controllers that use discovery, with a kind outside its group's preferred version and with changing versions. */
+/**
+ * Tests the controllers that use API discovery. The cases include a kind that is not served in its group's preferred version, and kinds
+ * whose served versions change.
+ */
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import { ConfigMap, errors, Namespace, ResourceQuota, type ResourceType } from '@kubelab/api';
@@ -42,7 +45,8 @@ const collector = (deps: ControllerDeps, signal: AbortSignal) => [garbageCollect
 test("K3 a dependent survives a change of its owner's served API version, and is deleted with the owner", async (t) => {
   const { client, quiet, pass } = await start(t, collector);
   client.replaceServed(Old, OldBeta);
-  // Add a second owner that does not exist. This makes the collector look up both owners before it has discovered the new version.
+  // Add a second owner that does not exist. This makes the garbage collector look up both owners while it still knows only the old API
+  // version.
   const missing = { apiVersion: 'v1', kind: 'ConfigMap', name: 'missing', uid: 'uid-missing' };
   client.seed(ConfigMap, { metadata: { ...a, ownerReferences: [...ownerReferences, missing] } });
   await quiet();

@@ -31,8 +31,8 @@ function servedType(found: DiscoveredResource): ServedType {
 }
 
 /**
- * Reports whether the error is a 404 without `details.name`, which means that the resource is not served in that version. The object may
- * still exist.
+ * Reports whether the error is a 404 without `details.name`. Such a 404 means that the API server does not serve the resource in that
+ * version, so the object itself may still exist.
  */
 export function isNotServed(error: unknown): boolean {
   return isStatus(error, 'NotFound') && !error.status.details?.name;

@@ -56,7 +56,8 @@ export class OwnedPods<O extends KubeObject> {
     this.#enqueue = enqueue;
     const { owners, type, matcherOf } = this.#of;
     owners.addHandler({ onDelete: (owner) => this.#expectations.forget(uidOf(owner)) });
-    // Look up an expected deletion by the pod, not by the pod's current owner, because the pod may have been orphaned in the meantime.
+    // When a pod is deleted, find the matching expectation by the pod itself. Its current owner cannot be used, because the pod may have
+    // been orphaned in the meantime.
     this.#pods.addHandler({
       onAdd: (pod) => this.#expectations.creationObserved(controllerOf(pod)?.uid ?? ''),
       onUpdate: (_old, pod) => isTerminating(pod) && this.#gone(pod),

@@ -39,8 +39,8 @@ export class ScaleClient {
   }
 
   /**
-   * Sets the target's replica count with an update, because upstream's role does not allow patching `scale`. Any status change of the
-   * target makes the update conflict, so conflicts are retried.
+   * Sets the target's replica count. It uses an update instead of a patch, because upstream's RBAC role does not allow patching `scale`.
+   * The update is retried on a conflict, which any change to the target's status can cause.
    */
   async setReplicas(target: ScaleTarget, namespace: string, replicas: number): Promise<void> {
     for (let attempt = 1; ; attempt++) {

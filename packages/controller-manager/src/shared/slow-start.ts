@@ -26,12 +26,12 @@ export async function slowStart(
     }
   };
   workers.push(work());
-  // Workers are appended while this loop runs.
+  // `Promise.all` would not work here, because more workers are appended while this loop runs.
   for (const worker of workers) await worker;
   return errors.length === 0 ? { succeeded } : { succeeded, error: errors[0] };
 }
 
-/** Runs everything at the same time, waits for all of it, and then throws the first error. */
+/** Waits for all promises to settle, and then throws the first error, if there is one. */
 export async function allOrThrow(work: Iterable<Promise<unknown>>): Promise<void> {
   const failed = (await Promise.allSettled(work)).find((outcome) => outcome.status === 'rejected');
   if (failed !== undefined) throw failed.reason;

@@ -105,7 +105,7 @@ for (const [type, ownLabel] of [
     });
   }
 
-  test(`a revision of a ${type.kind} has the change cause and one label with its hash`, async (t) => {
+  test(`a ControllerRevision of a ${type.kind} gets the change-cause annotation and a single hash label`, async (t) => {
     const annotations = { 'kubernetes.io/change-cause': 'first try' };
     const { client, stop } = await start((fake) => fake.seed(type, web(annotations)));
     t.after(stop);

@@ -6,7 +6,10 @@ import type { Cached } from './objects.ts';
 export type Enqueue = (key: ObjectKey, afterMs?: number) => void;
 type CachedObject = Cached<KubeObject>;
 
-/** Calls `fn` with every state of each object; for an update, with both the old and the new one. */
+/**
+ * Calls `fn` for each object that is added, updated or deleted. For an update, `fn` is called twice: with the old object and then with the
+ * new one.
+ */
 export function onAny<T extends KubeObject>(informer: Informer<T>, fn: (object: Cached<T>) => void): void {
   informer.addHandler({
     onAdd: (object) => fn(object),

@@ -96,7 +96,7 @@ test('SS-1 SS-2 a deleted pod is recreated with the same name, and scaling down 
   assert.deepEqual(names(harness), ['db-0']);
 });
 
-test("SS-1 a recreated set creates its pod as soon as the old set's pod of that name is gone", async (t) => {
+test("SS-1 a recreated StatefulSet creates db-0 as soon as the previous StatefulSet's db-0 is deleted", async (t) => {
   const former = { apiVersion: 'apps/v1', kind: 'StatefulSet', name: 'db', uid: 'former', controller: true };
   const harness = await startHarness((deps) => [statefulSetController(deps)], {
     prepare(client) {
@@ -184,7 +184,7 @@ test('maxUnavailable allows several pods to be updated at once', async (t) => {
   assert.deepEqual(images(harness), ['web:2', 'web:2', 'web:2']);
 });
 
-test('with a Delete retention policy, a claim is owned by the StatefulSet, or by its pod if that pod is scaled down', async (t) => {
+test('with a Delete retention policy, a claim is owned by the StatefulSet, or by its pod during a scale-down', async (t) => {
   const harness = await start({
     replicas: 2,
     podManagementPolicy: 'Parallel',
@@ -205,7 +205,7 @@ test('with a Delete retention policy, a claim is owned by the StatefulSet, or by
   assert.deepEqual(owners(), ['StatefulSet/db', 'Pod/db-1']);
 });
 
-test('a claim that is deleted with its pod is recreated, whichever of the two disappears first', async (t) => {
+test('a claim that is deleted together with its pod is recreated, no matter which of the two is removed first', async (t) => {
   const harness = await start({
     replicas: 1,
     volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: {} }],
@@ -232,7 +232,7 @@ test('a claim that is deleted with its pod is recreated, whichever of the two di
   assert.ok(client.find(PersistentVolumeClaim, key) !== undefined);
 });
 
-test('with whenDeleted: Delete, a StatefulSet becomes the controller of its claims, unless they have another one', async (t) => {
+test('with whenDeleted: Delete, a StatefulSet takes ownership of claims that have no other controller', async (t) => {
   const harness = await start({
     replicas: 1,
     volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: {} }],

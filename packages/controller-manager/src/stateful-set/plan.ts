@@ -53,7 +53,8 @@ export function planStatefulSet(
       if (inOrder) return assertOneAtATime(plan);
       continue;
     }
-    // Of several unhealthy pods, only the one with the lowest ordinal may be deleted. Any other unhealthy pod blocks the scale-down.
+    // An unhealthy surplus pod blocks the scale-down, unless it has the lowest ordinal of all unhealthy surplus pods. That pod may be
+    // deleted.
     if (inOrder && !isHealthy(pod) && pod !== lowestUnhealthy) return assertOneAtATime(plan);
     plan.remove.push(pod);
     if (inOrder) return assertOneAtATime(plan);
@@ -105,8 +106,8 @@ function revisionFor(set: CachedStatefulSet, ordinal: number, revisions: Revisio
 }
 
 /**
- * SS-3: an update proceeds from the highest ordinal down, one pod at a time, and never skips an unhealthy pod. `maxUnavailable`
- * allows several at once.
+ * SS-3: a rolling update proceeds from the highest ordinal down, and never skips an unhealthy pod. It updates one pod at a time, unless
+ * `maxUnavailable` allows more.
  */
 function nextToUpdate(
   set: CachedStatefulSet,

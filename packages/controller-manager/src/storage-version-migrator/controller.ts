@@ -25,8 +25,8 @@ export function storageVersionMigrator({ client, clock }: ControllerDeps): Contr
         const { group, resource } = migration.spec.resource;
         const { resources, failures } = await discover(client);
         const type = resources.find((each) => each.group === group && each.resource === resource);
-        // If the resource was not found and discovery of its group failed, retry the migration later. The resource may be in the version
-        // that failed.
+        // If the resource was not found and discovery failed for a version of its group, retry the migration later. That version may be the
+        // one that serves the resource.
         if (
           type === undefined &&
           failures.some(({ groupVersion }) => parseGroupVersion(groupVersion).group === group)

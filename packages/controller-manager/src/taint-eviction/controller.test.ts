@@ -37,7 +37,7 @@ test('TE-1 a pod is evicted only when its node gets a taint that it does not tol
 });
 
 test('TE-2 tolerationSeconds count from when the controller first saw the taint', async (t) => {
-  // The taint may have been added before this process started, so its `timeAdded` is ignored.
+  // The controller ignores `timeAdded`, which may be long before the controller started.
   const { client, pass, stop } = await start(
     [{ ...UNREACHABLE, timeAdded: '2001-01-01T00:00:00Z' }],
     [forMinutes(5)],

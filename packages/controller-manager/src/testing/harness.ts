@@ -101,7 +101,7 @@ export interface Harness {
   readonly quiet: () => Promise<void>;
   /** Advances the clock, then waits until nothing changes any more. */
   readonly pass: (ms: number) => Promise<void>;
-  /** Fails if a controller has made a request that its role does not allow. */
+  /** Stops the harness. Throws if a controller has made a request that its RBAC role does not allow. */
   readonly stop: () => void;
 }
 

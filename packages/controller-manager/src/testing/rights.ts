@@ -6,7 +6,7 @@ import { uncovered } from '../../../apiserver/src/authz/rules.ts';
 import { controllerNamed } from '../controllers.ts';
 import { accountOf } from '../service-account-clients.ts';
 
-/** ROLE-1: records every request of a controller that the roles of its service account would not allow. */
+/** ROLE-1: records each request that a controller makes without having the RBAC permission for it through its service account. */
 export class Rights {
   readonly refused = new Set<string>();
   readonly #controller = new AsyncLocalStorage<string>();
@@ -31,7 +31,8 @@ function resourceOf({ resource, subresource }: FakeAction): string {
 }
 
 function isAllowed(controller: string, action: FakeAction): boolean {
-  // Allow this request: in production the controller manager's own client makes it, but the harness does not use a separate client.
+  // Allow this request even though the controller's own account may not make it. In production it is sent with the controller manager's
+  // client, but the test harness has no separate client for that.
   if (controller === 'node-lifecycle-controller' && action.verb === 'list' && action.resource === 'leases')
     return true;
   const subject = accountOf(controller) ?? 'system:kube-controller-manager';

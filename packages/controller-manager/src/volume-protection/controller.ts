@@ -1,7 +1,9 @@
 /**
- * Protection of volumes and claims in use — a claim that is deleted stays until no pod uses it, a volume until no claim is bound to it. The
- * finalizers are added by the API server's admission and removed here.
+ * Protects volumes and claims that are in use. A deleted claim is kept until no pod uses it. A deleted volume is kept until no claim is
+ * bound to it. The API server adds the finalizers during admission, and this controller removes them.
+ *
  * Reads: persistentvolumeclaims, persistentvolumes, pods (cache; pods are listed from the API server before a claim is released).
+ *
  * Writes: finalizers of persistentvolumeclaims, persistentvolumes, volumeattributesclasses.
  */
 import {
@@ -118,7 +120,8 @@ export function attributesClassProtectionController({ client, informers }: Contr
 /**
  * Reports whether the pod uses the claim. A terminated pod still counts, because its node may have the volume mounted.
  *
- * A pod stops using its ephemeral claim once the kubelet has shut the pod down, because the pod's deletion may be waiting for that claim.
+ * The exception is the claim of an ephemeral volume, once the kubelet has shut the pod down. That claim counts as unused, because the pod's
+ * deletion may be waiting for the claim to be deleted.
  */
 function isUser(pod: Cached<Pod>, claim: string): boolean {
   const { spec, metadata } = pod;

@@ -4,13 +4,14 @@ import { type Finding, keyOfSymptom, leading, OUTPUT, summaryOf } from './findin
 import type { Symptom } from './symptom.ts';
 
 /**
- * Returns a symptom's id for the `--accepted` file. The id omits the injected fault, because several faults can expose the same bug. Which
- * one runs first depends on the time budget and the shard.
+ * Returns a symptom's id for the `--accepted` file. The id omits the injected fault, because several faults can expose the same bug, and
+ * the time budget and the shard determine which of those faults runs first.
  */
 function idOf(symptom: Symptom): string {
   const [message = '', output = ''] = symptom.message.split(OUTPUT);
   const isNamed = symptom.object !== undefined || symptom.field !== undefined;
-  // Include the program's output only if it is a panic message, which distinguishes crashes. Other output varies between runs.
+  // Include the program's output only if it is a panic message, because that tells different crashes apart. Other output varies between
+  // runs.
   const panic = /^(panic|fatal error|\w*Error):/.test(output) ? output.replace(/\w*\d\w*/g, '0') : '';
   return normalized(isNamed ? keyOfSymptom(symptom) : `${symptom.type} ${message} ${panic}`);
 }

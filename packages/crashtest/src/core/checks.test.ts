@@ -13,7 +13,7 @@ const database: Story = (run) => run.put('other', 'Database/db');
 const withTls: Story = (run) => database(run).put('operator', 'Secret/db-tls', run.ownedBy('Database/db'));
 const withBoth: Story = (run) => withTls(run).put('operator', 'Secret/db-tls-internal');
 
-test('objects that are missing, not cleaned up or stuck in Terminating, unlike in the baseline, are reported', () => {
+test('the comparison with the baseline run reports objects that are missing, left behind or stuck in Terminating', () => {
   const removed: Story = (run) => withTls(run).delete('operator', 'Secret/db-tls');
   const stuck: Story = (run) =>
     withTls(run).put('other', 'Secret/db-tls', { metadata: { deletionTimestamp: 'now' } });
@@ -24,7 +24,7 @@ test('objects that are missing, not cleaned up or stuck in Terminating, unlike i
   assert.deepEqual(messages(removed, stuck), ['Secret db-tls is stuck in Terminating.']);
 });
 
-test('objects with generated names are compared by their count per owner and kind, with or without generateName', () => {
+test('objects with generated names are compared by count per owner and kind, even if generateName is not set', () => {
   for (const metadata of [{ generateName: 'db-' }, {}]) {
     const pods =
       (count: number): Story =>
@@ -49,7 +49,7 @@ test('an object that is created more often than in the baseline is reported, eve
   ]);
 });
 
-test("a dependent that is recreated after its owner's deletion is not reported if it is then garbage collected", () => {
+test('recreating a dependent of a deleted owner is not reported if the dependent is then garbage collected', () => {
   const deleted: Story = (run) =>
     withTls(run).delete('other', 'Database/db').delete('other', 'Secret/db-tls');
   const late: Story = (run) =>
@@ -59,7 +59,7 @@ test("a dependent that is recreated after its owner's deletion is not reported i
   assert.deepEqual(messages(deleted, late), []);
 });
 
-test('a nondeterministic field only has to be present, and timestamps, condition reasons and list order are ignored', () => {
+test('only the presence of nondeterministic fields is checked; timestamps, reasons and list order are ignored', () => {
   const status =
     (more: (seed: string) => object): Story =>
     (run) =>
@@ -168,7 +168,7 @@ test('objects derived by built-in controllers are not compared', () => {
   assert.deepEqual(messages(defaults, withTls), []);
 });
 
-test('if the workload did not finish, only the changes expected before its next step are reported as missing', () => {
+test('if the workload did not finish, changes that belong to its remaining steps are not reported as missing', () => {
   const usual: Story = (run) =>
     withBoth(run).put('other', 'Database/next').put('operator', 'Secret/next-tls');
   const symptoms = compareUnfinished(baselineOf(usual), withTls(new RunBuilder('z')).build());
@@ -178,7 +178,7 @@ test('if the workload did not finish, only the changes expected before its next 
   );
 });
 
-test('if the workload did not finish, updates that the operator combined into one write are not reported as missing', () => {
+test('an unfinished trial does not report updates as missing if the operator combined them into one write', () => {
   const usual: Story = (run) =>
     database(run)
       .put('operator', 'Database/db', { status: { size: 1 } })

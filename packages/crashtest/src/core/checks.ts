@@ -11,7 +11,7 @@ export interface Baseline {
   readonly outcomes: readonly Outcome[];
   readonly naming: Naming;
   readonly ignores: Ignores;
-  /** Maps ids that differ only in the name of a workload object to the same string. */
+  /** Normalizes an id, so that two ids become equal if they differ only in the name of a workload object. */
   readonly generalize: (id: string) => string;
 }
 
@@ -28,8 +28,8 @@ export function learnBaseline(runs: readonly Run[], ignores: Ignores): Baseline 
 }
 
 /**
- * Returns a message for each object id whose final number of objects differs between the baseline (fault-free) runs. Those runs may differ
- * in field values, but must end with the same objects.
+ * Checks that all baseline (fault-free) runs ended with the same objects, although field values may differ. Returns a message for each id
+ * whose object count differs between the runs.
  */
 export function disagreements({ outcomes }: Baseline): string[] {
   return comparedIds(outcomes).flatMap((id) => {
@@ -60,8 +60,8 @@ export function compare(baseline: Baseline, run: Run): Symptom[] {
 }
 
 /**
- * Compares an unfinished run with the baseline (fault-free) runs. The run's workload did not complete, so its final state is not
- * meaningful. Only the changes before the first workload step that did not happen are compared.
+ * Compares a run whose workload did not complete with the baseline (fault-free) runs. The final state of such a run is not meaningful. The
+ * comparison therefore stops at the first workload step that the run did not perform.
  */
 export function compareUnfinished(baseline: Baseline, run: Run): Symptom[] {
   const { outcomes } = baseline;
@@ -85,8 +85,8 @@ export function compareUnfinished(baseline: Baseline, run: Run): Symptom[] {
 }
 
 /**
- * Reports whether the trial wrote all the values of this baseline update, even if it used different updates to do so. The update then does
- * not count as missing, because an operator's batching of updates depends on timing.
+ * Reports whether the trial wrote every value that this update from the baseline run wrote, possibly in different updates. If so, the
+ * update does not count as missing, because timing affects how an operator groups changes into updates.
  */
 function isMadeUpFor({ moment, change }: Step, trial: Outcome, ignores: Ignores): boolean {
   if (moment.action !== 'update') return false;
@@ -160,8 +160,8 @@ function churn(outcomes: readonly Outcome[], trial: Outcome, object: string): Sy
     created > usual('create') ? (['create', created] as const) : (['delete', deleted] as const);
   const expected = usual(action);
   if (actual <= expected) return undefined;
-  // Ignore an extra object that was created and deleted once. Baseline runs can miss such a short-lived object if the workload is faster
-  // than the operator.
+  // Ignore an object that only this trial created, if it was created once and then deleted. The baseline runs may never create such a
+  // short-lived object if the workload is faster than the operator.
   if (created === 1 && deleted === 1 && usual('create') === 0 && trial.count(object) === 0) return undefined;
   const message = object.includes('*')
     ? `${object}: ${counted(actual, 'object')} ${actual === 1 ? 'was' : 'were'} ${action}d instead of ${expected}.`
@@ -180,8 +180,8 @@ function fieldDifferences(outcomes: readonly Outcome[], trial: Outcome, object: 
     const values = new Set(usual.map((each) => each.get(field)));
     const value = fields.get(field);
     if (values.has(value) || (values.size > 1 && value !== undefined)) return [];
-    // Ignore some differences in whether a condition is present. Many operators only add a condition once it has been true, so its presence
-    // depends on past events.
+    // Ignore a condition that is also missing in a baseline run, or that is missing now and was not True in any baseline run. Many
+    // operators add a condition only when it first becomes true, so its presence depends on past events.
     if (CONDITION.test(field) && (values.has(undefined) || (value === undefined && !values.has('"True"'))))
       return [];
     const isSecret = object.startsWith('Secret ') && !/^(type|metadata\.(?!annotations))/.test(field);

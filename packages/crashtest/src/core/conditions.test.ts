@@ -23,7 +23,7 @@ function messages(usual: Story, trial: Story, ignore: string[] = []): string[] {
   );
 }
 
-test('a condition that flaps more often than in runs without faults is reported, even if its final status is the same', () => {
+test('a condition is reported if it flaps more than in fault-free runs, even if its final status is the same', () => {
   const flapped = (text: string) => [`The Ready condition of Database db flapped: ${text}.`];
   const once = ready('True', 'False', 'True');
   assert.deepEqual(messages(ready('True'), once), flapped('True → False → True'));
@@ -44,7 +44,7 @@ test('a condition does not count as flapping if it only shows intermediate progr
   assert.deepEqual(messages(ready('True'), failing), []);
 });
 
-test('a condition that is never set in runs without faults is reported only if its final status is True', () => {
+test('a condition that appears only in a run with a fault is reported only if it ends up True', () => {
   assert.deepEqual(messages(ready(''), ready('True')), [
     'The Ready condition of Database db is True, but undisturbed runs never set it.',
   ]);

@@ -48,7 +48,7 @@ const withTls: Story = (run) => run.put('other', 'Database/db').put('operator', 
 const withBoth: Story = (run) =>
   withTls(run).put('operator', 'Secret/db-ca', { type: 'Opaque', data: { key: btoa('very secret value') } });
 
-test('the diff shows a lost Secret without its values, and compares the requests with those of a run without faults', () => {
+test('the diff shows a missing Secret with its values hidden, and the requests with and without the fault', () => {
   const lists = ['secrets', 'databases'].map((resource) => ({ verb: 'list', resource }));
   const text = diffText(
     findingOf(withBoth, runOf(withTls, [...lists, { verb: 'get', resource: 'secrets', name: 'db-tls' }])),

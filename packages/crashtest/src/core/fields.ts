@@ -53,7 +53,10 @@ export function fieldsOf(
   return new Map([...values].map(([path, list]) => [path, list.sort().join(', ')]));
 }
 
-/** Returns the `name` or `type` by which a list item is matched between runs. Items with neither are compared regardless of their order. */
+/**
+ * Returns a list item's `name` or `type`, which is used to match the item between runs. Items that have neither field are compared as an
+ * unordered collection.
+ */
 function labelOf(item: unknown): string {
   const { name, type } = (item ?? {}) as { name?: unknown; type?: unknown };
   return [name, type].find((label) => typeof label === 'string') ?? '';

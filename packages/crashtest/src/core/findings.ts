@@ -6,7 +6,7 @@ import type { Symptom } from './symptom.ts';
 
 /** The data that is kept for the report from a run with symptoms. */
 export interface Evidence {
-  /** The objects and the operator's requests, next to those of an undisturbed run. */
+  /** A comparison of this run's objects and operator requests with those of a run without faults. */
   readonly comparison: string;
   /** The writes that failed after the fault began, and that do not fail in undisturbed runs. */
   readonly failedWrites: readonly { readonly resource: string; readonly text: string }[];
@@ -73,8 +73,8 @@ export function significant(symptoms: readonly Symptom[]): Symptom[] {
 }
 
 /**
- * Returns the primary symptoms, of which the others are usually consequences. A symptom is primary if it has the same `ORDER` as the main
- * symptom, or if it concerns a whole object or an invariant.
+ * Returns the primary symptoms. The other symptoms are usually consequences of these. A symptom is primary if it concerns a whole object or
+ * an invariant, or if it has the same rank in `ORDER` as the first symptom.
  */
 export function leading(symptoms: readonly Symptom[]): Symptom[] {
   const limit = Math.max(ORDER.invariant, ORDER[symptoms[0]?.type ?? 'missing']);
@@ -101,8 +101,8 @@ export function except(symptoms: readonly Symptom[], others: readonly Symptom[])
 }
 
 /**
- * Returns the first of `findings` that appears to have the same cause as the given trial. A finding matches if it has the same main
- * symptom. It also matches if it shares any symptom and both faults were injected at the same change.
+ * Returns the first of `findings` that appears to have the same cause as the given trial. A finding matches if its main symptom is the same
+ * as the trial's. It also matches if the two share any symptom and their faults were injected at the same point.
  */
 export function sameCause<T extends Pick<Finding, 'fault' | 'symptoms'>>(
   findings: readonly T[],
@@ -119,8 +119,8 @@ export function sameCause<T extends Pick<Finding, 'fault' | 'symptoms'>>(
 }
 
 /**
- * Describes the fault of a finding. For a `lag` fault (delayed watch events), names the write that failed because of the stale cache. The
- * change at which the delay began is left out, because it may be unrelated to the bug.
+ * Describes the fault that caused a finding. For a `lag` fault (delayed watch events), the text names the write that failed because of the
+ * stale cache. It does not say at which event the delay began, because that event may be unrelated to the bug.
  */
 export function causeOf({ fault, evidence }: Pick<Finding, 'fault' | 'evidence'>): string {
   const stale = evidence.failedWrites.find(({ resource }) => resource === fault.at.resource);

@@ -1,6 +1,6 @@
 /**
- * Detects an operator that fails even without injected faults. Trials prove little in that case, because they do not reach the code after
- * the failure.
+ * Detects an operator that fails even without injected faults. Trials prove little for such an operator, because it never runs the code
+ * beyond the point where it fails.
  */
 import { withoutColours } from '@kubelab/inspect/plain-text';
 import type { Baseline } from './checks.ts';
@@ -28,7 +28,7 @@ export function signsOfFailure({ outcomes }: Baseline, logs: readonly string[]):
     ...errorStates(outcome),
     ...failingWrites(outcome),
     ...[...loggedErrors(logs[index] ?? '')].flatMap(([key, lines]) =>
-      // Conflicts are a normal result of reading from a cache.
+      // Ignore conflict errors, which are normal for an operator that reads from a cache.
       lines.length < RETRIES_MIN || key.includes('the object has been modified')
         ? []
         : [
@@ -55,8 +55,8 @@ function errorStates(outcome: Outcome): { key: string; text: string }[] {
 }
 
 /**
- * Returns the writes that fail repeatedly. Ignores 409 responses, and 404 responses to deletions. Many operators cause these by creating or
- * deleting an object on every reconcile and ignoring the response.
+ * Returns the writes that fail repeatedly. A 409 is ignored, and so is a 404 for a DELETE. Many operators get these harmless errors,
+ * because they create or delete an object on every reconcile without checking the response.
  */
 function failingWrites(outcome: Outcome): { key: string; text: string }[] {
   const writes = (outcome.run.requests ?? []).filter(({ code }) => code !== undefined);

@@ -5,9 +5,10 @@ import { kindNamed } from '@kubelab/inspect/why';
 import { fieldsOf, type Ignores } from './fields.ts';
 
 /**
- * Builds a matcher from `--ignore` patterns. A pattern is a kind (`ConfigMap`), a field and its subfields (`status.lastSeen`), or both
- * (`Database:status.lastSeen`). `*` matches any text. Once `resources` returns the discovery results, a kind can be written in any form
- * that kubectl accepts.
+ * Builds a matcher from `--ignore` patterns. A pattern is a kind (`ConfigMap`), a field (`status.lastSeen`), or both
+ * (`Database:status.lastSeen`). A field also matches its subfields, and `*` matches any text.
+ *
+ * Once API discovery results are available from `resources()`, a kind can be written in any form that kubectl accepts.
  */
 export function ignoring(
   patterns: readonly string[],

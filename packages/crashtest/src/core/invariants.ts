@@ -61,7 +61,8 @@ export function violations(sources: readonly string[], run: Run, naming: Naming)
 }
 
 /**
- * Returns why an invariant is violated, or undefined if it holds. An evaluation error is treated as a violation, because it proves nothing.
+ * Returns why an invariant is violated, or undefined if it holds. An evaluation error counts as a violation, because the invariant has then
+ * not been shown to hold.
  */
 function problemOf(evaluate: () => unknown): string | undefined {
   try {

@@ -95,7 +95,10 @@ export class Outcome {
     return fields;
   }
 
-  /** Counts how often an object with this id was created or deleted. Short-lived objects that any operator would create are excluded. */
+  /**
+   * Counts how often an object with this id was created or deleted. It does not count short-lived objects that even a correct operator
+   * would create.
+   */
   times(id: string, action: 'create' | 'delete'): number {
     const steps = this.stepsOf(id);
     const unavoidable = new Set(
@@ -107,8 +110,8 @@ export class Outcome {
   }
 
   /**
-   * Reports whether the change creates a short-lived object that even a correct operator would create. Until an operator sees that an owner
-   * was deleted, it recreates the owner's dependents, which are then garbage collected.
+   * Reports whether the change creates a short-lived object that even a correct operator would create. This happens after an owner is
+   * deleted: the operator keeps recreating the owner's dependents until it sees the deletion, and the garbage collector removes them again.
    */
   #isUnavoidable({ type, object, atMs }: Change): boolean {
     if (type !== 'ADDED' || !this.#gone.has(object.metadata.uid)) return false;

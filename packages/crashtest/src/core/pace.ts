@@ -1,4 +1,4 @@
-/** Timings that determine how long to wait for this operator, measured in its baseline runs. */
+/** Timings measured in the operator's baseline (fault-free) runs. They determine how long to wait for the operator. */
 import { type Ignores, relevantFields } from './fields.ts';
 import { actionOf, type Change, type Run } from './run.ts';
 

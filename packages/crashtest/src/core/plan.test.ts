@@ -19,7 +19,7 @@ const planOf = (reads: Read[], own = story) => planTrials(baselineOf(own, { read
 const typesOf = (reads: Read[], own = story) =>
   [...new Set(planOf(reads, own).faults.map(({ type }) => type))].sort();
 
-test('a crash is planned after every write except timestamp-only updates, in order of priority', () => {
+test('the plan has a crash after every write except timestamp-only updates, and orders the crashes by priority', () => {
   const { faults } = planOf([]);
   assert.deepEqual(faults.filter(({ type }) => type === 'crash').map(faultText), [
     'Killed after creating Secret db-tls.',
@@ -33,7 +33,7 @@ test('a crash is planned after every write except timestamp-only updates, in ord
   );
 });
 
-test("fault types that do not apply to how the operator reads objects are skipped, and listed in the plan's notes", () => {
+test("a plan skips fault types that cannot affect the operator's way of reading objects, and notes them", () => {
   assert.deepEqual(
     typesOf(['watch databases', 'watch secrets', 'cached-list databases']),
     [...FAULT_TYPES].sort(),
@@ -52,7 +52,7 @@ test("fault types that do not apply to how the operator reads objects are skippe
   );
 });
 
-test('no downtime is planned for an operator with a webhook, unless the webhook fails open', () => {
+test('no downtime fault is planned for an operator with a webhook, unless its failurePolicy is Ignore', () => {
   const hooked =
     (failurePolicy: string): Story =>
     (run) =>
@@ -66,7 +66,7 @@ test("a planned downtime spans an object's creation and deletion, so that the op
   assert.ok(texts.includes('Was down during the creation of Database db and the deletion of Database db.'));
 });
 
-test('crash points for 20 similar Secret writes do not push the crash after a Service write to the end of the plan', () => {
+test('the crash after a Service write is planned early, even if 20 similar Secret writes precede it', () => {
   const many: Story = (run) => {
     for (let index = 0; index < 20; index++) run.put('operator', `Secret/s-${index}`);
     return run.put('operator', 'Service/web').put('operator', 'Pod/web');
@@ -79,7 +79,7 @@ test('crash points for 20 similar Secret writes do not push the crash after a Se
   );
 });
 
-test("the first planned crash is between the writes of two objects of the same kind, not during the operator's startup", () => {
+test("the first planned crash comes between the writes of two Secrets, not during the operator's startup", () => {
   const { faults } = planOf([], (run) =>
     run
       .put('operator', 'ConfigMap/lock')
@@ -125,7 +125,7 @@ test('the plan has exactly one restart, as its first trial, even if the baseline
   );
 });
 
-test('PLAN-1 shards split a plan without gaps or overlap, and do not overlap even if each job has different baseline runs', () => {
+test('PLAN-1 each fault of a plan is in exactly one shard, and shards do not overlap even if their baselines differ', () => {
   const shardsOf = (own: Story) =>
     [1, 2, 3].map((index) => planTrials(baselineOf(own, { reads: ALL_READS }), { index, count: 3 }).faults);
   const usual: Story = (run) => story(run).put('operator', 'Pod/db-7f9c4').put('other', 'Database/last');

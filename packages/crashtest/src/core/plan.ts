@@ -26,37 +26,41 @@ export interface Plan {
 
 /** Amounts that are added to a trial's rank (see `RANK`), so that it runs later. */
 const PENALTY = {
-  /** The operator's updates are usually idempotent, unlike its creations and deletions. */
+  /** Faults at updates are tried later, because an operator's updates are usually idempotent, unlike its create and delete requests. */
   update: 1,
-  /** No other write follows, so an interruption leaves nothing half done. */
+  /** Applies to the operator's last write. No other write follows it, so an interruption there leaves no work half done. */
   lastWrite: 2,
   /**
-   * Skipped if the operator's next write creates another object of the same kind; otherwise added. A fault between those two writes should
-   * be tried first, because an operator often checks only whether the first object exists.
+   * Added unless the operator's next write creates another object of the same kind. A fault between two such writes should be tried first,
+   * because an operator often checks only whether the first object exists.
    */
   singleObject: 0.5,
-  /** The change precedes the workload, like the creation of a leader's lock or a metrics Service. */
+  /** For a change that happens before the workload starts, such as the creation of a leader election lock or a metrics Service. */
   startup: 4,
   /**
-   * For a creation by another client. The operator's next list reveals a missed creation, but not a missed deletion or an overwritten
-   * update.
+   * For an object that another client creates. Missing a creation is less harmful, because the operator's next list request reveals it. A
+   * list does not reveal a missed deletion or an overwritten update.
    */
   externalCreation: 2,
   /** A change that is not a step of the workload, such as the work of a built-in controller. */
   sideEffect: 3,
   /** Like `sideEffect`, for a change that only updates the status of a derived object such as a Pod. */
   derivedStatus: 5,
-  /** Added for each earlier trial that injects the same fault at a similar object. */
+  /** Added to a trial's rank once for each earlier trial that injects the same fault and targets a similar object. */
   similarTrial: 2,
-  /** The change does not occur in every undisturbed run, so the trial may never reach it. */
+  /** Added if the change occurs in only some of the runs without faults, because the trial may never reach it. */
   unstableChange: 6,
 };
 
-/** Subtracted from the rank of the first trial of a fault type, and of the first trial at a step of the workload. */
+/**
+ * Moves a trial earlier by lowering its rank. It applies to the first trial of each fault type and to the first trial of each workload
+ * step.
+ */
 const FIRST_BONUS = 3;
 
 /**
- * The order of fault types for trials that have the same rank and target the same change. A late event is less harmful than a missed one.
+ * Breaks ties between trials that have the same rank and target the same change. `lag` and `old-view` come last, because delaying an event
+ * is less harmful than dropping it.
  */
 const TIE_ORDER = [
   ...FAULT_TYPES.filter((type) => type !== 'lag' && type !== 'old-view'),
@@ -129,8 +133,9 @@ function merged(
 }
 
 /**
- * PLAN-1: returns a trial's shard. The result must not depend on other trials, because each CI job builds its own plan. It also ignores
- * details that vary between jobs: how an object's updates are batched and counted, and hashes in the object's name.
+ * PLAN-1: returns the shard that a trial belongs to. Each CI job builds its own plan, so the result must not depend on the other trials. It
+ * must also not depend on details that vary between jobs, such as hashes in an object's name, or how the object's updates are batched and
+ * counted.
  */
 function shardOf(fault: Fault, count: number): number {
   const { action, object } = fault.at;
@@ -152,8 +157,8 @@ function workloadSteps({ steps, run }: Outcome): [string, string][] {
 }
 
 /**
- * Orders the trials by rank. For variety, each selected trial lowers the priority of the remaining trials with the same fault type or
- * workload step.
+ * Orders the trials by rank. To get a varied order, picking a trial lowers the priority of the remaining trials that have the same fault
+ * type or workload step.
  */
 function spread(candidates: readonly Candidate<Fault>[], steps: Plan['steps']): Fault[] {
   const counts = new Map<string, number>();

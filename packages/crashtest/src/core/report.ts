@@ -15,12 +15,12 @@ const WITHOUT_VERDICT = {
 
 export interface TrialResult {
   readonly fault: Fault;
-  /** `not-repeated` means that the trial had a symptom that no second run reproduced. */
+  /** `not-repeated` means that the trial showed a symptom, but rerunning the trial did not reproduce it. */
   result: 'passed' | 'finding' | 'accepted' | 'not-repeated' | 'not-tried' | keyof typeof WITHOUT_VERDICT;
-  /** The 1-based number of the finding or intermittent symptom. */
+  /** The 1-based number of this trial's finding. `intermittent` is the corresponding number of an intermittent symptom. */
   finding?: number | undefined;
   intermittent?: number;
-  /** The main symptom. For a trial that passed, this is set if a status message was the only difference. */
+  /** The main symptom. A trial that passed has a `detail` only if it differed from the baseline in nothing but a status message. */
   detail?: string | undefined;
   /** Set only for a replay. */
   attempts?: { failed: number; passed: number; withoutVerdict: number };
@@ -31,7 +31,7 @@ export interface Report {
   readonly findings: readonly Finding[];
   readonly intermittent: readonly Finding[];
   readonly trials: readonly TrialResult[];
-  /** Absent in a replay. */
+  /** The plan's size and steps. Absent in the report of a replay. */
   readonly plan?: Pick<Plan, 'size' | 'steps'> | undefined;
   readonly shard?: Shard | undefined;
   readonly notes: readonly string[];

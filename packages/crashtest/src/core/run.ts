@@ -4,10 +4,10 @@ import { differences } from '@kubelab/inspect/differences';
 
 /** A watch event for a change made by any client. */
 export interface Change {
-  /** `deployments.apps`, `secrets`. */
+  /** The resource name with its API group, such as `deployments.apps` or `secrets`. */
   readonly resource: string;
   readonly type: 'ADDED' | 'MODIFIED' | 'DELETED';
-  /** After a deletion, the object's last state. */
+  /** The object after the change. For a deletion, this is its last known state. */
   readonly object: KubeObject;
   readonly before: KubeObject | undefined;
   readonly atMs: number;
@@ -120,7 +120,7 @@ export function isOwned({ metadata }: KubeObject): boolean {
   return (metadata.ownerReferences ?? []).length > 0;
 }
 
-/** Returns a key for a moment that ignores `nth`. */
+/** Like `keyOfMoment`, but leaves out `nth`, so that all occurrences of the same change have the same key. */
 export function signatureOf({ action, object, fields }: Omit<Moment, 'nth'>): string {
   return `${action} ${object} ${fields}`;
 }

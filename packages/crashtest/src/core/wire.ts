@@ -83,7 +83,8 @@ export function decodeBody(body: Buffer): Body {
 }
 
 /**
- * Reports whether the body is a Lease that another candidate can take over once it is no longer renewed, such as a leader election lock.
+ * Reports whether the body is a Lease that expires, such as a leader election lock. Another candidate can take over such a Lease once its
+ * holder stops renewing it.
  */
 export function isExpiringLease({ spec }: Body): boolean {
   return Boolean(spec?.holderIdentity && spec.renewTime && spec.leaseDurationSeconds);

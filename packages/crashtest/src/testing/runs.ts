@@ -9,7 +9,7 @@ type Content = { readonly metadata?: object; readonly [field: string]: unknown }
 export class RunBuilder {
   /** A string that differs between runs, like the random suffix of a generated name. */
   readonly seed: string;
-  /** Whether the operator's next writes follow a failed one. */
+  /** While true, the operator's writes are recorded with `followsError`, as if an earlier write had failed. */
   hasFailed = false;
   readonly #objects = new Map<string, KubeObject>();
   readonly #changes: Change[] = [];

@@ -52,8 +52,8 @@ export function layoutBoard({ widthPx, podCounts, zoom }: BoardInput): BoardLayo
 }
 
 /**
- * Returns the smallest number of columns that does not add a row. For example, eight boxes look better in two rows of four than in rows of
- * six and two.
+ * Returns the fewest columns that fit `count` boxes in the same number of rows as `most` columns would. This evens out the rows: eight
+ * boxes look better in two rows of four than in rows of six and two.
  */
 function evenColumns(count: number, most: number): number {
   if (count <= most) return Math.max(1, count);

@@ -3,7 +3,7 @@ export interface LogEntry {
   readonly index: number;
   readonly term: number;
   readonly operation: LogOperation;
-  /** The keys that are written; empty for entries that concern etcd itself. */
+  /** The keys that the entry writes. Empty for etcd's internal entries, such as membership changes. */
   readonly keys: readonly string[];
 }
 
@@ -46,7 +46,8 @@ const OLD_NAMES: Readonly<Record<string, string>> = {
 };
 
 /**
- * Turns `/registry/pods/default/web-1` into `pod default/web-1`. For some resources, upstream's keys have the group before the resource.
+ * Turns `/registry/pods/default/web-1` into `pod default/web-1`. Some of upstream's keys have the API group before the resource name, and
+ * that group is dropped.
  */
 export function keyWords(key: string): string {
   if (!key.startsWith(PREFIX)) return `key ${key}`;

@@ -2,11 +2,11 @@ import { deltaOf, type Fields, isFields } from '@kubelab/inspect/recording';
 import { type Document, isMap, isSeq, parseDocument, type Tags } from 'yaml';
 
 /**
- * A pure three-way merge, as in `git`, of the user's edits with concurrent changes by controllers. A field conflicts only if both sides
- * changed it to different values.
+ * Merges the user's edits with concurrent changes by controllers, using a three-way merge as `git` does. It does no I/O. A field conflicts
+ * only if both sides changed it to different values.
  */
 export interface Conflict {
-  /** `spec.replicas`, `spec.template.spec.containers[web].image` */
+  /** The field's path, such as `spec.replicas` or `spec.template.spec.containers[web].image`. */
   readonly field: string;
   readonly mine: unknown;
   readonly theirs: unknown;

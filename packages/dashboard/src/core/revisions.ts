@@ -8,7 +8,10 @@ export interface Known {
   readonly timeMs: number;
 }
 
-/** The search stops at this precision, which is about the interval between two Lease renewals. */
+/**
+ * The search for the revision at a given time stops once it is accurate to this many milliseconds. That is about the interval between two
+ * Lease renewals.
+ */
 export const PRECISION_MS = 1100;
 export const PROBES_MAX = 14;
 
@@ -25,8 +28,10 @@ export type Guess =
   | { readonly isFound: false; readonly probe: number };
 
 /**
- * Returns the closest known (time, revision) pair at or before `timeMs`, or the next revision to probe. `marks` must contain the newest
- * revision; `floor` is the oldest available revision.
+ * Performs one step of the search for the revision at `timeMs`. Returns either the closest known (time, revision) pair at or before
+ * `timeMs`, or the revision to look up next.
+ *
+ * `marks` must contain the newest revision. `floor` is the oldest available revision.
  */
 export function guessRevision(marks: readonly Known[], timeMs: number, floor: number): Guess | undefined {
   const newest = marks.at(-1);
@@ -35,7 +40,8 @@ export function guessRevision(marks: readonly Known[], timeMs: number, floor: nu
   const before = marks.findLast((mark) => mark.timeMs <= timeMs);
   const after = marks.find((mark) => mark.timeMs > timeMs) ?? newest;
   if (before === undefined) {
-    // Extrapolates from the known pairs and overshoots by 20%, so that the target time ends up between two known pairs.
+    // The target time is earlier than all known (time, revision) pairs. Extrapolate backwards and overshoot by 20%, so that the next probe
+    // lands before the target.
     const oldest = marks[0] ?? newest;
     if (oldest.revision <= floor) return { isFound: true, mark: oldest };
     const perMs =

@@ -16,7 +16,7 @@ const LOOPBACK = /^(127\.0\.0\.1|localhost|\[::1\])(:\d{1,5})?$/;
 export function refusal({ method = 'GET', host = '', origin, site }: RequestOrigin): string | undefined {
   if (!LOOPBACK.test(host)) return 'the dashboard is served on loopback only: open it as http://127.0.0.1';
   if (origin !== undefined && origin !== `http://${host}`) return 'cross-origin requests are not allowed';
-  // Other sites may link to the dashboard, but may not make any other requests.
+  // Allow only GET requests from other sites, so that they can link to the dashboard but cannot send it anything else.
   if ((site === 'cross-site' || site === 'same-site') && method !== 'GET')
     return 'cross-origin requests are not allowed';
   return undefined;

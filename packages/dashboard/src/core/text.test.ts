@@ -28,7 +28,7 @@ suite('text formatting', () => {
     assert.equal(withoutColours('\u001b[31mred\u001b[0m'), 'red');
   });
 
-  test("a validation error is shown at its field's line, or at the nearest parent", () => {
+  test("a validation error is shown on its field's line, or on the nearest parent's line if the field is missing", () => {
     const cases: readonly (readonly [string, number | undefined])[] = [
       ['spec.replicas', 6],
       ['spec.template.spec.containers[0].image', 11],

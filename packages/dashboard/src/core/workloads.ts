@@ -4,7 +4,7 @@ import { podState } from './pod-state.ts';
 
 /** A pod's workload as a user thinks of it: the Deployment, not its ReplicaSet. */
 export interface Workload {
-  /** `Deployment default/web` */
+  /** The kind, namespace and name, such as `Deployment default/web`. */
   readonly key: string;
   readonly kind: string;
   readonly namespace: string;

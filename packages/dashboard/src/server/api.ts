@@ -23,7 +23,10 @@ export interface ApiOptions {
 }
 
 const SOCKETS_MAX = 64;
-/** The timeout for receiving the response headers. It also works for watches and followed logs, whose headers arrive immediately. */
+/**
+ * The timeout for receiving the response headers. It is safe for long-running watches and followed logs, because their headers arrive
+ * immediately.
+ */
 const ANSWER_MS = 15_000;
 
 /** Sends requests to the API servers, trying each in turn until one responds. */

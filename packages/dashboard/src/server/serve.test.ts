@@ -16,7 +16,7 @@ import { Site } from './site.ts';
 
 const secret = visitSecret('a private key');
 
-/** An API server that answers every request with a page whose script must not run. */
+/** A fake API server that answers every request with HTML that contains a script. The dashboard must not let a browser run that script. */
 const upstream = createServer((_, response) =>
   response
     .writeHead(200, { 'content-type': 'text/html', 'set-cookie': 'theirs=1' })

@@ -110,7 +110,9 @@ export function createDashboardServer(deps: ServeDeps): Server {
     );
   }
 
-  /** GET returns the current identity. POST `{token}` switches to the token's user, or back to the lab's administrator if it is empty. */
+  /**
+   * GET returns the current identity. POST `{token}` switches to the token's user. An empty token switches back to the lab's administrator.
+   */
   async function session(
     visitor: Visitor,
     request: IncomingMessage,
@@ -190,7 +192,10 @@ export function createDashboardServer(deps: ServeDeps): Server {
     accepting.handleUpgrade(request, socket, head, (open) => serveChannel(open, api, visitor, tutor));
   }
 
-  /** Accepts the tutor's WebSocket if its key is valid. The key is sent in a header, which web pages cannot set on a WebSocket. */
+  /**
+   * Accepts the tutor's WebSocket if its key is valid. The key is sent in an HTTP header, because web pages cannot set headers on a
+   * WebSocket request.
+   */
   async function admitTutor(request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {
     if (checkKey(secret, String(request.headers[TUTOR_KEY_HEADER]), clock.now()) !== 'valid') {
       socket.end('HTTP/1.1 401 Unauthorized\r\nConnection: close\r\n\r\n');

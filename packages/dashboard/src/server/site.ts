@@ -42,7 +42,7 @@ function headers(nonce: string): Record<string, string> {
   };
 }
 
-/** The UI's static files. They are the same for all visitors, so no key is needed. */
+/** Serves the UI's static files. They are the same for all visitors, so requests for them need no access key. */
 export class Site {
   readonly #build: PageBuild;
   readonly #makeNonce: () => string;
@@ -72,7 +72,7 @@ export class Site {
     else await this.#index(response);
   }
 
-  /** Sends a plain page without scripts. With `refreshSeconds`, it loads `/` after that time. */
+  /** Sends a plain HTML page without scripts. If `refreshSeconds` is set, the browser is redirected to `/` after that many seconds. */
   plain(response: ServerResponse, code: number, body: string, refreshSeconds?: number): void {
     const nonce = this.#makeNonce();
     const refresh =

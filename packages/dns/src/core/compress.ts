@@ -50,7 +50,7 @@ export function compressNames(message: Uint8Array): Uint8Array {
   return out.subarray(0, written);
 }
 
-/** Returns the labels from this offset to the end of the name as one string, and the offset after the name. */
+/** Reads a DNS name from offset `start` to its end. Returns its labels as one string, and the offset that follows the name. */
 function nameKey(message: Uint8Array, start: number): { key: string; next: number } {
   let next = start;
   while ((message[next] ?? 0) !== 0) next += 1 + (message[next] ?? 0);

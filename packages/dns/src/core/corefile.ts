@@ -30,8 +30,8 @@ export const NO_COREFILE: NamesConfig = {
 /** Plugins that this server ignores, because their behavior is built in or only concerns the CoreDNS process. */
 const IMPLIED = new Set('errors health ready kubernetes prometheus loop reload loadbalance'.split(' '));
 /**
- * Matches the plugin options in kubeadm's default Corefile. They cause no "unsupported" notice, so that only a user's own edits are
- * reported.
+ * Matches the plugin options in kubeadm's default Corefile. These are not reported as unsupported, so that notices only concern a user's
+ * own edits.
  */
 const USUAL_OPTIONS =
   /^(pods insecure|fallthrough( in-addr\.arpa| ip6\.arpa)*|ttl 30|max_concurrent \d+|disable \S+ \S+|lameduck \S+)$/;

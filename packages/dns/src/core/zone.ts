@@ -39,9 +39,11 @@ const UNKNOWN: ZoneAnswer = { kind: 'unknown' };
 const ELSEWHERE: ZoneAnswer = { kind: 'elsewhere' };
 
 /**
- * Answers according to the Kubernetes DNS specification (version 1.1.0): Services, their named ports, the endpoints of headless
- * Services, and pods by address.
+ * Answers a query according to the Kubernetes DNS specification (version 1.1.0). The records cover Services, their named ports, the
+ * endpoints of headless Services, and pod addresses.
+ *
  * DNS-1: names are compared case-insensitively.
+ *
  * DNS-2: only ready endpoints are returned, unless the Service sets `publishNotReadyAddresses`.
  */
 export function answerFromZone(
@@ -220,7 +222,7 @@ function endpointsOf({ view, service }: ServiceContext): NamedEndpoint[] {
       addressType === 'IPv4' || addressType === 'IPv6'
         ? (endpoints ?? []).filter((endpoint) => all || isEndpointReady(endpoint))
         : [];
-    // Endpoints are included even if the Service has no ports. The API then sends `ports` as null.
+    // If the Service has no ports, the API sends `ports` as null. Use a placeholder port, so that the endpoints are still included.
     const known = !ports?.length ? [{ name: '', port: 0, protocol: 'TCP' }] : ports;
     return ready.flatMap(({ addresses, hostname }) =>
       known.map((port) => ({

@@ -65,7 +65,7 @@ class World implements GatedMember {
     this.log({ enable: {} });
   }
 
-  /** Applies an entry that another member proposed, with root's permissions. */
+  /** Applies a log entry as if another member had proposed it as the user root. */
   log(auth: Init<NonNullable<InternalRequest['auth']>>): void {
     this.#apply({ auth, header: this.gate.asRoot() });
   }
@@ -106,7 +106,7 @@ describe('identifying the caller', () => {
     token = (await world.gate.authenticate({ name: 'u', password: 'u' })).token ?? '';
   });
 
-  test('reads the token from the "token" or "authorization" gRPC metadata, with or without "Bearer"', async () => {
+  test('the auth token is read from the "token" or "authorization" gRPC metadata, with or without "Bearer"', async () => {
     const { revision } = world.gate.store;
     for (const headers of [{ token }, { authorization: token }, { authorization: `Bearer ${token}` }])
       assert.deepEqual(await world.gate.identify(call(headers)), { username: 'u', authRevision: revision });
@@ -174,7 +174,7 @@ describe('password login', () => {
       });
   });
 
-  test('rejects a login as a noPassword user with etcd\'s "password was given for no password user" error', async () => {
+  test("a user who was created with noPassword cannot log in with a password, and gets etcd's error message", async () => {
     const world = new World();
     world.log({ userAdd: { name: 'cn', options: { noPassword: true } } });
     await assert.rejects(world.gate.authenticate({ name: 'cn', password: 'x' }), {
@@ -182,7 +182,7 @@ describe('password login', () => {
     });
   });
 
-  test('AUTH-4 issues no token if the password changes while it is being checked', async () => {
+  test('AUTH-4 a login issues no token if the password changes during the password check', async () => {
     const world = new World();
     world.passwords.meanwhile = () => {
       world.passwords.meanwhile = () => undefined;
@@ -193,7 +193,7 @@ describe('password login', () => {
 });
 
 describe('a write that is in flight while users change', () => {
-  test('AUTH-3 is retried with the new auth revision, and rejected if the user has lost permission', async () => {
+  test('AUTH-3 a write is retried with the new auth revision, and rejected if the user has lost permission', async () => {
     const world = new World();
     const { token = '' } = await world.gate.authenticate({ name: 'u', password: 'u' });
     world.before = () => world.log({ roleAdd: { name: 'other' } });
@@ -204,7 +204,7 @@ describe('a write that is in flight while users change', () => {
     assert.equal(world.machine.store.revision, 2);
   });
 
-  test('AUTH-3 is not retried if its JWT has the old auth revision', async () => {
+  test('AUTH-3 a write is not retried if its JWT has an outdated auth revision', async () => {
     const world = new World('jwt');
     const { token = '' } = await world.gate.authenticate({ name: 'u', password: 'u' });
     await world.gate.propose(put, call({ token }));
@@ -214,7 +214,7 @@ describe('a write that is in flight while users change', () => {
     });
   });
 
-  test('is rejected if it is anonymous and auth was enabled in the meantime', async () => {
+  test('an anonymous write is rejected if auth was enabled while it was in flight', async () => {
     const world = new World();
     world.log({ disable: {} });
     world.before = () => world.log({ enable: {} });

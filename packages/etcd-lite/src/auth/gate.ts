@@ -26,7 +26,7 @@ export interface Credentials {
 export interface GatedMember {
   readonly machine: { readonly state: { readonly auth: AuthStore } };
   readonly applied: number;
-  /** The index of the last entry that was in the log at startup. It is unknown how long ago the entries up to this index were written. */
+  /** The index of the last log entry that already existed at startup. The age of the entries up to this index is unknown. */
   readonly foundTo: number;
   readonly options: { readonly log: Logger };
   linearize(): Promise<void>;
@@ -73,7 +73,7 @@ export class AuthGate {
     return known;
   }
 
-  /** Like `identify`, but returns `NOBODY` if the call has no user. For access checks that report a missing user themselves. */
+  /** Like `identify`, but returns `NOBODY` if the call has no user. Use it before an access check that reports a missing user itself. */
   async who(call: Credentials | undefined): Promise<AuthInfo> {
     return (await this.identify(call)) ?? NOBODY;
   }
@@ -130,7 +130,7 @@ export class AuthGate {
       }
       const authenticate = { name, tokenPrefix: tokens.newPrefix() };
       const response: { token?: string } = await this.#member.propose({ auth: { authenticate } });
-      // If users changed during the comparison, the hash may be stale, so compare the password again.
+      // If the users changed while the password was being checked, the hash that was used may be stale, so check the password again.
       if (this.store.revision === revision)
         return { ...response, token: await tokens.issue(name, revision, response.token ?? '') };
     }
@@ -144,8 +144,8 @@ export class AuthGate {
     const { tokens } = this.#options;
     if (change.authenticate !== null) {
       const { token = '' } = applied.response as { token?: string };
-      // Do not store a token from a log entry that predates this member's start. The token may have expired since then, and must not become
-      // valid again (AUTH-4).
+      // AUTH-4: do not store the token if its log entry was written before this member started. The token may have expired since then, and
+      // must not become valid again.
       const isNew = this.#member.applied > this.#member.foundTo;
       if (isNew && change.authenticate.tokenPrefix !== '') tokens.assigned?.(token, change.authenticate.name);
     }

@@ -84,7 +84,7 @@ describe('signed tokens', () => {
       assert.equal(await tokens.identify(await make(), 9), undefined);
     });
 
-  test('rejects a token without a user name or a revision', async () => {
+  test('a token is rejected if it lacks either the user name or the revision', async () => {
     const tokens = provider('jwt,priv-key=@ec.key,sign-method=ES256');
     const key = generateKeyPairSync('ec', { namedCurve: 'P-256' });
     writeFileSync(file('x.key'), key.privateKey.export({ type: 'pkcs8', format: 'pem' }));
@@ -115,7 +115,7 @@ describe('--auth-token', () => {
   for (const [flag, message] of wrong)
     test(`${flag} is rejected`, () => assert.throws(() => provider(flag), { name: 'UsageError', message }));
 
-  test('with an empty value, issuing a token fails with "authentication failed"', () => {
+  test('if --auth-token is empty, issuing a token fails with "authentication failed"', () => {
     assert.throws(() => provider('').issue('u', 1, ''), {
       message: 'etcdserver: authentication failed, invalid user ID or password',
     });

@@ -8,7 +8,7 @@ const passwords = new BcryptPasswords({ clock: realClock, cost: 4 });
 after(() => passwords.stop());
 
 describe('passwords', () => {
-  test('match their hash, which is salted and has the configured cost', async () => {
+  test('a password matches its hash, which is salted and uses the configured bcrypt cost', async () => {
     const [one, two] = await Promise.all([passwords.hash('secret'), passwords.hash('secret')]);
     assert.notEqual(one, two);
     assert.match(one, /^\$2[aby]\$04\$/);
@@ -16,19 +16,19 @@ describe('passwords', () => {
     assert.equal(await passwords.matches('Secret', bytesOf(one)), false);
   });
 
-  test('match $2a$ and $2b$ hashes from other bcrypt implementations', async () => {
+  test('passwords are verified against $2a$ and $2b$ hashes from other bcrypt implementations', async () => {
     const hash = '$2a$06$m0CrhHm10qJ3lXRY.5zDGO3rS2KdeeWLuGmsfGlMfOxih58VYVfxe';
     assert.equal(await passwords.matches('a', bytesOf(hash)), true);
     assert.equal(await passwords.matches('a', bytesOf(hash.replace('2a', '2b'))), true);
     assert.equal(await passwords.matches('b', bytesOf(hash)), false);
   });
 
-  test('do not match a missing hash or one that is not bcrypt', async () => {
+  test('no password matches a missing hash or a non-bcrypt hash', async () => {
     assert.equal(await passwords.matches('', new Uint8Array()), false);
     assert.equal(await passwords.matches('x', bytesOf('x')), false);
   });
 
-  test("are rejected with etcd's message if bcrypt would truncate them", async () => {
+  test("a password that bcrypt would truncate is rejected with etcd's message", async () => {
     await passwords.hash('x'.repeat(72));
     await assert.rejects(passwords.hash('x'.repeat(73)), {
       message: 'bcrypt: password length exceeds 72 bytes',
@@ -36,7 +36,7 @@ describe('passwords', () => {
     await assert.rejects(passwords.hash('ü'.repeat(37)), { message: /exceeds 72/ });
   });
 
-  test('are hashed without blocking the event loop', async () => {
+  test('hashing a password does not block the event loop', async () => {
     const costly = new BcryptPasswords({ clock: realClock, cost: 11 });
     let turns = 0;
     let isDone = false;

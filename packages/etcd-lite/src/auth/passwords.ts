@@ -21,7 +21,7 @@ export interface BcryptOptions {
 const PASSWORD_BYTES_MAX = 72;
 /** The maximum length of the hashing queue. A limit is needed, because any client can send passwords. */
 const WAITING_MAX = 256;
-/** The thread uses several megabytes, so it is stopped after being idle for this long. */
+/** How long the worker thread may be idle before it is stopped. Stopping it frees several megabytes. */
 const IDLE_MS = 10_000;
 
 /** Runs bcrypt in a thread of its own, one password at a time, so that heartbeats and other clients' requests do not have to wait. */

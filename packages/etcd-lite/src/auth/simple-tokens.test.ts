@@ -13,7 +13,7 @@ function setUp(): { clock: FakeClock; tokens: SimpleTokens; owner: (token: strin
 }
 
 describe('simple tokens', () => {
-  test('consist of 16 random letters and the index of the log entry that issued them', () => {
+  test('a token consists of 16 random letters and the index of the log entry that issued it', () => {
     const { tokens } = setUp();
     const prefixes = Array.from({ length: 100 }, () => tokens.newPrefix());
     assert.equal(new Set(prefixes).size, 100);
@@ -23,7 +23,7 @@ describe('simple tokens', () => {
       assert.equal(tokens.entryOf(text), undefined, text);
   });
 
-  test('AUTH-4 identify one user, with the auth revision that is current when they are used', async () => {
+  test('AUTH-4 a simple token identifies one user, and gets the auth revision at the time of use', async () => {
     const { tokens } = setUp();
     tokens.assigned('abc.1', 'u');
     assert.deepEqual(await tokens.identify('abc.1', 7), { username: 'u', authRevision: 7 });
@@ -31,7 +31,7 @@ describe('simple tokens', () => {
     assert.throws(() => tokens.assigned('abc.1', 'v'), /AUTH-4/);
   });
 
-  test('AUTH-4 expire when unused, and each use resets their TTL', async () => {
+  test('AUTH-4 a token expires if it is not used, and each use resets its TTL', async () => {
     const { clock, tokens, owner } = setUp();
     tokens.assigned('used.1', 'u');
     tokens.assigned('idle.2', 'u');
@@ -43,7 +43,7 @@ describe('simple tokens', () => {
     assert.equal(await owner('used.1'), undefined);
   });
 
-  test('AUTH-4 become invalid when the user is deleted or the password changes', async () => {
+  test("AUTH-4 a token becomes invalid when its user is deleted or the user's password changes", async () => {
     const { tokens, owner } = setUp();
     tokens.assigned('a.1', 'u');
     tokens.assigned('b.2', 'u');

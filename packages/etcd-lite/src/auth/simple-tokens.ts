@@ -33,8 +33,8 @@ export class SimpleTokens implements TokenProvider {
   newPrefix(): string {
     let prefix = '';
     while (prefix.length < PREFIX_LENGTH) {
-      // Skip byte values from the largest multiple of `LETTERS.length` upward. Using them would make some letters more likely than others
-      // (modulo bias).
+      // Only use bytes below `UNBIASED_BELOW`, which is a multiple of `LETTERS.length`. Larger values would make some letters more likely
+      // than others (modulo bias).
       for (const byte of this.#options.random.bytes(PREFIX_LENGTH))
         if (byte < UNBIASED_BELOW) prefix += LETTERS[byte % LETTERS.length];
     }

@@ -8,11 +8,14 @@ import type { AuthInfo } from '../wire.ts';
 export interface TokenProvider {
   /** Returns a new token prefix, to which the log entry's index is later appended. Returns '' if tokens do not depend on the log. */
   newPrefix(): string;
-  /** Returns the token for a user whose password was correct. `assigned` is the token's prefix followed by the index of its log entry. */
+  /**
+   * Returns the token for a user whose password has been verified. `assigned` consists of the prefix from `newPrefix` and the index of the
+   * log entry that recorded the authentication.
+   */
   issue(username: string, authRevision: number, assigned: string): Promise<string>;
   /** Returns the user of a token, or undefined if it is not valid. `authRevision` is the current auth revision. */
   identify(token: string, authRevision: number): Promise<AuthInfo | undefined>;
-  // The remaining methods are only for tokens that members store.
+  // The remaining methods are needed only by providers whose tokens are stored on the etcd members.
   /** Returns the index of the log entry that issued the token, or undefined if there is none. */
   entryOf?(token: string): number | undefined;
   /** Records that a log entry assigned the token to the user. */

@@ -76,7 +76,7 @@ describe('bbolt files', () => {
     );
   });
 
-  test('handles multi-level trees, keys larger than a page, and empty buckets', async () => {
+  test('the bbolt reader handles multi-level trees, keys larger than a page, and empty buckets', async () => {
     const large: [string, string][] = Array.from({ length: 40 }, (_, i) => [
       `${i + 10}${'k'.repeat(5000)}`,
       '',

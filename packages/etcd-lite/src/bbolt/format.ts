@@ -8,7 +8,7 @@ export const VERSION = 2;
 /** The page size on x86 and ARM. A file may use a different page size, which is recorded in its meta pages. */
 export const PAGE_BYTES = 4096;
 
-/** id u64, type u16, number of elements u16, number of overflow pages u32. */
+/** A page header contains the page ID (u64), the type (u16), the number of elements (u16) and the number of overflow pages (u32). */
 export const PAGE_HEADER_BYTES = 16;
 /** In a leaf: flags, position, key length and value length, u32 each. In a branch: position u32, key length u32, page u64. */
 export const ELEMENT_BYTES = 16;
@@ -47,14 +47,14 @@ export interface Meta {
   readonly pageBytes: number;
   /** Root page of the bucket that holds all buckets. */
   readonly root: number;
-  /** The page of the freelist; all bits are set if it was not written. */
+  /** The id of the freelist page. It has all bits set if the file stores no freelist. */
   readonly freelist: bigint;
   /** All page ids in use are lower than this. */
   readonly pageCount: number;
   readonly txid: bigint;
 }
 
-/** The page header, the fields below and their checksum. */
+/** The size of a meta page's content: the page header, the fields that `writeMeta` writes, and their checksum. */
 export const META_BYTES = PAGE_HEADER_BYTES + 64;
 const CHECKSUM_AT = PAGE_HEADER_BYTES + 56;
 
@@ -65,7 +65,7 @@ export function writeMeta(page: Buffer, id: number, meta: Meta): void {
   at = page.writeUInt32LE(VERSION, at);
   at = page.writeUInt32LE(meta.pageBytes, at);
   at = page.writeUInt32LE(0, at);
-  // The root bucket: its page and its sequence, which etcd does not use.
+  // Write the root bucket's page ID and sequence number. The sequence number is 0, because etcd does not use it.
   at = page.writeBigUInt64LE(BigInt(meta.root), at);
   at = page.writeBigUInt64LE(0n, at);
   at = page.writeBigUInt64LE(meta.freelist, at);

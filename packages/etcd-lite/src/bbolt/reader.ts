@@ -20,7 +20,7 @@ export interface DatabaseEntry {
 /** The entries of one leaf page. */
 export interface DatabaseLeaf {
   readonly entries: readonly DatabaseEntry[];
-  /** Creates the error for the damaged entry `at`, including its location in the file. */
+  /** Creates the error that reports the entry at index `at` as damaged. The error includes the entry's location in the file. */
   damaged(at: number, why: string): DatabaseDamagedError;
   /** Decodes entry `at`. If `decode` throws, the entry is reported as damaged. */
   decode<T>(at: number, decode: () => T): T;
@@ -157,8 +157,8 @@ function elementsOf(pages: PageFile, id: number, bytes: Buffer, { from, to }: Bo
     const element = type === PAGE_TYPES.leaf ? leafElement(bytes, at) : branchElement(bytes, at);
     if (element === undefined) throw pages.damaged(id, at, `element ${i} extends beyond its page`);
     const { key } = element;
-    // Keys must be in ascending order within a page. The first key may equal the parent's key for this page or be greater, but must not be
-    // less.
+    // Keys must be in ascending order within a page. The first key must be greater than or equal to the key under which the parent page
+    // refers to this page.
     const order = previous === undefined ? 1 : Buffer.compare(key, previous);
     if (order < 0 || (order === 0 && i > 0) || (to !== undefined && Buffer.compare(key, to) >= 0))
       throw pages.damaged(id, at, `the key of element ${i} is out of order`);

@@ -19,7 +19,7 @@ export interface BucketSource {
   keySize(at: number): number;
   valueSize(at: number): number;
   key(at: number): Uint8Array;
-  /** Writes the key, immediately followed by the value. */
+  /** Writes the key of entry `at` to `target` at `offset`, and the entry's value directly after it. */
   write(at: number, target: Buffer, offset: number): void;
 }
 
@@ -31,7 +31,7 @@ interface Level {
    * total number of children.
    */
   readonly starts: readonly number[];
-  /** The id of each node's first page, followed by the first page id after this level. */
+  /** For each node, the id of its first page. One extra element at the end holds the id of the first page after this level. */
   readonly pages: readonly number[];
 }
 
@@ -89,7 +89,7 @@ export function* piecesOf(plan: Plan, pieceBytes: number): Generator<Buffer> {
   let piece = Buffer.alloc(Math.min(pieceBytes, left));
   let used = 0;
   for (const { bytes, write } of nodesOf(plan)) {
-    // Most nodes fit into the rest of the chunk, and are written there directly.
+    // Most B+tree nodes fit into the remaining space of `piece`, and are written directly into it.
     const isWhole = used + bytes <= piece.length;
     const node = isWhole ? piece.subarray(used, used + bytes) : Buffer.alloc(bytes);
     write(node);
@@ -134,7 +134,7 @@ function* nodesOf({ root, pageCount, trees }: Plan): Generator<Node> {
   }
 }
 
-/** Creates a small bucket from entries in any order. */
+/** Creates a small bucket. The entries do not have to be sorted. */
 export function bucketOf(
   name: string,
   entries: Iterable<readonly [key: Uint8Array, value: Uint8Array]>,
@@ -215,7 +215,7 @@ function spanOf({ starts, pages }: Level, node: number): Span {
   return { id, overflow, from: starts[node] ?? 0, to: starts[node + 1] ?? 0 };
 }
 
-/** The pages and the children of a node. */
+/** The range of pages that a B+ tree node occupies, and the index range of its children. */
 interface Span {
   readonly id: number;
   readonly overflow: number;

@@ -56,7 +56,9 @@ export async function listCheckpoints(disk: Disk, folder: string): Promise<Check
     .sort((a, b) => b.index - a.index || b.term - a.term);
 }
 
-/** The number of bytes written between syncs. A larger value would let data pile up in the page cache and delay the log's small writes. */
+/**
+ * How many bytes to write between syncs. With a larger value, data would pile up in the page cache and delay the small writes to the WAL.
+ */
 const SYNCED_AT_ONCE_BYTES = 4 * 1024 * 1024;
 
 /** Writes records to a temporary file, which `publish` then durably installs as the checkpoint. */

@@ -27,7 +27,7 @@ export function stateRecords(
   clusterId: Int64,
 ): IterableIterator<StateRecord> {
   const { revision, compactRevision } = state.store;
-  // Everything except the versions is small, so it is copied immediately.
+  // Copy everything except the key versions right away, because that data is small.
   const header: CheckpointHeader = {
     metadata,
     clusterId,
@@ -44,7 +44,7 @@ export function stateRecords(
     remainingTtl: remainingTtl,
   }));
   const walk = state.store.walk(SLICE_KEYS);
-  // Start the iteration immediately, so that compaction retains the versions that have not been written yet.
+  // Start the iteration immediately, so that compaction retains the key versions that this checkpoint has yet to write.
   const first = walk.next();
   return records();
 
@@ -94,7 +94,7 @@ export async function readState(
   for await (const { record, memory } of records) {
     header ??= record.header ?? undefined;
     for (const { ID, TTL, remainingTtl } of record.leases) lessor.grant(ID, TTL, remainingTtl);
-    // The memory that holds the record becomes a slab of the store, without a copy.
+    // Use the record's buffer directly as a slab of the store, to avoid copying it.
     const slab = new Slab(memory);
     for (const { kv, sub } of record.versions) {
       const version = restoring.adopt(readKeyValue(kv), sub, slab);

@@ -45,7 +45,7 @@ function dump(store: MvccStore): unknown[] {
 const checkpointerOn = (disk: MemoryDisk): Checkpointer => new Checkpointer(disk, '/snap', 7, silentLogger);
 
 describe('checkpoints', () => {
-  test('contain the history, deletions, leases with their keys, alarms and members', async () => {
+  test('a checkpoint contains the history, deletions, leases with their keys, alarms and members', async () => {
     const disk = new MemoryDisk();
     const state = newState();
     state.lessor.grant(5, 60, 40);
@@ -121,7 +121,7 @@ describe('checkpoints', () => {
     }
   });
 
-  test('only the newest two are kept', async () => {
+  test('only the two newest checkpoints are kept', async () => {
     const disk = new MemoryDisk();
     const checkpointer = checkpointerOn(disk);
     for (const index of [10, 20, 30, 40])

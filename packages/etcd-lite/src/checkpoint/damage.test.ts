@@ -65,7 +65,7 @@ describe('detecting damage in a checkpoint', () => {
       assert.ok(seen === undefined || seen === truth, `bit ${bit & 7} of byte ${at}`);
       content[at] = must(good[at]);
     }
-    // A flipped bit may only go undetected if it is in the padding at the end of a record.
+    // The only bit flips that may go undetected are those in the padding at the end of a record.
     assert.ok(harmless < 8 * 8 * 4, `${harmless} of ${good.length * 8} bits`);
   });
 

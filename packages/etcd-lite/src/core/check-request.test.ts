@@ -30,6 +30,7 @@ const TAKEN: readonly [string, Init<RequestOp>[]][] = [
 describe('MVCC-1 a transaction', () => {
   const check = (success: Init<RequestOp>[]) => checkTxn(codec.decode(codec.encode({ success })));
   for (const [what, ops] of REFUSED)
-    test(`that ${what} is rejected`, () => assert.throws(() => check(ops), /duplicate key given/));
+    test(`a transaction that ${what} is rejected`, () =>
+      assert.throws(() => check(ops), /duplicate key given/));
   for (const [what, ops] of TAKEN) test(`that ${what} is accepted`, () => check(ops));
 });

@@ -1,4 +1,4 @@
-/** Larger copies get their own buffer. */
+/** The size limit for a copy in the shared chunk. A larger copy gets its own buffer. */
 const SHARED_BYTES_MAX = 32 * 1024;
 const CHUNK_BYTES = 64 * 1024;
 

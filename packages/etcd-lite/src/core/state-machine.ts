@@ -18,7 +18,7 @@ import type { KeyVersion } from './mvcc/key-version.ts';
 import { MvccStore } from './mvcc/mvcc-store.ts';
 import { deleteRange, put, txn } from './write.ts';
 
-/** The result of a request. `response` is the response of etcd's API, with the header fields that the log determines. */
+/** The result of applying a request. `response` is the etcd API response. Its header has only the fields that follow from the Raft log. */
 export interface Applied {
   readonly response: Init<object> | undefined;
   readonly error: EtcdError | undefined;

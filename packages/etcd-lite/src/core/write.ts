@@ -46,7 +46,7 @@ export function txn(writes: MvccTxn, lessor: Lessor, request: TxnRequest): Init<
   const plan = planTxn(writes, request);
   checkPlan(plan, writes, lessor);
   const response = run(plan, writes, lessor);
-  // As in etcd, nested responses have an empty header.
+  // As in etcd, only the outermost response gets a header with the revision. The headers of nested responses stay empty.
   return { ...response, header: { revision: writes.revision } };
 }
 

@@ -107,14 +107,14 @@ for (const { name: target, skip, program } of programs) {
       );
     });
 
-    test('a token takes precedence over the common name', async () => {
+    test('an auth token takes precedence over the common name in the client certificate', async () => {
       const reader = await as('reader');
       const both = await reader.login('both', 'both-pw');
       assert.equal(await reader.outcome('KV', 'Put', { key: b('b1') }, both), 'OK');
       assert.equal(await reader.outcome('KV', 'Range', { key: b('r1') }, both), DENIED);
     });
 
-    test("the client certificate is ignored on gRPC gateway calls, because it is the server's certificate", async () => {
+    test("gRPC gateway calls are not authenticated by certificate, because the gateway presents the server's own", async () => {
       const root = await as('root');
       const gateway = { 'grpcgateway-accept': '*/*' };
       assert.equal(await root.outcome('KV', 'Range', { key: b('r1') }, gateway), NAMELESS);

@@ -32,7 +32,9 @@ interface Case {
   readonly rpc: `${Service}/${string}`;
   readonly request: object;
   readonly want: string;
-  /** True for cases in which newer releases are stricter or clearer than etcd 3.4, which may be installed here. */
+  /**
+   * True if `want` is the stricter or clearer behaviour of releases after etcd 3.4. The etcd installed on this machine may still be 3.4.
+   */
   readonly isNewer?: boolean;
 }
 const on = (who: string, rpc: Case['rpc'], request: object, want: string): Case => ({
@@ -234,7 +236,7 @@ for (const target of targets) {
         const who = await everybody(client);
         for (const { who: name, rpc, request, want, isNewer } of CASES) {
           if (isOld && isNewer === true) continue;
-          // Releases from 3.5.28 to 3.5.31 only report their status to administrators.
+          // etcd 3.5.28 to 3.5.31 allow only administrators to call Status.
           if (isOld && !isEtcd34 && rpc === 'Maintenance/Status') continue;
           const [service = '', method = ''] = rpc.split('/');
           const got = await client.outcome(service as Service, method, request, who[name]);

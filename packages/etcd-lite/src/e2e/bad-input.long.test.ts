@@ -122,7 +122,7 @@ for (const target of targets) {
       await lives();
     });
 
-    // etcd 3.4 does not check this yet.
+    // Skip this test against etcd 3.4, which does not validate the client version.
     const later = { skip: target.name === 'etcd' && 'etcd 3.4 does not check this' };
     test('a client version that is not valid UTF-8 is rejected', later, async () => {
       const range = (version: string): Promise<Answer> =>
@@ -160,7 +160,7 @@ for (const [name, program] of [
       await cluster.stop();
     });
 
-    test('fail with UNAVAILABLE "no leader", while a serializable read without the hasleader metadata succeeds', async () => {
+    test('calls with the hasleader metadata fail with "no leader", but a serializable read without it succeeds', async () => {
       await eventually('the loss is noticed', async () => {
         const outcome = await raw.outcome('KV', 'Range', { key: b('k') }, hasleader);
         return outcome === 'UNAVAILABLE etcdserver: no leader';
@@ -179,7 +179,7 @@ for (const [name, program] of [
       assert.equal(await raw.outcome('KV', 'Range', { key: b('k'), serializable: true }), 'OK');
     });
 
-    test('cannot open streams', async () => {
+    test('Watch and LeaseKeepAlive streams are rejected with "no leader"', async () => {
       const refusal = (error: RpcError): string => `${statusName(error.code)} ${error.details}`;
       const watch = raw.watchOutcome({ key: b('k') }, hasleader).catch(refusal);
       assert.equal(await watch, 'UNAVAILABLE etcdserver: no leader');

@@ -70,14 +70,14 @@ describe('a follower with damaged files', () => {
     );
   }
 
-  /** Follows the advice to start with an empty data directory. */
+  /** Restarts the damaged member with an empty data directory, as its error message advises. */
   async function startEmpty(): Promise<void> {
     rmSync(join(cluster.folder, victim), { recursive: true });
     cluster.startMember(victim);
     await sameHash();
   }
 
-  test('WAL-3 refuses to start from a log with a flipped bit, reports file and offset, and rejoins after being wiped', async () => {
+  test('WAL-3 a member with a flipped bit in its log exits with the file and offset, and rejoins after being wiped', async () => {
     const path = must(files('wal', '.wal').at(-1));
     damage(path);
     const words = await refusal();
@@ -88,7 +88,7 @@ describe('a follower with damaged files', () => {
     await startEmpty();
   });
 
-  test('WAL-3 refuses to start from a truncated log', async () => {
+  test('WAL-3 a member refuses to start from a truncated log', async () => {
     const path = must(files('wal', '.wal').at(-1));
     writeFileSync(path, readFileSync(path).subarray(0, 5000));
     assert.match(await refusal(), /write-ahead log damaged: .* at offset 5000: .*truncated/);
@@ -104,7 +104,7 @@ describe('a follower with damaged files', () => {
     assert.match(cluster.terminationMessages(victim), /checkpoint damaged/);
   });
 
-  test('CKPT-1 rebuilds its state from a complete log if no checkpoint is intact', async () => {
+  test('CKPT-1 a follower with no intact checkpoint rebuilds its state from the log if the log is complete', async () => {
     for (const path of files('snap', '.ckpt')) damage(path);
     cluster.startMember(victim);
     await sameHash();

@@ -26,8 +26,8 @@ test(`${REQUESTS} random requests get the same responses as from etcd (SEED=${SE
   for (let i = 0; i < REQUESTS; i++) {
     const [name, call] = randomRequest(random, revision);
     const [theirs, ours] = await both.outcomes(call);
-    // Skip the comparison if both reject a transaction: when it is invalid for several reasons, etcd releases differ in which reason they
-    // report.
+    // Skip the comparison if both servers reject a transaction. A transaction can be invalid for several reasons, and etcd releases differ
+    // in which one they report.
     if (name.startsWith('txn') && isRefusal(ours) && isRefusal(theirs)) continue;
     assert.deepEqual(ours, theirs, `request ${i}: ${name}; replay with SEED=${SEED}`);
     revision = (await both.clients[0].range({ key: bytesOf('x') })).header.revision;
@@ -105,7 +105,7 @@ function randomRange(random: Random, revision: number): Init<RangeRequest> {
     limit: random.int(3) === 0 ? random.int(4) : 0,
     revision: random.int(4) === 0 ? random.int(revision + 2) : 0,
     sortOrder: random.int(4) === 0 ? random.int(3) : 0,
-    // Sort by key, because etcd's order is undefined when values, versions or revisions are equal.
+    // Always sort by key. With any other sort target (value, version or revision), etcd returns ties in an undefined order.
     sortTarget: 0,
     serializable: random.int(3) === 0,
     keysOnly: random.int(5) === 0,
@@ -145,7 +145,8 @@ function randomTxn(random: Random, revision: number, depth: number): Init<TxnReq
 }
 
 /**
- * Reports whether one nested transaction puts a key and a later one deletes it. etcd accepts such a transaction, but etcd-lite rejects it.
+ * Reports whether one nested transaction puts a key and a later nested transaction deletes that key. etcd accepts such a request, but
+ * etcd-lite rejects it.
  */
 function putsThenDeletes({ success = [], failure = [] }: Init<TxnRequest>): boolean {
   return [success, failure].some((ops) => {

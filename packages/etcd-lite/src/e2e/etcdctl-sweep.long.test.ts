@@ -6,15 +6,18 @@ import { RawClient } from '../testing/raw-client.ts';
 import { isInstalled } from '../testing/targets.ts';
 
 /**
- * Runs every command of etcdctl 3.4 with its flags, in a fixed order, on a real etcd and on etcd-lite, and compares exit codes and both
- * outputs. Users, members, and three members over TLS are tested in other files.
+ * Runs every etcdctl 3.4 command with its flags against a real etcd and against etcd-lite, in a fixed order. Compares the exit codes,
+ * stdout and stderr. Other files test user management, membership changes and a three-member cluster with TLS.
  */
 interface Step {
-  /** `$name` refers to a stored value; `␣` is a space within an argument. */
+  /**
+   * The etcdctl arguments. `$name` is replaced by a value that an earlier step saved with `keep`. `␣` stands for a space within an
+   * argument.
+   */
   readonly words: string;
   readonly input?: string;
   readonly keep?: readonly [name: string, find: RegExp];
-  /** etcd-lite's result if it differs from etcd's, and the reason. */
+  /** Set if etcd-lite's result is expected to differ from etcd's. Holds etcd-lite's result and the reason for the difference. */
   readonly differs?: { readonly ours: Partial<Said>; readonly because: string };
 }
 
@@ -114,7 +117,7 @@ const DELETE_AND_TXN: readonly Step[] = [
   step('txn extra'),
 ];
 
-/** Must run before leases exist, because the hash includes their random ids. */
+/** These steps must run before any lease is granted, because the hash includes lease IDs, which are random. */
 const HASHES: readonly Step[] = [
   ...['simple', 'json', 'table', 'fields'].map((form) => step(`endpoint hashkv -w ${form}`)),
   step('endpoint hashkv --cluster'),
@@ -199,7 +202,7 @@ const UPKEEP: readonly Step[] = [
   step('nonsense'),
 ];
 
-/** If the address starts with `http://`, etcdctl 3.4 sends the whole URL as the server name. */
+/** Commands whose endpoint starts with `http://`. For such an endpoint, etcdctl 3.4 sends the whole URL as the server name. */
 const URLS: readonly Step[] = [
   'put u 1',
   'get u',
@@ -344,7 +347,7 @@ describe('etcdctl prints the same output for etcd-lite as for etcd', {
     }
   });
 
-  test('elect picks one leader, while others observe or wait their turn', async () => {
+  test('`etcdctl elect` picks one leader, while other clients observe or wait their turn', async () => {
     const first = await both.begin('elect e one', /one/);
     const second = await both.begin('elect e two');
     const listener = await both.begin('elect e -l', /one/);

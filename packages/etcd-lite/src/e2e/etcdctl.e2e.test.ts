@@ -94,7 +94,7 @@ describe('unmodified etcdctl against three members over TLS', {
     assert.equal(await etcdctl('get', 'leased'), '');
   });
 
-  test('endpoint status and hashkv, member list, move-leader, alarm list, compaction and defrag work', async () => {
+  test("etcdctl's maintenance and cluster commands work, such as endpoint status, move-leader and defrag", async () => {
     const status = JSON.parse(await etcdctl('endpoint', 'status', '-w', 'json')) as {
       Endpoint: string;
       Status: { header: { member_id: number }; leader: number; version: string };

@@ -54,7 +54,7 @@ describe('failover in a cluster of three processes', () => {
     await assertSameHash();
   });
 
-  longTest('a member that is killed while it catches up recovers', async () => {
+  longTest('a member recovers after being killed while it is catching up', async () => {
     const follower = await otherThan(await cluster.leader());
     const writer = startWriter(client, 'c/');
     for (let round = 0; round < 3; round++) {
@@ -196,7 +196,7 @@ interface Writer {
 const writers: Writer[] = [];
 const FAILED_PAUSE_MS = 5;
 
-/** Writes ascending numbers, several at once. A failed write counts as possibly written. */
+/** Writes increasing numbers to etcd, with several writes in flight at a time. A write that fails may still have been applied. */
 function startWriter(client: EtcdClient, prefix: string): Writer {
   const acknowledged: number[] = [];
   let next = 0;

@@ -6,7 +6,7 @@ import { isEtcd34, targets } from '../testing/targets.ts';
 
 const FOO = '"key":"Zm9v"';
 
-/** Requests in order, with path and body. They are sent to the installed etcd and to etcd-lite. */
+/** The path and body of each request. The requests are sent in this order, both to the installed etcd and to etcd-lite. */
 const REQUESTS: readonly (readonly [path: string, body: string])[] = [
   ['kv/range', `{${FOO}}`],
   ['kv/put', `{${FOO},"value":"YmFy"}`],
@@ -131,7 +131,9 @@ function masked(text: string): string {
 suite('the JSON gateway', { concurrency: false }, () => {
   const both = targets.every(({ skip }) => skip === false);
 
-  test('returns the same bytes as etcd, except for ids', { skip: !both && 'no etcd here' }, async () => {
+  test("the JSON gateway's responses match etcd's, except for IDs", {
+    skip: !both && 'no etcd here',
+  }, async () => {
     const stores: TestStore[] = [];
     try {
       for (const target of targets) stores.push(await target.start());
@@ -149,7 +151,7 @@ suite('the JSON gateway', { concurrency: false }, () => {
         if (path === 'maintenance/alarm') Object.assign(actual, { body: withoutHeader(actual.body) });
         assert.deepEqual(actual, expected, `${path} ${body}`);
       }
-      // Skip the rest for etcd 3.5, which responds to other HTTP methods with 501.
+      // Skip the remaining checks for etcd 3.5, because it responds to unsupported HTTP methods with 501.
       if (!isEtcd34) return;
       const odd: readonly (readonly [string, RequestInit])[] = [
         ['/v3/kv/range', { method: 'GET' }],
@@ -207,7 +209,9 @@ suite('the JSON gateway', { concurrency: false }, () => {
       }
     });
 
-    test(`reads the token from the Authorization header: ${target.name}`, { skip: target.skip }, async () => {
+    test(`the HTTP gateway reads the token from the Authorization header: ${target.name}`, {
+      skip: target.skip,
+    }, async () => {
       const store = await target.start();
       const ask = async (path: string, body: object, token?: string): Promise<Record<string, unknown>> => {
         const headers = token === undefined ? {} : { headers: { authorization: token } };

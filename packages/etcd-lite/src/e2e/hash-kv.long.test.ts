@@ -58,7 +58,7 @@ describe('HashKV of the same history on etcd and etcd-lite', {
   const revisionsFrom = (first: number, last: number, count: number): number[] =>
     Array.from({ length: count }, (_, i) => first + Math.floor(((last - first) * i) / (count - 1)));
 
-  test('is equal at every revision, with puts, deletions, transactions, leases and binary data', async () => {
+  test("HashKV matches etcd's hash at every revision of a random workload", async () => {
     const random = seededRandom(SEED);
     const pick = (count: number): number => random.int(count);
     const key = (): Buffer => Buffer.from(`k${pick(12)}`);
@@ -86,17 +86,17 @@ describe('HashKV of the same history on etcd and etcd-lite', {
     await compare([0, ...revisionsFrom(2, must(last).header.revision, 40)]);
   });
 
-  test('is equal at every remaining revision after compactions', async () => {
+  test("after a compaction, the hash equals etcd's at the revisions that remain", async () => {
     const [first] = await both((client) => client.range({ key: Buffer.from('a') }));
     const last = must(first).header.revision;
     for (const revision of revisionsFrom(Math.floor(last / 3), last, 4)) {
       await both((client) => client.compact({ revision, physical: true }));
-      // etcd only accepts a request for exactly the compacted revision since 3.4.27 and 3.5.10.
+      // Skip the compacted revision itself, because etcd versions before 3.4.27 and 3.5.10 reject a HashKV request for it.
       await compare([0, ...(revision < last ? revisionsFrom(revision + 1, last, 12) : [])]);
     }
   });
 
-  test('is equal after the last keys are deleted and compacted', async () => {
+  test('the hashes are equal after all keys are deleted and the history is compacted', async () => {
     const everything = { key: Buffer.from([0]), rangeEnd: Buffer.from([0]) };
     const [first] = await both((client) => client.deleteRange(everything));
     const gone = must(first).header.revision;
@@ -110,7 +110,7 @@ describe('HashKV of the same history on etcd and etcd-lite', {
     }
   });
 
-  test('is equal after revoking a lease deletes its keys', async () => {
+  test("HashKV matches etcd's hash after a lease is revoked and its keys are deleted", async () => {
     await both((client) => client.leaseGrant({ ID: 77, TTL: 3600 }));
     for (const name of ['b', 'a', 'c'])
       await both((client) => client.put({ key: Buffer.from(name), lease: 77 }));

@@ -89,7 +89,7 @@ suite('malformed and hostile HTTP requests', () => {
     ],
   ];
   for (const [title, raw, expected] of cases) {
-    test(`${title}: ${expected}`, async () => {
+    test(`the response to a malformed or unusual request (${title}) is ${expected}`, async () => {
       assert.equal(await send(raw), expected);
       const health = await fetch(`${store.endpoints[0]}/health`);
       assert.equal(health.status, 200);

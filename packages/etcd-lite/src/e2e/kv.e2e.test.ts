@@ -276,7 +276,7 @@ for (const target of targets) {
           [9, 'etcdserver: bad leader transferee'],
         ],
       ];
-      // etcd 3.4 accepted this.
+      // Only test an invalid sort order against etcd-lite, because etcd 3.4 accepts it.
       if (target.name === 'etcd-lite') {
         cases.push([
           'sort',
@@ -298,7 +298,7 @@ for (const target of targets) {
       assert.deepEqual(await keysOf({ key: b('not-written') }), []);
     });
 
-    test('compaction discards old revisions, keeps current values, and cannot be repeated', async () => {
+    test('compaction discards old revisions, keeps current values, and fails if repeated at the same revision', async () => {
       await client.put({ key: b('c'), value: b('1') });
       const { header } = await client.put({ key: b('c'), value: b('2') });
       await client.put({ key: b('c'), value: b('3') });

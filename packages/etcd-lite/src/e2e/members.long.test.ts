@@ -10,8 +10,8 @@ const EXISTING = '--initial-cluster-state=existing';
 
 /**
  * Normalizes etcdctl's output for comparison. Sorts the members, because their ids are partly random. Masks the ports and memory addresses
- * in a newer etcdctl's warnings. Drops retry warnings about learners: etcd 3.4 rejects requests to learners with a code that makes clients
- * retry, unlike later releases and etcd-lite.
+ * that newer etcdctl versions print in warnings. Drops the retry warnings about learners, because they depend on the server. Only etcd 3.4
+ * rejects a request to a learner with a code that causes these retries. Later releases and etcd-lite do not.
  */
 function comparable(text: string): string {
   const lines = text
@@ -90,7 +90,7 @@ async function story(program: Program): Promise<string[]> {
 }
 
 describe('etcdctl member …', { skip: !isInstalled('etcd') && 'no etcd here' }, () => {
-  test('prints the same output for etcd-lite as for the installed etcd, including errors', async () => {
+  test('etcdctl member commands print the same output and errors for etcd-lite as for the installed etcd', async () => {
     const [theirs = [], ours = []] = await Promise.all(PROGRAMS.map(story));
     assert.deepEqual(ours, theirs);
   });
@@ -109,7 +109,10 @@ describe('a cluster that grows and shrinks', { concurrency: 2 }, () => {
       });
       after(() => cluster.stop());
 
-      /** Repeats the request until the cluster accepts it, because etcd requires connections that have lasted for some seconds. */
+      /**
+       * Adds a member, retrying until the cluster accepts it. etcd rejects the request until the existing members have been connected to
+       * each other for a few seconds.
+       */
       async function grow(name: string, existing: readonly string[]): Promise<void> {
         const peer = `--peer-urls=${cluster.member(name).peer}`;
         await eventually(
@@ -163,7 +166,7 @@ describe('a cluster that grows and shrinks', { concurrency: 2 }, () => {
         assert.equal(answerLines(await cluster.etcdctl('m4', 'member', 'list')).length, 3);
       });
 
-      test('a removed member that is started with its old data exits and logs the reason', async () => {
+      test('a removed member that is started with its old data exits with code 0', async () => {
         const child = cluster.start('m2', ['m1'], EXISTING);
         assert.equal(await cluster.ended(child), 0);
       });

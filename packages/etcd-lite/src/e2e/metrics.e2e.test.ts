@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { TestStore } from '@kubelab/rpc/testing';
 import { targets } from '../testing/targets.ts';
 
-/** Metrics that etcd only has since 3.5, or that only appear with the first event that they count. */
+/** Metrics that etcd added in 3.5, and metrics that it exports only after their first sample. */
 const NOT_IN_3_4 = new Set([
   'etcd_server_healthcheck',
   'etcd_server_healthchecks_total',

@@ -7,8 +7,10 @@ import { bytesOf, type RangeRequest, SortOrder, SortTarget } from '@kubelab/rpc/
 import { BothStores } from '../testing/both.ts';
 
 /**
- * Covers what `differential.long.test.ts` omits because its data has no unique order: sorting by every field, with limits and filters. Also
- * covers leases, whose remaining TTL is compared only approximately.
+ * Compares etcd-lite with etcd on range requests that sort by each field, with limits and filters. `differential.long.test.ts` cannot test
+ * these, because its data has no unique sort order.
+ *
+ * Also compares leases. Their remaining TTLs only have to match approximately.
  */
 const b = bytesOf;
 const SEED = Number(process.env['SEED'] ?? 1);
@@ -30,7 +32,8 @@ describe('responses match those of etcd', { skip }, () => {
   }
 
   test(`${RANGES} sorted, limited and filtered ranges return the same results as in etcd (SEED=${SEED})`, async () => {
-    // No two keys have the same version, revisions or value, and each field sorts them differently.
+    // Write the keys so that no two have the same version, revisions or value. Sorting by each of these fields then gives a different
+    // order.
     const order = [7, 2, 9, 0, 11, 4, 1, 8, 3, 10, 5, 6];
     for (const client of both.clients) {
       for (const n of order) await client.put({ key: b(`k${n}`), value: b(`v${(n * 7) % KEYS}`) });

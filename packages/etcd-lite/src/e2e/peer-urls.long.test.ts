@@ -41,7 +41,7 @@ for (const [what, program] of PROGRAMS) {
       await cluster.serves('m2');
     };
 
-    test('is reachable at the new URL after a member update and a restart', async () => {
+    test('the member is reachable at its new peer URL after "member update" and a restart', async () => {
       await cluster.move('m3');
       await update(cluster.member('m3').peer);
       await startAgain('m3');
@@ -52,7 +52,7 @@ for (const [what, program] of PROGRAMS) {
       await isNeeded();
     });
 
-    test('is reachable at the new URL even if "member update" is only run after the restart', async () => {
+    test('the member is reachable at its new URL even if "member update" is run only after it restarts', async () => {
       // Keep the original --initial-cluster flag. A member that already has data ignores it.
       const flag = cluster.initialCluster(...NAMES);
       await cluster.move('m3');
@@ -64,7 +64,7 @@ for (const [what, program] of PROGRAMS) {
       await isNeeded();
     });
 
-    test('is reachable at its second URL if nothing listens on the first', async () => {
+    test('the member is reachable at its second URL if nothing listens on the first', async () => {
       await update('http://127.0.0.1:1', cluster.member('m3').peer);
       await startAgain('m1');
       await isNeeded();

@@ -137,7 +137,7 @@ suite('the process', { concurrency: false }, () => {
     ],
   ];
   for (const [title, argv, code, message] of refused) {
-    test(`exits with ${code} for ${title}`, () => {
+    test(`etcd-lite exits with code ${code} for ${title}`, () => {
       const { status, stderr } = spawnSync(process.execPath, [MAIN, ...argv], {
         cwd: folder,
         encoding: 'utf8',

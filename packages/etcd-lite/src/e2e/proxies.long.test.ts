@@ -34,7 +34,7 @@ for (const proxy of PROXIES) {
       await store.stop();
     });
 
-    test('forwards reads, writes, transactions and leases', async () => {
+    test('the proxy forwards reads, writes, transactions and leases', async () => {
       const key = Buffer.from('k');
       const { ID } = await client.leaseGrant({ TTL: 60 });
       await client.put({ key, value: Buffer.from('1'), lease: ID });

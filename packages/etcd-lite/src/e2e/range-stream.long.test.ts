@@ -43,13 +43,13 @@ for (const target of targets) {
     }
 
     if (target.name === 'etcd') {
-      test('before etcd 3.7, returns UNIMPLEMENTED so that clients fall back to Range', async () => {
+      test('etcd versions before 3.7 return UNIMPLEMENTED for RangeStream, so that clients fall back to Range', async () => {
         await assert.rejects(stream(EVERYTHING), { code: StatusCode.UNIMPLEMENTED });
       });
       return;
     }
 
-    test('the merged parts equal the Range response, and the last part has the header', async () => {
+    test('the streamed parts add up to the Range response, and only the last part has a header', async () => {
       for (let i = 0; i < 20; i++) {
         const success = Array.from({ length: 100 }, (_, j) => ({
           requestPut: { key: Buffer.from(`k${i * 100 + j}`), value: Buffer.alloc(400, i) },
@@ -71,7 +71,7 @@ for (const target of targets) {
       }
     });
 
-    test('rejects invalid ranges and options that cannot be streamed', async () => {
+    test('a streamed range is rejected if it is invalid or uses an option that streaming does not support', async () => {
       const cases: readonly [request: Init<RangeRequest>, code: number, text: RegExp][] = [
         [{}, 3, /key is not provided/],
         [{ ...EVERYTHING, revision: 999 }, 11, /future revision/],

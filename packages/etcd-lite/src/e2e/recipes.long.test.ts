@@ -96,7 +96,7 @@ for (const target of targets) {
       await eventually('it has left the queue', async () => (await keys('q/')).length === 1);
     });
 
-    test('an unknown lease cannot hold a lock', async () => {
+    test('a lock request with an unknown lease is rejected', async () => {
       const outcome = await client.outcome('Lock', 'Lock', { name: b('x'), lease: 4711 });
       assert.match(outcome, /etcdserver: requested lease not found$/);
     });
@@ -142,12 +142,12 @@ for (const target of targets) {
       assert.deepEqual([textOf(kv.value), kv.createRevision], ['two', leader.rev]);
     });
 
-    test('requests without a leader key are rejected', async () => {
+    test('Proclaim and Resign requests are rejected if they have no `leader` field', async () => {
       for (const rpc of ['Proclaim', 'Resign'])
         assert.equal(await client.outcome('Election', rpc), 'UNKNOWN "leader" field must be provided');
     });
 
-    test('a lock requires permission for its key', async () => {
+    test("a user can acquire a lock only with permission to access the lock's key", async () => {
       await makeUsers(client);
       const id = await lease(0xf1);
       await withAuth(client, async () => {
@@ -162,7 +162,7 @@ for (const target of targets) {
         const before = await leases();
         const nobodys = await client.outcome('Lock', 'Lock', { name: b('bl') });
         assert.match(nobodys, /etcdserver: user name is empty$/);
-        // etcd 3.4 leaves a lease behind.
+        // Skip this check for etcd, because etcd 3.4 leaks a lease when it rejects the Lock request.
         if (target.name !== 'etcd') assert.equal((await leases()).length, before.length);
       });
     });

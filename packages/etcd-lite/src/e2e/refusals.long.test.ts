@@ -10,7 +10,10 @@ interface Case {
   readonly service: Service;
   readonly rpc: string;
   readonly request: object;
-  /** etcd-lite's response if it deliberately differs from that of etcd 3.4, and the reason. Later etcd releases may match etcd-lite. */
+  /**
+   * Set if etcd-lite deliberately responds differently from etcd 3.4. It holds etcd-lite's response and the reason for the difference.
+   * Later etcd releases may respond as etcd-lite does.
+   */
   readonly ours?: { readonly answer: Refusal | 'ok'; readonly because: string };
 }
 
@@ -33,7 +36,7 @@ const txn = (name: string, success: object[], more: object = {}): Case =>
 const FUTURE = 1_000_000;
 const INVALID_ARGUMENT = 3;
 
-/** Each request is invalid in a different way. The store has some versions of `a`, of which the first are compacted. */
+/** Each request is invalid in a different way. The store holds several versions of the key `a`, and the oldest ones have been compacted. */
 const CASES: readonly Case[] = [
   kv('put without a key', 'Put', { value: b('x') }),
   kv('put with both a value and ignoreValue', 'Put', { key, value: b('x'), ignoreValue: true }),

@@ -22,7 +22,7 @@ const skip = !isInstalled('etcd') || !isInstalled('etcdctl') ? 'no etcd here' : 
 
 describe('tools for snapshots', { skip }, () => {
   let folder: string;
-  /** A snapshot of an etcd-lite store, which the tests only read, and the contents and revision of that store. */
+  /** A snapshot file of an etcd-lite store, with that store's contents and revision. The tests do not modify the file. */
   let saved: { readonly file: string; readonly contents: object; readonly revision: number };
   before(async () => {
     folder = await mkdtemp(join(tmpdir(), 'etcd-restore-'));
@@ -94,7 +94,7 @@ describe('tools for snapshots', { skip }, () => {
       const restored = await ProcessCluster.startWith(size, {
         program: PROGRAMS['etcd-lite'].serve,
         async prepare(given) {
-          // The Kubernetes documentation restores a single member without its name and URLs.
+          // For a single-member cluster, pass only `--data-dir` to the restore command, as the Kubernetes documentation does.
           const wanted = size === 1 ? /^--data-dir/ : /^--(data-dir|name|initial-)/;
           await output(
             [tool, 'snapshot', 'restore'],
@@ -144,7 +144,7 @@ describe('tools for snapshots', { skip }, () => {
     }
   });
 
-  test('a member that was not restored from the snapshot like its peers exits with "cluster ID mismatch"', async () => {
+  test('a member exits with "cluster ID mismatch" if only its peers were restored from a snapshot', async () => {
     const file = join(folder, 'mixed.db');
     const source = await ProcessCluster.start(1);
     try {
@@ -172,7 +172,7 @@ describe('tools for snapshots', { skip }, () => {
     }
   });
 
-  test('bumping the revision forces watchers of older revisions to relist', async () => {
+  test('restoring with --bump-revision and --mark-compacted forces watchers of older revisions to relist', async () => {
     const { file, revision } = saved;
     const flags = ['--bump-revision=1000000', '--mark-compacted'];
     const restored = await startRestored('etcd-lite', file, { flags });

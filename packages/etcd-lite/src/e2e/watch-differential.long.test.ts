@@ -22,7 +22,7 @@ const WRITES = Number(process.env['REQUESTS'] ?? 400);
 const EVERY = 8;
 const { skip } = BothStores;
 
-/** One stream and the responses for each of its watches. */
+/** A watch stream that collects the responses for all of its watches. */
 class Stream {
   readonly #channel: Channel;
   readonly #stream;
@@ -116,8 +116,8 @@ describe('watches receive the same responses as from etcd', { skip }, () => {
     const ids: number[] = [];
     let latestStart = 0;
     /**
-     * Writes filler values until the store reaches every watch's start revision, then waits for all events. The wait needs a progress
-     * notification, and none is sent while any watch on the stream starts at a future revision.
+     * Writes filler values until the store reaches the start revision of every watch, then waits for all events. The filler is needed
+     * because this wait relies on a progress notification. The server sends none while any watch on the stream starts at a future revision.
      */
     const settle = async (asked: readonly number[]): Promise<void> => {
       while (revision < latestStart)
@@ -133,7 +133,7 @@ describe('watches receive the same responses as from etcd', { skip }, () => {
         await sendBoth({ createRequest: { ...watch, watchId: id } });
       }
       if (i % 97 === 96) {
-        // Wait for all events before compacting, because etcd only catches up its watches every 100 ms.
+        // Wait for all events before compacting, because etcd sends pending events to lagging watches only every 100 ms.
         await settle(ids);
         compacted = revision - 20;
         await writeBoth((client) => client.compact({ revision: compacted }));

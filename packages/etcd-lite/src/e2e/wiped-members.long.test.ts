@@ -32,7 +32,7 @@ describe('members that lost their data', { skip: !isInstalled('etcdctl') && 'no 
     assert.doesNotMatch(await cluster.etcdctl('m1', 'member', 'list'), new RegExp(before));
     await cluster.says(['m1', 'm2'], /has lost its data: it gets a new id/);
 
-    // m3 keeps its new id after a restart, although its flags have not changed.
+    // m3 keeps its new ID when it is restarted with its original flags.
     await cluster.end('m3', 'SIGTERM');
     cluster.start('m3', NAMES);
     await cluster.serves('m3');
@@ -57,7 +57,7 @@ describe('members that lost their data', { skip: !isInstalled('etcdctl') && 'no 
     ledger = new Ledger(cluster, 'm1', 'm2');
     await cluster.end('m3');
     await ledger.waitForWrites();
-    // m3 has now missed acknowledged writes. Once m1 has lost its data, m1's vote must not make m3 the leader.
+    // m3 has now missed acknowledged writes. After m1 is wiped below, m3 must not be able to become the leader with m1's vote.
     await cluster.end('m2');
     await ledger.stop();
     await cluster.wipe('m1');

@@ -13,7 +13,7 @@ function check(advertised: string, cluster: string): Promise<void> {
 }
 
 suite('bootstrapping a cluster from flags', () => {
-  test('a member is matched to its --initial-cluster entry by its advertised peer URLs, resolving host names', async () => {
+  test("a member's advertised peer URLs must match its --initial-cluster entry after host names are resolved", async () => {
     await check('http://10.0.0.1:1', 'm1=http://10.0.0.1:1,m2=http://10.0.0.2:1');
     await check('http://10.0.0.1:2,http://10.0.0.1:1', 'm1=http://10.0.0.1:1,m1=http://10.0.0.1:2');
     await check('http://m1.example:1', 'm1=http://10.0.0.1:1');
@@ -37,6 +37,6 @@ suite('bootstrapping a cluster from flags', () => {
     ],
   ];
   for (const [advertised, cluster, message] of wrong)
-    test(`rejects ${cluster} with ${advertised}`, () =>
+    test(`--initial-cluster=${cluster} is rejected if the advertised peer URLs are ${advertised}`, () =>
       assert.rejects(check(advertised, cluster), new ConfigError(message)));
 });

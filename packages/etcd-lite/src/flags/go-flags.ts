@@ -27,8 +27,10 @@ const CHOICES: Readonly<Record<string, readonly string[]>> = {
 };
 
 /**
- * Parses the command line as Go's `flag` does: `-name value` or `--name=value`, booleans only with `=`, and the last value wins if a flag
- * is repeated. Error texts are Go's. @throws UsageError
+ * Parses the command line like Go's `flag` package, with the same error messages. A flag is written as `-name value` or `--name=value`, but
+ * a boolean flag takes a value only after `=`. If a flag is repeated, the last value wins.
+ *
+ * @throws UsageError
  */
 export function readCommandLine(specs: FlagSpecs, argv: readonly string[]): Given {
   const given: Given = new Map();

@@ -37,7 +37,7 @@ export function loggerOf(flags: EtcdFlags): Logger {
 }
 
 const DESCRIPTORS: Readonly<Record<string, number>> = { default: 2, stderr: 2, stdout: 1 };
-/** zap's levels above error are treated as error. */
+/** Any other `--log-level`, including those above `error` such as `fatal`, is treated as `error`. */
 const LEVELS: readonly LogLevel[] = ['debug', 'info', 'warn'];
 
 /** Returns the `--version` output. The first line uses etcd's format, because scripts parse it. */

@@ -140,7 +140,7 @@ suite('etcd-compatible flags', () => {
     ],
   ];
   for (const [title, argv, message] of senseless)
-    test(`rejects ${title}`, () => assert.rejects(read({ argv }), new ConfigError(message)));
+    test(`readSettings rejects ${title}`, () => assert.rejects(read({ argv }), new ConfigError(message)));
 
   test('flags that have no effect are accepted, and a notice is logged', async () => {
     const { notices } = await read({ argv: [...NAMED, '--max-wals=3', '--proxy=off'] });
@@ -149,7 +149,7 @@ suite('etcd-compatible flags', () => {
     ]);
   });
 
-  test('environment variables set flags; setting both is an error, and unknown variables log a warning', async () => {
+  test('a flag can be set by an environment variable, but not also on the command line', async () => {
     const { flags, notices } = await read({ env: { ETCD_NAME: 'm2', ETCD_NAM: 'x', ETCD_DATA_DIR: '' } });
     assert.equal(flags.name, 'm2');
     assert.deepEqual(notices, [

@@ -32,7 +32,7 @@ suite('HTTP access control', () => {
     assert.equal(await allowed(['http://a'], 'http://b'), undefined);
   });
 
-  test('responds to preflight requests', async () => {
+  test('the server responds to CORS preflight requests', async () => {
     const { status, body, headers } = await ask({}, { method: 'OPTIONS' });
     assert.deepEqual([status, body], [200, '']);
     assert.equal(headers['access-control-allow-methods'], 'POST, GET, OPTIONS, PUT, DELETE');

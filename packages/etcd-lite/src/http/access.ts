@@ -1,9 +1,9 @@
 import { type HttpHandler, type HttpRequest, plainText } from './message.ts';
 
 export interface AccessOptions {
-  /** `--cors`: origins, or `*`. */
+  /** The value of `--cors`: the allowed origins, or `*` to allow any origin. */
   readonly cors: readonly string[];
-  /** `--host-whitelist`: names, or `*`. */
+  /** `--host-whitelist`: the allowed host names, or `*` to allow all hosts. */
   readonly hosts: readonly string[];
 }
 

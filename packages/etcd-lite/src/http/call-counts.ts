@@ -7,7 +7,7 @@ const GO_TYPES = { unary: 'unary', serverStream: 'server_stream', bidi: 'bidi_st
 /** Counters of one RPC. They are plain numbers, read when metrics are scraped. */
 export class CallCounts {
   readonly goType: (typeof GO_TYPES)[keyof typeof GO_TYPES];
-  /** Durations in go-grpc-prometheus' buckets; undefined unless `--metrics=extensive` asks for them. */
+  /** A histogram of call durations, with the same buckets as go-grpc-prometheus. Undefined unless `--metrics=extensive` is set. */
   readonly seconds: Histogram | undefined;
   started = 0;
   /** Number of responses by gRPC status code; 0 is success. */

@@ -37,7 +37,7 @@ export function probed(member: Member): Probed {
 export class HealthCounts {
   successes = 0;
   failures = 0;
-  /** Checks of `/livez` and `/readyz`, keyed by `type name`. */
+  /** The results of the individual `/livez` and `/readyz` checks, keyed by `<type> <name>`. */
   readonly checks = new Map<string, { successes: number; failures: number; isHealthy: boolean }>();
 
   record(type: string, name: string, isHealthy: boolean): void {
@@ -51,8 +51,8 @@ export class HealthCounts {
 }
 
 /**
- * Serves `/health` as etcd 3.5 does. It reports cluster health as seen by this member, or only the member's health with
- * `?serializable=true`. `?exclude=NOSPACE` ignores that alarm.
+ * Serves `/health` as etcd 3.5 does. By default, it reports the cluster's health as seen by this member. With `?serializable=true`, it
+ * reports only this member's health. With `?exclude=NOSPACE`, it ignores the NOSPACE alarm.
  */
 export function healthHandler(member: Probed, counts: HealthCounts): HttpHandler {
   return onlyGet(async (request) => {

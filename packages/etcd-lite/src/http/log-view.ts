@@ -10,7 +10,10 @@ const ENTRIES_MAX = 30;
 const KEYS_MAX = 10;
 /** The maximum number of log entries to search, because the search blocks other requests. */
 const SEARCHED_ENTRIES_MAX = 10_000;
-/** Not every entry creates a revision, so the search covers twice as many entries as revisions, plus this many. */
+/**
+ * A safety margin for the log search. Not every entry creates a revision, so finding N revisions searches up to 2 × N + `SPARE_ENTRIES`
+ * entries.
+ */
 const SPARE_ENTRIES = 500;
 const SEARCHED_DISK_BYTES_MAX = 24 * 1024 * 1024;
 

@@ -1,7 +1,7 @@
 /** An HTTP request and its response, independent of the server that carries them. */
 export interface HttpRequest {
   readonly method: string;
-  /** Decoded, without the query. */
+  /** The URL-decoded path, without the query string. */
   readonly path: string;
   readonly query: URLSearchParams;
   /** The names are in lower case. */

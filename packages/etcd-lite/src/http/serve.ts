@@ -4,7 +4,7 @@ import type { TLSSocket } from 'node:tls';
 import type { Logger } from '@kubelab/component-base';
 import { type HttpHandler, type HttpRequest, type HttpResponse, plainText } from './message.ts';
 
-/** Connects a handler with `node:http`. No other file depends on that module's requests and responses. */
+/** Adapts an `HttpHandler` to `node:http`. This is the only file that uses the request and response objects of `node:http`. */
 export function requestListener(handler: HttpHandler, log: Logger): RequestListener {
   return (incoming, outgoing) => {
     const answer = async (): Promise<void> => {
@@ -42,7 +42,7 @@ function requestOf(incoming: IncomingMessage, signal: AbortSignal): HttpRequest 
       ),
     },
     body: incoming,
-    // Check the value, because HTTP/2 exposes its socket as a proxy on which `in` does not work.
+    // Read `encrypted` instead of testing for it with `in`. An HTTP/2 socket is a Proxy object, on which `in` does not work.
     isSecure: (socket as Partial<TLSSocket>).encrypted === true,
     peer: `${socket.remoteAddress ?? ''}:${socket.remotePort ?? 0}`,
     signal,

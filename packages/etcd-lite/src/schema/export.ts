@@ -24,14 +24,14 @@ import {
   userCodec,
 } from './buckets.ts';
 
-/** The log entry whose state is exported. */
+/** The position in the Raft log at which the state is exported. */
 export interface LogPosition {
   /** Index of the last applied log entry. */
   readonly index: number;
   readonly term: number;
 }
 
-/** The oldest version of etcd that has all of these buckets. */
+/** The oldest etcd version that has all the buckets that this module exports. */
 const CLUSTER_VERSION = '3.5.0';
 
 type Entries = [key: Uint8Array, value: Uint8Array][];

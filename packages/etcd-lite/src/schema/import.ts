@@ -20,11 +20,11 @@ import {
 } from './buckets.ts';
 
 /**
- * Reads the state from an etcd database. Skips the members, because a restored cluster has new ones. Throws `DatabaseDamagedError` for
- * anything that etcd would not have written.
+ * Reads the state from an etcd database. Skips the member list, because a restored cluster has new members. Throws `DatabaseDamagedError`
+ * for any data that etcd would not have written.
  *
- * A positive `bumpRevision` is added to the revision, and all earlier revisions are compacted. This forces a relist in clients that have
- * seen a later revision than the database's.
+ * If `bumpRevision` is positive, it is added to the revision, and all earlier revisions are compacted. A client that has seen a newer
+ * revision than the database has is then forced to list again.
  */
 export async function importState(database: DatabaseReader, bumpRevision = 0): Promise<State> {
   const meta = await small(database, BUCKETS.meta);
@@ -33,7 +33,7 @@ export async function importState(database: DatabaseReader, bumpRevision = 0): P
   const { versions, newest } = await readVersions(database);
   const revision = Math.max(FIRST_REVISION, newest, finished, scheduled) + bumpRevision;
   const store = MvccStore.restore(revision, finished, versions, keyText);
-  // If `scheduled` is ahead of `finished`, a compaction was in progress when the snapshot was taken, so complete it.
+  // If `scheduled` is greater than `finished`, the snapshot was taken during a compaction. Finish that compaction now.
   if (bumpRevision > 0) store.compact(revision);
   else if (scheduled > finished) store.compact(scheduled);
   while (store.sweep());

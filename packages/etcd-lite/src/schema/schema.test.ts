@@ -173,7 +173,7 @@ describe("etcd's database", () => {
     assert.throws(() => store.range({ start: 'a', end: undefined }, 1004), /compacted/);
   });
 
-  test('import finishes a scheduled compaction, and takes the current revision from a last record with an empty value', async () => {
+  test("import finishes a scheduled compaction, and uses the last record's revision even if its value is empty", async () => {
     const state = newState();
     for (let i = 0; i < 10; i++) put(state, 'a', `v${i}`);
     const content = await contentOf(await write(exported(state)));
@@ -281,14 +281,14 @@ describe("etcd's database", () => {
 });
 
 describe('HashKV', () => {
-  test('equals the hash that etcd 3.4 returns for the same history', () => {
+  test('HashKV returns the same hash as etcd 3.4 for the same history', () => {
     // The expected hashes are from `etcdctl endpoint hashkv` on a real etcd after the same requests.
     const state = newState();
     for (let i = 1; i <= 20; i++) put(state, `k${i}`, `v${i}`);
     assert.equal(hashOf(state, 10), 258605079);
   });
 
-  test('ignores versions that were compacted, or superseded as of the requested revision', () => {
+  test('HashKV ignores key versions that were compacted, or superseded as of the requested revision', () => {
     const one = newState();
     const other = newState();
     for (const state of [one, other]) {
@@ -304,7 +304,7 @@ describe('HashKV', () => {
     assert.notEqual(hashOf(one, 4), hashOf(other, 4));
   });
 
-  test('rejects compacted and future revisions', () => {
+  test('hashing the store at a compacted or future revision is rejected', () => {
     const state = newState();
     for (let i = 0; i < 5; i++) put(state, 'a', `${i}`);
     state.store.compact(4);

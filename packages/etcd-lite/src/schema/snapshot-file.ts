@@ -15,7 +15,10 @@ export interface SnapshotFile extends AsyncDisposable {
 }
 
 const HASH_BYTES = 32;
-/** Every bbolt page size is a multiple of this. If a file's size is such a multiple plus 32 bytes, the last 32 bytes are a checksum. */
+/**
+ * Every bbolt page size is a multiple of this value. So if a file has 32 bytes more than a whole number of sectors, those last 32 bytes are
+ * a checksum.
+ */
 const SECTOR_BYTES = 512;
 const READ_BYTES = 1024 * 1024;
 

@@ -3,7 +3,7 @@ import { parseRevision } from '../core/mvcc/backend-entry.ts';
 import { crc32c } from '../wal/crc32c.ts';
 import { BUCKETS, keyValueCodec, META_KEYS } from './buckets.ts';
 
-/** The result of `etcdutl snapshot status`, with the same names. */
+/** The status of a snapshot. The field names match the output of `etcdutl snapshot status`. */
 export interface SnapshotStatus {
   /** CRC-32C over the names and entries of all buckets. */
   readonly hash: number;

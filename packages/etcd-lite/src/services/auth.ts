@@ -27,8 +27,8 @@ import type { Guard } from './routes.ts';
 type Call = Credentials | undefined;
 
 /**
- * etcd's Auth service. Changes go through the log, and are checked when they are applied. Queries are answered from local state, once it
- * contains all writes acknowledged before the query.
+ * etcd's Auth service. Changes go through the Raft log, and are validated when they are applied. A query waits until the local state
+ * includes all previously acknowledged writes, and is then answered locally.
  */
 export function authService(member: Member) {
   const { auth: gate } = member;
@@ -98,7 +98,7 @@ export function authService(member: Member) {
     return { header: header(member), roles: gate.store.roleNames() };
   }
 
-  /** Identifies the caller once this member has applied everything that was acknowledged before the call. */
+  /** Identifies the caller. It first waits until this member has applied all writes that were acknowledged before the call. */
   async function caller(call: Call): Promise<AuthInfo> {
     await member.linearize();
     return gate.who(call);
@@ -153,7 +153,7 @@ const POLICY: Readonly<Record<string, 'root' | 'user'>> = {
   '/etcdserverpb.Maintenance/Status': 'user',
 };
 
-/** Rejects callers without the role that an RPC needs, independent of the request. */
+/** Rejects callers that lack the role that `POLICY` requires for the RPC method. The content of the request does not affect this check. */
 export function authGuard({ auth }: Member): Guard {
   return (_request, call) => {
     const whom = auth.isEnabled ? POLICY[call.path] : undefined;

@@ -8,10 +8,10 @@ const guard = (isLearner: boolean) => learnerGuard({ clusterView: { isLearner } 
 
 describe('CONF-6 a learner', () => {
   for (const path of ['Maintenance/Status', 'Maintenance/Snapshot']) {
-    test(`CONF-6 serves ${path}`, () => guard(true)({}, call(path)));
+    test(`CONF-6 a learner serves ${path}`, () => guard(true)({}, call(path)));
   }
 
-  test('CONF-6 serves only serializable reads', () => {
+  test('CONF-6 a learner serves serializable reads, but rejects linearizable ones', () => {
     assert.equal(guard(true)({ serializable: true }, call('KV/Range')), undefined);
     assert.throws(() => guard(true)({ serializable: false }, call('KV/Range')), {
       code: StatusCode.UNAVAILABLE,
@@ -27,7 +27,7 @@ describe('CONF-6 a learner', () => {
     'Cluster/MemberList',
     'Maintenance/HashKV',
   ]) {
-    test(`CONF-6 rejects ${path}, which a voter serves`, () => {
+    test(`CONF-6 a learner rejects ${path}, but a voter serves it`, () => {
       assert.throws(() => guard(true)(undefined, call(path)), { reason: 'learnerNotSupported' });
       assert.equal(guard(false)(undefined, call(path)), undefined);
     });

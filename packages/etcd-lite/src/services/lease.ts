@@ -56,7 +56,7 @@ export function leaseService(member: Member) {
   ): Promise<Init<LeaseTimeToLiveResponse>> {
     const who = await auth.requireUser(call);
     const answer = await askTimeToLive(request);
-    // The access check uses the keys that the leader found, because this member may be behind.
+    // Check access against the lease's keys as reported by the leader, because this member's state may be out of date.
     if (!isRoot(auth.store, who))
       for (const key of answer.keys ?? []) checkKeys(auth.store, who, keyRange(key), 'read');
     return answer;

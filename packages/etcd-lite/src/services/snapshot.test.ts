@@ -36,7 +36,7 @@ class SlowClient {
     return new Promise((resolve) => (this.#wake = resolve));
   }
 
-  /** Resolves when the server waits for the client. */
+  /** Resolves when the server is blocked, waiting for the client to read. */
   full(): Promise<void> {
     return this.#full.promise;
   }

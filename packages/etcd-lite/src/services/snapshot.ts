@@ -21,13 +21,16 @@ const BLOB_BYTES = 32 * 1024;
 /** Number of responses written per event loop iteration while the client keeps up. */
 const BLOBS_PER_TURN = 8;
 
-/** The parts of etcd's Maintenance service that read the whole store. They work in slices, between which other requests are served. */
+/**
+ * Implements the RPCs of etcd's Maintenance service that read the whole store. They read it in chunks, so that other requests can be served
+ * in between.
+ */
 export function snapshotService(member: Member) {
   const { machine, options } = member;
 
   /**
-   * Streams the state as an etcd database file, followed by its SHA-256. Only the order of the versions is held in memory, and a slow
-   * client applies backpressure.
+   * Streams the state as an etcd database file, followed by the file's SHA-256 hash. The file is never held in memory; only an ordered list
+   * of the key versions is. A slow client applies backpressure.
    */
   async function snapshot(
     _request: SnapshotRequest,

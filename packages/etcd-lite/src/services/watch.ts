@@ -37,7 +37,7 @@ export class WatchSession implements WatchSink {
   readonly #output: WatchOutput;
   readonly #progressIntervalMs: number;
   readonly #call: Credentials | undefined;
-  /** Requests that are queued while the caller of an earlier request is being identified. */
+  /** The queue of requests, which keeps them in order while an earlier request is being authorized. */
   readonly #waiting: WatchRequest[] = [];
   readonly #watches = new Map<number, OpenWatch>();
   readonly #behind = new Set<OpenWatch>();

@@ -32,8 +32,8 @@ export function startAutoCompaction(member: Member, flags: EtcdFlags): () => voi
 
 const HOUR_MS = 3_600_000;
 /**
- * How many times per period the revision is recorded and a failed compaction is retried. The period is the retention time, capped at one
- * hour.
+ * How many times per period the current revision is recorded. A failed compaction is retried at the same rate. The period is the retention
+ * time, capped at one hour.
  */
 const NOTES_PER_PERIOD = 10;
 /** Interval between compactions in mode `revision`, as in etcd. */
@@ -41,13 +41,13 @@ const REVISION_INTERVAL_MS = 5 * 60_000;
 
 /**
  * Compacts the store automatically, like etcd's `v3compactor`. In `periodic` mode, it removes history that is older than the retention
- * time. It does so once per retention time, or hourly if that is more often. In `revision` mode, it compacts every five minutes.
+ * period. It runs once per retention period, but at least once an hour. In `revision` mode, it runs every five minutes.
  *
- * Only the leader compacts, but all members record revisions so that a new leader can continue at once.
+ * Only the leader compacts, but all members record revisions so that a new leader can take over immediately.
  */
 export class AutoCompaction {
   readonly #options: AutoCompactionOptions;
-  /** The store's revisions during the last retention time, oldest first. */
+  /** Samples of the store's revision, taken over the most recent retention period, oldest first. */
   #noted: number[] = [];
   #lastMs: number;
   /** Time until the next compaction. Before the first one it is the whole retention time. */

@@ -8,8 +8,8 @@ import { readFounding } from './membership/founding.ts';
 import type { InitialCluster } from './membership/initial-cluster.ts';
 
 /**
- * Matches the name of the Raft snapshot file that `snapshot restore` writes. The restore writes one log entry per member in term 1, so the
- * name consists of term 1 and the last entry's index.
+ * Matches the name of the Raft snapshot file that `snapshot restore` writes. The name consists of a term and the index of the last log
+ * entry. The term is always 1, because the restore writes all its entries (one per member) in term 1.
  */
 const RESTORED_SNAP = /^0{15}1-([0-9a-f]{16})\.snap$/;
 

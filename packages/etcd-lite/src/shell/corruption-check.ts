@@ -7,7 +7,7 @@ import type { PeerServiceOptions } from '../transport/peer-types.ts';
 import type { Member } from './member.ts';
 import { requestTimeoutMs } from './limits.ts';
 
-/** The hash of a member's history up to a revision, and the member's revision at that time. */
+/** The hash of a member's history up to a requested revision. `revision` is the member's latest revision at the time of hashing. */
 export type MemberHash = Pick<KeyValueHash, 'hash' | 'compactRevision'> & { readonly revision: number };
 
 export interface CorruptionCheckOptions {

@@ -19,7 +19,7 @@ describe('a data directory', { skip: process.platform !== 'linux' && 'Linux only
     release();
   });
 
-  test('can be used by only one process at a time, even after it is renamed', async () => {
+  test('a data folder can be used by only one process at a time, even if the folder is renamed', async () => {
     const path = join(folder, 'c');
     const release = await takeDataFolder(path);
     await assert.rejects(takeDataFolder(path), /cannot use --data-dir .*c: another process on this machine/);
@@ -32,7 +32,7 @@ describe('a data directory', { skip: process.platform !== 'linux' && 'Linux only
     again();
   });
 
-  test('is rejected if it is a regular file, with an error that names the path', async () => {
+  test('takeDataFolder rejects a regular file with an error that names the path', async () => {
     const path = join(folder, 'file');
     await writeFile(path, '');
     await assert.rejects(takeDataFolder(path), /cannot use --data-dir .*file: is not a directory/);

@@ -14,7 +14,9 @@ export interface Tuning {
   readonly preVote: boolean;
 }
 
-/** etcd's defaults, except for `catchUpEntries`: checkpoints cost less here, so fewer entries are kept. */
+/**
+ * These are etcd's defaults, except that `catchUpEntries` is lower. Checkpoints are cheaper in etcd-lite, so it keeps fewer log entries.
+ */
 export const DEFAULT_TUNING: Tuning = {
   requestBytesMax: 1.5 * 1024 * 1024,
   txnOpsMax: 128,
@@ -24,7 +26,7 @@ export const DEFAULT_TUNING: Tuning = {
   preVote: true,
 };
 
-/** An unlimited quota, as a number that can still be sent in messages. */
+/** Stands for "no quota". It is a finite number, so that it can be sent in messages. */
 export const NO_QUOTA_BYTES = Number.MAX_SAFE_INTEGER;
 
 /** Returns etcd's request timeout, which is long enough for two elections. */

@@ -83,7 +83,7 @@ describe('a single member', () => {
     await member.stop();
   });
 
-  test('CONF-5 CONF-8 keeps its stored term, vote, incarnation and member list on restart, and does not join again', async () => {
+  test('CONF-5 CONF-8 a restarted member keeps its term, vote, incarnation and member list instead of joining again', async () => {
     const disk = new MemoryDisk();
     const two = parseInitialCluster(['one=http://127.0.0.1:1', 'two=http://127.0.0.1:9'], 'one', 't');
     const founding = { ...foundingOf(two), raftId: two.self.raftId, term: 7, vote: 'x' };

@@ -16,7 +16,7 @@ const hardState = { term: 4, vote: 'b', commit: 3 };
 const at = (index: number, term: number) => ({ metadata: { index, term, conf } });
 
 describe("a member's initial state", () => {
-  test('with nothing on disk, it has the configuration from the flags and an empty log', () => {
+  test('a member with nothing on disk starts with an empty log and the configuration from its flags', () => {
     const { initial } = initialState(undefined, undefined, first);
     assert.deepEqual(initial, {
       hardState: { term: 0, vote: undefined, commit: 0 },
@@ -37,7 +37,7 @@ describe("a member's initial state", () => {
     assert.deepEqual(initial.hardState, { term: 4, vote: 'b', commit: 4 });
   });
 
-  test('WAL-3 a log that conflicts with the checkpoint or ends before it is discarded', () => {
+  test('WAL-3 startup discards the log if it conflicts with the checkpoint or ends before the checkpoint', () => {
     const contradicting = {
       hardState,
       entries: [entry(3, 1), entry(4, 1), entry(5, 1)],

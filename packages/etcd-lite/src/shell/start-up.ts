@@ -27,7 +27,7 @@ export interface Started {
   readonly initial: InitialState;
   /** This member's identity, and how it first started. */
   readonly founding: Founding;
-  /** The members at the beginning of the log in `initial`. */
+  /** The cluster's members as of the first position in `initial.log`. */
   readonly members: ReplicatedMembers;
 }
 
@@ -135,19 +135,20 @@ export async function startUp(options: StartUpOptions): Promise<Started> {
   return options.forceNewCluster === true ? aloneFrom(started, log) : started;
 }
 
-/** Reads this member's identity from its data directory, or determines it if there is none yet. */
+/** Reads this member's identity from its data directory. If none is stored yet, determines the identity. */
 async function foundingIn(folder: string, options: StartUpOptions): Promise<Founding> {
   const { disk, cluster } = options;
   const known = await readFounding(disk, folder);
   if (known !== undefined) {
     const { self } = cluster;
-    // The id of a member that joined later cannot be derived from its flags, so the name is compared too.
+    // A matching name is enough, because the Raft ID of a member that joined an existing cluster cannot be derived from its flags.
     if (known.raftId !== self.raftId && known.name !== self.name) {
       throw new ForeignDataError(folder, `member "${known.name}"`, `"${self.name}"`);
     }
     return known;
   }
-  // If the member crashed before its founding record was stored, it has neither a log nor a checkpoint.
+  // A member that crashed before storing its founding record has no log or checkpoint. So if either exists, the data comes from a version
+  // that had no founding records.
   const hasData =
     (await disk.list(options.walDir ?? join(folder, 'wal'))).length > 0 ||
     (await disk.list(join(folder, 'snap'))).length > 0;
@@ -195,8 +196,8 @@ export async function makeDurableFolder(disk: Disk, path: string): Promise<void>
 }
 
 /**
- * Builds Raft's initial state. Entries after the checkpoint are only used if the log is contiguous with the checkpoint: the log must
- * contain the checkpoint's entry with the same term, or start at the checkpoint.
+ * Builds Raft's initial state. Log entries after the checkpoint are used only if the log connects to the checkpoint. That is the case if
+ * the log starts at the checkpoint, or contains an entry with the checkpoint's index and term.
  */
 export function initialState(
   contents: WalContents | undefined,

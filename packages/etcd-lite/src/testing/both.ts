@@ -47,7 +47,7 @@ export class BothStores {
     return Promise.all([outcome(call(theirs)), outcome(call(ours))]);
   }
 
-  /** Like `outcomes`, but without the client library, for requests that it would not send. */
+  /** Like `outcomes`, but uses a raw client. Use this for requests that the client library would not send. */
   rawOutcomes(call: (raw: RawClient) => Promise<unknown>): Promise<[unknown, unknown]> {
     const [theirs, ours] = this.raw;
     return Promise.all([outcome(call(theirs)), outcome(call(ours))]);

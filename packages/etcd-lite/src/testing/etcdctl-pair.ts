@@ -54,7 +54,7 @@ const NORMALISATIONS: readonly (readonly [RegExp, string, because: string])[] = 
   [/"TTL" : \d+/g, '"TTL" : …', 'the same in the fields format'],
 ];
 
-/** Tables need extra normalization, because their column widths depend on the content before it was normalized. */
+/** A table's column widths depend on the original values that normalization replaces, so its padding has to be normalized too. */
 const isTable = (text: string): boolean => text.startsWith('+--');
 const narrow = (text: string): string => text.replaceAll(/ +/g, ' ').replaceAll(/-+/g, '-');
 
@@ -133,7 +133,7 @@ export class EtcdctlPair {
     return pair;
   }
 
-  /** Repeats a command until both outputs match, and returns them. */
+  /** Repeats a command until its output matches `wanted` for both servers, and returns the two outputs. */
   async poll(words: string, wanted: RegExp): Promise<[Said, Said]> {
     return eventually(
       words,
@@ -145,7 +145,7 @@ export class EtcdctlPair {
     );
   }
 
-  /** Repeats a command until the commands that are running in the background print the expected output. */
+  /** Repeats the etcdctl command `words` until the output of the background commands in `running` matches `noticed`. */
   async until(running: RunningPair, words: string, noticed: RegExp): Promise<void> {
     await eventually(
       words,

@@ -16,7 +16,10 @@ interface GrownMember {
   child: ChildProcess | undefined;
 }
 
-/** A cluster of processes on loopback that are started one by one, each with its own flags, and queried by etcdctl. */
+/**
+ * A test cluster whose members are processes on the loopback interface. The members are started one by one, each with its own flags.
+ * Queries use etcdctl.
+ */
 export class GrowingCluster {
   readonly folder: string;
   readonly #program: Program;
@@ -39,7 +42,7 @@ export class GrowingCluster {
     return GrowingCluster.running([process.execPath, MAIN], names, ...planned);
   }
 
-  /** Starts a cluster of the given program in which the named members are running and serving. */
+  /** Starts the members in `names` by running `program`, and waits until they are serving. */
   static async running(
     program: Program,
     names: readonly string[],

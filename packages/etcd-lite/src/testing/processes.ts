@@ -142,8 +142,8 @@ export class ProcessCluster {
   }
 
   /**
-   * Resolves when every member knows a leader. Until then, the cluster may not survive the loss of a member. A majority is enough to
-   * bootstrap the cluster, and a member that starts later only takes part once the leader has admitted it.
+   * Resolves when every member follows a leader. Until then, the cluster may not survive the loss of a member, because it may be running
+   * with a bare majority. A member that starts late only counts once the leader has admitted it.
    */
   async whole(): Promise<void> {
     for (const { name, clientUrl } of this.members) {

@@ -49,7 +49,7 @@ interface RestoredOptions {
   readonly probe?: (cluster: ProcessCluster) => Promise<void>;
 }
 
-/** Starts a cluster whose members have data directories that the program's own tool has restored from a snapshot. */
+/** Starts a cluster from a snapshot. Each member's data directory is created by the restore tool that belongs to `program`. */
 export async function startRestored(
   program: ProgramName,
   snapshot: string,

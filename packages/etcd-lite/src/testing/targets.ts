@@ -5,7 +5,7 @@ import { MAIN } from './processes.ts';
 /** A store with etcd's API: a real etcd or etcd-lite. The same tests must pass with both. */
 export interface Target {
   readonly name: string;
-  /** The reason to skip it, for example that it is not installed. */
+  /** The reason to skip the tests for this target, such as etcd not being installed. False if the tests should run. */
   readonly skip: string | false;
   start(flags?: readonly string[]): Promise<TestStore>;
 }

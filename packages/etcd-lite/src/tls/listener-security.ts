@@ -17,7 +17,7 @@ import { selfSigned } from './self-signed.ts';
 export interface ListenerSecurity {
   /** Settings for a listen URL; undefined for http. Throws for https without a certificate. */
   readonly at: (url: string) => ServerTls | undefined;
-  /** Settings to call other members over https; undefined without a CA to verify them. */
+  /** The TLS settings for connections to other members. Undefined if there is no CA to verify their certificates. */
   readonly outgoing: ClientTls | undefined;
 }
 

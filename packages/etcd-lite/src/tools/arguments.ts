@@ -2,7 +2,7 @@ import { type FlagSpecs, parseCommandLine } from '@kubelab/component-base';
 
 /** The arguments of a tool, as its `--help` shows them. */
 export interface ToolUsage<S extends FlagSpecs> {
-  /** `restore <filename> --data-dir {output dir} [options]` */
+  /** The usage line, such as `restore <filename> --data-dir {output dir} [options]`. */
   readonly usage: string;
   readonly summary: string;
   readonly flags: S;

@@ -10,10 +10,7 @@ export interface Tool {
 
 export type Tools = Readonly<Record<string, Tool>>;
 
-/**
- * The subcommands of `kubelab etcd-lite <tool> …` by name. Each is only imported when it runs:
- * `run: async (argv) => (await import('./restore.ts')).restore(argv)`.
- */
+/** The subcommands of `kubelab etcd-lite`, by name. Each subcommand's module is imported only when the subcommand runs. */
 export const TOOLS: Tools = {
   'replace-member': {
     summary: 'replace a dead member of a cluster, in one step',

@@ -11,7 +11,10 @@ import { type InitialCluster, restoredClusterId } from '../shell/membership/init
 import { Checkpointer } from '../shell/replication/checkpointer.ts';
 import { makeDurableFolder } from '../shell/start-up.ts';
 
-/** The position at which a restored member's log starts. It differs from that of a new cluster, so that the two cannot be confused. */
+/**
+ * The log position at which a restored member starts. It differs from the position at which a new cluster starts, so that a restored
+ * cluster cannot be mistaken for a new one.
+ */
 const RESTORED = { index: 2, term: 1 } as const;
 
 const ALL_KEYS = { start: '', end: BEYOND_ALL_KEYS };

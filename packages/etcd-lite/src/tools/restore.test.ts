@@ -50,7 +50,7 @@ const checkpointOn = (disk: MemoryDisk): Checkpointer =>
   new Checkpointer(disk, '/data/member/snap', CLUSTER.id, silentLogger);
 
 describe('restore', () => {
-  test('writes a checkpoint with the initial state of a cluster with the given members', async () => {
+  test('restoring a snapshot writes the initial checkpoint of a new cluster with the given members', async () => {
     const given = options(withHash(database(500)));
     await restoreSnapshot(given);
     const { state, metadata } = must(await checkpointOn(given.disk).load());
@@ -86,7 +86,7 @@ describe('restore', () => {
     assert.deepEqual([state.store.revision, state.store.compactRevision], [1_000_011, 1_000_011]);
   });
 
-  test('a copy of the database file needs --skip-hash-check', async () => {
+  test('restoring from a plain copy of the database file requires --skip-hash-check', async () => {
     const bytes = database(10);
     await assert.rejects(
       restoreSnapshot(options(bytes)),

@@ -5,7 +5,7 @@ import { parseInitialCluster } from '../shell/membership/initial-cluster.ts';
 import { toolArguments } from './arguments.ts';
 import { restoreSnapshot } from './restore-snapshot.ts';
 
-/** The flags and texts of `etcdutl snapshot restore`. */
+/** The flags and help text of the restore tool, which corresponds to `etcdutl snapshot restore`. */
 const USAGE = {
   usage: 'restore <filename> --data-dir {output dir} [options]',
   summary: 'Restores a snapshot of etcd or etcd-lite as the data directory of a member of a new cluster',

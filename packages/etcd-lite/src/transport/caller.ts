@@ -16,7 +16,7 @@ type CallerOptions = Pick<
 /** The maximum number of URLs accepted from a caller. No real member has this many. */
 const URLS_MAX = 16;
 
-/** Parses the URLs that the caller advertises. Invalid URLs are dropped, because this member will connect to them. */
+/** Parses the URLs that the caller advertises. This member will connect to these URLs, so any invalid ones are dropped. */
 function urlsIn(header: string | undefined): string[] {
   return (header ?? '').split(',').slice(0, URLS_MAX).filter(isUrl);
 }

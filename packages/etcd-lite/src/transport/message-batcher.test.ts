@@ -118,7 +118,7 @@ describe('message batching', () => {
     assert.deepEqual(sent, ['append b 9', 'heartbeat b, append c 9, heartbeat c']);
   });
 
-  test('a proposal from a follower flushes the messages queued for it, and disables batching to it for one second', async () => {
+  test('when a follower sends a proposal, its queued messages are flushed and its batching is off for one second', async () => {
     const { batcher, clock, sent } = bag();
     batcher.send([append('b', 9), append('c', 9)]);
     batcher.received([propose('c')]);

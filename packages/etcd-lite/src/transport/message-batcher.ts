@@ -7,7 +7,7 @@ type Known = Pick<Status, 'id' | 'conf' | 'progress'>;
 
 /** The longest time that a message is held back. */
 const WAIT_MS = 5;
-/** Messages to a member are sent without batching for this long after that member sends a request, or after a leader change. */
+/** After a member sends a request, messages to it are not batched for this long. The same applies after a leader change. */
 const ASKED_MS = 1000;
 
 /**

@@ -1,7 +1,7 @@
 import type { ClientTls } from '@kubelab/rpc';
 import { peerService } from '../wire.ts';
 
-/** Calls a peer URL. These RPCs are also open to callers that are not members. */
+/** Calls the `Describe` or `Join` RPC at a peer URL. The caller does not have to be a cluster member. */
 export type PeerCall = <T>(
   url: string,
   rpc: 'Describe' | 'Join',
@@ -10,7 +10,8 @@ export type PeerCall = <T>(
 ) => Promise<T>;
 
 /**
- * Opens a new connection for each call. Calls are rare, and a member that was unreachable must be reached as soon as it is running again.
+ * Opens a new connection for each call, so that a member that was unreachable can be reached as soon as it is running again. The cost is
+ * small, because calls are rare.
  */
 export function peerCalls(tls: ClientTls | undefined): PeerCall {
   return async <T>(url: string, rpc: 'Describe' | 'Join', request: object, timeoutMs: number) => {

@@ -136,7 +136,7 @@ export class PeerLink {
     if (this.#isClosed) throw new Error('the link has been closed');
     if (this.#channel?.url === this.#url) return this.#channel;
     this.#channel?.close();
-    // Use pings, because after a partition TCP alone would take a long time to notice that the connection works again.
+    // Enable keepalive pings. Without them, TCP can take a long time to recover after a network partition ends.
     const pings = { keepaliveTimeMs: KEEPALIVE_TIME_MS, keepaliveTimeoutMs: KEEPALIVE_TIME_MS };
     this.#channel = new client.Channel(this.#url, { tls: this.#options.tls, ...pings });
     return this.#channel;

@@ -51,7 +51,7 @@ async function listener(t: TestContext, given: Partial<PeerServiceOptions> = {})
   return { url, heard, gone, streams, forget: (raftId: string) => forget(raftId) };
 }
 
-/** Member a. */
+/** Creates the `Peers` of member `a`, which sends messages to member `b` at `url`. */
 function speaker(t: TestContext, url: string, given: Partial<PeersOptions> = {}): Peers {
   const peers = new Peers({
     self: 'a',
@@ -86,7 +86,7 @@ const isHeard = (peers: Peers, heard: readonly Message[]): Promise<true> =>
   );
 
 describe('messages from a running member are received', () => {
-  test('even if an old, abandoned stream from that member connects after its current stream', async (t) => {
+  test("a member's messages still arrive if its old, abandoned stream connects after its current stream", async (t) => {
     const { url, heard, gone, streams } = await listener(t);
     const peers = speaker(t, url);
     await streams(1);
@@ -97,7 +97,7 @@ describe('messages from a running member are received', () => {
     assert.ok(gone.length <= 1);
   });
 
-  test('even after the receiver wrongly assumed that the member had restarted', async (t) => {
+  test("a member's messages still arrive after the receiver wrongly assumes that the member has restarted", async (t) => {
     const { url, heard, streams, forget } = await listener(t);
     const peers = speaker(t, url);
     await streams(1);
@@ -109,7 +109,7 @@ describe('messages from a running member are received', () => {
 describe('connecting to a member', () => {
   const NOBODY = 'http://127.0.0.1:1';
 
-  test('uses its second URL if nothing listens on the first', async (t) => {
+  test("the transport uses a peer's second URL if nothing listens on the first", async (t) => {
     const { url, heard } = await listener(t);
     await isHeard(speaker(t, NOBODY, { peers: new Map([['b', [NOBODY, url]]]) }), heard);
   });
@@ -122,7 +122,7 @@ describe('connecting to a member', () => {
     await isHeard(peers, heard);
   });
 
-  test('keeps using its old URL while that works', async (t) => {
+  test("a working stream to a peer stays open when the peer's URL changes", async (t) => {
     const { url, heard, streams } = await listener(t);
     const peers = speaker(t, url);
     await streams(1);

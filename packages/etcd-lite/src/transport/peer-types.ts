@@ -10,7 +10,7 @@ import type {
 import type { Message } from 'raft-consensus';
 import type { ClusterDescription, JoinRequest, JoinResponse } from '../wire.ts';
 
-/** The incarnations of the members (`MemberRecord.incarnation`); an empty string if one is not known. */
+/** Provides the `MemberRecord.incarnation` of this member and of the other members. An unknown incarnation is an empty string. */
 export interface Incarnations {
   readonly own: string;
   readonly of: (raftId: string) => string;
@@ -30,9 +30,9 @@ export interface PeerServiceOptions {
   readonly changeMembers: (change: string) => Promise<object>;
   readonly isRemoved: (raftId: string) => boolean;
   readonly incarnations: Incarnations;
-  /** Called when this member has lost data. This is detected when a calling peer knows an earlier incarnation of this member. */
+  /** Called when this member finds out that it has lost its data: a connecting peer remembers an earlier incarnation of it. */
   readonly onDataLossDetected: () => void;
-  /** Reports the URLs at which the caller can be reached. */
+  /** Called with the URLs at which a connecting peer says it can be reached. */
   readonly onMet: (raftId: string, urls: readonly string[]) => void;
   /** Called once, with a function that makes this member ignore a peer's messages until the peer opens a new stream. */
   readonly onStreams: (forget: (raftId: string) => void) => void;

@@ -56,7 +56,7 @@ function sender(port: number, disk: Disk) {
 }
 
 describe('sending a snapshot', () => {
-  test('fails without other effects if the receiver has gone away', async (t) => {
+  test('sending a snapshot to an unreachable peer is reported as a failure', async (t) => {
     const nobody = createServer().listen(0, '127.0.0.1');
     await once(nobody, 'listening');
     const { port } = nobody.address() as AddressInfo;
@@ -71,7 +71,7 @@ describe('sending a snapshot', () => {
     assert.deepEqual(outcomes, [false]);
   });
 
-  test('is cancelled at the receiver too if the file cannot be read', async (t) => {
+  test('a snapshot transfer is also cancelled at the receiver if the sender cannot read the file', async (t) => {
     const server = new GrpcServer();
     t.after(() => server.stop(0));
     const begun = Promise.withResolvers<void>();
@@ -104,7 +104,7 @@ describe('sending a snapshot', () => {
 });
 
 describe('receiving a snapshot', () => {
-  test('leaves no files behind if the snapshot is damaged', async () => {
+  test('receiveSnapshot leaves no files behind if the snapshot is damaged', async () => {
     const disk = new MemoryDisk();
     async function* chunks(): AsyncGenerator<SnapshotChunk> {
       const message = raftMessageCodec.decode(raftMessageCodec.encode(messageToWire(MESSAGE)));

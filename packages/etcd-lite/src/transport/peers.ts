@@ -15,7 +15,7 @@ export interface SnapshotSource {
 }
 
 export interface PeersOptions extends PeerLinkOptions {
-  /** Raft id → peer URLs, without this member. */
+  /** The peer URLs of all other members, by Raft id. */
   readonly peers: PeerUrls;
   readonly disk: Disk;
   /** Returns the newest checkpoint. If it is older than the start of the in-memory log, a new checkpoint is written first. */

@@ -53,7 +53,7 @@ describe('detecting damage in a single-segment log', () => {
     }
   }
 
-  test(`WAL-3 detects truncation at any of its ${SEGMENT_BYTES} bytes`, async () => {
+  test(`WAL-3 truncating a segment at any of its ${SEGMENT_BYTES} bytes is detected as damage`, async () => {
     for (let cut = 0; cut < SEGMENT_BYTES; cut++) {
       disk.files.set(FIRST, good.subarray(0, cut));
       assert.equal(await outcome(), 'damage', `cut at ${cut}`);
@@ -61,7 +61,8 @@ describe('detecting damage in a single-segment log', () => {
     disk.files.set(FIRST, good);
   });
 
-  test('WAL-3 flipping every seventh bit is detected, unless the bit is in unused space', () => flipBits(7));
+  test('WAL-3 a single flipped bit is detected unless it is in unused space (tested for every seventh bit)', () =>
+    flipBits(7));
 
   longTest('WAL-3 flipping any bit is detected, unless the bit is in unused space', () => flipBits(1));
 
@@ -85,7 +86,7 @@ describe('detecting damage in a single-segment log', () => {
     );
   }
 
-  test('WAL-3 detects any zeroed sector, except in the last record', async () => {
+  test('WAL-3 a zeroed sector is detected as damage, unless it is in the last record', async () => {
     const lastRecord = good.lastIndexOf(good.subarray(0, 4));
     for (let start = 0; start < SEGMENT_BYTES; start += 512) {
       const file = Buffer.from(good);
@@ -94,7 +95,8 @@ describe('detecting damage in a single-segment log', () => {
       const seen = await outcome();
       const isTail = start + 512 > lastRecord;
       if (!isTail) assert.equal(seen, 'damage', `sector at ${start}`);
-      // Damage to the last record may look like a write that a crash interrupted. Such a record would never have been acknowledged.
+      // Damage to the last record may be indistinguishable from a write that a crash interrupted. Dropping the record is then acceptable,
+      // because an interrupted write is never acknowledged.
       if (isTail && seen === 'different') {
         const { contents } = must(await read());
         assert.equal(contents.entries.length, 14, `sector at ${start}`);

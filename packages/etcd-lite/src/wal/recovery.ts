@@ -11,7 +11,7 @@ export interface WalContents {
   readonly hardState: NonNullable<WalRecord['hardState']> | undefined;
   /** The log entries, with consecutive indexes. If an index was written several times, the last write wins. */
   readonly entries: WireEntry[];
-  /** The snapshot after which the entries begin, if the log contains one. */
+  /** The snapshot that precedes the first of `entries`, if the log contains a snapshot. */
   readonly snapshot: WireSnapshotMetadata | undefined;
   readonly identity: WalRecord['identity'];
 }
@@ -58,7 +58,8 @@ export async function readWal(
     const isLast = i === segments.length - 1;
     if (file.length < segmentBytes)
       throw new WalDamagedError(path, file.length, 'the file is truncated here');
-    // The first record's checksum depends on the preceding segment, which was deleted or skipped. Use the value stored in its header.
+    // Checksums are chained across segments, but the segment before the first one was deleted or skipped. So take the initial checksum from
+    // this segment's header.
     checksum ??= file.length >= 12 ? file.readUInt32LE(8) : 0;
     offset = 0;
     for (;;) {
@@ -72,7 +73,8 @@ export async function readWal(
       if (frame.type === 'damaged') throw new WalDamagedError(path, offset, frame.why);
       if (frame.type === 'torn' && !isLast)
         throw new WalDamagedError(path, offset, 'a later segment follows');
-      // The first sector of an unfinished write may be missing while later ones were written.
+      // Non-zero bytes after the last record also indicate a torn write, because later sectors of a write may reach the disk without the
+      // first one.
       isTorn = frame.type === 'torn' || !isZero(file, offset, file.length);
       break;
     }
@@ -80,7 +82,7 @@ export async function readWal(
   return { contents: collector, tail: { segments, offset, checksum: checksum ?? 0, isTorn } };
 }
 
-/** Replays records in their order. */
+/** Rebuilds the contents of the WAL by replaying its records in order. */
 class Collector implements WalContents {
   hardState: WalContents['hardState'];
   entries: WireEntry[] = [];

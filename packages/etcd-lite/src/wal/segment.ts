@@ -49,7 +49,7 @@ export class LogMissingError extends Error {
   }
 }
 
-/** The log continues from a checkpoint that is missing or damaged. */
+/** Thrown if the log starts after a checkpoint, but that checkpoint is missing or damaged. */
 export class CheckpointMissingError extends Error {
   constructor(folder: string, index: number) {
     super(

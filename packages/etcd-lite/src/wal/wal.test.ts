@@ -63,7 +63,7 @@ describe('the write-ahead log', () => {
     assert.equal(again.contents?.entries.length, 4);
   });
 
-  test('a later write of an index replaces that entry and all after it', async () => {
+  test('writing an entry at an existing index replaces that entry and discards all later ones', async () => {
     const disk = await written([entry(1), entry(2), entry(3), entry(2, 5)]);
     const { contents } = await open(disk);
     assert.deepEqual(
@@ -85,7 +85,7 @@ describe('the write-ahead log', () => {
     assert.deepEqual([contents?.snapshot?.index, contents?.entries.map(({ index }) => index)], [50, [51]]);
   });
 
-  test('WAL-2 spans any number of segments, and deletes those that are no longer needed', async () => {
+  test('WAL-2 the log can span any number of segments, and segments that are no longer needed are deleted', async () => {
     const all = Array.from({ length: 100 }, (_, i) => entry(i + 1, 1, 200));
     const disk = await written(all);
     const segments = (await disk.list('/wal')).filter((name) => name.endsWith('.wal'));
@@ -112,7 +112,7 @@ describe('the write-ahead log', () => {
     }
   });
 
-  test('WAL-3 any changed byte in a record before the last is reported as damage, with file, offset and advice', async () => {
+  test('WAL-3 a changed byte in any record except the last is reported as damage, with the file, offset and advice', async () => {
     const disk = await written([entry(1), entry(2), entry(3)]);
     const end = await endOfData(await written([entry(1), entry(2)]));
     for (let at = 0; at < end; at++) {
@@ -123,14 +123,14 @@ describe('the write-ahead log', () => {
         ({ contents }) => contents?.entries.length,
         (error: unknown) => error,
       );
-      // The checksum does not cover the padding, which has no meaning.
+      // If all three entries were read, the flipped bit was in the padding, which holds no data and is not covered by the checksum.
       if (outcome === 3) continue;
       assert.ok(outcome instanceof Error, `byte ${at} gave ${String(outcome)} entries`);
       assert.match(outcome.message, /damaged: \/wal\/.* at offset \d+: .*empty its data directory/);
     }
   });
 
-  test('WAL-3 the remains of a torn write whose first sector was lost do not corrupt records appended later', async () => {
+  test('WAL-3 records appended after a torn write are not corrupted by its leftover bytes', async () => {
     const short = await endOfData(await written([entry(1)]));
     const disk = await written([entry(1), entry(2, 1, 2000)]);
     must(disk.files.get(FIRST)).fill(0, short, Math.ceil(short / 512) * 512);
@@ -169,7 +169,7 @@ describe('the write-ahead log', () => {
     );
   });
 
-  test('WAL-3 a changed byte in the last record is damage too, not a torn write', async () => {
+  test('WAL-3 a changed byte in the last record is reported as damage, not treated as a torn write', async () => {
     const start = await endOfData(await written([entry(1)]));
     const disk = await written([entry(1), entry(2)]);
     const file = must(disk.files.get(FIRST));

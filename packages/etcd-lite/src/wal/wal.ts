@@ -20,7 +20,8 @@ export interface WalOptions {
   /** The log index of the newest checkpoint. Earlier entries are not needed. */
   readonly after?: number;
   /**
-   * Called while the disk is full; the log tries again when the promise resolves. Without it a full disk is treated like any other failure.
+   * Called when the disk is full. The WAL retries the write when the returned promise resolves. If this option is not set, a full disk is
+   * treated like any other failure.
    */
   readonly pauseWhileFull?: () => Promise<void>;
 }
@@ -118,8 +119,8 @@ export class Wal {
   }
 
   /**
-   * Appends a record. Returns undefined instead of a promise if the record is already durable. That requires `mayBlock`, which allows the
-   * write to block the event loop. Throws or rejects if the disk fails; the log must not be used after that.
+   * Appends a record. If `mayBlock` is set, the write may be synchronous and block the event loop. Returns undefined if such a write has
+   * already made the record durable, and a promise otherwise. Throws or rejects if the disk fails; the log must not be used after that.
    */
   append(record: Init<WalRecord>, mayBlock = false): Promise<void> | undefined {
     assert(!this.#isBusy, 'WAL-2');
@@ -137,8 +138,10 @@ export class Wal {
   }
 
   /**
-   * Updates `#lastHardState`, which must only happen after the append. An append may start a new segment, whose first record repeats the
-   * last hard state. That hard state must not depend on entries that are not written yet.
+   * Updates `#lastHardState`. Call this only after the record has been appended.
+   *
+   * An append may start a new segment, which begins with a copy of `#lastHardState`. That copy must not refer to entries that have not been
+   * written yet.
    */
   #appended({ hardState, entries, snapshot }: Init<WalRecord>): undefined {
     if (hardState !== undefined && hardState !== null) {
@@ -150,7 +153,7 @@ export class Wal {
     this.#isBusy = false;
   }
 
-  /** Deletes the segments that have no entries after `index`, except for the segment that contains `index`. */
+  /** Deletes all segments that come before the segment that contains the entry at `index`. */
   async release(index: number): Promise<void> {
     const keepFrom = this.#segments.findLastIndex(({ firstIndex }) => firstIndex <= index);
     const gone = this.#segments.slice(0, Math.max(0, keepFrom));

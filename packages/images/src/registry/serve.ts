@@ -24,7 +24,7 @@ export function serveRegistry(store: RegistryStore) {
     if (url.pathname === '/v2/' || url.pathname === '/v2') return void response.end('{}');
     if (url.pathname === '/v2/_catalog') return json(response, { repositories: await store.repositories() });
     const [, repository = '', kind, rest = ''] = PATH.exec(url.pathname) ?? [];
-    // This response tells clients that there is no referrers API, so they store signatures under tags.
+    // This 404 also tells clients that the registry has no OCI referrers API, so they store signatures under tags instead.
     if (kind === undefined) return refuse(response, 404, 'UNSUPPORTED', 'the registry has no such path');
     if (!RegistryStore.isName(repository))
       return refuse(response, 400, 'NAME_INVALID', 'invalid repository name');

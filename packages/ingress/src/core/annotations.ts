@@ -62,7 +62,7 @@ export function routeOptions(annotations: Annotations, hasTls: boolean): RouteOp
   };
 }
 
-/** Parses the CORS annotations. Returns undefined if CORS is not enabled, which leaves it to the backend. */
+/** Parses the CORS annotations. Returns undefined if CORS is not enabled, in which case the backend handles CORS itself. */
 export function corsOf(annotations: Annotations): Cors | undefined {
   if (flag(annotations, 'enable-cors') !== true) return undefined;
   const list = (name: string, usual: string) => splitList(value(annotations, name) ?? usual);

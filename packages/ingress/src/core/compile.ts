@@ -18,7 +18,10 @@ import { unsupportedIn } from './unsupported.ts';
 /** The `spec.controller` value of the IngressClasses that this controller serves. */
 export const CONTROLLER = 'kubelab.io/ingress';
 const CLASS_ANNOTATION = 'kubernetes.io/ingress.class';
-/** The class that most tutorials use. This controller serves it until an IngressClass with this name exists. */
+/**
+ * The ingress class name that most tutorials use. This controller handles Ingresses of this class as long as no IngressClass with this name
+ * exists.
+ */
 const BORROWED_CLASS = 'nginx';
 const DEFAULT_CLASS_ANNOTATION = 'ingressclass.kubernetes.io/is-default-class';
 
@@ -67,8 +70,8 @@ export function compileRoutes(sources: RouteSources): RouteTable {
       for (const { path = '/', pathType, backend } of http?.paths ?? []) {
         const match = pathMatch(path, pathType, regexHosts.has(host));
         if (match === undefined) {
-          // If the invalid path has access control, block its whole host. Its requests would otherwise match a shorter path, which may be
-          // unprotected.
+          // The path is invalid. If it has access control, block all requests for its host. Otherwise requests for this path would match a
+          // shorter path, which may be unprotected.
           if (shared.access !== undefined) closedHosts.add(host);
           continue;
         }
@@ -102,7 +105,10 @@ export function compileRoutes(sources: RouteSources): RouteTable {
   return { hosts, anyHost, fallback };
 }
 
-/** Collects the settings that one Ingress applies to a whole host, including the paths of other Ingresses. */
+/**
+ * Collects the host-wide settings. When one Ingress enables such a setting, it also affects the paths that other Ingresses define on that
+ * host.
+ */
 function hostSettings(ingresses: readonly DeepReadonly<Ingress>[]) {
   const regexHosts = new Set<string>();
   const closedHosts = new Set<string>();

@@ -74,7 +74,8 @@ export function redirectLocation(rule: Redirect, match: PathMatch, place: Place)
   const scheme = rule.scheme ?? (place.isTls ? 'https' : 'http');
   const [, host = place.authority, givenPort] = /^(.*?)(?::(\d+))?$/.exec(place.authority) ?? [];
   const usual = scheme === 'https' ? 443 : 80;
-  // The client may be using a different port than the listener's, such as one of a lab's loopback ports.
+  // Prefer the port in the client's request to the listener's port. They can differ, for example if the client connects through one of a
+  // lab's loopback ports.
   const ofScheme = scheme === 'https' ? place.tlsPort : usual;
   const own = rule.scheme === undefined ? Number(givenPort ?? place.port) : ofScheme;
   const port = rule.port ?? own;
@@ -100,7 +101,8 @@ export function corsHeaders(
     return answer;
   }
   const asked = (name: string) => facts.header(`access-control-request-${name}`);
-  // Browsers do not accept an asterisk for requests with credentials.
+  // If credentials are allowed, echo the requested value instead of `*`, because browsers reject the wildcard for requests with
+  // credentials.
   const list = (allowed: readonly string[], name: string) =>
     allowed.includes('*') ? (cors.allowsCredentials ? asked(name) : '*') : allowed.join(', ');
   const methods = list(cors.methods, 'method');

@@ -1,6 +1,8 @@
 /** The routing table for requests. It is compiled from the API's objects and replaced as a whole when one of them changes. */
 export interface RouteTable {
-  /** Routes by exact host name, or by `*.example.org` for one additional label. */
+  /**
+   * The routes for each host name. A key is either an exact name or a wildcard such as `*.example.org`, where `*` matches one DNS label.
+   */
   readonly hosts: ReadonlyMap<string, readonly Route[]>;
   /** Routes of rules without a host. */
   readonly anyHost: readonly Route[];
@@ -78,7 +80,7 @@ export interface RouteOptions {
   readonly readTimeoutMs: number;
   readonly bodyBytesMax: number;
   readonly access?: Access | undefined;
-  /** The CAs that the client's certificate must have been verified against during the TLS handshake. */
+  /** If set, the client must have presented a certificate that the TLS handshake verified against these CAs. */
   readonly clientAuthorities?: string | undefined;
   readonly cors?: Cors | undefined;
   /** Headers to set on every response. */
@@ -116,7 +118,7 @@ export interface Rate {
   readonly burst: number;
 }
 
-/** What a Gateway API route can match and change beyond host and path. Ingress annotations have no equivalent. */
+/** The features of a Gateway API route other than matching on host and path. They have no equivalent in Ingress annotations. */
 export interface HttpRules {
   readonly method?: string | undefined;
   readonly headers: readonly ValueMatch[];

@@ -6,7 +6,10 @@ export interface Unsupported {
   /** The full name of the annotation. */
   readonly name: string;
   readonly problem: string;
-  /** What is blocked because of the annotation: nothing, the paths of its Ingress, or all paths of that Ingress's hosts. */
+  /**
+   * Which requests are blocked because this annotation is unsupported: none, those for the paths of its Ingress, or all requests for the
+   * hosts of its Ingress.
+   */
   readonly closes: 'nothing' | 'paths' | 'hosts';
 }
 

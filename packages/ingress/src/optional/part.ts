@@ -1,5 +1,8 @@
 import type { IngressDeps } from '../deps.ts';
 import type { IngressServer } from '../server.ts';
 
-/** Starts a part and adds it to the server, before the server listens. The part stops when `deps.signal` is aborted. */
+/**
+ * Starts an optional feature of the ingress controller and adds it to the server. Called before the server starts listening. The feature
+ * stops when `deps.signal` is aborted.
+ */
 export type OptionalPart = (deps: IngressDeps, server: IngressServer) => void;

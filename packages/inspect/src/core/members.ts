@@ -7,7 +7,7 @@ export interface Member {
   readonly store?: StoreStatus;
   /** The path to the upstream binary, if the member runs one instead of kubelab's implementation. */
   readonly program?: string;
-  /** Only set for leaders that are not recorded in a Lease. */
+  /** Only set if the member is a leader whose leadership is not recorded in a Lease. */
   readonly isLeader?: boolean;
 }
 

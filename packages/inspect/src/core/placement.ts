@@ -60,7 +60,7 @@ export async function askPlacements(
   const answers = entries('answer', () => null);
   for (let polls = 0; polls < POLLS_MAX; polls++) {
     const data = await board.read();
-    // The scheduler answers all questions with one write.
+    // The scheduler writes the results for all requested pods in one update, so finding any result means that all have arrived.
     const texts = Object.keys(answers).flatMap((key) => data?.[key] ?? []);
     if (texts.length > 0) {
       await board.patch(answers);

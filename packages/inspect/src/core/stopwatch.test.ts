@@ -84,7 +84,7 @@ suite('the fault stopwatch', () => {
     assert.equal(reached(watch).length, 8);
   });
 
-  test('the stopwatch records no failure stage while a node sends heartbeats; a no-op advance() returns its input', () => {
+  test('the stopwatch reaches no stage while the node keeps sending heartbeats', () => {
     const watch = startStopwatch(fault, before, 0);
     const later = advance(watch, { ...before, heartbeat: { renewTime: 't1', leaseSeconds: 4 } }, 1900);
     assert.deepEqual(

@@ -43,13 +43,13 @@ export interface Stopwatch {
 }
 
 interface Memory {
-  /** Pods that have to be replaced: uid → uid of their controller. */
+  /** Maps the UID of each pod that has to be replaced to the UID of its controller. */
   readonly victims: ReadonlyMap<string, string>;
   /** All pods that existed before the fault; any other pod is a replacement. */
   readonly earlier: ReadonlySet<string>;
   /** The EndpointSlices that contained an affected pod, with the number of ready endpoints that each had. */
   readonly slices: ReadonlyMap<string, number>;
-  /** The previous leader, if the member is of a kind that elects one. */
+  /** The leader before the fault. Only set if the affected component uses leader election. */
   readonly leader?: string | undefined;
   readonly heartbeat?: { readonly renewTime: string; readonly seenMs: number } | undefined;
 }
@@ -93,8 +93,8 @@ const NODE_STAGES: readonly (readonly [StageId, string])[] = [
 const NOTICED_WITHIN_MS = 3000;
 
 /**
- * Returns the time since a CLI command injected a fault into this member. The dashboard uses it to measure recovery from the same moment as
- * the command.
+ * Returns how long ago a CLI command injected a fault into this member. This lets the dashboard's stopwatch start at the same moment as the
+ * command's.
  */
 export function faultAgeMs(
   member: string,
@@ -237,7 +237,9 @@ function counted(have: number, want: number): Verdict {
   return { isDone: have >= want, detail: `${Math.min(have, want)} of ${want}` };
 }
 
-/** Counts the replacement pods for which `reached` is true, up to the number that each controller has lost. */
+/**
+ * Counts the replacement pods for which `reached` is true. For each controller, it counts at most as many pods as that controller has lost.
+ */
 function replacements(
   { memory, member }: Stopwatch,
   { pods }: ClusterState,

@@ -26,8 +26,8 @@ function port(byte: number, ends: readonly number[], more: Partial<ServicePort> 
 }
 
 /**
- * Models the kernel's state after a script, with the kernel's checks: a chain must exist when a rule refers to it, and be empty when
- * it is deleted.
+ * Simulates `iptables-restore`: applies the script and returns the resulting rules. Like the kernel, it checks that a rule refers only to
+ * existing chains, and that only empty chains are deleted.
  */
 function restore(before: IptablesRules, script: string): IptablesRules {
   const tables = { nat: new Map(before.nat), filter: new Map(before.filter) };

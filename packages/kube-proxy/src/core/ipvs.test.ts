@@ -123,7 +123,7 @@ suite('the nftables rules for IPVS mode', () => {
   const rulesOf = (more: Partial<ServicePort>) =>
     compileIpvsRules([...virtualServers([port(more)], settings).values()], new Set(), settings);
 
-  test('node port traffic is masqueraded, unless externalTrafficPolicy is Local, which requires a local endpoint', () => {
+  test('node port traffic is masqueraded by default; externalTrafficPolicy: Local needs a local endpoint instead', () => {
     const setsOf = (more: Partial<ServicePort>) => {
       const { maps } = rulesOf({ nodePort: 30_080, ...more });
       return ['masqueraded', 'no-local-endpoints'].filter((name) =>

@@ -19,7 +19,10 @@ export interface PolicyInput {
   readonly namespaces: readonly DeepReadonly<Namespace>[];
   /** Rules are generated for the pods on this node. All other pods are only peers. */
   readonly nodeName: string;
-  /** The addresses of cluster DNS. It runs on the nodes, but policies treat it as the usual `kube-dns` pods. */
+  /**
+   * The cluster DNS addresses. The DNS server runs directly on the nodes, but network policies treat it as if it ran in the usual
+   * `kube-dns` pods.
+   */
   readonly dnsAddresses: readonly string[];
   /** The IP family of the rules. Absent means IPv4. */
   readonly family?: IpFamily | undefined;
@@ -27,9 +30,12 @@ export interface PolicyInput {
   readonly hasIpvs?: boolean | undefined;
 }
 
-/** The standard labels of CoreDNS pods, which policies select. */
+/** The standard labels of CoreDNS pods. NetworkPolicies use them to select cluster DNS. */
 const DNS_LABELS = { 'k8s-app': 'kube-dns' };
-/** The labels that policies use to select the ingress controller, which runs on the nodes with the same addresses as cluster DNS. */
+/**
+ * The labels that policies use to select the ingress controller. It runs directly on the nodes, and has the same IP addresses as cluster
+ * DNS.
+ */
 const INGRESS_LABELS = { 'k8s-app': 'kubelab-ingress' };
 
 type Direction = 'ingress' | 'egress';
@@ -147,16 +153,17 @@ class PolicyCompiler {
       ...known,
       `${ip} daddr vmap @ingress-pods`,
     ]);
-    // Apply egress policies to DNS queries sent to this node, because policies treat cluster DNS as pods. All other connections from a pod
-    // to its own node are allowed.
+    // Apply egress policies to the DNS queries that pods send to this node, because NetworkPolicies assume that cluster DNS runs in pods.
+    // All other connections from a pod to its own node are allowed.
     this.#chains.set('to-dns', [
       // IPVS rewrites the destination at priority 99, so this chain must run after that.
       `type filter hook input priority ${hasIpvs ? 110 : -20};`,
       ...known,
       `${ip} daddr @dns-servers meta l4proto { tcp, udp } th dport 53 ${ip} saddr vmap @egress-pods`,
     ]);
-    // Apply ingress policies to this node's ingress controller, as to those of other nodes. It connects from the node's address. The node's
-    // other connections to its pods are always allowed: they come from the bridge's address or go through a Service.
+    // The ingress controller on this node connects to pods from the node's address. Apply NetworkPolicy ingress rules to these connections,
+    // just as to those from ingress controllers on other nodes. The node's other connections to its own pods are always allowed, because
+    // they come from the bridge's address or go through a Service.
     this.#chains.set('from-ingress', [
       'type filter hook output priority -10;',
       ...known,

@@ -39,7 +39,10 @@ export interface PortRules {
   readonly endpoints: readonly string[];
 }
 
-/** Compiles Services to nftables. Two maps dispatch an address or a node port to the chain of its Service port, which picks an endpoint. */
+/**
+ * Compiles Services to nftables rules. Each Service port has a chain that picks an endpoint. Two maps lead to these chains: one is keyed by
+ * address and the other by node port.
+ */
 export function compileRules(ports: readonly ServicePort[], settings: ProxySettings): RuleSet {
   const chains = new Map<string, readonly string[]>(baseChains(settings));
   const sets = new Map<string, string>();
@@ -128,7 +131,8 @@ function baseChains(settings: ProxySettings): [string, string[]][] {
     [
       'refuse',
       [
-        // Connections are refused immediately if the Service has no endpoints, or if the address is an unassigned one in the Service range.
+        // Refuse connections immediately if the Service has no endpoints, or if the destination is an unassigned address in the Service
+        // CIDR.
         `${ip} daddr . meta l4proto . th dport @no-endpoint-services reject`,
         'fib daddr type local meta l4proto . th dport @no-endpoint-nodeports reject',
         `${ip} daddr ${settings.serviceCidr} reject`,

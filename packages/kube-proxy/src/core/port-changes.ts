@@ -25,8 +25,8 @@ export function changeScript(
   if (gone.length + come.length === 0) return '';
   const kept = after.filter((port) => old.has(port)).map((port) => knownRules(port, settings));
   const changed = [...gone, ...come].map((port) => knownRules(port, settings));
-  // Compare the rules of all ports if a changed port has the same external address as an unchanged one. In such a conflict, the last
-  // Service in the list wins.
+  // If a changed port shares an external address with an unchanged port, the last Service in the list gets the address. To handle this,
+  // diff the rules of all ports, not only the changed ones.
   if (shareKeys(kept, new Set(changed.flatMap(keysOf))))
     return diffScript(table, compileRules(before, settings), compileRules(after, settings));
   const elsewhere = sharedEndpoints(kept, new Set(changed.flatMap(({ endpoints }) => endpoints)));
@@ -60,7 +60,10 @@ function sharedEndpoints(kept: readonly PortRules[], addresses: ReadonlySet<stri
   return found;
 }
 
-/** Omits the set elements that an unchanged port also uses, so that the script neither removes nor adds them. */
+/**
+ * Removes from `rules` the nftables set elements that an unchanged Service port also uses (`elsewhere`). The update script must neither
+ * delete nor add those elements.
+ */
 function withoutShared(rules: RuleSet, elsewhere: ReadonlySet<string>): RuleSet {
   const spec = rules.maps.get(SHARED_SET);
   if (spec === undefined || elsewhere.size === 0) return rules;

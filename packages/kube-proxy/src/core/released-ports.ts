@@ -5,7 +5,7 @@ import type { ServicePort } from './services.ts';
 type AddedLater = 'externalAddresses' | 'everywhere';
 type ReleasedPort = Omit<ServicePort, AddedLater> & Partial<Pick<ServicePort, AddedLater>>;
 
-/** The exported `compileRules`. For backward compatibility, it also accepts ports without the fields that were added later. */
+/** The public version of `compileRules`. For backward compatibility, `externalAddresses` and `everywhere` are optional in its ports. */
 export function compileRules(ports: readonly ReleasedPort[], settings: ProxySettings): RuleSet {
   return compile(
     ports.map((port) => ({ externalAddresses: [], everywhere: port.internal, ...port })),

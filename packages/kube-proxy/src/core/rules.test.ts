@@ -295,7 +295,7 @@ suite('rule sets', () => {
   });
 
   test('RULES-3 the incremental script for changed ports reaches the same state as a full sync', () => {
-    // Unchanged ports are the same objects. Some share endpoints, and some share an external address.
+    // A port that does not change between steps keeps its object identity. Some ports share endpoints, and some share an external address.
     const steps = fc.array(fc.tuple(portsArbitrary, fc.nat(4), fc.boolean()), { minLength: 2, maxLength: 4 });
     fc.assert(
       fc.property(steps, (list) => {

@@ -1,6 +1,6 @@
 /**
- * The nftables objects of one table as data, and the difference between two tables as a script for `nft -f`, which the kernel
- * applies as one transaction. Applying only the difference preserves the kernel's session affinity state.
+ * Represents the objects of one nftables table as data, and turns the difference between two tables into a script for `nft -f`. The kernel
+ * applies the script as one transaction. Applying only the difference preserves the kernel's session affinity state.
  */
 export interface RuleSet {
   /** The rules of each chain in order. If the first one starts with `type `, the chain is a base chain. */
@@ -10,7 +10,9 @@ export interface RuleSet {
    * The kernel adds the elements.
    */
   readonly sets: ReadonlyMap<string, string>;
-  /** The elements of each map (`goto svc-…`) or plain set (''), by key. */
+  /**
+   * The maps and plain sets, by name. A map element has a value such as `goto svc-…`, and the value of a set element is an empty string.
+   */
   readonly maps: ReadonlyMap<string, MapSpec>;
 }
 
@@ -67,7 +69,7 @@ export function diffScript(table: string, before: RuleSet, after: RuleSet): stri
   for (const [name, { elements }] of after.maps)
     filled.push(...elementChanges(table, name, before.maps.get(name)?.elements, elements));
   for (const name of before.chains.keys()) {
-    // All chains are flushed before any is deleted, because deleted chains may refer to each other.
+    // Flush all obsolete chains before deleting any of them, because they may refer to each other.
     if (after.chains.has(name)) continue;
     filled.push(`flush chain ${table} ${name}`);
     removed.push(`delete chain ${table} ${name}`);

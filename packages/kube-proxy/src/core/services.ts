@@ -26,7 +26,7 @@ export interface ServicePort {
   /** The external addresses to which the source ranges apply. */
   readonly guardedAddresses?: readonly string[] | undefined;
   readonly nodePort?: number | undefined;
-  /** How long a client stays with its endpoint. Absent without session affinity. */
+  /** How long a client's connections keep going to the same endpoint. Undefined if the Service has no session affinity. */
   readonly affinitySeconds?: number | undefined;
   /** The endpoints for connections from within the cluster. */
   readonly internal: readonly Target[];
@@ -34,7 +34,10 @@ export interface ServicePort {
   readonly external: readonly Target[];
   /** Whether the client's address is preserved, as with externalTrafficPolicy Local. */
   readonly keepsSource: boolean;
-  /** All endpoints, regardless of traffic policies. They are used by pods and the node itself for external addresses and node ports. */
+  /**
+   * All endpoints, regardless of traffic policies. They are the targets when a pod or the node itself connects to an external address or a
+   * node port.
+   */
   readonly everywhere: readonly Target[];
 }
 

@@ -34,7 +34,7 @@ function isStale(before: ServicePort[], after: ServicePort[], destination: Targe
   return stale.length > 0;
 }
 
-test('PROXY-5 conntrack entries for a removed endpoint, targetPort or Service are stale, also on the NodePort', () => {
+test('PROXY-5 removing an endpoint, targetPort or Service makes its conntrack entries stale, including NodePort ones', () => {
   for (const destination of [service, nodePort]) {
     assert(isStale([port([a, b])], [port([b])], destination, a));
     assert(isStale([port([a])], [port([{ ...a, port: 9090 }])], destination, a));
@@ -49,7 +49,7 @@ test('PROXY-5 a flow to a terminating local endpoint is stale once the endpoint 
   assert(isStale([terminating], [port([b], { internal: [] })], service, a));
 });
 
-test('PROXY-5 conntrack entries from before a Service existed or the proxy restarted are detected as stale', () => {
+test('PROXY-5 stale conntrack entries are detected even if they predate the Service or a proxy restart', () => {
   assert(isStale([], [port([a])], nodePort, nodePort));
   assert(isStale([], [port([a])], service, b));
 });

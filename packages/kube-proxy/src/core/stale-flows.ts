@@ -8,10 +8,13 @@ export interface UdpFlow {
   readonly endpoint: Target;
 }
 
-/** The valid endpoints for flows, keyed by a Service's `address:port` or by node port number. */
+/** The endpoints to which UDP flows may be sent, keyed by a Service's `address:port` or by node port number. */
 export type UdpEndpoints = ReadonlyMap<string, ReadonlySet<string>>;
 
-/** Returns the endpoints of the UDP ports that were added, changed or removed. Unchanged ports are the same objects in both lists. */
+/**
+ * Returns the endpoints of the UDP ports that were added, changed or removed. Ports are compared by identity, because an unchanged port is
+ * the same object in both lists.
+ */
 export function changedUdp(before: readonly ServicePort[], after: readonly ServicePort[]): UdpEndpoints {
   const isUdp = ({ protocol }: ServicePort) => protocol === 'udp';
   const [old, fresh] = [new Set(before.filter(isUdp)), new Set(after.filter(isUdp))];

@@ -11,7 +11,7 @@ export interface RotationOptions extends Pick<KubeletContext, 'clock' | 'log' | 
 const RETRY_MS_MIN = 2000;
 const RETRY_MS_MAX = 10 * 60_000;
 
-/** Renews the certificate before each expiry. If there is none yet, requests one immediately. */
+/** Keeps renewing the certificate before it expires. If there is no certificate yet, requests one immediately. */
 export async function rotate(
   options: RotationOptions,
   first: CertificateFile | undefined,

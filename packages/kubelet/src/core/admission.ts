@@ -9,9 +9,10 @@ export interface Refusal {
 }
 
 /**
- * Returns the reason to reject the pod, or undefined to admit it. `others` are the node's admitted pods that have not terminated. Device
- * plugin resources are not counted, because devices are assigned individually. A static pod can start before the Node exists, and is then
- * not checked against the Node's labels or extended resources.
+ * Returns the reason to reject the pod, or undefined to admit it. `others` are the node's admitted pods that have not terminated.
+ *
+ * Device plugin resources are not counted, because devices are assigned individually. If a static pod starts before the Node object exists,
+ * the checks of node labels and extended resources are skipped.
  */
 export function admit(
   pod: PodObject,

@@ -1,6 +1,6 @@
 /**
- * Upstream's back-off: no delay after the first failure, then 10 s, doubled each time up to 5 min, and reset after twice the maximum
- * without a failure. Pure: the time is a parameter.
+ * The same back-off as upstream. There is no delay after the first failure. Then the delay starts at 10 s and doubles with each failure, up
+ * to 5 min. It is reset once twice the maximum delay has passed without a failure. This module is pure: the caller passes in the time.
  */
 const INITIAL_MS = 10_000;
 const MAX_MS = 300_000;

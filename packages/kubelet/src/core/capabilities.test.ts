@@ -15,7 +15,7 @@ test("a node's capabilities are read from its bounding set", () => {
   assert.equal(boundingSet(''), undefined);
 });
 
-test('capabilities.add omits capabilities that the node lacks, however they are spelled, but keeps unknown names', () => {
+test('capabilities that the node lacks are removed from capabilities.add in any spelling, but unknown names stay', () => {
   assert.deepEqual(fit(['IPC_LOCK', 'cap_sys_time', 'SYS_MODULE', 'MISSPELLED'], ['ALL']), {
     add: ['IPC_LOCK', 'MISSPELLED'],
     drop: ['ALL'],
@@ -25,7 +25,7 @@ test('capabilities.add omits capabilities that the node lacks, however they are 
   assert.deepEqual(fit(['SYS_PTRACE']), { add: ['SYS_PTRACE'], drop: [], withheld: [], isNamed: false });
 });
 
-test('capabilities.drop omits capabilities that the node lacks, unless runtimes grant them by default', () => {
+test('a capability that the node lacks is left out of the drop list, unless runtimes grant it by default', () => {
   assert.deepEqual(fit([], ['SYS_TIME', 'NET_RAW']).drop, ['NET_RAW']);
   const request = { capabilitiesAdd: [], capabilitiesDrop: ['NET_RAW'], privileged: false };
   assert.deepEqual(fitCapabilities(request, []).lists.capabilitiesDrop, ['NET_RAW']);

@@ -1,7 +1,10 @@
-/** Limits a container's Linux capabilities to those of its node. A runtime refuses to start a container that requests any others. */
+/**
+ * Limits a container's Linux capabilities to those that its node has. The runtime would refuse to start a container that requests a
+ * capability that the node lacks.
+ */
 import type { ContainerSecurity } from '../runtime/types.ts';
 
-/** In the order of the kernel's numbers. */
+/** All Linux capabilities, in the order in which the kernel numbers them. */
 export const CAPABILITIES: readonly string[] = (
   'CHOWN DAC_OVERRIDE DAC_READ_SEARCH FOWNER FSETID KILL SETGID SETUID SETPCAP LINUX_IMMUTABLE NET_BIND_SERVICE ' +
   'NET_BROADCAST NET_ADMIN NET_RAW IPC_LOCK IPC_OWNER SYS_MODULE SYS_RAWIO SYS_CHROOT SYS_PTRACE SYS_PACCT ' +
@@ -34,8 +37,8 @@ export interface FittedCapabilities {
 }
 
 /**
- * Limits the requested capabilities to the `available` ones. Unknown names are passed on to the runtime. As with containerd, dropping `ALL`
- * cancels adding `ALL`.
+ * Limits the requested capabilities to the `available` ones. Unknown names are passed on to the runtime. If `ALL` is both added and
+ * dropped, the drop wins, as in containerd.
  */
 export function fitCapabilities(request: Request, available: readonly string[]): FittedCapabilities {
   const [added, dropped] = [request.capabilitiesAdd.map(plainName), request.capabilitiesDrop.map(plainName)];
@@ -45,8 +48,8 @@ export function fitCapabilities(request: Request, available: readonly string[]):
   const without = (given: readonly string[], names: readonly string[]) =>
     given.filter((name) => !names.includes(plainName(name)));
   const named = missing.filter((name) => added.includes(name));
-  // Capabilities that the node lacks need not be dropped, except for the runtime's default ones. The runtime may have more capabilities
-  // than the kubelet, so it could still grant those.
+  // There is no need to drop a capability that the node lacks, unless it is one of the runtime's defaults. The runtime may have more
+  // capabilities than the kubelet does, so it might still grant its defaults.
   const needNoDrop = missing.filter((name) => !DEFAULTS.includes(name));
   return {
     lists: {

@@ -34,7 +34,7 @@ export interface ContainerStatusInput {
   readonly isInitialized: boolean;
   /** True if the pod has terminated. In that case, containers that no longer exist keep their last status. */
   readonly isFinished: boolean;
-  /** True while the containers' runs are being removed for a `RestartAllContainers` rule. */
+  /** True while a `RestartAllContainers` rule is removing the pod's existing containers. */
   readonly restartsAll?: boolean;
   /** The resources that are in effect for running containers, which lag behind those in `pod` during a resize. */
   readonly applied?: Allocation | undefined;
@@ -80,7 +80,7 @@ function statusOfRun(input: ContainerStatusInput, run: ContainerRecord): Contain
     lastState: (waits ? terminated : lastState) ?? {},
     ready,
     restartCount: Math.max(run.attempt, previous?.restartCount ?? 0),
-    // If the engine reports no image name or kubelab's internal by-digest name, the status shows the name from the pod's spec.
+    // Use the image name from the pod's spec if the engine reports either an empty name or kubelab's internal `by-digest:` name.
     image: run.image === '' || run.image.includes('by-digest:') ? (container.spec.image ?? '') : run.image,
     imageID: run.imageId,
     containerID: `${input.scheme}://${run.id}`,
@@ -202,7 +202,9 @@ function terminatedReason(run: ContainerRecord, scheme: string): string {
   return run.exitCode === 0 ? 'Completed' : 'Error';
 }
 
-/** Returns the termination state of the previous run, if it is only recorded in the last status. */
+/**
+ * Returns how the container's previous run ended, according to the last reported status. Used when the run is not recorded anywhere else.
+ */
 function lastStateFromStatus(input: ContainerStatusInput, run: ContainerRecord): ContainerState | undefined {
   const { previous } = input;
   const terminated = previous?.state?.terminated;

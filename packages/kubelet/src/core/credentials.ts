@@ -10,7 +10,7 @@ interface AuthEntry {
 
 type Auths = Readonly<Record<string, AuthEntry>>;
 
-/** Docker's own name for its registry in config files. */
+/** The names under which Docker Hub appears in Docker config files. */
 const HUB_KEYS = new Set(['index.docker.io', 'docker.io', 'registry-1.docker.io']);
 
 /** Parses the content of a secret: `.dockerconfigjson` contains `auths`, the older `.dockercfg` only the entries themselves. */
@@ -38,7 +38,10 @@ export function credentialsFor(image: string, configs: readonly Auths[]): Regist
     });
 }
 
-/** Converts `https://host/v1/` to `host`; `host/org` keeps its path. */
+/**
+ * Removes the scheme and API version from a registry address, so `https://host/v1/` becomes `host`. Other paths, as in `host/org`, are
+ * kept.
+ */
 function patternOf(server: string): string {
   return server
     .replace(/^https?:\/\//, '')

@@ -6,7 +6,7 @@ const SEARCHES_MAX = 32;
 const SERVERS_MAX = 3;
 
 export interface NodeDns extends DnsConfig {
-  /** True if the node's resolv.conf differs from this configuration, so that pods cannot use the file directly. */
+  /** True if this configuration differs from the node's resolv.conf. In that case, pods cannot use that file directly. */
   readonly isChanged?: boolean;
 }
 

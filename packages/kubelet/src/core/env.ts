@@ -1,6 +1,8 @@
 /**
- * Determines a container's environment. Pure: ConfigMaps and Secrets are passed as values. Upstream: `makeEnvironmentVariables`. Later
- * variables replace earlier ones: service variables, then envFrom, then env. `$(NAME)` refers to previous ones.
+ * Computes a container's environment variables, like upstream's `makeEnvironmentVariables`. It does no I/O, so the caller supplies the
+ * contents of ConfigMaps and Secrets.
+ *
+ * `env` overrides `envFrom`, which overrides the Service variables. `$(NAME)` can only refer to a variable that was defined earlier.
  */
 import { Buffer } from 'node:buffer';
 import { expand } from './expand.ts';

@@ -15,7 +15,7 @@ export type Signal = (typeof SIGNALS)[number];
 
 export interface Threshold {
   readonly signal: Signal;
-  /** An amount, or a share of the capacity between 0 and 1. */
+  /** Either an absolute amount, or a fraction (0 to 1) of the capacity. */
   readonly value: { readonly amount: number } | { readonly share: number };
   /** Time for which the threshold must be exceeded before pods are evicted; 0 for hard thresholds. */
   readonly graceMs: number;

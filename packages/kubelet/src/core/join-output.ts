@@ -1,7 +1,8 @@
 /**
- * Returns the output that a client missed before it attached, which is the prefix of `logged` that is not in `live`. `live` is the output
- * since the client attached. `logged` is the container's log, starting shortly before that. Both end at nearly the same point, but either
- * can lag slightly. `hasEnded` means that neither will grow any more.
+ * Returns the output that a client missed before it attached, which is the prefix of `logged` that is not in `live`.
+ *
+ * `live` is the output since the client attached. `logged` is the container's log from shortly before the client attached. Either buffer
+ * may lack the last few bytes of the other. `hasEnded` means that both are complete.
  */
 export function missedOutput(
   logged: Buffer,
@@ -33,8 +34,8 @@ function overlap(logged: Buffer, live: Buffer): number {
 const NEWLINE = 0x0a;
 
 /**
- * Returns the length of the part of `logged` that precedes `live`. A log ends with a newline even if the output did not, so this extra
- * newline is ignored.
+ * Returns how many bytes of `logged` come before the `live` output at its end. If `logged` ends with a newline and `live` does not, the log
+ * added that newline, so it is not counted.
  */
 function lengthBefore(logged: Buffer, live: Buffer): number {
   const hasAddedNewline = logged.at(-1) === NEWLINE && live.at(-1) !== NEWLINE;

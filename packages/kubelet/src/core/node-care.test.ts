@@ -52,7 +52,7 @@ describe('eviction', () => {
     );
   });
 
-  test('EVICT-1 pods are ranked by usage above requests, then priority, then usage, and critical pods are never evicted', () => {
+  test('EVICT-1 eviction skips critical pods and ranks the rest by whether they exceed requests, priority, then usage', () => {
     const usage: Record<string, number> = {
       modest: 90,
       greedy: 150,
@@ -175,7 +175,7 @@ describe('garbage collection', () => {
     assert.deepEqual(ids(images, 90, { maxAgeMs: 9_850 }), ['a']);
   });
 
-  test("container GC removes dead containers over the limit, older instances before each container's latest", () => {
+  test("container GC removes dead containers above the limit, and removes a container's latest instance last", () => {
     const run = (name: string, attempt: number, finishedAtMs: number): ContainerRecord => ({
       id: `${name}${attempt}`,
       pod: { name: 'p', namespace: 'd', uid: 'u' },

@@ -28,7 +28,7 @@ export function nodeEvents(before: NodeObject | undefined, after: NodeObject): N
     const status = getCondition(after.status?.conditions, type)?.status;
     if (status !== 'True' && status !== 'False') return [];
     const known = getCondition(before?.status?.conditions, type)?.status;
-    // A new Node always starts as NotReady, so that needs no event.
+    // A new Node always starts as NotReady, so its first Ready condition needs no event.
     return known === status || (known === undefined && type === 'Ready') ? [] : [isNow(reasons[status])];
   });
   const [wasOpen, isOpen] = [before, after].map((node) => node?.spec?.unschedulable !== true);

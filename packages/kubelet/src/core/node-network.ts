@@ -1,4 +1,4 @@
-/** Determines the routes and nft rules of a node. Pure: the result is data and text. */
+/** Computes a node's routes and nftables rules. This module only returns them, and does not apply them. */
 import type { PortMapping } from '../runtime/types.ts';
 import type { NodeObject, PodObject } from './types.ts';
 import { hostPort, type IpFamily, ipFamilyOf, ofFamily, parseNetwork } from '@kubelab/component-base/ip';
@@ -75,14 +75,16 @@ export function portMappingsOf(pod: PodObject): PortMapping[] {
 }
 
 export interface RulesInput {
-  /** A comma-separated list with one CIDR per IP family, as for the cluster's CIDRs. */
+  /** `podCidr` and `clusterCidr` are comma-separated lists with one CIDR per IP family. */
   readonly podCidr: string;
   readonly clusterCidr: string;
   readonly nodeIps: readonly string[];
   readonly hostPorts: readonly HostPort[];
   /**
-   * True if traffic between pods on the same node passes through these rules (`bridge-nf-call-iptables`). If false, such requests must be
-   * masqueraded with the node's address. Otherwise responses would reach the client pod without reverse NAT.
+   * True if traffic between pods on the same node passes through these rules (`bridge-nf-call-iptables`).
+   *
+   * If false, a local pod's request to a host port must be masqueraded with the node's address. Without masquerading, the response would go
+   * straight to the client pod, and the NAT would not be reversed.
    */
   readonly isBridgeFiltered: boolean;
 }
@@ -96,8 +98,8 @@ const WORDS = {
 } as const;
 
 /**
- * Returns the script for the kubelet's nftables table, which it replaces in one transaction. The rules masquerade traffic that leaves the
- * cluster, but not traffic to pods and nodes, and forward host ports to pods.
+ * Returns a script that replaces the kubelet's nftables table in one transaction. The rules forward host ports to pods. They also
+ * masquerade traffic, unless its destination is a pod or a node.
  */
 export function nftRules(input: RulesInput): string {
   return (['IPv4', 'IPv6'] as const)

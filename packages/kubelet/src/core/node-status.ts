@@ -205,7 +205,9 @@ export function nodeLabels(nodeName: string, os: string, arch: string): Record<s
   };
 }
 
-/** Returns the capacity minus the reserved amounts. Resources with a reservation are given in bytes or millicores. */
+/**
+ * Returns the capacity minus the reserved amounts. If a resource has a reservation, its quantity is rewritten in millicores, KiB or bytes.
+ */
 export function allocatableOf(
   capacity: Readonly<Record<string, string>>,
   ...reserved: readonly Readonly<Record<string, number>>[]

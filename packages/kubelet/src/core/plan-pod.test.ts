@@ -60,7 +60,10 @@ interface Case {
   readonly runtime: PodRuntime;
   readonly probes?: Partial<ProbeResults>;
   readonly previous?: PodStatus;
-  /** `+name#attempt` starts a container, `-name(reason)` kills it; `sandbox#n` and `finished` stand for these actions. */
+  /**
+   * The expected actions. `+name#attempt` starts a container, and `-name(reason)` kills one. `sandbox#n` creates a sandbox, and `finished`
+   * means that the pod has finished.
+   */
   readonly want: string;
 }
 

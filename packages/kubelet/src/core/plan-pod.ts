@@ -36,7 +36,7 @@ export interface PlanInput {
   readonly probes: ProbeResults;
   /** The last known status, for containers that no longer exist in the runtime. */
   readonly previous: DeepReadonly<PodStatus> | undefined;
-  /** Runs that were stopped because their container's spec changed. They are replaced regardless of the restart policy. */
+  /** The IDs of the containers that were stopped because their spec changed. They are replaced regardless of the restart policy. */
   readonly replaced?: ReadonlySet<string>;
 }
 
@@ -63,7 +63,10 @@ export interface PodPlan {
   readonly kill: readonly KillAction[];
   /** The containers to start, in order. */
   readonly start: readonly StartAction[];
-  /** The runs to remove if a `RestartAllContainers` rule has matched. The next plan starts from the first init container. */
+  /**
+   * The container instances to remove because a `RestartAllContainers` rule has matched. The next plan then starts again from the first
+   * init container.
+   */
   readonly restartAll?: readonly ContainerRecord[];
 }
 
@@ -206,7 +209,7 @@ function startOf(
   const { name } = container.spec;
   const lastRun = records.get(name);
   const reported = containerStatusesOf(input.previous).find((status) => status.name === name);
-  // If the status contains a container id, that run counts as an attempt even if the runtime no longer has the container.
+  // If the status contains a container ID, that container counts as a start attempt, even if the runtime no longer has it.
   const reportedAttempt = (reported?.restartCount ?? 0) - (reported?.containerID === undefined ? 1 : 0);
   const oldAttempt = input.runtime.containers
     .filter((record) => record.name === name)

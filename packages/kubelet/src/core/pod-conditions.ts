@@ -18,11 +18,14 @@ export interface ConditionsInput {
   readonly resizing?: { readonly error?: string } | undefined;
   /** True if the kubelet is evicting the pod to free resources. */
   readonly isEvicted?: boolean;
-  /** RFC 3339. */
+  /** The current time, in RFC 3339 format. */
   readonly now: string;
 }
 
-/** Returns the conditions that the kubelet sets, followed by the unchanged conditions that other components set (readiness gates). */
+/**
+ * Returns the conditions that the kubelet sets, followed by those that other components have set, such as readiness gates. The latter are
+ * copied unchanged.
+ */
 export function podConditions(input: ConditionsInput): PodCondition[] {
   const containersReady = containersReadyCondition(input);
   const ours = [

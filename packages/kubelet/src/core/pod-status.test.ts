@@ -164,7 +164,7 @@ const phases: [string, Partial<PodStatusInput>, string][] = [
 ];
 
 for (const [title, input, want] of phases) {
-  test(`phase: ${title}: ${want}`, () => assert.equal(status(input).phase, want));
+  test(`the pod phase is ${want} in this case: ${title}`, () => assert.equal(status(input).phase, want));
 }
 
 test('containers that have not started are ContainerCreating, or PodInitializing if there are init containers', () => {

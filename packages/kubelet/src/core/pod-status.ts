@@ -42,7 +42,10 @@ export interface PodStatusInput {
   readonly isFinished: boolean;
   /** Set if the kubelet failed the pod: it was rejected or evicted, or exceeded its deadline. */
   readonly failure: { readonly reason: string; readonly message: string } | undefined;
-  /** Runs that were stopped because their container's spec changed. They do not terminate the pod, regardless of the restart policy. */
+  /**
+   * The container instances that were stopped because the container's spec changed. Their exit never makes the pod Succeeded or Failed,
+   * whatever its restart policy.
+   */
   readonly replaced?: ReadonlySet<string>;
   readonly resizeProblem?: ResizeProblem | undefined;
   readonly resizing?: { readonly error?: string } | undefined;

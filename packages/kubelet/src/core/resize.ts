@@ -18,7 +18,7 @@ export type Resources = DeepReadonly<ResourceRequirements> | undefined;
 /** The key for pod-level resources in an allocation. It cannot be a container's name. */
 const WHOLE_POD = '';
 
-/** The resources allocated to each container, keyed by name, and the pod-level resources. */
+/** Allocated resources, keyed by container name. Pod-level resources are stored under the key `WHOLE_POD`. */
 export type Allocation = ReadonlyMap<string, Resources>;
 
 /**

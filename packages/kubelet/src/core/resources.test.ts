@@ -15,7 +15,7 @@ const own = {
 const resources = { requests: { cpu: '500m', memory: '300Mi' }, limits: { cpu: '1', memory: '400Mi' } };
 const pod = { metadata: {}, spec: { resources, containers: [plain, own] } } as unknown as PodObject;
 
-test('containers inherit pod-level limits, and oom_score_adj includes a share of the pod-level memory request', () => {
+test('containers inherit pod-level limits, and the pod-level memory request affects their oom_score_adj', () => {
   assert.deepEqual(
     [plain, own].map((container) => containerResources(pod, container, node)),
     [

@@ -26,7 +26,10 @@ export interface NodeSize {
   readonly memoryBytes: number;
   /** The lowest OOM score for containers. The default is 0, because lower scores need a capability that a node in a container may lack. */
   readonly oomScoreMin?: number | undefined;
-  /** The resources that the kernel cannot limit. A runtime would fail to start a container with such a limit. */
+  /**
+   * The cgroup controllers that the kernel lacks, such as `cpu` or `memory`. The runtime would fail to start a container with a limit that
+   * needs one of them.
+   */
   readonly missingControllers?: readonly string[] | undefined;
 }
 
@@ -71,7 +74,7 @@ function oomScore(pod: PodObject, container: ContainerSpec, node: NodeSize): num
   if (qos === 'BestEffort') return OOM_BEST_EFFORT;
   const requestOf = ({ resources }: ContainerSpec) =>
     bytesOf(resources?.requests?.['memory'] ?? resources?.limits?.['memory'] ?? 0);
-  // The part of the pod-level request that exceeds the containers' requests is divided equally among them.
+  // If the pod-level memory request exceeds the sum of the containers' requests, the difference is divided equally among the containers.
   const { containers, initContainers = [], resources } = pod.spec;
   const ofContainers = podRequests({ spec: { containers, initContainers } })['memory'] ?? 0;
   const rest = Math.max(0, bytesOf(resources?.requests?.['memory'] ?? 0) - ofContainers);

@@ -4,7 +4,7 @@ import type { DeepReadonly } from '@kubelab/client';
 import type { ContainerRecord } from '../runtime/types.ts';
 import { type ContainerSpec, newestByName, podContainers, type PodObject, type PodStatus } from './types.ts';
 
-/** The result of a run. */
+/** The state and exit code of a container. */
 export type Ended = Pick<ContainerRecord, 'state' | 'exitCode'>;
 
 /**
@@ -44,8 +44,8 @@ export function initRestartsAfter(pod: PodObject, container: ContainerSpec, exit
 }
 
 /**
- * The names used while all containers restart. `condition` is the pod condition that is true while the containers are being removed, and
- * `reason` appears in their statuses afterwards.
+ * The strings that a pod's status shows when all of its containers are restarted together. The pod condition `condition` is true while the
+ * containers are being removed. Afterwards, `reason` appears in the container statuses.
  */
 export const ALL_RESTARTING = {
   condition: 'AllContainersRestarting',
@@ -59,8 +59,9 @@ export function canRestartAll(pod: PodObject): boolean {
 }
 
 /**
- * Returns the container runs to remove before the pod starts again, or undefined if no `RestartAllContainers` rule has matched. The run
- * that matched is removed too, so the pod condition in `previous` is used to tell that the restart is still in progress.
+ * Returns the container instances to remove before the pod restarts, or undefined if no `RestartAllContainers` rule has matched. The
+ * instance that triggered the rule is removed too. After that, only the pod condition in `previous` shows that the restart is still in
+ * progress.
  */
 export function runsToRestart(
   pod: PodObject,

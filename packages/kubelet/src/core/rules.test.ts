@@ -105,7 +105,7 @@ describe('environment', () => {
     assert.throws(() => env({ envFrom: [{ secretRef: { name: 'no' } }] }), /secret "no" not found/);
   });
 
-  test('variables can refer to pod fields and resources', () => {
+  test('environment variables can refer to pod fields and container resources', () => {
     const cases: [string, string | undefined][] = [
       ['metadata.name', 'web-0'],
       ['metadata.namespace', 'shop'],
@@ -357,7 +357,7 @@ describe('resources and security', () => {
     assert.deepEqual(seccomp({ privileged: true }, true), { type: 'unconfined' });
   });
 
-  test('runAsNonRoot is checked against the pod and the image', () => {
+  test("runAsNonRoot is checked against the pod's runAsUser, or else the image's user", () => {
     const check = (user: number | undefined, imageUser: string) =>
       nonRootProblem(
         pod({ securityContext: { runAsNonRoot: true, ...(user === undefined ? {} : { runAsUser: user }) } }),
@@ -426,7 +426,7 @@ describe('admission on the node', () => {
   });
 });
 
-test('derives the registry, tag, archive name, pull policy and credentials from an image name', () => {
+test('the registry, tag, archive name, pull policy and credentials are derived from the image name', () => {
   assert.deepEqual(['nginx', 'a/b', 'quay.io/a/b:1', 'localhost/x', 'h:5000/x'].map(registryOf), [
     'docker.io',
     'docker.io',
@@ -596,7 +596,7 @@ describe('the node', () => {
   });
 });
 
-test('pull secrets match the most specific name first, and support wildcards and both file formats', () => {
+test('pull secret entries are matched most specific first, with wildcards and in both Docker config formats', () => {
   const login = (username: string) => ({ auth: Buffer.from(`${username}:p:w`).toString('base64') });
   const file = (auths: Record<string, unknown>) => parseDockerConfig(JSON.stringify({ auths }));
   const names = (image: string, ...configs: ReturnType<typeof file>[]) =>

@@ -21,7 +21,7 @@ test('a container does not start if it requests a user namespace or AppArmor pro
   assert.equal(problem({}), undefined);
 });
 
-test("a container's AppArmor profile overrides the pod's, and it inherits the pod's SELinux options", () => {
+test("a container can override the pod's AppArmor profile and still inherit the pod's SELinux options", () => {
   const shared = { appArmorProfile: { type: 'Unconfined' }, seLinuxOptions: { level: 's0:c1,c2' } };
   const own = { appArmorProfile: { type: 'Localhost', localhostProfile: 'web' } };
   const options = securityModuleOptions(

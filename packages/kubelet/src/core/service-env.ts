@@ -1,4 +1,7 @@
-/** Environment variables for Services, which predate cluster DNS: `WEB_SERVICE_HOST` and Docker's link variables. */
+/**
+ * Builds the environment variables that describe Services, such as `WEB_SERVICE_HOST` and Docker-style link variables. This way of finding
+ * Services is older than cluster DNS.
+ */
 import type { Service } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
 import { hostPort } from '@kubelab/component-base/ip';

@@ -20,7 +20,7 @@ function namespaceOf(name: string): 'Net' | 'IPC' | undefined {
   return OF_IPC_NAMESPACE.test(name) ? 'IPC' : undefined;
 }
 
-/** Parses `--allowed-unsafe-sysctls`. Throws for a parameter that would change the whole node. */
+/** Parses `--allowed-unsafe-sysctls`. Throws for a sysctl that is not namespaced, because setting it would affect the whole node. */
 export function parseAllowedSysctls(patterns: readonly string[]): string[] {
   return patterns.map(sysctlName).map((pattern) => {
     const name = pattern.replace(/\*$/, '');

@@ -100,8 +100,8 @@ export class ImageManager {
   }
 
   /**
-   * Reports whether the container engine's copy of the image is up to date, for the pull policy `Always`. The copy is compared with the
-   * first source that has the image.
+   * Reports whether the container engine's copy of the image is up to date, by comparing it with the first image source that has the image.
+   * Used for `imagePullPolicy: Always`.
    */
   async #isCurrent(image: string, present: ImageInfo): Promise<boolean> {
     for (const source of this.#options.sources) {

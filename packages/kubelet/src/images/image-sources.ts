@@ -6,7 +6,7 @@ import { archiveNames, withTag } from '../core/image-names.ts';
 import type { KubeletFlags } from '../flags.ts';
 
 /**
- * Which images a lookup covers. `loaded` covers only images that were loaded into the lab. Those images are treated as present on every
+ * Which images a lookup searches. `loaded` limits it to the images that were loaded into the lab, which are treated as present on every
  * node.
  */
 export type ImageScope = 'all' | 'loaded';
@@ -66,8 +66,10 @@ const ARCHIVE_TIMEOUT_MS = 15 * 60_000;
 const BODY_BYTES_MAX = 64 * 1024;
 
 /**
- * Returns a source for the lab's image server, which serves the images in the host's container engine. `GET /v1/images/inspect?name=`
- * returns `{id}` or 404, and `GET /v1/images/save?name=` returns the archive. With `&scope=loaded`, the host's images are excluded.
+ * Returns an image source that uses the lab's image server. The server gets its images from the host's container engine.
+ *
+ * `GET /v1/images/inspect?name=` returns `{id}` or 404, and `GET /v1/images/save?name=` returns the archive. Adding `&scope=loaded` limits
+ * a request to the images that were loaded into the lab.
  */
 export async function serverSource(options: ImageServerOptions): Promise<ImageSource> {
   const https = await import('node:https');

@@ -169,7 +169,7 @@ test('a failed pull backs off for 10 s and then 20 s, and reports the backoff', 
   assert.ok(events.includes('Normal BackOff') && events.includes('Warning Failed'));
 });
 
-test('a failed pull is rechecked after 1 s to report ImagePullBackOff, and again when the backoff ends', async () => {
+test('a failed pull reports ErrImagePull for 1 s, and then ImagePullBackOff until the backoff ends', async () => {
   const { ensure } = setUp();
   await assert.rejects(ensure('a', 'IfNotPresent'), { reason: 'ErrImagePull', retryAfterMs: 1_000 });
   await assert.rejects(ensure('a', 'IfNotPresent'), { reason: 'ImagePullBackOff', retryAfterMs: 10_000 });
@@ -222,7 +222,7 @@ test('the image server is contacted over mutual TLS', async (context) => {
   assert.equal(await from.lookUp('b:1'), undefined);
   assert.equal((await (await from.archive('a:1')).toArray()).join(''), 'archive');
   await assert.rejects(from.archive('b:1'), /responded with 404/);
-  // The source must add `:latest`, because a name without a tag would mean all tags of the repository.
+  // The image source must add `:latest`, because a name without a tag would mean all tags of the repository.
   await from.lookUp('web');
   assert.equal(asked.at(-1), 'web:latest');
 });

@@ -138,7 +138,7 @@ export class LogFiles {
   }
 }
 
-/** Reports whether the pod mounts the log folder, one of its parents, or a part of it. */
+/** Reports whether the pod mounts the log folder, a parent of it, or a subfolder. */
 export function readsLogs(pod: PodObject, podDir: string): boolean {
   return (pod.spec.volumes ?? []).some(({ hostPath }) => {
     const path = `${hostPath?.path.replace(/\/+$/, '')}/`;

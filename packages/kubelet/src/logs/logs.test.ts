@@ -61,7 +61,7 @@ test('Docker log lines are converted to the CRI format exactly once, and long on
   assert.equal(criLines(lines, 'stderr', time(3)).toString(), `${time(4)} stderr F \n`);
 });
 
-test('splits a long line that has only one timestamp, as a CRI runtime reports it', () => {
+test("a long line from a CRI runtime is split into pieces that all get the line's single timestamp", () => {
   const piece = 'x'.repeat(16 * 1024);
   assert.equal(
     criLines(Buffer.from(`${time(1)} ${piece}${piece}a b\n`), 'stdout').toString(),

@@ -7,10 +7,11 @@ import { realClock, silentLogger } from '@kubelab/component-base';
 import type { Runtime } from '../runtime/types.ts';
 import { keepingLogs, type RemovedLogsOptions } from './removed-logs.ts';
 
-test('deletes the logs of the oldest pods when space runs out, including logs from before a restart', async (t) => {
+test("the oldest pods' logs are deleted when space runs out, including logs from before a kubelet restart", async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'removed-logs-'));
   t.after(() => rm(folder, { recursive: true }));
-  // An empty PATH ensures that no program is run. Running one for each kept pod made deletions progressively slower.
+  // An empty PATH ensures that deleting logs runs no external program. Running a program for each pod with retained logs would make
+  // deletions progressively slower.
   t.mock.property(process, 'env', { ...process.env, PATH: '' });
   const containerStatus = (id: string) => {
     const pod = { namespace: 'ns', name: id, uid: id };

@@ -19,15 +19,15 @@ export interface RemovedLogsOptions {
 
 interface Store extends RemovedLogsOptions {
   readonly folder: string;
-  /** Total size of all files. */
+  /** The limit on the total size of all files. */
   readonly bytesMax: number;
   /** The size of each pod's folder, oldest first. */
   readonly sizes: Map<string, number>;
 }
 
 /**
- * Returns the log folder (`/var/log`) and the folder for removed pods (`/var/log/removed-pods`), which has the same layout as
- * `/var/log/pods`.
+ * Returns the log folder (`/var/log`) and the folder for the logs of removed pods (`/var/log/removed-pods`). The second folder has the same
+ * layout as `/var/log/pods`.
  */
 export function logPlaces(flags: KubeletFlags): { readonly folder: string; readonly removedPods: string } {
   const folder = dirname(flags['pod-logs-dir']);

@@ -48,7 +48,10 @@ export async function watchManifests(options: ManifestOptions, signal: AbortSign
   publish();
 }
 
-/** If several manifests define the same pod, the first by name is used, so `web.yaml` takes precedence over its copy `web.yaml.bak`. */
+/**
+ * If several manifests define the same pod, the one whose file name sorts first is used. For example, `web.yaml` takes precedence over its
+ * copy `web.yaml.bak`.
+ */
 function withoutDuplicates(
   found: ReadonlyMap<string, readonly PodObject[]>,
   { log }: ManifestOptions,

@@ -72,7 +72,7 @@ test('NET-1 the kubelet changes only its own routes and nftables table, and does
   await running;
 });
 
-test('the flows of a UDP host port are deleted when it is forwarded to a new pod', async () => {
+test('the conntrack entries of a UDP host port are deleted when the port is forwarded to a new pod', async () => {
   const clock = new FakeClock();
   const commands: string[] = [];
   const ports = ['UDP', 'TCP'].map((protocol) => ({ containerPort: 53, hostPort: 5353, protocol }));

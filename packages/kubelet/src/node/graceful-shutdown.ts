@@ -25,8 +25,8 @@ const POLL_MS = 100;
 const STATUS_MS = 2000;
 
 /**
- * Returns the shutdown grace periods. If `--shutdown-grace-period` is not set, a node shutdown uses default periods, and stopping only the
- * kubelet leaves the pods running.
+ * Returns the shutdown grace periods. If `--shutdown-grace-period` is not set, default periods apply when the whole node shuts down. If
+ * only the kubelet stops, there is no such default, and the pods keep running.
  */
 export function shutdownPeriods(flags: KubeletFlags, isNodeShutdown: boolean): ShutdownPeriods {
   const totalMs = flags['shutdown-grace-period'];

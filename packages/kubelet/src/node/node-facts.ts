@@ -44,11 +44,11 @@ export interface NodeFacts extends Pick<Machine, 'nodeName' | 'system' | 'nodeDn
   readonly hasOwnMounts: boolean;
   /** Undefined if pods have no cgroups. */
   readonly cgroupRoot: string | undefined;
-  /** Undefined if the node does not support plugins and drivers. */
+  /** The folder for kubelet plugins. Undefined if the node does not support plugins and drivers. */
   readonly pluginDir: string | undefined;
 }
 
-/** A hollow node shares its machine with other nodes, and must not change it. */
+/** A hollow node must not modify the machine, because other nodes share it. */
 const HOLLOW = { thresholds: [], hasOwnMounts: false, cgroupRoot: undefined, pluginDir: undefined };
 
 /** Computes the node's facts. Throws if a flag has an invalid value. */

@@ -99,7 +99,7 @@ export class NodeReporter {
   observe(node: NodeObject): void {
     if (this.#node === undefined) return;
     if (node.metadata.uid !== this.#node.metadata.uid) {
-      // The Node was deleted and recreated without a status.
+      // A different UID means that the Node was deleted and recreated. The new Node has no status, so report it.
       this.#node = node;
       this.report();
       return;
@@ -256,7 +256,7 @@ export class NodeReporter {
       kubeletVersion: this.#context.kubeletVersion ?? KUBERNETES_VERSION,
       hasPodCidr: podCidr.cidr !== undefined,
       cniPlugin: this.#context.usesCniPlugin ? { problem: await this.#networkProblem() } : undefined,
-      // If listing fails, the engine is unavailable, which the Ready condition reports.
+      // Ignore an error from `listImages`. It means that the container engine is unavailable, and the Ready condition already reports that.
       images: this.#state.runtimeVersion === undefined ? [] : await runtime.listImages().catch(() => []),
       previous: node?.status,
       nowMs: clock.now(),

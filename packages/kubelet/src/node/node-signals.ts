@@ -5,7 +5,7 @@ import type { ContainerStats } from '../runtime/types.ts';
 
 export interface NodeSignalsOptions {
   readonly rootDir: string;
-  /** The node's declared memory. Its cgroup may be limited to less than the machine has. */
+  /** The node's memory capacity. It can be less than the machine's memory, because the node's cgroup may have a limit. */
   readonly memoryBytes: number;
   /** The counters of the node's own cgroup, as shown by `kubectl top node`. They exclude other programs on the machine. */
   nodeStats(): Promise<ContainerStats | undefined>;
@@ -13,10 +13,7 @@ export interface NodeSignalsOptions {
   imagePath(): Promise<string | undefined>;
 }
 
-/**
- * Measures the eviction signals: how much memory, disk space and how many PIDs are available. Signals that cannot be measured on this node
- * are omitted.
- */
+/** Measures the eviction signals: available memory, disk space and PIDs. Signals that cannot be measured on this node are omitted. */
 export async function nodeSignals(options: NodeSignalsOptions): Promise<Measurements> {
   const [memory, node, image, pids] = await Promise.all([
     memorySignal(options),

@@ -95,7 +95,10 @@ export class PodCgroups {
     }
   }
 
-  /** Applies the pod's new limits. They are raised before `change` resizes the containers, and lowered afterwards. */
+  /**
+   * Applies the new limits to the pod's cgroup. Limits that increase are written before `change` resizes the containers, and limits that
+   * decrease are written afterwards.
+   */
   async resize(before: PodObject, pod: PodObject, change: () => Promise<void>): Promise<void> {
     const cgroup = this.parentOf(pod);
     if (cgroup === undefined) return change();

@@ -12,7 +12,7 @@ import { lowestOomScore } from '../user-namespace.ts';
 export interface Machine {
   readonly nodeName: string;
   readonly system: SystemInfo;
-  /** The machine's resources, for values that the flags do not declare. */
+  /** The machine's detected resources. They are used for any resource whose capacity is not set by a flag. */
   readonly capacity: Readonly<Record<string, string>>;
   /** The node's own resolv.conf. */
   readonly nodeDns: NodeDns | undefined;

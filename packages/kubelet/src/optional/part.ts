@@ -26,10 +26,10 @@ export interface OptionalPart {
   run?(signal: AbortSignal): Promise<void>;
   /** Called whenever this node's Node object changes. */
   onNode?(node: NodeObject): Promise<void>;
-  /** The drivers that register with this part, and their plugin type. */
+  /** A plugin type, and the drivers of that type that register with this optional part of the kubelet. */
   readonly drivers?: readonly [type: string, drivers: PluginSet<RegisteredPlugin>];
   readonly volumes?: DriverVolumes;
-  /** The node's CPUs that can be assigned exclusively, and those assigned to a given container. */
+  /** The node's CPUs that can be assigned exclusively to a container. `cpusOf` returns the CPUs that a container was assigned. */
   readonly assignableCpus?: readonly number[];
   cpusOf?(podUid: string, container: string): readonly number[];
 

@@ -18,7 +18,10 @@ const PARTS: readonly ((needs: Needs) => false | Promise<PartModule>)[] = [
   (needs) => needs.memory && import('./memory-manager/part.ts'),
 ];
 
-/** Adds the parts to `parts`. Throws if a part's flags are invalid or do not match its saved state. */
+/**
+ * Loads the optional parts that the node needs, and appends them to `parts`. Throws if a part's flags are invalid or do not match its saved
+ * state.
+ */
 export async function loadOptionalParts(
   given: Omit<PartContext, 'folder' | 'parts'>,
   parts: OptionalPart[] = [],
@@ -33,8 +36,8 @@ export async function loadOptionalParts(
 }
 
 /**
- * Determines which optional parts the node needs. The CPU and memory managers are each needed if one of their flags is set, or if they have
- * a state file to check.
+ * Determines which optional parts the node needs. The CPU manager is needed if one of its flags is set, or if it has a state file to check.
+ * The same goes for the memory manager.
  */
 function needsOf({ facts, flags, folder }: PartContext): Needs {
   const isSet = (prefix: string) =>

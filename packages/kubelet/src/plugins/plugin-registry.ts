@@ -36,7 +36,10 @@ interface Found {
   readonly plugins: PluginSet<RegisteredPlugin>;
 }
 
-/** Lets drivers register with the optional parts. Does nothing if the node does not support plugins. */
+/**
+ * Starts the plugin registry, through which drivers register with the kubelet's optional features (`parts`). Does nothing if the node does
+ * not support plugins.
+ */
 export async function registerDrivers(
   { clock, facts, log }: KubeletContext,
   parts: readonly OptionalPart[],

@@ -27,7 +27,10 @@ export function nodeRefusal(deps: PodDeps, pod: PodObject): Refusal | undefined 
   );
 }
 
-/** Asks the optional parts to allocate the pod's devices, CPUs and NUMA nodes. */
+/**
+ * Asks the kubelet's optional resource managers to allocate the pod's devices, CPUs and NUMA nodes. Returns the reason if one of them
+ * rejects the pod.
+ */
 export async function partRefusal({ parts }: PodDeps, pod: PodObject): Promise<Refusal | undefined> {
   for (const part of parts) {
     const refusal = await part.admit?.(pod);

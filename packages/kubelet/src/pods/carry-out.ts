@@ -46,8 +46,8 @@ export async function carryOut(worker: Worker, plan: PodPlan, before: PodRuntime
     view.reportStatus(before);
     return false;
   }
-  // Prepare the sandbox, volumes, images, and the ConfigMaps and Secrets for environment variables concurrently. A container that uses the
-  // pause image waits for the sandbox, because the runtime loads that image when it creates the first sandbox.
+  // Prepare the sandbox, the volumes, the images and the sources of environment variables (ConfigMaps and Secrets) concurrently. Only the
+  // pause image has to wait for the sandbox, because the runtime loads that image when it creates the first sandbox.
   const hasPauseImage = Promise.withResolvers<void>();
   const imageOf = async ({ container: { spec } }: StartAction) => {
     if (spec.image === PAUSE_IMAGE) await hasPauseImage.promise;
@@ -138,8 +138,8 @@ async function waitsForNetwork({ deps, view, waker }: Worker, plan: PodPlan): Pr
 }
 
 /**
- * Reports the status of a pod that cannot start yet. If `reportsProgress` is set, does nothing, because the status was reported before the
- * start attempt.
+ * Reports the status of a pod that cannot start yet. This is skipped if `reportsProgress` is set, because the status has then already been
+ * reported before the attempt to start the pod.
  */
 function waiting({ deps, view }: Worker, runtime: PodRuntime): false {
   if (!deps.reportsProgress) view.reportStatus(runtime);

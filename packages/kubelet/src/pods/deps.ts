@@ -23,14 +23,14 @@ export interface PodManagerDeps extends KubeletContext {
   readonly parts: readonly OptionalPart[];
   readonly images: ImageManager;
   readonly volumes: VolumeManager;
-  /** Undefined if the kubelet has no cgroup in which it may create child cgroups. */
+  /** Undefined if the kubelet is not allowed to create cgroups for pods. */
   readonly cgroups: PodCgroups | undefined;
   readonly prober: Prober;
   readonly mirrors: MirrorPods;
   readonly statuses: StatusWriter;
 }
 
-/** Adds the dependencies that only pod workers share. */
+/** `PodManagerDeps`, plus the dependencies that only pod workers use. */
 export interface PodDeps extends PodManagerDeps {
   /** The back-off of crash loops, keyed by `uid/container`. */
   readonly backoff: Backoff;

@@ -7,8 +7,8 @@ const SERVING = 1;
 const FRAME_HEADER_BYTES = 5;
 
 /**
- * Implements `grpc.health.v1.Health/Check` directly over HTTP/2: the request is one string, and the reply one enum, so probes need no gRPC
- * library.
+ * Calls `grpc.health.v1.Health/Check` directly over HTTP/2. No gRPC library is needed, because the request has just one string field and
+ * the response just one enum field.
  */
 export function probeGrpc(host: string, port: number, service: string, timeoutMs: number): Promise<Outcome> {
   return new Promise((resolve) => {

@@ -207,7 +207,7 @@ test('a running init container is resized', async () => {
   assert.deepEqual(podNamed('p')?.status?.allocatedResources, { memory: '64Mi' });
 });
 
-test('with resizePolicy RestartContainer, pod-level and container memory resizes restart it without back-off', async () => {
+test("resizePolicy RestartContainer restarts a container without back-off when its own or its pod's memory changes", async () => {
   kubelet = await startTestKubelet();
   const resizePolicy = [{ resourceName: 'memory', restartPolicy: 'RestartContainer' }];
   await runPod(testPod('p', { resources: memory('32Mi', '64Mi') }, { resizePolicy }));
@@ -235,7 +235,7 @@ test('a changed image replaces the container, even with restartPolicy Never', as
   });
 });
 
-test('a pod with restartPolicy Never does not fail while the new image of its container cannot be used', async (t) => {
+test('a pod with restartPolicy Never stays Running if its container cannot be created after an image change', async (t) => {
   kubelet = await startTestKubelet();
   await runPod(
     annotated(testPod('p', { restartPolicy: 'Never' }), { 'hollow.kubelab.dev/run-seconds': '1000' }),

@@ -183,7 +183,8 @@ export class PodManager {
   async #findOrphans(): Promise<void> {
     const found = groupByPod(await this.#deps.runtime.listPods());
     for (const [uid, runtime] of found) {
-      // MANAGER-1: skip regular pods until the pod informer has synced. Before that, only static pods can be identified as orphans.
+      // MANAGER-1: until the pod informer has synced, the kubelet cannot tell whether a pod from the API server is an orphan. So until
+      // then, check only static pods.
       if (!this.#deps.workers.hasSynced && !isStaticUid(uid)) continue;
       if (!this.#workers.has(uid) && this.#known !== undefined) this.#removeOrphan(uid, runtime);
     }

@@ -29,7 +29,7 @@ type Observed = Omit<PodStatusInput, 'previous' | 'nowMs' | 'qosClass'>;
 
 /** The worker's view of its pod: the spec, the state in the runtime, and the last reported status. */
 export class PodView {
-  /** The pod as the node runs it, with its allocated resources. */
+  /** The pod with the resources that the node has allocated to it. This is the version that the node runs. */
   pod: PodObject;
   /** The pod as it is in the API. */
   #asked: PodObject;
@@ -38,22 +38,22 @@ export class PodView {
   appliedPod: PodObject;
   /** The resources that each container was last given, by name. */
   readonly applied: Map<string, Resources>;
-  /** The reason why the pod does not get its requested resources now. */
+  /** The reason why the pod's requested resize cannot be applied at the moment. */
   resizeProblem: ResizeProblem | undefined;
   /** Set while containers are being changed to the allocated resources, with the last error if there was one. */
   resizing: { readonly error?: string } | undefined;
-  /** Undefined if the state has to be read from the runtime. */
+  /** The pod's cached state in the container runtime. Undefined if the state has to be read from the runtime again. */
   runtime: PodRuntime | undefined;
   /** Set if the kubelet has failed the pod. */
   failure: Refusal | undefined;
-  /** The reasons why containers do not exist, by name. */
+  /** For each container that has not been created, the reason why. Keyed by container name. */
   readonly waiting = new Map<string, WaitingReason>();
   /** Containers that are being stopped in order to be restarted. */
   readonly killing = new Set<string>();
-  /** Runs that were stopped because their container's spec changed. They are replaced regardless of the restart policy. */
+  /** The container instances that were stopped because their spec changed. They are replaced regardless of the restart policy. */
   readonly replaced = new Set<string>();
   readonly #ending = Promise.withResolvers<void>();
-  /** Resolves when the pod's deletion starts, to cancel any waits. */
+  /** Resolves when the pod's deletion starts. Code that is waiting for something else uses this promise to stop early. */
   readonly ending = this.#ending.promise;
   /** The pod's state in the API: not being deleted, being deleted, or already deleted. */
   #presence: 'wanted' | 'deleting' | 'deleted' = 'wanted';
@@ -73,7 +73,7 @@ export class PodView {
     this.runtime = runtime;
   }
 
-  /** Updates the pod from the API. */
+  /** Stores the latest Pod object received from the API server. */
   take(pod: PodObject): void {
     this.#asked = pod;
     this.pod = withAllocation(pod, this.#allocation);
@@ -84,7 +84,7 @@ export class PodView {
     return isResized(this.#asked, this.#allocation) ? this.#asked : undefined;
   }
 
-  /** Allocates the requested resources. */
+  /** Accepts the pod's requested resources as its allocated resources. */
   allocate(): void {
     this.#allocation = requestedAllocation(this.#asked);
     this.pod = this.#asked;

@@ -26,7 +26,10 @@ import { isRolledBack } from './status-writer.ts';
 const REFRESH_MS = 60_000;
 /** The key under which the retry of a whole sync pass is scheduled. */
 const PASS = 'pass';
-/** Number of runs of each container that are kept: the current one, and the one before for its log. */
+/**
+ * How many runs of each container are kept: the current run and the previous one. The previous run is kept so that its log can still be
+ * read.
+ */
 const RUNS_KEPT = 2;
 
 /**
@@ -42,7 +45,7 @@ export class PodWorker implements WorkerHandle {
   readonly #view: PodView;
   readonly #waker: Waker;
   readonly #onGone: () => void;
-  /** For traces: the write that bound the pod to this node, or last changed its spec. */
+  /** The API write that bound the pod to this node or last changed its spec. Used for tracing. */
   readonly #origin: Origin;
   #admission: 'pending' | 'admitted' | 'refused';
   /** `due`: a pass has been requested, and starts after the current one, if any. */
@@ -157,8 +160,8 @@ export class PodWorker implements WorkerHandle {
   }
 
   onProbeResult(): void {
-    // Report the result now, because a pass can take minutes, for example while containers stop, and Service endpoints must not wait that
-    // long.
+    // Report the probe result now, so that Service endpoints do not wait for the pod's sync to finish. A sync can take minutes, for example
+    // while containers stop.
     if (this.#loop === 'passing' || this.#loop === 'due') this.#view.reportProbeResults();
     this.kick();
   }
@@ -260,7 +263,7 @@ export class PodWorker implements WorkerHandle {
     this.#deps.event(this.pod, 'Normal', 'DeadlineExceeded', message);
   }
 
-  /** Updates data from the API in the volumes of a running pod. */
+  /** Refreshes the volumes of a running pod whose content comes from the API, such as ConfigMap and Secret volumes. */
   async #refreshVolumes(): Promise<void> {
     const { clock, volumes } = this.#deps;
     if (!(this.pod.spec.volumes ?? []).some(volumes.skipsFiles ? isClaimed : isFromApi)) return;
@@ -331,14 +334,14 @@ export class PodWorker implements WorkerHandle {
     const grace =
       metadata.deletionGracePeriodSeconds ?? spec.terminationGracePeriodSeconds ?? GRACE_SECONDS_DEFAULT;
     const running = runtime.containers.filter(({ state }) => state === 'running');
-    // After a kubelet restart, the pod's probes are not running yet and no status has been reported. Report the status before stopping the
-    // pod, because that starts the probes.
+    // After a kubelet restart, the pod's probes are not running yet, because only reporting a status starts them. So report the status
+    // before stopping the pod.
     const isServing = running.some(({ name }) =>
       spec.containers.some((container) => container.name === name),
     );
     if (isServing && this.#view.isInApi && !this.#view.hasReportedStatus) this.#view.reportStatus(runtime);
     if (isEndedByReset(this.pod)) await Promise.all(running.map(({ id }) => engine.stopContainer(id, 0)));
-    // If the API has already removed the pod, the grace period is upstream's minimum of one second.
+    // If the pod has already been removed from the API, give it a grace period of at least one second, as upstream does.
     else await this.#stopAll(runtime, this.#view.isInApi ? grace : Math.max(1, grace));
     const after = await this.#view.readRuntimeAgain();
     const removal = Promise.all(after.containers.map(({ id }) => engine.removeContainer(id))).then(() =>
@@ -393,7 +396,10 @@ function isClaimed({ ephemeral, persistentVolumeClaim }: VolumeSpec): boolean {
   return ephemeral !== undefined || persistentVolumeClaim !== undefined;
 }
 
-/** Reports whether a change in the API can affect the volume: its content, its claim's size, or its driver's tokens. */
+/**
+ * Reports whether the volume depends on data from the API that can change: the content of its files, the size of its claim, or the tokens
+ * for its CSI driver.
+ */
 function isFromApi(volume: VolumeSpec): boolean {
   const { configMap, secret, projected, downwardAPI, ephemeral, persistentVolumeClaim, csi } = volume;
   return [configMap, secret, projected, downwardAPI, ephemeral, persistentVolumeClaim, csi].some(

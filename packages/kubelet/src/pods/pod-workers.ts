@@ -11,7 +11,7 @@ export interface WorkerHandle {
   readonly usesResources: boolean;
   /** False once `remove` has been called. */
   readonly isInApi: boolean;
-  /** Undefined if the state has to be read from the runtime. */
+  /** The cached state of the pod in the container runtime. Undefined if it has to be read from the runtime. */
   readonly knownRuntime: PodRuntime | undefined;
   update(pod: PodObject): void;
   /** To be called when the pod no longer exists in the API. `pod` is its last known state. */
@@ -27,7 +27,7 @@ export interface WorkerHandle {
   onProbeResult(): void;
   /** Writes the status even if it has not changed, because the API object was replaced. */
   reportAgain(): void;
-  /** Evicts the pod with this grace period, which marks it as failed. */
+  /** Evicts the pod and marks it as failed. Its containers get `graceSeconds` to stop. */
   evict(why: Refusal, graceSeconds: number): void;
 }
 
@@ -37,7 +37,7 @@ export class PodWorkers {
   /** Whether the pod informer has synced. */
   hasSynced = false;
   isRuntimeUp = false;
-  /** True once the node shuts down and admits no more pods. */
+  /** True once the node has begun to shut down. No more pods are admitted after that. */
   isClosed = false;
 
   get knowsAllPods(): boolean {

@@ -73,7 +73,7 @@ test('without probes a running container has started and is ready', () => {
   );
 });
 
-test('PROBE-1 liveness and readiness wait for startup', async () => {
+test('PROBE-1 liveness and readiness probes do not run until the startup probe succeeds', async () => {
   const { clock, runtime, prober } = setUp({
     startupProbe: command('startup'),
     livenessProbe: command('live'),

@@ -23,7 +23,7 @@ interface Verdict {
   /** Whether the probe passes. Undefined until the first result. */
   passes: boolean | undefined;
   inRow: number;
-  /** For traces: when the wait for the next change of the result started. */
+  /** When the prober began waiting for the probe's result to change. Used as the start time in traces. */
   sinceMs: number | undefined;
   last?: boolean;
   timer?: Timer;
@@ -141,7 +141,7 @@ export class Prober implements ProbeResults {
     });
   }
 
-  /** Runs a probe once. Returns false if it need not run any more. */
+  /** Runs a probe once. Returns whether the probe should run again. */
   async #probe(probed: Probed, verdict: Verdict): Promise<boolean> {
     const { id, pod, container, podIp } = probed;
     const { kind, spec } = verdict;

@@ -82,7 +82,7 @@ export async function resizeContainers(worker: Worker, runtime: PodRuntime): Pro
     view.resizing = {};
     view.reportStatus(runtime);
   }
-  // First stop the containers that need a restart for the resize. Their memory usage then does not count in the next sync.
+  // Containers that must restart to be resized are stopped first, so that the next sync does not count their memory usage.
   const restarts = changes.filter(({ needsRestart }) => needsRestart);
   for (const { record, spec } of restarts)
     await killContainer(worker, { record, spec, reason: 'resized' }, runtime);

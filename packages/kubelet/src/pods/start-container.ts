@@ -225,7 +225,8 @@ function checkSecurityModules(
 ): void {
   const problem = securityModuleProblem(pod, spec, features);
   if (problem !== undefined) throw new ConfigError(problem);
-  // Without SELinux, the labels are ignored instead of rejected, so that Helm charts that set them can run on every node.
+  // If the host has no SELinux, the pod's SELinux labels are ignored instead of rejected. Helm charts that set such labels can then run on
+  // every node.
   if (seLinuxOptions(pod, spec) !== undefined && !features.seLinux)
     deps.event(
       pod,

@@ -59,7 +59,7 @@ test('retries stop when the pod is deleted', async () => {
   await writer.flush(pod.metadata.uid);
 });
 
-test('STATUS-4 the kubelet restores a Ready condition overwritten by others, only once even with a stale cache', async () => {
+test('STATUS-4 the kubelet restores an overwritten Ready condition exactly once, even if its cache is stale', async () => {
   const { client, pod, writer, status } = setUp();
   const ready = { phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] };
   writer.set(pod, ready);
@@ -103,7 +103,7 @@ test('STATUS-5 a condition that another client has changed or removed is not rev
   assert.deepEqual(status()?.conditions, [READY, withdrawn]);
 });
 
-test("a kubelet eviction sets an existing DisruptionTarget's reason to TerminationByKubelet with no extra request", async () => {
+test('a kubelet eviction changes the reason of an existing DisruptionTarget condition without an extra request', async () => {
   const { client, writer, status } = setUp();
   client.mutate(Pod, 'default/p', (object) => {
     object.status = { conditions: [DISRUPTION] };

@@ -124,8 +124,8 @@ export class StatusWriter {
       if (!isStatus(error, 'Conflict')) throw error;
       const { name, namespace, uid, resourceVersion } = known.metadata;
       const current = await this.#deps.client.get(Pod, { name, namespace }).catch((refusal: unknown) => {
-        // Treat Forbidden as the original conflict. A kubelet may only read its own node's pods, so Forbidden means that a pod on another
-        // node now has this name.
+        // If the read is Forbidden, throw the original Conflict error instead. A kubelet may read only its own node's pods, so Forbidden
+        // means that a pod on another node now has this name.
         throw isStatus(refusal, 'Forbidden') ? error : refusal;
       });
       if (current.metadata.uid !== uid || current.metadata.resourceVersion === resourceVersion) throw error;
@@ -135,8 +135,8 @@ export class StatusWriter {
 
   async #patch(pod: PodObject, status: PodStatus): Promise<Pod> {
     const { name, namespace, uid, resourceVersion } = pod.metadata;
-    // A merge patch replaces the whole conditions list, including other clients' conditions. The patch therefore requires the
-    // resourceVersion from which those were read.
+    // A merge patch replaces the whole list of conditions, including those that other clients have set. The patch therefore includes the
+    // resourceVersion, so that it fails if the pod has changed since its conditions were read.
     const conditions = mergeConditions(status.conditions, pod.status?.conditions);
     const cleared = Object.fromEntries(CLEARABLE.map((field) => [field, status[field] ?? null]));
     return this.#deps.client.patch(
@@ -148,7 +148,10 @@ export class StatusWriter {
   }
 }
 
-/** Reports whether etcd was restored from a snapshot. In that case the API has an older status than the kubelet last wrote. */
+/**
+ * Reports whether the pod's resourceVersion has decreased, which means that etcd was restored from a snapshot. The stored status is then
+ * older than the one that the kubelet last wrote.
+ */
 export function isRolledBack(before: PodObject, pod: PodObject): boolean {
   return versionOf(pod) < versionOf(before);
 }

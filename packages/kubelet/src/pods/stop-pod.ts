@@ -15,8 +15,9 @@ export interface StopInProgress {
 }
 
 /**
- * Stops all running containers. All preStop hooks run at the same time. Then the regular containers are stopped, followed by the sidecars
- * in reverse order of their start. When the grace period is over, the remaining ones are stopped too.
+ * Stops all running containers. First, all preStop hooks run concurrently. Then the regular containers are stopped, followed by the
+ * sidecars in reverse start order. When the grace period ends, any containers that are still running are stopped without waiting for their
+ * turn.
  */
 export function stopContainers(
   deps: PodDeps,
@@ -44,7 +45,7 @@ export function stopContainers(
       return otherIndex < 0 || otherIndex > index;
     });
     const turn = Promise.all(earlier.flatMap(({ id }) => gone.get(id)?.promise ?? [])).then(() => true);
-    // A deletion with a shorter grace period interrupts the wait, and the next iteration uses the new deadline.
+    // If the pod is deleted again with a shorter grace period, the wait is interrupted and the loop continues with the new deadline.
     for (let isTurn = false; !isTurn && clock.monotonic() < untilMs; ) {
       const waited = new AbortController();
       const signal = AbortSignal.any([waited.signal, hurried.signal]);
@@ -78,7 +79,7 @@ export function stopContainers(
       untilMs = Math.min(untilMs, clock.monotonic() + seconds * 1000);
       hurried.abort(new Error('the grace period was shortened'));
       hurried = new AbortController();
-      // A second stop with a shorter timeout makes the runtime kill the container sooner.
+      // Call `stopContainer` again with the shorter timeout, so that the runtime kills the container sooner.
       for (const id of stopping) void deps.runtime.stopContainer(id, seconds).catch(() => undefined);
     },
   };
@@ -88,11 +89,11 @@ export function stopContainers(
 export interface StopOptions {
   /** Waits until it is this container's turn to stop, and returns the seconds that are left of the grace period. */
   readonly untilTurn?: () => Promise<number>;
-  /** The reason, for the event. */
+  /** The message of the `Killing` event, which says why the container is being stopped. */
   readonly message?: string;
 }
 
-/** Runs the preStop hook, asks the container to stop, and kills it after its grace period. */
+/** Runs the preStop hook and asks the container to stop. Kills the container if it is still running after the grace period. */
 export async function stopContainer(
   deps: PodDeps,
   pod: PodObject,

@@ -1,6 +1,9 @@
 import type { Clock, Timer } from '@kubelab/component-base';
 
-/** The backoff for retrying failed work. A timer is needed, because the cause may go away without an event that wakes the worker. */
+/**
+ * The backoff for retrying failed work. Retries use a timer, because a failure can resolve itself without any event that would wake the pod
+ * worker.
+ */
 const RETRY_MS_MIN = 500;
 const RETRY_MS_MAX = 10_000;
 

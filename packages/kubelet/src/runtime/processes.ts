@@ -20,8 +20,8 @@ export async function killProcessTree(containerId: string, pid: number): Promise
 
 /** Returns the PIDs of the process and its descendants, as seen in this PID namespace. */
 export function treeOf(processes: readonly ProcessEntry[], enginePid: number): number[] {
-  // Skip each process's last pid, which is its pid inside the container. Keep it if it is the only one, because a pod with `hostPID` has no
-  // PID namespace of its own.
+  // `namespacePids` ends with the process's PID inside its container, so ignore that entry. The exception is a list with only one PID,
+  // because a pod with `hostPID` has no PID namespace of its own.
   const root = processes.find(({ namespacePids: pids }) =>
     (pids.length === 1 ? pids : pids.slice(0, -1)).includes(enginePid),
   );

@@ -44,7 +44,7 @@ export interface Runtime {
   containerStatus(id: string): Promise<ContainerRecord>;
   /** Changes the resources of a running container. */
   updateContainerResources(id: string, resources: AppliedResources): Promise<void>;
-  /** Moves a running container to other CPUs. Not implemented by runtimes whose containers have no processes. */
+  /** Changes the CPUs that a running container may use. Runtimes that only simulate containers do not implement this method. */
   updateContainerCpus?(id: string, cpusetCpus: string): Promise<void>;
 
   /** Lists this kubelet's sandboxes and containers with their statuses. Combines CRI's ListPodSandbox and ListContainers. */
@@ -111,7 +111,7 @@ export interface EngineFeatures {
   readonly appArmor: boolean;
   readonly seLinux: boolean;
   readonly userNamespaces: boolean;
-  /** Linux capabilities that are newer than the engine. */
+  /** Linux capabilities that this version of the engine is too old to know. */
   readonly unknownCapabilities?: readonly string[];
 }
 
@@ -176,7 +176,7 @@ export interface PodSandbox {
   readonly createdAtMs: number;
   /** Empty for a host-network pod, and until the sandbox is ready. */
   readonly ip: string;
-  /** The addresses of additional IP families. */
+  /** The pod's addresses in IP families other than that of `ip`. */
   readonly moreIps?: readonly string[] | undefined;
 }
 
@@ -184,10 +184,10 @@ export interface Mount {
   readonly hostPath: string;
   readonly containerPath: string;
   readonly readOnly: boolean;
-  /** Whether a read-only mount is recursive. The default is false. */
+  /** Whether a read-only mount also makes its submounts read-only. If unset, it does not. */
   readonly recursiveReadOnly?: 'IfPossible' | 'Enabled' | undefined;
   readonly propagation: 'private' | 'rslave' | 'rshared';
-  /** The source of an image volume, which has no `hostPath`. Only for a runtime that `mountsImages`. */
+  /** The source of an image volume. Such a mount has no `hostPath`. Only set if the runtime's `mountsImages` is true. */
   readonly image?: { readonly name: string; readonly subPath: string };
 }
 
@@ -199,7 +199,7 @@ export interface DeviceMapping {
   readonly permissions: string;
 }
 
-/** The CPU quota period, which is the default in both the kernel and upstream. */
+/** The period for CPU quotas. 100 ms is the default in both the kernel and upstream. */
 export const CPU_PERIOD_US = 100_000;
 
 /** The CPUs and NUMA nodes that a container may use, in the kernel's list format (`0-3,8`). Absent means all. */
@@ -260,7 +260,7 @@ export interface ContainerConfig {
   readonly workingDir: string | undefined;
   readonly mounts: readonly Mount[];
   readonly devices?: readonly DeviceMapping[];
-  /** Options for the engine from the plugins and drivers of the container's devices. */
+  /** Annotations for the container runtime. They come from the device plugins and drivers that provide the container's devices. */
   readonly annotations?: Readonly<Record<string, string>>;
   readonly stdin: boolean;
   readonly stdinOnce: boolean;
@@ -329,7 +329,7 @@ export interface ExecResult {
   readonly timedOut: boolean;
 }
 
-/** The streams of an interactive session (`RemoteCommandSession` has all of them). */
+/** The streams of an interactive session. A `RemoteCommandSession` satisfies this interface. */
 export interface StreamIo {
   readonly stdin: Readable | undefined;
   readonly stdout: Writable | undefined;
@@ -368,8 +368,8 @@ export interface ImageInfo {
 }
 
 /**
- * The credentials for a registry. They deliberately have no server address. A runtime would ignore the credentials if the host that it
- * parses from that address differed from the image's registry.
+ * The credentials for a registry. The server address is left out on purpose. A runtime would parse a host from that address, and ignore the
+ * credentials if the host differed from the image's registry.
  */
 export interface RegistryCredentials {
   readonly username: string;
@@ -382,7 +382,10 @@ export interface ContainerStats {
   readonly cpuNanoseconds: number;
   readonly userNanoseconds: number;
   readonly systemNanoseconds: number;
-  /** Number of periods in which a CPU limit was enforced, and of those in which the container was throttled. */
+  /**
+   * The number of CPU periods in which the container's CPU limit was enforced. `throttledPeriods` counts the periods in which the container
+   * was throttled.
+   */
   readonly periods: number;
   readonly throttledPeriods: number;
   readonly throttledNanoseconds: number;

@@ -82,7 +82,7 @@ test('a client that attaches to a new container gets its output from the beginni
   assert.equal(await attachedOutput(runtime), 'before\nduring\nmore\n');
 });
 
-test('a client gets the output of a container that exited before it attached', async () => {
+test("a client gets a container's output even if the container exited before the client attached", async () => {
   const runtime = new TalkingRuntime();
   runtime.say('hello\n');
   runtime.state = 'exited';

@@ -13,9 +13,12 @@ const END_POLL_MS = 50;
 const END_POLLS_MAX = 100;
 
 /**
- * Attaches clients to containers. `kubectl run -i` attaches once the pod is running, and the container may have written output or exited by
- * then. So the first client that attaches to a newly started container receives its output from the beginning. Since 1.36, kubectl reads
- * the log before it attaches; in that case the output continues where the log ended.
+ * Attaches clients to containers.
+ *
+ * `kubectl run -i` only attaches once the pod is running, and by then the container may have written output or exited. So the first client
+ * that attaches to a newly started container receives the output from the beginning.
+ *
+ * kubectl 1.36 and later read the log before they attach. For those clients, the output continues where the log ended.
  */
 export class Attacher {
   readonly #runtime: Runtime;
@@ -28,7 +31,7 @@ export class Attacher {
     this.#clock = clock;
   }
 
-  /** Records that a client has read a container's whole log, so that a following attach skips those bytes. */
+  /** Records that a client has read a container's whole log, so that the next attach does not send those bytes again. */
   logWasRead(id: string, bytes: number): void {
     this.#forget();
     this.#logReads.set(id, { bytes, atMs: this.#clock.now() });

@@ -10,7 +10,7 @@ import { flushed } from './held-output.ts';
 export interface LogQuery {
   readonly previous: boolean;
   readonly limitBytes: number | undefined;
-  /** `All`, `Stdout`, `Stderr`. */
+  /** The output stream to return: `All`, `Stdout` or `Stderr`. */
   readonly stream: string;
   readonly options: Omit<LogOptions, 'tty'>;
 }
@@ -65,7 +65,8 @@ export async function runForLog(
   const status = containerStatusesOf(pod.status).find((each) => each.name === name);
   const lastId = status?.lastState?.terminated?.containerID;
   const [newest, older] = runs;
-  // If a container will not be restarted, its last instance is the current one, not the previous one.
+  // If the container has terminated and will not be restarted, its newest instance counts as the current one, so `--previous` must not
+  // select it.
   const isCurrent = status?.state?.terminated?.containerID === `${runtime.scheme}://${newest?.id}`;
   const before =
     runs.find(({ id }) => lastId === `${runtime.scheme}://${id}`) ??
@@ -85,7 +86,10 @@ export async function runForLog(
   );
 }
 
-/** While a container is waiting to restart, its last instance is treated as the previous one. */
+/**
+ * Returns the newest container instance if it has exited. While a container is waiting to restart, that instance counts as the previous
+ * one.
+ */
 function previousOf(newest: ContainerRecord | undefined): ContainerRecord | undefined {
   return newest?.state === 'exited' ? newest : undefined;
 }

@@ -237,7 +237,7 @@ describe('the kubelet’s port', () => {
     assert.match((await get('/metrics', apiServer)).body, /^# TYPE kubelet_terminated_containers_total /m);
   });
 
-  test('serves the configuration and the running pods', async () => {
+  test('the kubelet serves its configuration at /configz and its running pods at /runningpods', async () => {
     const page = async (path: string) => JSON.parse((await get(path, apiServer)).body);
     assert.deepEqual(await page('/configz'), { kubeletconfig: { maxPods: 20 } });
     const { items } = await page('/runningpods/');
@@ -278,7 +278,7 @@ describe('the kubelet’s port', () => {
     assert.equal(query('sinceTime=1970-01-01T00:00:01Z').sinceMs, 1_000);
   });
 
-  test('metrics and stats report the requests of hollow containers as their usage', async () => {
+  test("metrics and stats report a hollow container's resource requests as its usage", async () => {
     const page = (path: string) => get(path, apiServer);
     const resource = await page('/metrics/resource');
     assert.match(

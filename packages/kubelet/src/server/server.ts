@@ -80,8 +80,8 @@ function certificates({ certFile, keyFile, flags }: KubeletServerOptions) {
 }
 
 /**
- * Picks up new certificates without a restart. The files are read for each connection, which is cheaper than the TLS handshake and needs no
- * inotify.
+ * Picks up new certificates without a restart, by rereading the files on each new connection. Reading them costs less than the TLS
+ * handshake does, and avoids using inotify.
  */
 function reloadOnChange(server: Server, options: KubeletServerOptions, first: object): void {
   let last = first;

@@ -65,7 +65,10 @@ export async function startOwnEngine(): Promise<OwnEngine> {
   return self;
 }
 
-/** Kills its command when its own standard input closes, so that Docker cannot outlive the test. */
+/**
+ * A shell wrapper that runs a command and kills it when the wrapper's standard input closes. This ensures that Docker cannot outlive the
+ * test.
+ */
 const KEEPER = '"$@" & child=$!; cat > /dev/null; kill -KILL $child; wait $child';
 
 function spawnEngine(name: string, folder: string): { stop(): Promise<void> } {

@@ -89,7 +89,7 @@ function writePayload(folder: string, payload: Payload, groupId: number | undefi
   }
 }
 
-/** Creates a symlink for the first element of each path, and removes outdated ones. */
+/** Creates a symlink for the first segment of each path in the payload, and removes the symlinks that are no longer needed. */
 function linkNames(folder: string, payload: Payload): void {
   const wanted = new Set([...payload.keys()].map((path) => path.split('/')[0] ?? path));
   const present = new Set(readdirSync(folder));

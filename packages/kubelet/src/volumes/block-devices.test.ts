@@ -12,7 +12,7 @@ const hasLoops = await access('/dev/loop-control').then(
   () => false,
 );
 
-test("BLOCK-1 all pods share a file's loop device, which grows with the file and is detached after the last pod", {
+test('BLOCK-1 pods share one loop device per file, which grows with the file and is detached when no pod uses it', {
   skip: !hasLoops && 'this machine gives no loop devices',
 }, async () => {
   const folder = await mkdtemp(join(tmpdir(), 'block-'));

@@ -70,7 +70,10 @@ export async function setUpClaimedVolume(
   return asDevice(path);
 }
 
-/** Returns the node path of a local or hostPath volume. Unlike a hostPath, a local volume's path is never created. */
+/**
+ * Returns the path on the node of a local or hostPath volume. A missing hostPath may be created, but a local volume's path must already
+ * exist.
+ */
 function pathOf({ spec }: PersistentVolume, guard: HostPathGuard): Promise<string> {
   const { local, hostPath, volumeMode } = spec;
   if (local === undefined) return setUpHostPath(hostPath ?? { path: '' }, guard);

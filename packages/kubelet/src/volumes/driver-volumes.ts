@@ -3,10 +3,11 @@ import type { BoundClaim } from './claims.ts';
 import { VolumeError } from './volume-error.ts';
 import type { UsageFigures } from './volume-usage.ts';
 
-/** The volumes that CSI drivers provide. The optional part `csi` implements this. */
+/** Manages the volumes that CSI drivers provide. It is implemented in `optional/csi`. */
 export interface DriverVolumes {
   /**
-   * Sets up an inline CSI volume, or the volume of the claim `bound`, and returns its path. Returns undefined if it is not a CSI volume.
+   * Sets up a CSI volume and returns its path. The volume is either inline, or belongs to the claim that is passed as `bound`. Returns
+   * undefined if it is not a CSI volume.
    */
   setUp(pod: PodObject, volume: VolumeSpec, bound?: BoundClaim): Promise<string | undefined>;
   /** Returns the volume's usage, or undefined if no driver reports it. */

@@ -27,8 +27,8 @@ export interface LabVolumesOptions {
 }
 
 /**
- * Deletes the volume folders listed in the Node's `REMOVE_FOLDERS` annotation. Then removes their entries from the annotation, and keeps
- * any others.
+ * Deletes the volume folders listed in the Node's `REMOVE_FOLDERS` annotation, and then updates the annotation to list only the remaining
+ * entries.
  */
 export async function cleanFolders(
   client: KubeClient,
@@ -40,7 +40,8 @@ export async function cleanFolders(
   const left = await volumes.remove(asked);
   if (left === asked) return;
   const { name, uid, resourceVersion } = node.metadata;
-  // The patch has the resourceVersion as a precondition. Entries that were added in the meantime are handled by the next pass.
+  // The resourceVersion makes the patch fail if the Node has changed. The next pass then handles any entries that were added to the
+  // annotation in the meantime.
   const annotations = { [REMOVE_FOLDERS]: left === '' ? null : left };
   const patch = { metadata: { uid, resourceVersion, annotations } };
   await client.patch(Node, { name }, patch, { type: 'merge' });
@@ -89,7 +90,10 @@ export class LabVolumes {
     await detachLoops((file) => LOST_DEVICE.test(file));
   }
 
-  /** Removes the folders that the annotation lists. Returns the entries that are invalid or that this node cannot handle. */
+  /**
+   * Removes the folders that the annotation lists. Returns the remaining entries, separated by commas: those that are invalid or that this
+   * node cannot handle.
+   */
   async remove(annotation: string): Promise<string> {
     const { nodeDir, sharedDir } = this.#options;
     const left: string[] = [];

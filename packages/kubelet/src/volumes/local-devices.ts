@@ -62,7 +62,7 @@ async function mountDevice(folder: string, source: LocalDevice): Promise<void> {
   }
 }
 
-/** mkfs options that disable prompts and the blocks reserved for root. */
+/** Options that make mkfs run without prompting (`-F`) and reserve no blocks for root (`-m0`). */
 const QUIET: Readonly<Record<string, readonly string[]>> = {
   ext3: ['-F', '-m0'],
   ext4: ['-F', '-m0'],

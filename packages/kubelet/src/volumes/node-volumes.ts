@@ -41,7 +41,7 @@ export function nodeVolumes(deps: VolumeDeps): VolumeManager {
     guard: hostPathGuard(facts.ownPaths),
     sources: { objects, tokens, fields },
     labVolumes: new LabVolumes({ nodeDir: join(rootDir, 'volumes'), sharedDir: flags['shared-volumes-dir'] }),
-    // Looked up lazily, because the optional parts are still being loaded.
+    // Look up the CSI support lazily, because the kubelet's optional features have not finished loading yet.
     csi: () => parts.find(({ volumes }) => volumes !== undefined)?.volumes,
     devices: hasOwnMounts ? new BlockDevices(rootDir) : undefined,
     async openImage(pod, volume) {

@@ -13,7 +13,7 @@ export class PodMounts {
   readonly #rootDir: string;
   readonly #plugin: string;
 
-  /** `plugin` is upstream's name, such as `kubernetes.io~nfs`. */
+  /** `plugin` is upstream's folder name for the volume plugin, such as `kubernetes.io~nfs`. */
   constructor(rootDir: string, plugin: string) {
     this.#rootDir = rootDir;
     this.#plugin = plugin;

@@ -48,7 +48,7 @@ export interface VolumeManagerOptions extends Omit<ClaimedVolumesOptions, 'nfs' 
   readonly skipsFiles?: boolean;
   /** Opens the contents of an image volume as an archive stream. */
   openImage(pod: PodObject, volume: VolumeSpec): Promise<Readable>;
-  /** Pulls the image of a volume and returns the runtime's name for it, if the runtime mounts images itself. */
+  /** If the runtime can mount images itself, pulls the volume's image and returns the runtime's name for that image. */
   imageToMount?(pod: PodObject, volume: VolumeSpec): Promise<string | undefined>;
 }
 

@@ -51,7 +51,7 @@ describe('atomic writer', () => {
 });
 
 describe('hostPath', () => {
-  test('HOSTPATH-1 protected paths are rejected, even through .. or symlinks, and are hidden when a parent is mounted', async () => {
+  test('HOSTPATH-1 a hostPath volume cannot expose a protected path through "..", a symlink or a parent folder', async () => {
     const own = join(folder, 'own');
     await mkdir(join(own, 'deep'), { recursive: true });
     await mkdir(join(folder, 'free'));

@@ -6,7 +6,10 @@ import { DockerDriver } from '../drivers/docker/driver.ts';
 import { docker } from '../drivers/docker/engine.ts';
 import type { DriverLab } from '../drivers/driver.ts';
 
-/** Operates on the containers that Compose has created. Compose itself creates and removes containers, networks and volumes. */
+/**
+ * The driver for labs that run under Docker Compose. It only operates on existing containers, and leaves creating and removing containers,
+ * networks and volumes to Compose.
+ */
 export class ComposeDriver extends DockerDriver {
   override prepare(): Promise<void> {
     return Promise.resolve();

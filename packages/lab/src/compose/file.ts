@@ -108,7 +108,7 @@ function kubectlService(plan: LabPlan): Service {
     pull_policy: 'never',
     profiles: ['tools'],
     entrypoint: ['kubectl', ...servers],
-    // Compose passes the machine's proxy on to containers, but requests to the lab must bypass it.
+    // Compose passes the host's HTTP proxy settings to containers, but requests to the lab must bypass the proxy.
     environment: { KUBECONFIG: '/project/lab/kubeconfig', NO_PROXY: membersOf(plan, 'lb')[0]?.name },
     working_dir: '/project',
     volumes: ['.:/project'],
@@ -125,8 +125,8 @@ function fromShell(names: readonly string[]): Record<string, null> {
 }
 
 /**
- * Returns a member's command, with the default host ports replaced by Compose variables. Nodes then reach the registry at the same address
- * as the host, even if its port is overridden.
+ * Returns a component's command, with the default host ports replaced by Compose variables. This way, the nodes and the host use the same
+ * registry address even if the user overrides the registry's port.
  */
 function commandOf(plan: LabPlan, member: MemberPlan): string[] {
   return memberCommand(plan, member, CONTAINER_PATHS).map((word) =>

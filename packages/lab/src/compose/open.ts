@@ -54,8 +54,9 @@ async function containersFrom(project: string): Promise<ServiceContainer[]> {
 }
 
 /**
- * Derives the plan from the containers that Compose has created. Ports and overlays are read from the containers, because only Compose saw
- * the variables and flags that chose them. If there are several projects, a running one is preferred, then the newest. Pure.
+ * Derives the lab's plan from the containers that Compose has created. Ports and overlays are read from the containers, because they depend
+ * on variables and flags that were passed only to Compose. If there are several Compose projects, a running one is preferred, and then the
+ * newest. The function has no side effects.
  */
 export function planOfContainers(all: readonly ServiceContainer[]): LabPlan | undefined {
   const serviceOf = ({ Config }: ServiceContainer) => Config.Labels[COMPOSE_LABELS.service] ?? '';

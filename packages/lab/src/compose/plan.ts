@@ -5,7 +5,10 @@ import { planLab } from '../core/planning.ts';
 /** The name of the Compose lab, and of its folder beside `docker-compose.yml`. */
 export const COMPOSE_LAB = 'lab';
 
-/** Host ports of the Compose lab. They are fixed, because a Compose file cannot look for free ones. The API's port can be set. */
+/**
+ * The default host ports of the Compose lab. They are constants, because a Compose file cannot search for free ports. An environment
+ * variable can override the API port.
+ */
 const API_PORT = 6443;
 export const API_PORT_VARIABLE = `\${KUBELAB_PORT:-${API_PORT}}`;
 /** The dashboard's port. */

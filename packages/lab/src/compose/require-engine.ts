@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { ANY_ENGINE, PODMAN_REFUSED, USE_DOCKER, USE_ROOTFUL } from '../drivers/docker/core/engine.ts';
 
-/** What a container can find out about its engine without access to the socket. */
+/** The facts about the container engine that are visible from inside a container, without access to the engine's socket. */
 interface Inside {
   /** podman puts this file into every container. */
   readonly hasContainerEnv: boolean;

@@ -1,7 +1,7 @@
 /**
- * Handles host files that control plane flags refer to, using the same paths as a kubeadm cluster. A component in a container mounts the
- * files at those paths. A plain process cannot mount them, so its flags point to symlinks in its data folder instead.
- * `folder/component-files.ts` creates the symlinks. Pure.
+ * Pure functions for the host files that control plane flags refer to. The flags use the same paths as in a kubeadm cluster, and a
+ * component in a container has the files mounted at those paths. A plain process cannot mount files, so its flags are changed to point to
+ * symlinks in its data folder. `folder/component-files.ts` creates the symlinks.
  */
 import { posix } from 'node:path';
 import { describeMember } from './description.ts';
@@ -18,13 +18,13 @@ export const MEMBER_ADDRESS = '$(MEMBER_ADDRESS)';
 /** A file that a flag references. */
 export interface ComponentFile {
   readonly flag: string;
-  /** The path in the flag. */
+  /** The file's path, as given in the flag's value. */
   readonly path: string;
   /** A mount that contains only this file. */
   readonly mount: NodeMount;
   /**
-   * The name of the symlink through which a process reaches the file. For the audit log, the link points to the folder, because the log is
-   * rotated.
+   * The name of the symlink through which a process reaches the file. For the audit log, which gets rotated, the symlink points to the
+   * log's folder instead.
    */
   readonly link: string;
 }

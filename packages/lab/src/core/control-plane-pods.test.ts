@@ -27,7 +27,7 @@ suite('the control plane as pods', () => {
     assert.equal(findMember(plan, 'node-4')?.node, undefined);
   });
 
-  test('a control-plane node can have a custom name and no taint, and also hosts components that are added later', () => {
+  test('a control-plane node with a custom name and no taint also hosts components that are added later', () => {
     const small = { ...request, etcd: 1, apiservers: 1 };
     const plan = planLab({ ...small, controlPlaneSettings: [{ name: 'controlplane' }] }, allocator());
     assert.deepEqual(findMember(plan, 'controlplane')?.node, { name: 'controlplane' });

@@ -42,8 +42,8 @@ export function componentOf(kind: MemberKind): string {
 }
 
 /**
- * Returns the image of a control-plane pod. The image is always empty. With kubeadm's layout, it has the component's name and version,
- * because administrators expect to read and edit those in the manifest.
+ * Returns the image name for a control plane pod. The image itself contains no files. With kubeadm's layout, the name includes the
+ * component and its version, because administrators expect to read and edit those in the manifest.
  */
 export function memberImage({ layout }: Pick<LabPlan, 'layout'>, kind: MemberKind): string {
   const tag = kind === 'etcd' ? '3.5.21-0' : KUBERNETES_VERSION.replace(/\+.*/, '');
@@ -93,9 +93,11 @@ export interface MemberProgram {
 }
 
 /**
- * Returns the CPU request of a control-plane pod. The default is larger than kubeadm's, so that components keep their leases on a busy
- * machine. Lessons use the much smaller requests of Killercoda's clusters, because their scripts may expect those values. The small
- * requests are also used if the defaults would take more than half of the node's CPU.
+ * Returns the CPU request of a control-plane pod. The default is larger than kubeadm's, so that components can renew their Leases in time
+ * on a busy machine.
+ *
+ * The much smaller requests of Killercoda's clusters are used in two cases: in lessons, whose scripts may expect those values, and when the
+ * defaults would add up to more than half of the node's CPU.
  */
 export function cpuRequest(plan: LabPlan, member: MemberPlan): string {
   const { host = '' } = member;

@@ -10,7 +10,7 @@ const memberOf = (plan: LabPlan, name: string) =>
   describeLab(plan).members.find((member) => member.name === name) ?? assert.fail(name);
 
 suite('the description of a lab', () => {
-  test('reports whether each member runs as a process, a container or a static pod', () => {
+  test('describeLab reports whether each component runs as a process, a container or a static pod', () => {
     assert.equal(memberOf(testPlan(), 'etcd-1').runsAs, 'process');
     assert.equal(memberOf(testPlan({ driver: 'docker' }), 'etcd-1').runsAs, 'container');
     assert.equal(memberOf(testPlan({ controlPlanePods: true }), 'etcd-1').runsAs, 'static-pod');
@@ -20,7 +20,7 @@ suite('the description of a lab', () => {
     );
   });
 
-  test('a component can be stopped individually if it shares a process, but not if it shares a container', () => {
+  test('a component can be stopped on its own when components share a process, but not when they share a container', () => {
     assert.equal(memberOf(testPlan({ light: true }), 'etcd-1').canStopAlone, true);
     assert.equal(memberOf(testPlan({ light: true, driver: 'docker' }), 'etcd-1').canStopAlone, false);
   });

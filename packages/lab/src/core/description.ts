@@ -1,6 +1,6 @@
 /**
- * Describes a lab: its members, what each of them runs, and its capabilities. This module interprets the stored plan's optional driver and
- * mode fields, so that other code can check for a capability instead of a mode. Pure.
+ * Describes a lab: its members, what each of them runs, and its capabilities. The description is derived from the driver and mode fields of
+ * the stored plan, which are optional. Other code can then check for a capability instead of a mode. Pure.
  */
 import { UsageError } from '@kubelab/component-base';
 import type { Gap } from './gaps.ts';
@@ -16,17 +16,20 @@ import { isUpstream, onlyOwnPart, type Part, upstreamProgram } from './upstream.
 
 /** What a driver provides to every lab that it runs. */
 export interface DriverCapabilities {
-  /** Nodes have a container runtime, images and a file system of their own. Otherwise their pods are only simulated. */
+  /** If true, each node has its own container runtime, images and file system. If false, pods are only simulated. */
   readonly hasContainers: boolean;
   /** Pods and Services are reachable: nodes run kube-proxy, DNS and the ingress controller. */
   readonly hasPodNetwork: boolean;
   /** Each member has its own address. Otherwise all members share the machine's loopback interface. */
   readonly hasMemberNetwork: boolean;
-  /** The member network is a bridge that kubelab manages. Nodes with containers can join it, also from other machines. */
+  /**
+   * Whether the members are connected by a bridge that kubelab manages. Additional nodes that run containers can join this network, even
+   * from other machines.
+   */
   readonly hasBridge: boolean;
   /**
-   * A supervisor process restarts the members and serves the control service. Otherwise the engine restarts them, and the image server
-   * serves the control service.
+   * If true, a supervisor process restarts the lab's components and hosts the control service. If false, the container engine restarts
+   * them, and the image server hosts the control service.
    */
   readonly hasSupervisor: boolean;
   /** The lab needs the machine's Docker or podman engine, and the members' image. */
@@ -35,7 +38,7 @@ export interface DriverCapabilities {
   readonly usesHostPrograms: boolean;
   /** The members' data is in volumes that only containers can reach. Otherwise it is in the lab's folder. */
   readonly keepsDataInVolumes: boolean;
-  /** The driver publishes the members' ports on the machine. Otherwise the members listen on those ports themselves. */
+  /** If true, the driver publishes the members' ports on the host. If false, the members listen on the host's ports directly. */
   readonly publishesPorts: boolean;
   /** The load balancer forwards the ports that nodes publish, so it has to restart when they change. */
   readonly balancerForwardsNodePorts: boolean;
@@ -95,7 +98,7 @@ export interface MemberDescription extends MemberPlan {
   readonly runsAs: 'process' | 'container' | 'static-pod';
   /** The path of the upstream program that the member runs, or undefined if it runs kubelab's implementation. */
   readonly program: string | undefined;
-  /** False if the member shares a container, which the engine can only stop as a whole. */
+  /** False if the member shares a container with other members, because the engine can only stop a whole container. */
   readonly canStopAlone: boolean;
   /** Whether the member acts as the leader without leader election, and so holds no Lease. */
   readonly leadsUnelected: boolean;
@@ -110,15 +113,18 @@ export function describeMember(plan: LabPlan, member: MemberPlan): MemberDescrip
     runsAs: host === undefined ? ownUnit : 'static-pod',
     program: upstreamProgram(plan, kind),
     canStopAlone: ownUnit === 'process' || process === undefined,
-    // A light lab skips leader election, because it never gets additional replicas. Lease renewals would otherwise be most of the lab's
-    // work while it is idle.
+    // A light lab skips leader election, because its components always have a single replica. With election, lease renewals would be most
+    // of an idle lab's work.
     leadsUnelected: plan.light === true && isElected && membersOf(plan, kind).length === 1,
   };
 }
 
 /** Capabilities that a command can require with `requireCapability`. */
 interface RequiredCapabilities {
-  /** The lab has its own API servers and certificate authority. The folder of a node that joined another lab has neither. */
+  /**
+   * Whether the lab has its own API servers and certificate authority. False for a lab folder that only holds a node that joined another
+   * lab.
+   */
   readonly hasControlPlane: boolean;
   /** Whether the lab supports `save` and `reset`. */
   readonly canBeSaved: boolean;
@@ -135,19 +141,27 @@ export interface LabDescription extends DriverCapabilities, RequiredCapabilities
   readonly members: readonly MemberDescription[];
   /** The kernel features that the nodes lack. */
   readonly gaps: readonly Gap[];
-  /** The name of the lab whose cluster the nodes belong to. It differs from the plan's name for a node that joined. */
+  /**
+   * The name of the lab that owns the cluster. It differs from the plan's name if this plan describes a node that joined another lab's
+   * cluster.
+   */
   readonly cluster: string;
   /** The driver, as `kubelab labs` shows it. */
   readonly label: DriverName | 'compose';
   /** The value of `kubelab node --runtime`. */
   readonly runtime: NodeRuntime | 'hollow';
-  /** The nodes' runtime implements CRI, so `crictl` works, and it writes the pods' logs to files. */
+  /** Whether the nodes use a CRI runtime. If so, `crictl` works and the runtime writes pod logs to files. */
   readonly hasCri: boolean;
-  /** Nodes have a pod network as soon as they start. Otherwise there is none, or the user has to install a CNI plugin. */
+  /**
+   * True if nodes have a pod network as soon as they start. False if the lab has no pod network, or if the user has to install a CNI
+   * plugin.
+   */
   readonly hasBuiltInCni: boolean;
   /** Nodes run systemd, journald, sshd and cron. The kubelet and the runtime are units, configured as kubeadm does it. */
   readonly hasSystemd: boolean;
-  /** kubelab stores the plan, and creates and removes the members, their network and their files. Otherwise Compose does. */
+  /**
+   * True if kubelab itself stores the plan and creates and removes the members, their network and their files. False if Compose does this.
+   */
   readonly managesMembers: boolean;
   /** etcd starts in the API server's process, so there is no need to wait for it separately. */
   readonly hasEmbeddedEtcd: boolean;
@@ -159,11 +173,14 @@ export interface LabDescription extends DriverCapabilities, RequiredCapabilities
   readonly canRebuildEtcd: boolean;
   /** The API servers have a gRPC port in addition to REST. */
   readonly hasGrpcApi: boolean;
-  /** The API servers create the RBAC roles for the lab's members. Otherwise `up` creates the roles before it starts those members. */
+  /**
+   * Whether the API servers create the RBAC roles for the lab's members. If not, `kubelab up` creates the roles before it starts those
+   * members.
+   */
   readonly hasBuiltInRoles: boolean;
   /**
-   * Whether the cluster keeps pods that are bound to a nonexistent node. Upstream's pod garbage collector deletes them. The pods that
-   * represent the lab's control plane are bound this way.
+   * Whether pods that are bound to a nonexistent node are kept. This matters because the pods that represent the lab's control plane are
+   * bound to such a node, and upstream's pod garbage collector would delete them.
    */
   readonly keepsPodsWithoutNode: boolean;
   /** The type of the key that signs service account tokens. An EC key is much faster to generate. */
@@ -233,7 +250,10 @@ export function requireCapability(
   throw new UsageError(message, hint ?? usualHint);
 }
 
-/** Throws a usage error if Compose manages the lab's members. `instead` builds the error's hint from the `docker compose` command. */
+/**
+ * Throws a usage error if the lab's containers are managed by Docker Compose. The `instead` callback receives the lab's `docker compose`
+ * command prefix, and returns the hint for the error.
+ */
 export function requireManagedMembers(
   plan: LabPlan,
   what: string,

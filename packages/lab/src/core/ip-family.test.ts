@@ -68,7 +68,7 @@ test('rejects networks that do not match the IP family, and gives an example', (
   assert.equal(networks.clusterCidr, '10.1.0.0/16,fd01::/48');
 });
 
-test("a node container detects its addresses, reports only those in the cluster's IP families, and listens on all of them", () => {
+test("a node container detects its own addresses, and reports only those in the cluster's IP families", () => {
   const plan = planOf('dual', 'docker');
   const [node] = membersOf(plan, 'node');
   const [manager] = membersOf(plan, 'controller-manager');

@@ -40,7 +40,9 @@ const WIDE_POD_CIDRS: Readonly<Record<string, string>> = {
   [DEFAULT_POD_CIDRS.IPv6]: 'fd00:10:244::/54',
 };
 
-/** Widens the default pod networks for a very large lab. The wider ranges contain the default ones, so no node's network changes. */
+/**
+ * Enlarges the default pod CIDRs for a very large lab. Each larger range contains the default one, so existing nodes keep their pod CIDRs.
+ */
 export function withRoomFor(nodeCount: number, clusterCidr: string): string {
   if (nodeCount <= NODES_MAX) return clusterCidr;
   return splitList(clusterCidr)
@@ -73,7 +75,7 @@ export function memberIpv6(plan: Pick<LabPlan, 'memberCidr'>, address: string): 
 }
 
 export function memberCidrIpv6({ memberCidr }: Pick<LabPlan, 'memberCidr'>): string {
-  // The subnet's number is written as in the IPv4 network, so that users recognize it.
+  // Reuse the third octet of the IPv4 subnet without converting it to hex, so that users recognize it.
   return `fd00:10:89:${memberCidr.split('.')[2]}::/64`;
 }
 
@@ -113,7 +115,7 @@ interface InterfaceAddress {
   readonly address: string;
   readonly family: string;
   readonly internal: boolean;
-  /** Not 0 for link-local addresses. */
+  /** The IPv6 scope ID. It is non-zero for link-local addresses. */
   readonly scopeid?: number;
 }
 

@@ -52,10 +52,7 @@ export function parseLinks(data: Readonly<Record<string, string>> = {}): NodeLin
   });
 }
 
-/**
- * The name of the ConfigMap in kube-system that holds the `JoinInfo`. Below, `NODE_ACCOUNTS` lists the service accounts that a joined node
- * uses.
- */
+/** The name of the ConfigMap in kube-system that holds the `JoinInfo`. */
 export const JOIN_CONFIG = 'kubelab-join';
 export const NODE_ACCOUNTS = {
   'kube-proxy': 'kube-proxy',

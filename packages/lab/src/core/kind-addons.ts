@@ -1,11 +1,11 @@
 /** Defines the add-ons for clusters created by `kubelab kind`. Labs created by `kubelab up` always run all built-in components. Pure. */
 
 /**
- * The workloads that kind runs in `kube-system`. A node runs kubelab's equivalent of a workload for as long as one of that workload's pods
- * is on the node.
+ * The workloads that kind runs in `kube-system`. kubelab has a built-in equivalent of each. A node runs that equivalent only while a pod of
+ * the workload is on the node.
  */
 export const KIND_WORKLOADS = ['coredns', 'kube-proxy', 'kindnet'] as const;
-/** The add-ons that other labs have but kind does not. `ingress` includes the Gateway API. */
+/** The add-ons that a regular kubelab lab has but a kind cluster does not. `ingress` includes the Gateway API. */
 export const KIND_EXTRAS = ['ingress', 'load-balancer', 'metrics'] as const;
 
 export type KindWorkload = (typeof KIND_WORKLOADS)[number];
@@ -17,7 +17,7 @@ export interface KindAddons {
   readonly kindAddons?: readonly KindAddon[] | undefined;
 }
 
-/** Whether the lab has the objects of a kind cluster instead of kubelab's defaults. */
+/** Whether the lab contains the objects that a cluster created by the kind tool has, instead of kubelab's default objects. */
 export function hasKindObjects({ kindAddons }: KindAddons): boolean {
   return kindAddons !== undefined;
 }

@@ -1,6 +1,6 @@
 /**
- * The options of `up` that are passed on to every kube-proxy. To add one, add an entry here. The plan, the information for joining nodes
- * and the flags of `kubelab up` and `kubelab node` are all derived from this table. Pure.
+ * The table of `kubelab up` options that are passed on to every kube-proxy. A new option only needs an entry here. The table determines the
+ * fields in the plan, the settings sent to nodes that join, and the flags of `kubelab up` and `kubelab node`. Pure.
  */
 import { IPVS_SCHEDULERS, PROXY_MODES } from '@kubelab/kube-proxy/mode-names';
 
@@ -29,7 +29,7 @@ const OPTIONS = {
 type Field = keyof typeof OPTIONS;
 type Flag = (typeof OPTIONS)[Field]['flag'];
 
-/** The plan has a field for each option. If it is absent, kube-proxy uses its default. */
+/** The plan has a field for each kube-proxy option. If a field is absent, kube-proxy uses that option's default. */
 export type KubeProxyOptions = { readonly [F in Field]?: string | undefined };
 
 export const KUBE_PROXY_OPTIONS = Object.entries(OPTIONS).map(

@@ -80,7 +80,7 @@ export function kubeadmServer(plan: LabPlan): string {
 export interface KubeadmCommand {
   /** The command in the manifest: upstream's program name, and its flags in alphabetical order. */
   readonly command: readonly string[];
-  /** The kubelab component that the program name stands for. */
+  /** The kubelab component that runs in place of the upstream program in `command`. */
   readonly component: string;
   /** Environment variables that pass the component's remaining flags. */
   readonly variables: Readonly<Record<string, string>>;
@@ -119,11 +119,12 @@ export function kubeadmCommand(plan: LabPlan, member: MemberPlan, { config }: Me
 }
 
 /**
- * Returns the extra flags for kubeadm's layout. Some are flags that kubeadm sets and other labs leave at their defaults. The rest need
- * different values in a static pod.
+ * Returns the extra flags that a component needs in a lab with kubeadm's layout. They include flags that kubeadm sets but other labs leave
+ * at their defaults, and flags that need a different value in a static pod.
  */
 function addedFlags(plan: LabPlan, member: MemberPlan, kubeconfig: string | undefined) {
-  // The engine assigns a container's address, so only the kubelet knows it.
+  // A node container gets its address from the container engine, so the plan does not have it. In that case, use `$(HOST_IP)`, which the
+  // kubelet fills in.
   const address = member.address ?? '$(HOST_IP)';
   const isIpv4 = member.address !== undefined || plan.ipFamily === undefined;
   const [etcd, ...otherEtcds] = membersOf(plan, 'etcd');

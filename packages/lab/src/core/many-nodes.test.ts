@@ -10,7 +10,7 @@ import { clocksOf, clocksOfLab } from './timings.ts';
 const hollow = (nodes: number) => testPlan({ driver: 'hollow', nodes });
 
 suite('many nodes', () => {
-  test('PLAN-1 when a lab grows, existing nodes keep their own processes, and added nodes are grouped into shared processes', () => {
+  test('PLAN-1 when a lab grows, added nodes run in shared processes, and existing nodes keep their own', () => {
     const grown = extendPlan(hollow(5), { ...SMALL_LAB, driver: 'hollow', nodes: 300 }, testAllocator());
     for (const plan of [grown, relocatePlan(grown, 'restored', testAllocator())]) {
       const groups = Map.groupBy(membersOf(plan, 'node'), ({ process }) => process);
@@ -26,7 +26,7 @@ suite('many nodes', () => {
     assert.ok(testPlan({ nodes: 6 }).members.every(({ process }) => process === undefined));
   });
 
-  test('widens the default pod CIDR for more than 100 nodes, but not one that the user has set', () => {
+  test('the default pod CIDR is widened for more than 100 nodes, but a CIDR that the user has set is kept', () => {
     assert.equal(hollow(100).clusterCidr, '10.244.0.0/16');
     const large = { driver: 'hollow', nodes: 101 } as const;
     assert.equal(testPlan({ ...large, ipFamily: 'dual' }).clusterCidr, '10.244.0.0/14,fd00:10:244::/54');
@@ -56,7 +56,7 @@ suite('many nodes', () => {
     assert.deepEqual(clocksOfLab({ ...hollow(1000), timings: 'kubernetes' }), clocksOf('kubernetes'));
   });
 
-  test('a range such as node-2..5 expands to its first and last names and the existing nodes between them', () => {
+  test('a range such as node-2..5 expands to both endpoints and every existing node between them', () => {
     const plan = { members: hollow(5).members.filter(({ name }) => name !== 'node-3') };
     for (const word of ['node-2..5', 'node-5..2', 'node-2..node-5'])
       assert.deepEqual(namesOf(plan, word), ['node-2', 'node-4', 'node-5']);
@@ -64,7 +64,7 @@ suite('many nodes', () => {
     assert.deepEqual(namesOf(plan, 'node-1..'), ['node-1..']);
   });
 
-  test('abbreviates a long list of names', () => {
+  test('a long list of member names is abbreviated', () => {
     const nodes = (...indexes: number[]) => indexes.map((index) => `node-${index}`);
     assert.deepEqual(asRanges(['lb-1', ...nodes(2, 3, 9, 10, 11)]), [
       'lb-1',

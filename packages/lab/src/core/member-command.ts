@@ -142,7 +142,8 @@ function apiserverFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): 
     'tls-private-key-file': `${pki}/apiserver.key`,
     'service-cluster-ip-range': plan.serviceCidr,
     'service-account-issuer': issuer,
-    // Use the issuer's URL if the container engine assigns the API server's address. That address is not in the serving certificate.
+    // If the container engine assigns the API server's address, that address is not in the serving certificate. In that case, base the JWKS
+    // URI on the issuer URL.
     'service-account-jwks-uri': member.address === undefined ? `${issuer}/openid/v1/jwks` : undefined,
     'service-account-key-file': `${pki}/sa.pub`,
     'service-account-signing-key-file': `${pki}/sa.key`,
@@ -162,7 +163,10 @@ function apiserverFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): 
   });
 }
 
-/** Returns the flags for a member's metrics endpoint, or none if an earlier version planned the member without a metrics port. */
+/**
+ * Returns the flags for a member's metrics endpoint. Returns no flags if the plan has no metrics port for the member, as in labs created by
+ * an earlier kubelab version.
+ */
 function metricsPort(plan: LabPlan, member: MemberPlan): Readonly<Record<string, string | undefined>> {
   const port = member.ports.metrics;
   if (port === undefined) return {};
@@ -173,7 +177,8 @@ function metricsPort(plan: LabPlan, member: MemberPlan): Readonly<Record<string,
 }
 
 function lbFlags(plan: LabPlan, member: MemberPlan, { config }: MemberPaths): string[] {
-  // As a process, the load balancer listens on the kubeconfig's port itself. In a container, the engine publishes that port.
+  // A load balancer that runs as a plain process listens directly on the port that the kubeconfig names. If it runs in a container, the
+  // container engine publishes that port instead.
   const listen = new Set([`${listenHost(member)}:${member.ports.rest}`]);
   const { publishesPorts, balancerForwardsNodePorts } = describeLab(plan);
   if (!publishesPorts) {
@@ -197,8 +202,8 @@ function lbFlags(plan: LabPlan, member: MemberPlan, { config }: MemberPaths): st
 }
 
 /**
- * Returns the load balancer's addresses for `--listen`. If that flag is 0.0.0.0 and another component uses the same port, returns the
- * host's individual addresses instead. A listener on 0.0.0.0 would conflict with that component.
+ * Returns the addresses that the load balancer listens on, which is normally just the `--listen` address. A listener on 0.0.0.0 would
+ * conflict with another component that uses the same port, so in that case the host's individual addresses are returned instead.
  */
 function apiAddresses({ listen, members }: LabPlan, port: number | undefined): readonly string[] {
   if (listen === undefined) return [];
@@ -207,7 +212,10 @@ function apiAddresses({ listen, members }: LabPlan, port: number | undefined): r
   return listen.address === '0.0.0.0' && isTaken ? listen.names : [listen.address];
 }
 
-/** Returns the forwards from the Ingress ports to all nodes. Labs created by earlier versions have no such ports. */
+/**
+ * Returns the load balancer's forwarding rules from its Ingress ports to all nodes. A lab that an earlier kubelab version created has no
+ * Ingress ports.
+ */
 function ingressForwards(plan: LabPlan, balancer: MemberPlan): string[] {
   const nodes = membersOf(plan, 'node');
   return (['web', 'webTls'] as const).flatMap((port) => {
@@ -231,8 +239,8 @@ function nodePortForwards(plan: LabPlan): string[] {
 
 /** Returns the flags for a member that takes part in leader election, followed by the flags in `own`. */
 function leaderFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths, own: FlagValues): string[] {
-  // With a single replica, use upstream's longer leader election timeouts. Short timeouts could make it lose its Lease on a busy machine,
-  // and there is no standby to take over.
+  // With a single replica, use upstream's longer leader election timeouts. With short timeouts, the replica could lose its Lease on a busy
+  // machine, and there would be no standby to take over.
   const isAlone = membersOf(plan, member.kind).length === 1;
   const { leaderElection } = isAlone ? clocksOf('kubernetes') : clocksOfLab(plan);
   return flagList({
@@ -247,7 +255,10 @@ function leaderFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths, own:
   });
 }
 
-/** Returns the flags for the health and metrics port. The port is 0 if an earlier version planned the member without one. */
+/**
+ * Returns the flags for the health and metrics port. The port is 0 if the lab was created by an older kubelab version that did not assign
+ * one.
+ */
 function servingPort(member: MemberPlan) {
   return { 'bind-address': listenHost(member), 'secure-port': member.ports.https ?? 0 };
 }
@@ -299,8 +310,8 @@ function addonSettings(plan: LabPlan) {
     // In a kind cluster, `kube-dns` is an ordinary Service that selects the CoreDNS pods.
     'cluster-dns-ip': hasKindObjects(plan) ? '' : plan.dnsIp,
     'cluster-domain': plan.clusterDomain,
-    // LoadBalancer Services get addresses from the end of the members' network. The docker driver is the exception, because there the
-    // container engine chooses the IPv4 network.
+    // LoadBalancer Services get addresses from the upper end of the members' subnet. With the docker driver, the IPv4 range is `auto`,
+    // because the container engine chooses the subnet.
     'load-balancer-range': hasExtra(plan, 'load-balancer') ? balancerRanges(plan) : undefined,
     'gateway-api': hasPodNetwork && hasExtra(plan, 'ingress') ? true : undefined,
     // Upstream's API server grants the controllers' permissions only to their service accounts.
@@ -322,8 +333,8 @@ function publishedWebPorts(plan: LabPlan): string | undefined {
 }
 
 /**
- * Returns the port forward to the lab's registry, in the form `LISTEN,…=TARGET`. It listens on each `127.0.0.1:PORT` address that image
- * names may contain.
+ * Returns the setting that forwards connections to the lab's registry, in the form `LISTEN,…=TARGET`. The listen addresses include the
+ * registry's former ports, because image names may still contain them.
  */
 export function registryForward(images: MemberPlan | undefined): string | undefined {
   const port = images?.published.registry;

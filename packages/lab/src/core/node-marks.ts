@@ -9,7 +9,7 @@ const DONE = 'kubelab.dev/settings-applied';
 const ROLE = 'node-role.kubernetes.io/';
 
 export interface NodeMarks extends Pick<NodeSettings, 'labels' | 'taints'> {
-  /** Only set for the nodes of a kind cluster. They get no worker role, because kind sets none. */
+  /** Only set for the nodes of a kind cluster. Nodes with a provider ID get no worker role label, because kind does not set one. */
   readonly providerId?: string | undefined;
 }
 

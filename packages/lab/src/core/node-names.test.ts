@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { isNodeName } from './node-names.ts';
 
-test('isNodeName rejects component names such as etcd-1, paths and invalid host names', () => {
+test('isNodeName rejects paths, invalid host names, and component names such as etcd-1', () => {
   const valid = ['node-12', 'controlplane', 'node01', 'etcd-worker2', '1.36-control-plane', 'a--worker'];
   const invalid = [
     'etcd-1',

@@ -1,4 +1,6 @@
-/** The names that nodes can have. Folders, containers and certificates are named after nodes, so no other name is accepted. Pure. */
+/**
+ * Pure functions that define the valid node names. Names are restricted because folders, containers and certificates are named after nodes.
+ */
 import { LESSON_NODES } from './plan.ts';
 
 /** The maximum length of a node name, which is also used as a host name and as a label value. */

@@ -64,7 +64,7 @@ suite('lab plan', () => {
     assert.deepEqual(argsOf(more, 'node-1'), ['--kubelet-arg=max-pods=5', reserved]);
   });
 
-  test('the default lab has 3 etcd members, 2 replicas of other control plane components, a load balancer, an image server and 3 nodes', () => {
+  test('the default lab has a replicated control plane, a load balancer, an image server and 3 nodes', () => {
     const plan = planLab(request, allocator());
     assert.deepEqual(
       plan.members.map(({ name }) => name),

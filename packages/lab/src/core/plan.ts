@@ -21,7 +21,7 @@ export type MemberKind =
   | 'lb'
   | 'scheduler'
   | 'controller-manager'
-  /** Runs the controllers that only kubelab has, if the lab uses upstream's controller manager. */
+  /** Runs the kubelab-specific controllers in a lab that uses upstream's controller manager. */
   | 'addons'
   | 'images'
   | 'node'
@@ -67,7 +67,7 @@ export interface LabBasics extends LabOptions, KindAddons {
   /** True if the nodes and API servers are also on the Docker network `kind`, and the nodes' containers have kind's names. */
   readonly isOnKindNetwork?: boolean | undefined;
   readonly driver: DriverName;
-  /** True if the members share one process, except for real nodes. */
+  /** True if the lab's components share one process. Nodes that run real containers are not part of that process. */
   readonly light?: boolean | undefined;
   readonly timings: Timings;
   /** The size of each node, as Kubernetes quantities. */
@@ -86,7 +86,7 @@ export interface LabPlan extends LabBasics, PartChoices {
   readonly gaps?: readonly Gap[] | undefined;
   /** The members' network, `10.89.N.0/24`. Not used by `hollow`. */
   readonly memberCidr: string;
-  /** The default is ipv4. In a dual-stack lab, the next three fields hold comma-separated pairs. */
+  /** The default is ipv4. In a dual-stack lab, `clusterCidr`, `serviceCidr` and `dnsIp` each hold two comma-separated values. */
   readonly ipFamily?: LabIpFamily | undefined;
   readonly clusterCidr: string;
   readonly serviceCidr: string;
@@ -98,14 +98,14 @@ export interface LabPlan extends LabBasics, PartChoices {
   readonly cni?: 'none' | undefined;
   /** Set if systemd runs as PID 1 on each node. */
   readonly init?: 'systemd' | undefined;
-  /** The lab that this node has joined. The node is then the plan's only member. */
+  /** Set if this plan describes a single node that has joined another lab. Identifies that lab. */
   readonly joined?: JoinedLab | undefined;
   /** Set for a lab that `docker compose up` created. Its plan is derived from the engine for each command, and is never stored. */
   readonly compose?: ComposeProject | undefined;
   readonly members: readonly MemberPlan[];
 }
 
-/** The names that Compose has given to the parts of a lab. */
+/** The names of a Compose lab's project, network and containers. */
 export interface ComposeProject {
   readonly project: string;
   readonly network: string;
@@ -178,7 +178,7 @@ export interface JoinInfo extends NodeEnvironment {
 export interface JoinedLab extends JoinInfo {
   /** The URL of the lab's API as the node reaches it, `https://host:port`. */
   readonly server: string;
-  /** The VXLAN link to the lab's network, for a node with containers on another machine. */
+  /** The VXLAN link to the lab's network. It is set if the node runs containers and is on a different machine from the lab. */
   readonly link?: { readonly vni: number; readonly remote: string } | undefined;
 }
 
@@ -188,9 +188,12 @@ export const LESSON_NODES = ['controlplane', 'node01'] as const;
 /** The kubeconfig of the kubelet on a node with systemd. */
 export const KUBELET_KUBECONFIG = '/etc/kubernetes/kubelet.conf';
 
-/** The maximum number of nodes. The members share one /24, and each node has a /24 for its pods. */
+/**
+ * The maximum number of nodes. It is limited by the address space: all members share one /24 subnet, and each node needs another /24 for
+ * its pods.
+ */
 export const NODES_MAX = 100;
-/** The maximum number of hollow nodes. It is higher, because they need no addresses and share processes. */
+/** The maximum number of hollow nodes. It is higher than `NODES_MAX`, because hollow nodes share processes and need no addresses. */
 export const HOLLOW_NODES_MAX = 1000;
 export const CONTROL_PLANE_MAX = 9;
 

@@ -71,7 +71,10 @@ const PORTS: Readonly<Record<MemberKind, Readonly<Record<string, number>>>> = {
   dashboard: { http: 6480, metrics: 9103 },
 };
 
-/** The last octet of the first IP address for each kind of member. Nodes have the highest range, because there may be many of them. */
+/**
+ * The last octet of the address at which each member kind's IP range starts. The range for nodes comes last, because there may be many
+ * nodes.
+ */
 const ADDRESS_BASE: Readonly<Record<MemberKind, number>> = {
   etcd: 10,
   apiserver: 20,
@@ -236,7 +239,7 @@ export function planMember(plan: LabPlan, kind: MemberKind, index: number, alloc
 function publishedPorts(plan: LabPlan, kind: MemberKind, allocate: Allocator): Record<string, number> {
   if (kind === 'lb')
     return { rest: allocate.apiPort(), ...(hasExtra(plan, 'ingress') ? allocate.webPorts() : {}) };
-  // The image server is also the lab's registry, as `localhost:PORT` on the machine and on every node.
+  // The image server also acts as the lab's registry, which is reachable at `localhost:PORT` from the host and from every node.
   if (kind === 'images' && allocate.registryPort !== undefined) return { registry: allocate.registryPort() };
   return {};
 }
@@ -254,7 +257,8 @@ function countOf(plan: LabPlan, kind: MemberKind): number {
 
 /** Returns a copy of the plan with a new name and with ports that are free on this machine. Members keep their names and settings. Pure. */
 export function relocatePlan(plan: LabPlan, name: string, allocate: Allocator): LabPlan {
-  // Drop machine-specific settings. A plan from a backup file must not select programs on this machine, or an external etcd.
+  // Drop machine-specific settings. A plan from a backup file must not be able to choose which programs run on this machine, or to point
+  // the lab at an external etcd.
   const { insecurePort: _, nameOnMachine: __, upstream: ___, store: ____, ...kept } = plan;
   // Drop the kind fields, so that `kubelab kind` does not delete a lab that it did not create.
   const { kindCluster: _cluster, isOnKindNetwork: _network, ...own } = kept;
@@ -277,7 +281,7 @@ export function relocatePlan(plan: LabPlan, name: string, allocate: Allocator): 
   return { ...moved, members: plan.members.map(move) };
 }
 
-/** Converts a plan back into a request with the same members and node settings, so that the ports it needs can be reserved. */
+/** Builds a `LabRequest` with the same members and node settings as `plan`. The request is used to reserve the ports that the lab needs. */
 export function requestOf(plan: LabPlan, name: string): LabRequest {
   const count = (kind: 'node' | 'etcd' | 'apiserver') => membersOf(plan, kind).length;
   return {

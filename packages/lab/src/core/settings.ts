@@ -30,7 +30,7 @@ export interface NodeSettings {
   readonly ports?: readonly NodePort[] | undefined;
   /** The node's kubelet flags. The field is named as in kubeadm's configuration. */
   readonly kubeletExtraArgs?: KubeletArgs | undefined;
-  /** Flags for the node's kube-proxy, which only kind files set. */
+  /** Flags for the node's kube-proxy. They can only come from a kind configuration file. */
   readonly kubeProxyArgs?: Readonly<Record<string, string>> | undefined;
 }
 
@@ -61,7 +61,7 @@ export interface RegistrySettings {
   readonly hostsDir?: string | undefined;
   /** The `host:port` of registries that have no TLS, or whose certificate is signed by an unknown CA. */
   readonly insecure?: readonly string[] | undefined;
-  /** The `host:port` of registries and mirrors whose certificates are not verified, but which must use TLS. Only for containerd. */
+  /** The `host:port` of registries and mirrors that are accessed over TLS without certificate verification. Only for containerd. */
   readonly unverified?: readonly string[] | undefined;
   /** PEM files of private certificate authorities. */
   readonly certificates?: readonly string[] | undefined;
@@ -105,7 +105,7 @@ export interface LabConfig extends KubeProxyOptions, KindAddons, Omit<PartChoice
   readonly pathsFrom?: string | undefined;
   /** The ports that kind would publish on all interfaces, but kubelab publishes only on loopback. */
   readonly loopbackPorts?: readonly NodePort[] | undefined;
-  /** The URLs in a kind configuration whose host is probably a container on the Docker network `kind`. */
+  /** The URLs in a kind configuration file that probably point to a container on the Docker network `kind`. */
   readonly containerUrls?: readonly string[] | undefined;
   /** A message for each setting in the file that kubelab does not support. */
   readonly notices: readonly string[];

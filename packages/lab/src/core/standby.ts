@@ -14,7 +14,7 @@ const REPLACED_BY_ANOTHER: ReadonlySet<MemberKind> = new Set([
  */
 export function withoutStandby(members: readonly MemberPlan[]): Record<'needed' | 'standby', MemberPlan[]> {
   const isFirst = (member: MemberPlan) => members.find(({ kind }) => kind === member.kind) === member;
-  // Static pods are never treated as standby, because their node starts them.
+  // A member that runs as a static pod is never a standby replica, because its node decides when it starts.
   const isStandby = (member: MemberPlan) =>
     REPLACED_BY_ANOTHER.has(member.kind) && !isFirst(member) && member.host === undefined;
   return {
@@ -24,7 +24,8 @@ export function withoutStandby(members: readonly MemberPlan[]): Record<'needed' 
 }
 
 /**
- * Returns the members that can start immediately. With upstream's API server, the rest must wait until the lab's RBAC roles are created.
+ * Returns the members that can start immediately. If the lab runs the upstream API server, the other members must wait until the lab's RBAC
+ * roles have been created.
  */
 export function firstToStart(plan: LabPlan, needed: readonly MemberPlan[]): readonly MemberPlan[] {
   if (describeLab(plan).hasBuiltInRoles) return needed;

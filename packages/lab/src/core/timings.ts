@@ -3,13 +3,13 @@ import { type LabPlan, membersOf, type Timings } from './plan.ts';
 /** The timings of a lab. Values are in seconds unless the name says otherwise. */
 export interface Clocks {
   /**
-   * etcd's heartbeat interval. A lab can use a longer interval, because etcd members detect a dead peer from its broken connection. This
-   * halves etcd's idle work. etcd requires at least five heartbeats per election timeout.
+   * etcd's heartbeat interval. A lab can use a longer interval than usual, because etcd members detect a dead peer when its connection
+   * breaks. The longer interval halves the work that etcd does when idle. etcd requires at least five heartbeats per election timeout.
    */
   readonly storeHeartbeatMs: number;
   readonly storeElectionMs: number;
   readonly leaderElection: { readonly lease: number; readonly renew: number; readonly retry: number };
-  /** The duration of a node's Lease. The kubelet renews it four times per duration. */
+  /** The duration of a node's Lease. The kubelet's renewal interval is a quarter of this. */
   readonly nodeLease: number;
   readonly nodeStatusUpdate: number;
   readonly nodeMonitorPeriodMs: number;
@@ -18,13 +18,16 @@ export interface Clocks {
   readonly nodeStartupGraceMs: number;
   /** How long a pod stays on an unreachable node. */
   readonly unreachableToleration: number;
-  /** How long a pod stays on a node that reports itself as not ready. Its engine may just be starting. */
+  /** How long a pod stays on a node that reports itself as not ready. The delay allows for a container engine that is still starting. */
   readonly notReadyToleration: number;
   /** Eviction slows down when at least this fraction of the nodes is unhealthy, provided that more than two nodes are unhealthy. */
   readonly unhealthyZoneThreshold: number;
   /** The number of nodes per second whose pods are evicted. */
   readonly nodeEvictionRate: number;
-  /** The slower eviction rate, for zones that are larger than `largeClusterSizeThreshold`. In smaller zones, eviction stops. */
+  /**
+   * The slower eviction rate, used in unhealthy zones with more than `largeClusterSizeThreshold` nodes. In smaller unhealthy zones,
+   * eviction stops.
+   */
   readonly secondaryNodeEvictionRate: number;
   readonly largeClusterSizeThreshold: number;
 }
@@ -67,7 +70,7 @@ const CLOCKS: Readonly<Record<Exclude<Timings, 'light'>, Clocks>> = {
 /** The target rate of Lease renewals across all nodes. Each renewal is a write to etcd, so nodes in a larger lab renew less often. */
 const RENEWALS_PER_SECOND = 100;
 /**
- * The maximum factor by which node timings are slowed down. With longer intervals, detecting a dead node would take nearly half a minute.
+ * The maximum factor by which node timings are slowed down. With a larger factor, detecting a dead node would take nearly half a minute.
  */
 const SLOWDOWN_MAX = 7;
 

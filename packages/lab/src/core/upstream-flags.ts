@@ -11,7 +11,7 @@ const ONLY_OURS: ReadonlySet<string> = new Set([
   'use-service-account-credentials',
   // Upstream's programs accept only one address in `--master`. Without the flag, they use the load balancer's address from the kubeconfig.
   'master',
-  // The member `addons-1` runs the controllers that use these flags.
+  // The controllers that use the following flags run in a separate kubelab process, `addons-1`.
   'cluster-dns-ip',
   'cluster-domain',
   'load-balancer-range',
@@ -50,7 +50,8 @@ export function upstreamFlags(
       '--enable-aggregator-routing=true',
       // Without this flag, open watches delay the shutdown by a minute.
       '--shutdown-watch-termination-grace-period=1s',
-      // Loopback addresses are not valid in the Endpoints of the Service `kubernetes`.
+      // Without a member network, the API server has a loopback address, which is not valid in the Endpoints of the `kubernetes` Service.
+      // Turn off the endpoint reconciler in that case.
       ...(describeLab(plan).hasMemberNetwork ? [] : ['--endpoint-reconciler-type=none']),
     ],
     scheduler: delegating,
@@ -59,7 +60,7 @@ export function upstreamFlags(
       '--controllers=*,bootstrapsigner,tokencleaner',
       '--use-service-account-credentials=true',
       '--allocate-node-cidrs=true',
-      // The program creates this folder, so override the default, which is a system folder on the host.
+      // kube-controller-manager creates this folder if it is missing. Override the default path, which is in a system folder on the host.
       `--flex-volume-plugin-dir=${data}/volume-plugins`,
     ],
   };

@@ -1,7 +1,7 @@
 import { UsageError } from '@kubelab/component-base';
 import type { NodeMount } from './mounts.ts';
 
-/** The kinds of members that can run the upstream programs of Kubernetes and etcd. */
+/** The components that can be run from upstream's Kubernetes or etcd binaries. */
 export const PARTS = ['etcd', 'apiserver', 'scheduler', 'controller-manager'] as const;
 export type Part = (typeof PARTS)[number];
 
@@ -23,7 +23,7 @@ export interface OutsideStore {
 /** Extra flags that the user sets for each kind of member. */
 export type PartArgs = Readonly<Partial<Record<Part, Readonly<Record<string, string>>>>>;
 
-/** The host paths that are mounted into each kind of member, for the files that its extra flags refer to. */
+/** The host paths to mount into each control plane component. They provide the files that the component's extra flags refer to. */
 export type PartMounts = Readonly<Partial<Record<Part, readonly NodeMount[]>>>;
 
 /** Which control plane components run upstream's programs, and their extra flags. A default lab has none of these fields. */
@@ -94,7 +94,8 @@ export function isSetByLab(part: Part, flag: string): boolean {
 }
 
 /**
- * Applies the user's flags, which replace flags of the same name. Admission plugins are the exception: they are added to the lab's list.
+ * Adds the user's flags to a command line, replacing existing flags of the same name. The exception is `--enable-admission-plugins`, where
+ * the user's plugins are added to the lab's.
  */
 export function withArgs(words: readonly string[], args: Readonly<Record<string, string>> = {}): string[] {
   const isReplaced = (name: string) => Object.hasOwn(args, name) && name !== 'enable-admission-plugins';

@@ -6,7 +6,7 @@ import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { lastError } from '../core/last-error.ts';
 
-/** Only a checkout has this folder. A published package contains its bundles. */
+/** The root of the source checkout. It does not exist in a published package, which ships with prebuilt bundles. */
 const CHECKOUT = resolve(import.meta.dirname, '../../../..');
 const BUNDLER = join(CHECKOUT, 'scripts/package/members.ts');
 const BUNDLES = join(CHECKOUT, '.cache/members');
@@ -28,7 +28,7 @@ export async function bundleMembers(): Promise<void> {
   const before = new Date(Date.now() - FILE_TIME_MS);
   const hash = sourcesHash();
   if ((await readlink(join(BUNDLES, 'current')).catch(() => '')) !== hash) await runBundler(hash);
-  // If the marker cannot be written, the command runs from source.
+  // Ignore a failure to write the marker file. Without the marker, `kubelab` simply runs from source instead of from the bundle.
   await markChecked(hash, before).catch(() => undefined);
 }
 
@@ -49,8 +49,9 @@ async function runBundler(hash: string): Promise<void> {
   try {
     await promisify(execFile)(process.execPath, words);
   } catch (error) {
-    // Set this variable so that child processes inherit it and run from source. Bundling can fail if the checkout is read-only, or if npm
-    // did not install the bundler because NODE_ENV was `production`.
+    // Fall back to running from source. Child processes inherit this variable, so they do the same.
+    //
+    // Bundling can fail if the checkout is read-only, or if npm did not install the bundler because NODE_ENV was `production`.
     process.env['KUBELAB_SOURCES'] = '1';
     const { stderr = '' } = error as { readonly stderr?: string };
     process.stderr.write(

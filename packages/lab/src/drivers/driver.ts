@@ -27,12 +27,12 @@ export interface DriverLab {
 }
 
 export interface StartOptions {
-  /** Do not put back the certificates and kubeconfigs that the user has removed from a control-plane node. */
+  /** If true, certificates and kubeconfigs that the user has removed from a control-plane node are not restored. */
   readonly keepsFilesMissing?: boolean;
 }
 
 export interface TerminalOptions {
-  /** Whether the command is run by `runHere`, and should get the user's terminal if there is one. */
+  /** True if the command will be run in the user's terminal by `runHere`. It then gets a TTY if one is available. */
   readonly isHere?: boolean;
 }
 
@@ -105,7 +105,7 @@ export interface Driver {
   destroy(lab: DriverLab, options: { readonly images: boolean }): Promise<void>;
 }
 
-/** A lab together with its driver. All commands operate on this type, except the `up` that creates the lab. */
+/** A lab together with its driver. Every command operates on this type, except `kubelab up` when it creates a new lab. */
 export interface OpenLab extends DriverLab {
   readonly state: LabState;
   readonly driver: Driver;

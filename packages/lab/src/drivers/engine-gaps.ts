@@ -1,6 +1,6 @@
 /**
- * Finds the kernel features that nodes of the `docker` driver would lack. Docker probes the cgroup controllers itself and reports the
- * result.
+ * Finds the kernel features that would be missing on nodes of the `docker` driver. For cgroup controllers, it relies on what Docker
+ * reports.
  */
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
@@ -10,7 +10,7 @@ import type { Engine, Obstacle } from './docker/core/engine.ts';
 export function engineGaps(engine: Engine): Gap[] {
   if (engine.state !== 'running') return [];
   return [
-    // podman's Docker API does not report the controllers reliably.
+    // Skip these checks for podman, because its Docker API does not reliably report which cgroup controllers are available.
     ...(engine.info.CpuCfsQuota === false && engine.isPodman !== true ? [controllerGap('cpu')] : []),
     ...(engine.info.MemoryLimit === false && engine.isPodman !== true ? [controllerGap('memory')] : []),
     ...(engine.isHere && !existsSync('/proc/sys/net/bridge/bridge-nf-call-iptables') ? [BRIDGE_GAP] : []),
@@ -18,8 +18,8 @@ export function engineGaps(engine: Engine): Gap[] {
 }
 
 /**
- * Detects an engine that runs in a threaded cgroup. Such an engine can only start containers without resource settings, but nodes and pods
- * need them.
+ * Detects a container engine that runs in a threaded cgroup. Such an engine cannot start containers with resource settings, which nodes and
+ * pods require.
  */
 export async function threadedObstacle(engine: Engine): Promise<Obstacle | undefined> {
   if (engine.state !== 'running' || !engine.isHere || engine.info.CgroupVersion !== '2') return undefined;

@@ -15,7 +15,7 @@ import { writeEmptyImage } from '../images/empty-image.ts';
 import type { DriverLab } from './driver.ts';
 import type { PodFiles } from './static-pods.ts';
 
-/** How a driver's pods run kubelab. All paths are those on the node. */
+/** Describes how to run kubelab inside a driver's static pods. All paths are paths on the node. */
 export interface PodProgram {
   readonly paths: MemberPaths;
   /** The read-only folders with Node.js, kubelab and their libraries. */
@@ -23,7 +23,8 @@ export interface PodProgram {
   readonly node: string;
   readonly variables?: Readonly<Record<string, string>>;
   /**
-   * Returns the command that runs `kubelab <words>` with the Node.js executable `node`. The `KUBELAB_NODE` variable contains the same path.
+   * Returns the command that runs `kubelab <words>` with the Node.js executable at the path `node`. That path is also available in the
+   * `KUBELAB_NODE` environment variable.
    */
   command(words: readonly string[], node: string): string[];
 }
@@ -77,8 +78,8 @@ async function kubeadmPodFiles(lab: DriverLab, member: MemberPlan, program: PodP
 }
 
 /**
- * Writes a launcher script that has the upstream program's name, such as `kube-apiserver`, but starts kubelab's component. The script runs
- * Node.js through a symlink with that name too, so that administrators and drivers can find the process in `ps`.
+ * Writes a launcher script that is named after the upstream program, such as `kube-apiserver`, but starts kubelab's component. The script
+ * runs Node.js through a symlink of the same name, so that `ps` shows that name to administrators and to lab drivers.
  */
 async function writeLauncher(
   { folder }: DriverLab,

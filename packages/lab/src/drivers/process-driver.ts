@@ -126,7 +126,7 @@ export abstract class ProcessDriver implements Driver {
     return Promise.resolve(words);
   }
 
-  /** Uses the host's kubelab command, because the node can see the host's files. */
+  /** Returns a command line that runs kubelab on the node. It uses the host's own kubelab, because the node can see the host's files. */
   kubelabOnNode(lab: DriverLab, node: MemberPlan, words: readonly string[]): Promise<readonly string[]> {
     const { command, args } = kubelabCommand(words);
     return this.shellCommand(lab, node, [command, ...args]);
@@ -161,10 +161,11 @@ export abstract class ProcessDriver implements Driver {
   }
 
   async volumePlaces({ folder, plan }: DriverLab): Promise<Place[]> {
-    // Other systems lack GNU tar and find. They only have hollow nodes, whose pods write no files.
+    // Operating systems other than Linux lack GNU tar and find. A lab there only has hollow nodes, whose pods write no files.
     if (process.platform !== 'linux') return [];
     const local = async (name: string, path: string) => {
-      // If the folder cannot be read, treat it as empty only on ENOENT. Otherwise an unreadable folder would be saved as empty.
+      // A missing folder counts as empty. Any other read error must not count as empty, or the save would silently omit the folder's
+      // contents.
       const isEmpty = await readdir(path).then(
         (entries) => entries.length === 0,
         (error: NodeJS.ErrnoException) => error.code === 'ENOENT',
@@ -201,7 +202,7 @@ async function ask(lab: DriverLab, request: SupervisorRequest): Promise<void> {
 async function ensureSupervisor({ folder, plan }: DriverLab): Promise<void> {
   const isReady = async () => (await askSupervisor(folder.socket, { op: 'status' }))?.ok === true;
   if (await isReady()) return;
-  // In a light lab, the API server runs in the supervisor's process.
+  // In a light lab, the API server runs in the supervisor's process, so that process is sized like an API server.
   const sizedAs = plan.light === true ? 'apiserver' : 'supervisor';
   const child = spawnDetached(
     kubelabCommand(['supervisor', `--name=${plan.name}`], sizedAs),

@@ -41,7 +41,7 @@ for (const [plan, file] of [
   [EARLIER, 'etcd.json'],
   [KUBEADM, 'etcd.yaml'],
 ] as const)
-  test(`${file} is regenerated only if the user has not edited it, or has deleted the edited copy`, async (t) => {
+  test(`${file} is regenerated unless the user has edited it, and deleting the edited copy undoes the edit`, async (t) => {
     const { lab, path, read } = await labOf(t, plan);
     const told = t.mock.method(process.stderr, 'write', () => true);
     const start = async (manifest: string) => {
@@ -58,7 +58,7 @@ for (const [plan, file] of [
     assert.match(String(told.mock.calls[0]?.arguments[0]), /etcd-1 has a modified manifest/);
     await rm(path(`manifests/${file}`));
     assert.equal(await start('newest lab'), 'newest lab');
-    // A reset brings back an older generated version.
+    // Simulate a reset, which restores a manifest that kubelab generated earlier.
     await writeFile(path(`manifests/${file}`), 'lab');
     assert.equal(await start('newest lab'), 'newest lab');
     await writeFile(path(file), "the user's backup");
@@ -167,7 +167,7 @@ test("admin certificates have kubeadm's groups, and serving certificates include
     'CN=kubernetes-super-admin',
     'O=system:masters',
   ]);
-  // kubelab's own commands have to work after a user has broken authorization.
+  // The lab's kubeconfig uses `system:masters`, so that kubelab's own commands still work after a user has broken authorization.
   assert.deepEqual(subjectOf(await readFile(lab.folder.kubeconfig, 'utf8')), [
     'CN=kubernetes-admin',
     'O=system:masters',

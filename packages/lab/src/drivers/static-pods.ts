@@ -70,7 +70,7 @@ export async function placePodFiles(
       await place(file, text, /\.(crt|pub)$/.test(file) ? 0o644 : 0o600);
   const name = manifestFile(lab.plan, member);
   if ((await node.read(`${MANIFESTS}/${name}`)) === undefined) await node.move(name, `${MANIFESTS}/${name}`);
-  // Earlier versions recorded the whole manifest.
+  // Earlier versions of kubelab kept a full copy of the manifest that they had written, in `manifest.json`.
   const earlier = await readFile(join(lab.folder.config(member.name), 'manifest.json'), 'utf8').catch(
     () => undefined,
   );
@@ -93,7 +93,7 @@ export async function moveManifestAway(lab: DriverLab, member: MemberPlan, onNod
   await node.move(`${MANIFESTS}/${name}`, name);
 }
 
-/** Returns the members whose manifests the user has moved or deleted on the node. Manifests that `moveManifestAway` moved do not count. */
+/** Returns the members whose static pod manifests were moved or deleted on the node by the user, rather than by `moveManifestAway`. */
 export async function withoutManifests(lab: DriverLab): Promise<MemberPlan[]> {
   const found: MemberPlan[] = [];
   for (const member of lab.plan.members.filter(({ host }) => host !== undefined)) {
@@ -106,7 +106,7 @@ export async function withoutManifests(lab: DriverLab): Promise<MemberPlan[]> {
 
 /** The `/etc/kubernetes` folder of a member's node. The node's root user can create symlinks in it, which the host must not follow. */
 class NodeConfig {
-  /** A folder on the same file system that is not part of `/etc/kubernetes`. */
+  /** A folder for checksums and temporary files. It is outside `/etc/kubernetes`, but on the same file system. */
   readonly #privateFolder: string;
   /** A marker file that shows that kubelab itself, and not the user, has moved the member's manifest away. */
   readonly stopMark: string;

@@ -22,8 +22,8 @@ const PAGE_PORT = 6480;
 const REGISTRY_PORT = 5000;
 const WEB_PORTS = { web: 6080, webTls: 6043 };
 /**
- * The range to search for free ports. The kernel uses ports above 32768 for outgoing connections, so a client could take such a port before
- * a member listens on it. Node ports start at 30000.
+ * The range to search for free ports. It ends below the NodePort range, which starts at 30000. It also avoids the ports above 32768, which
+ * the kernel uses for outgoing connections: a client could take such a port before a member listens on it.
  */
 const PORT_MIN = 20_000;
 const PORT_MAX = 29_999;
@@ -76,7 +76,7 @@ async function requireFree(
   if (had?.ports.includes(port) === true) return;
   const owner = others.find((other) => other.ports.includes(port));
   const code = await listenError(port);
-  // The engine can publish privileged ports such as 80, even if the user cannot listen on them.
+  // Accept EACCES if the container engine publishes the port. The engine can bind privileged ports such as 80, even if the user cannot.
   if (
     owner === undefined &&
     (code === undefined || (code === 'EACCES' && describeDriver(driver).publishesPorts))
@@ -97,7 +97,8 @@ async function allocator(
   for (const port of fixedPorts(request)) taken.add(port);
   const published = (request.nodeSettings ?? []).flatMap(({ ports: all = [] }) => all);
   const ports = await freePorts(
-    // Each API server comes with a scheduler and a controller manager, up to two of each.
+    // Reserve extra ports for each API server, because it may come with a scheduler and a controller manager. A lab has at most two
+    // schedulers and two controller managers.
     request.nodes +
       2 * request.etcd +
       4 * request.apiservers +

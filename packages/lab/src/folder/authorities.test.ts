@@ -18,7 +18,7 @@ suite("the machine's certificate authorities", () => {
     return readCertificates(join(folder, 'ca.crt'));
   };
 
-  test('reads certificates in any encoding, and never returns a private key', () => {
+  test('certificate files are read in any encoding, and private keys in them are never returned', () => {
     const windows = `\uFEFF${cert.replaceAll('\n', '\r\n')}`;
     const files = [cert, windows, Buffer.from(windows, 'utf16le'), new X509Certificate(cert).raw, key + cert];
     for (const content of files) assert.deepEqual(read(content), [cert]);

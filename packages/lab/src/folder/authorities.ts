@@ -5,7 +5,9 @@ import { getCACertificates } from 'node:tls';
 
 // The image's build loads this file before any package is installed, so it imports nothing but Node's own modules.
 
-/** Users who only have Docker put their company's CA certificates here. */
+/**
+ * The folder in the checkout for extra CA certificates, such as a company's. It is meant for users who have nothing but Docker installed.
+ */
 const CHECKOUT_FOLDER = resolve(import.meta.dirname, '../../../../images/certs');
 const PEM = /-----BEGIN CERTIFICATE-----[\s\w+/=]+-----END CERTIFICATE-----/g;
 

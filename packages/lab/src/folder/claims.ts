@@ -7,9 +7,10 @@ import { type LabPlan, machineName } from '../core/plan.ts';
 import { hasCode, replaceFile } from '../files.ts';
 
 /**
- * The loopback ports, the network and the name that each lab on this machine uses, across all home folders and users.
- * CLAIM-1: no two labs hold the same port, network or name. A lab writes its claim before it reads the others. If two labs start at the
- * same time, at least one sees the other, withdraws its claim and chooses again.
+ * A record of the loopback ports, network and name that one lab uses. Claims are shared by all users and home folders on this machine.
+ *
+ * CLAIM-1: no two labs hold the same port, network or name. A lab writes its own claim before it reads those of other labs. If two labs
+ * start at the same time, at least one sees the other's claim, withdraws its own and chooses again.
  */
 export interface Claim {
   /** The lab's folder. The claim is valid as long as this folder holds a lab. */
@@ -21,9 +22,12 @@ export interface Claim {
   readonly name?: string | undefined;
 }
 
-/** One folder for all users, because `$TMPDIR` may differ between labs. */
+/** All users and labs must share this folder, so its path is not based on `$TMPDIR`, which may differ between labs. */
 const CLAIMS_FOLDER = process.env.KUBELAB_CLAIMS ?? '/tmp/kubelab-claims';
-/** How long a claim stays valid without the lab's state file. A new lab writes its claim before that file. */
+/**
+ * How long a lab's claim on its ports and subnet stays valid if the lab has no state file. This covers a new lab, which writes the claim
+ * before the state file.
+ */
 const PENDING_MS = 60_000;
 
 export function claimOf(folder: string, plan: LabPlan): Claim {
@@ -51,8 +55,8 @@ export function nameOf({ name, folder }: Claim): string {
 }
 
 /**
- * Reports whether the name collides with another lab's. Network namespaces are named `<lab>-<node>`, so a lab `a-node-1` also collides with
- * a lab `a`.
+ * Reports whether the name collides with another lab's name. Network namespaces are named `<lab>-<node>`, so a lab named `a-node-1` also
+ * collides with a lab named `a`.
  */
 function isNameTaken(name: string, others: readonly Claim[]): boolean {
   const isNodeOf = (node: string, lab: string) =>
@@ -60,7 +64,7 @@ function isNameTaken(name: string, others: readonly Claim[]): boolean {
   return others.map(nameOf).some((other) => other === name || isNodeOf(other, name) || isNodeOf(name, other));
 }
 
-/** Gives a new lab a unique name on this machine if a lab in another home folder has the same name. */
+/** Gives a new lab a unique `nameOnMachine`, by appending a number, if its name is already taken by a lab in another home folder. */
 export function withOwnName(plan: LabPlan, others: readonly Claim[]): LabPlan {
   const isFree = (name: string) => !isNameTaken(name, others);
   if (isFree(plan.name)) return plan;
@@ -72,7 +76,8 @@ export function withOwnName(plan: LabPlan, others: readonly Claim[]): LabPlan {
 /** Creates the claims folder, and returns the path of a lab's claim file without its extension. */
 export async function claimsPathOf(folder: string): Promise<string> {
   await mkdir(CLAIMS_FOLDER, { recursive: true });
-  // The folder is open to all users, like /tmp. If another user made it, it already has these permissions.
+  // Make the folder writable by all users, like /tmp. This fails if another user created the folder, but then it already has these
+  // permissions.
   await chmod(CLAIMS_FOLDER, 0o1777).catch(() => undefined);
   return fileOf(folder).replace(/\.json$/, '');
 }
@@ -116,7 +121,7 @@ function parseClaim(text: string): Claim | undefined {
 async function isKept(folder: string, claimFile: string): Promise<boolean> {
   const isGone = await stat(join(folder, 'lab.json')).then(
     () => false,
-    // A folder without read permission belongs to another user's lab.
+    // Only ENOENT means that the lab is gone. A permission error means that the folder belongs to another user's lab.
     (error: unknown) => hasCode(error, 'ENOENT'),
   );
   if (!isGone) return true;

@@ -15,11 +15,14 @@ import { hostPathOf, mountAt, type NodeMount } from '../core/mounts.ts';
 import { isPart } from '../core/upstream.ts';
 import type { DriverLab } from '../drivers/driver.ts';
 
-/** The fields with which kubeconfigs and the components' configuration files refer to other files, in YAML or JSON. */
+/** The names of the fields that hold a file path in kubeconfigs and component configuration files (YAML or JSON). */
 const FILE_FIELDS =
   'path|kubeConfigFile|certificate-authority|client-certificate|client-key|(?:ca|cert|key)File|endpoint';
 const REFERENCE = new RegExp(`(\\b(?:${FILE_FIELDS})["']?\\s*:\\s*["']?(?:unix://)?)([^\\s"',}]+)`, 'g');
-/** The maximum depth of file references. A long chain is: admission configuration, plugin configuration, kubeconfig, certificate. */
+/**
+ * The maximum length of a chain of files that refer to each other. For example, an admission configuration refers to a plugin
+ * configuration, which refers to a kubeconfig, which refers to a certificate.
+ */
 const DEPTH_MAX = 4;
 
 interface Place {

@@ -7,7 +7,7 @@ import { nodeRegistries } from '../drivers/docker/core/engine-registries.ts';
 import { hasProxy } from '../core/proxies.ts';
 import { readClientProxies } from './engine-config.ts';
 
-test("nodes get the Docker client's proxy if they cannot use the engine's", async (t) => {
+test("nodes use the Docker client's proxy settings if the engine's proxy is unusable for them", async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'kubelab-docker-'));
   t.after(() => rm(folder, { recursive: true }));
   const read = async (config: unknown, env = {}) => {

@@ -22,7 +22,7 @@ export interface EngineSettings extends Pick<RegistrySettings, 'hostMirrors' | '
 }
 
 export const DAEMON_CONFIG = '/run/kubelab/daemon.json';
-/** The settings that a node copies from the host's engine. They only control access to registries, not how the engine runs. */
+/** The settings that a node copies from the host's Docker Engine. They only affect how registries are reached, not how the engine runs. */
 const SHARED_KEYS = ['registry-mirrors', 'insecure-registries', 'dns', 'dns-opts', 'dns-search'];
 
 export function daemonConfig(host: unknown, settings: EngineSettings): Record<string, unknown> {

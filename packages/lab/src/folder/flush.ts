@@ -9,12 +9,12 @@ export async function flushFolder(path: string): Promise<void> {
 }
 
 /**
- * Flushes the lab's files to disk, so that a power failure does not leave empty files. Whole file systems are flushed, because engines do
- * not sync the image layers that they unpack, and would keep using the empty ones.
+ * Flushes the lab's files to disk, so that a power failure does not leave empty files. This syncs whole file systems, because container
+ * engines do not sync the image layers that they unpack. After a power failure, an engine would keep using layers with empty files.
  */
 export async function flushLab(lab: OpenLab): Promise<void> {
   const { hasContainers, keepsDataInVolumes } = describeLab(lab.plan);
-  // Skip labs without containers: they have no image layers to lose, and flushing would slow down the many tests that create them.
+  // Skip labs without containers. They have no image layers to lose, and flushing would slow down the many tests that create such labs.
   if (!hasContainers) return;
   await flushFolder(lab.folder.path);
   if (!keepsDataInVolumes) return;

@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { takeCreationLock, withRemovalLock } from './locks.ts';
 
-test('removals of one lab run one after another, also after one has failed', async () => {
+test('concurrent attempts to remove the same lab run one at a time, even if one of them fails', async () => {
   const folder = `/labs/${randomUUID()}`;
   const steps: string[] = [];
   const remove = async () => {
@@ -31,7 +31,7 @@ test('a removal waits while another process holds the lock, and continues when t
   assert.deepEqual(awaited, [other.pid]);
 });
 
-test('LOCK-1 when commands race to create a lab, only one wins, and it can take the removal lock without deadlock', async () => {
+test('LOCK-1 only one of several concurrent commands creates a lab, and it can also take the removal lock', async () => {
   const folder = { name: 'x', path: `/labs/${randomUUID()}` };
   let exists = false;
   const create = async () => {

@@ -49,7 +49,7 @@ async function takeLock(
   const release = () => rm(own, { force: true });
   const identity = `${process.pid}\n${await startTimeOf(process.pid)}`;
   for (let attempt = 0; ; attempt++) {
-    // Removing a lab is how users free a full disk, so it goes ahead even if the file cannot be written.
+    // Continue even if the lock file cannot be written. The disk may be full, and users must still be able to remove a lab to free space.
     await writeFile(`${own}.new`, identity)
       .then(() => rename(`${own}.new`, own))
       .catch(() => rm(`${own}.new`, { force: true }));

@@ -58,8 +58,8 @@ export async function readProxyFiles(plan: LabPlan | undefined): Promise<ProxyFi
 }
 
 /**
- * Builds the settings for a node's engine. `certs` is added to `SSL_CERT_DIR`, because Go programs trust all certificates in those folders.
- * Pure.
+ * A pure function that builds the settings for a node's container engine. The `certs` folder is added to `SSL_CERT_DIR`, because Go
+ * programs trust all certificates in the folders that this variable lists.
  */
 export function engineSettings(
   plan: LabPlan,
@@ -80,7 +80,10 @@ export function engineSettings(
   };
 }
 
-/** The settings of each node by its name. The file is in the images folder, which the image server's container can also read. */
+/**
+ * The file that stores each node's labels and taints, by node name. It is in the images folder, which the image server's container can also
+ * read.
+ */
 const MARKS_FILE = 'node-marks.json';
 
 /** Records the nodes' labels and taints, so that saves can include them and a deleted Node gets them back when it registers again. */

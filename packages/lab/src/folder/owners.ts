@@ -5,10 +5,10 @@ import { errorMessage } from '@kubelab/component-base';
 import { hasCode } from '../files.ts';
 
 /**
- * Recursively changes the owner of `folder` to the owner of the path `model`. Returns the first error, if any.
+ * Recursively gives `folder` the same owner as the path `model`. Returns the first error, if any.
  *
- * The change may fail in a folder that a virtual machine shares with its host, but such a folder already belongs to the host's user. With a
- * rootless engine nothing has to change, because root maps to the user.
+ * This may fail in a folder that a virtual machine shares with its host, but such a folder already belongs to the host's user. With a
+ * rootless engine nothing has to change, because root in a container is the host's user.
  */
 export async function giveToOwnerOf(model: string, folder: string): Promise<string | undefined> {
   const { uid, gid } = await stat(model);
@@ -19,7 +19,7 @@ export async function giveToOwnerOf(model: string, folder: string): Promise<stri
       if (entry.isDirectory()) for (const name of await readdir(path)) await give(join(path, name));
       if (entry.uid !== uid) await lchown(path, uid, gid);
     } catch (error) {
-      // A file that is being written may have been renamed meanwhile.
+      // Ignore a missing file: another process may have been writing it, and renamed it after the folder was listed.
       if (!hasCode(error, 'ENOENT')) refusal ??= errorMessage(error);
     }
   };
@@ -27,7 +27,9 @@ export async function giveToOwnerOf(model: string, folder: string): Promise<stri
   return refusal;
 }
 
-/** Reports whether the path is or contains another user's folder, which this user cannot empty. Always false for root. */
+/**
+ * Reports whether `path` or any folder below it belongs to another user, so that the current user cannot empty it. Always false for root.
+ */
 export async function hasForeignFolder(path: string): Promise<boolean> {
   const own = process.getuid?.() ?? 0;
   const entry = await lstat(path).catch(() => undefined);

@@ -15,10 +15,10 @@ export async function ensurePki(lab: Lab, membersNowMs = Date.now()): Promise<bo
   // A node that joined gets its certificates from the cluster.
   if (!describeLab(plan).hasControlPlane) return false;
   const { ensureLabPki, labPkiExpiry, RENEW_BEFORE_MS } = await import('@kubelab/pki');
-  // Certificates have to be valid by both the host's and the members' clock.
+  // Use the earlier of the two times, so that the certificates are already valid on both the host and the lab's components.
   const nowMs = Math.min(membersNowMs, Date.now());
-  // In the Compose lab, only renew certificates that expire soon. Its `init` service normally creates them, but does not run when kubelab
-  // starts the members.
+  // In the Compose lab, the `init` service normally creates the certificates. It does not run when kubelab starts the members, so renew the
+  // certificates here, but only if they expire soon.
   if (!describeLab(plan).managesMembers) {
     const { leavesMs } = await labPkiExpiry(folder.path, labPkiPlan(plan));
     if (leavesMs - nowMs >= RENEW_BEFORE_MS) return false;
@@ -46,8 +46,8 @@ export function labPkiPlan(plan: LabPlan): PkiPlan {
       addresses: [
         ...memberAddresses(plan, member),
         ...(member.kind === 'apiserver' ? (plan.listen?.names ?? []) : []),
-        // List all etcd addresses in each certificate. Upstream etcd requires a peer's certificate to include the connection's source
-        // address, and on a single machine that is the same as the destination address.
+        // List the addresses of all etcd members in each certificate. Upstream etcd requires a peer's certificate to include the source
+        // address of the connection. When all members run on one machine, the source address is that of the member being connected to.
         ...(member.kind === 'etcd' && member.program !== undefined
           ? membersOf(plan, 'etcd').flatMap(({ address }) => address ?? [])
           : []),

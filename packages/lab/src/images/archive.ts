@@ -12,7 +12,7 @@ import { checkTar, freeBytes, leadsOut, TarRefusal } from './check-tar.ts';
 export interface ArchivedImage {
   /** The image's id, `sha256:…`, as the engine names it. */
   readonly id: string;
-  /** The names with tags under which the image was saved. */
+  /** The references (`name:tag`) under which the image was saved. */
   readonly tags: readonly string[];
 }
 
@@ -29,7 +29,7 @@ interface ManifestEntry {
   readonly Layers: readonly string[];
 }
 
-/** An entry of `index.json` and of image indexes in the OCI layout. */
+/** An OCI descriptor, as listed in `index.json` and in image indexes. */
 interface Descriptor {
   readonly mediaType?: string;
   readonly digest: string;
@@ -48,13 +48,14 @@ const ARCHIVE_BYTES_MAX = 64 * 2 ** 30;
 const ENTRIES_MAX = 100_000;
 /** The number of images in an OCI layout is limited, because the tar is read again for each image. */
 const LAYOUT_IMAGES_MAX = 100;
-/** Annotations in which builders write an image's full name. The OCI layout's own annotation often has only the tag. */
+/** The annotations that may hold an image's full name. The standard OCI annotation, listed last, often holds only the tag. */
 const NAME_ANNOTATIONS = ['io.containerd.image.name', 'org.opencontainers.image.ref.name'];
 
 /**
- * Reads an archive from `docker save`, `podman save`, `buildah`, `skopeo` or `nix`. It is a tar with a `manifest.json` or in the OCI
- * layout, optionally compressed with gzip, xz, zstd or bzip2. If an engine would not accept it, it is rewritten in `scratch`. `name` is
- * used for an unnamed image. Throws if the file is not an image archive.
+ * Reads an image archive created by `docker save`, `podman save`, `buildah`, `skopeo` or `nix`. Throws if the file is not an image archive.
+ *
+ * The archive is a tar file that has a `manifest.json` or uses the OCI layout. It may be compressed with gzip, xz, zstd or bzip2. If a
+ * container engine would not accept the archive, a converted copy is written to `scratch`. An image that has no name is given `name`.
  */
 export async function readArchive(path: string, scratch: string, name?: string): Promise<EngineArchive> {
   if ((await stat(path)).isDirectory())
@@ -177,7 +178,10 @@ async function unpack(path: string, scratch: string): Promise<string> {
   return target;
 }
 
-/** Yields the uncompressed tar while writing it, so that writing stops as soon as the archive is rejected. */
+/**
+ * Decompresses the archive into `target`, and yields each chunk that it writes. Writing therefore stops as soon as the caller rejects the
+ * archive.
+ */
 async function* unpackTo(target: string, kind: Packing, path: string): AsyncGenerator<Buffer> {
   await using file = await open(target, 'w');
   try {
@@ -228,7 +232,7 @@ function tarProblem(path: string, error: unknown): Error {
   );
 }
 
-/** Reads these entries of a tar by their names, without a leading `./`. */
+/** Reads the entries of a tar archive for which `isWanted` returns true. The result is keyed by entry name, without a leading `./`. */
 async function readEntries(
   tar: string,
   path: string,
@@ -239,7 +243,7 @@ async function readEntries(
   archive.on('entry', (header, stream, next) => {
     const name = header.name.replace(/^(\.\/)+/, '');
     stream.on('end', next);
-    // Ignore this error: a truncated tar also fails the pipeline, which reports it.
+    // Ignore errors on the entry's stream. If the tar file is truncated, `pipeline` below also fails, and that error is reported.
     stream.on('error', () => undefined);
     if (!isWanted(name)) return void stream.resume();
     if ((header.size ?? 0) > MANIFEST_BYTES_MAX) return next(new Error(`its ${name} is larger than 4 MiB`));
@@ -255,7 +259,7 @@ async function readEntries(
   return found;
 }
 
-/** Copies the tar, with a `manifest.json` that contains `entries`. */
+/** Copies the tar archive, replacing its `manifest.json` with one that contains `entries`. */
 async function rewrite(from: string, to: string, entries: readonly ManifestEntry[]): Promise<void> {
   const source = extract();
   const target = pack();

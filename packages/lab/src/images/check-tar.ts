@@ -9,21 +9,30 @@ export interface TarRules {
   readonly file: string;
   readonly entriesMax: number;
   readonly bytesMax: number;
-  /** Reports whether the entry is pod data. Pod data may be a device or a link to any path, because only pods follow such links. */
+  /**
+   * Reports whether the entry is data that belongs to a pod. Such an entry may be a device file, or a link to any path, because only pods
+   * follow those links.
+   */
   readonly isOfPods?: (name: string) => boolean;
-  /** Whether entries other than pod data may be symbolic links, provided that they point inside the archive. */
+  /**
+   * If true, any entry may be a symbolic link that points inside the archive. This does not restrict pod data, whose links may point
+   * anywhere.
+   */
   readonly mayLinkInside?: boolean;
   /** Returns the rules for an entry that is itself a tar archive. */
   readonly inner?: (name: string) => TarRules | undefined;
 }
 
-/** The archive can be read, but breaks a rule. */
+/** Thrown if a tar archive is readable but violates the `TarRules` or a size limit. */
 export class TarRefusal extends Error {}
 
 const NAME_BYTES_MAX = 4096;
 /** Limits the total size of symlink names, because they are kept in memory. */
 const LINK_NAMES_BYTES_MAX = 64 << 20;
-/** The allowance for headers, padding and read-ahead. An archive with more data than this outside its entries is rejected. */
+/**
+ * How many bytes an archive may have in addition to its entries' contents, to allow for headers, padding and read-ahead. An archive with
+ * more is rejected.
+ */
 const SLACK_BYTES = 8 << 20;
 
 /** Returns the free space on this folder's file system, in bytes. */
@@ -101,7 +110,7 @@ class EntryCheck {
         this.#refuse(`${link} points outside the archive`);
       if (isOfLink) this.#addLink(name);
     } else if (type === 'symlink') {
-      // `..` is only allowed at the start of a link's target. Later in the path, it could follow another symlink and escape the archive.
+      // `..` is only allowed at the start of a link's target. A `..` that comes after another symlink in the path could escape the archive.
       const isInside =
         !leadsOut(target.replace(/^(\.\.\/)*/, '')) && !leadsOut(posix.join(posix.dirname(name), target));
       if (!isFree && !(mayLinkInside === true && isInside))

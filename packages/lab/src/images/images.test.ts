@@ -115,7 +115,7 @@ suite('images', () => {
       if (packed !== undefined) await writeFile(path, packed(await readFile(path)));
       const archive = await read(path);
       assert.deepEqual(archive.images, [{ id: `sha256:${ID}`, tags: ['web:1'] }]);
-      // The written archive is read again and needs no further change.
+      // Reading the resulting archive again returns the same file, because it needs no further conversion.
       assert.equal((await read(archive.path)).path, archive.path);
     });
   }

@@ -12,8 +12,8 @@ export function isUnified(): boolean {
 }
 
 /**
- * Returns a cgroup's folders: one on v2, and one per hierarchy on v1. On v1 the unified hierarchy is included, because runtimes put
- * processes there.
+ * Returns the folders of a cgroup. With cgroup v2 there is one folder, and with v1 there is one per hierarchy. A v1 host may also mount the
+ * unified (v2) hierarchy, which is included because runtimes put processes there too.
  */
 export function cgroupFolders(name: string): string[] {
   if (isUnified()) return [join(ROOT, name)];

@@ -109,7 +109,7 @@ suite('ProcessManager', () => {
     assert.deepEqual([live.length, manager.list()[0]?.state], [1, 'running']);
   });
 
-  test('resumes a paused process on start, and before stopping it', async () => {
+  test('both start and stop resume a paused process', async () => {
     const { live, manager } = setUp();
     manager.start('a', spec);
     const process = live[0];

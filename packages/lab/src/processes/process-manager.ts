@@ -17,7 +17,7 @@ export interface ProcessSpec {
   readonly sharesGroup?: boolean | undefined;
   /** How long the process may take to shut down before it is killed. The default is 10 s. */
   readonly stopTimeoutMs?: number | undefined;
-  /** Present for a member that shares a process. The other fields then describe that process. */
+  /** Set if this member runs in the same process as other members. The other fields then describe the shared process. */
   readonly shared?: SharedSpec | undefined;
 }
 

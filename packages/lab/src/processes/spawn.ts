@@ -38,7 +38,7 @@ export function spawnProcess(
   return {
     pid: pid ?? 0,
     ended,
-    // Sending only fails if the process has exited, which `ended` reports.
+    // Ignore send errors. Sending can only fail if the process has exited, and the `ended` promise already reports that.
     send: (message) => void (child.connected && child.send(message, () => undefined)),
     signal(signal) {
       // A frozen process does not die when it is killed, so it is thawed first.

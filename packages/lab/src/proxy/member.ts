@@ -29,8 +29,11 @@ const proxyFlags = {
 } as const;
 
 /**
- * A loopback proxy that adds the administrator's identity: `kubectl -s 127.0.0.1:N get node`.
- * PROXY-1: a request with a Host other than this port on loopback, or with any Origin, is refused, so that no web page can use the proxy.
+ * A proxy on the loopback interface that forwards requests with the administrator's credentials. For example,
+ * `kubectl -s 127.0.0.1:N get node` works without a kubeconfig.
+ *
+ * PROXY-1: to keep web pages from using the proxy, it rejects any request that has an `Origin` header, or whose `Host` header is not the
+ * proxy's own loopback address and port.
  */
 export const proxy: ComponentOptions<typeof proxyFlags> = {
   name: 'proxy',

@@ -29,7 +29,7 @@ async function changedPlace(t: TestContext) {
   const restore = async (via: readonly string[] = []) => {
     await using files = new VolumeRestore(saved, root);
     const changed = await files.stage([{ ...place, via }]);
-    // At this point, a reset saves the current state so that it can be undone.
+    // Like a real reset, save the current state between `stage` and `swap`, so that the reset can be undone.
     await saveFiles([place], await mkdtemp(join(root, 'undo-')));
     await files.swap(changed);
     return changed.flatMap(({ handles }) => handles);
@@ -77,7 +77,7 @@ test('RESET-4 if a reset is killed at any rename, every volume stays intact and 
   let killCount = 0;
   for (let isKilled = true; isKilled; killCount++) {
     const { root, place, at, saved, restore } = await changedPlace(t);
-    // Like an mv without --exchange, but it kills the calling script after some renames.
+    // A fake `mv` that does not support `--exchange`, and kills the calling script after `killCount` renames.
     const script = `#!/bin/sh
       [ "$1" = --exchange ] && exit 1
       echo >>"$0.calls"; [ "$(wc -l <"$0.calls")" -gt ${killCount} ] && kill -9 $PPID && exit

@@ -11,10 +11,10 @@ type Digests = Readonly<Record<string, string>>;
 export type DigestsByPlace = Readonly<Record<string, Digests>>;
 
 /**
- * A script that prints a digest of each volume. First, it recovers any volume that a killed reset left in a staging folder.
+ * A script that prints a digest of each volume. It first recovers any volume that an interrupted reset left in a staging folder.
  *
- * A reset passes its own staging folder as `$1`, and the script removes all other staging folders. A save omits `$1`, and the script
- * removes none, because the save may be part of a reset that has already staged its files.
+ * During a reset, `$1` is the reset's own staging folder, and the script removes all other staging folders. During a save, `$1` is omitted
+ * and no staging folder is removed, because the save may be part of a reset that has already staged its files.
  */
 const DIGESTS = `[ -e "$0" ] || exit 0
 cd "$0" || exit 2
@@ -56,10 +56,11 @@ const HANDLE = /^pvc-[0-9a-f-]+$/;
 
 export const archiveOf = (place: string) => `${place}.tar`;
 
-/** Writes one archive into the folder for each node or shared location that has volumes. */
+/** For each node or shared location that has volumes, writes one archive of those volumes into `folder`. */
 export async function saveFiles(places: readonly Place[], folder: string): Promise<DigestsByPlace> {
   const saved = await atEach(places, async (place) => {
-    // If a file changes between computing the digest and writing the archive, every reset treats it as changed, which is harmless.
+    // If a file changes after the digest is computed but before the archive is written, every later reset considers the volume changed.
+    // That is harmless.
     const digests = await digestsAt(place);
     if (Object.keys(digests).length === 0) return [];
     await pack(place, Object.keys(digests), join(folder, archiveOf(place.name)));
@@ -109,7 +110,10 @@ export class VolumeRestore implements AsyncDisposable {
     });
   }
 
-  /** Swaps in the volumes that the last `stage` call returned. No pod may be using them, because its mount would keep the old folder. */
+  /**
+   * Swaps in the volumes that the last `stage` call returned. No pod may be using these volumes, because a running pod would keep the old
+   * folder mounted.
+   */
   async swap(changed: readonly ChangedVolumes[]): Promise<void> {
     await atEach(changed, async ({ place, handles }) => {
       this.#staged.delete(place.name);
@@ -139,7 +143,10 @@ async function digestsAt(place: Place, ownStaging = ''): Promise<Digests> {
   );
 }
 
-/** Waits for all of the work even if some fails, so that no process is still writing when the caller cleans up. */
+/**
+ * Runs `work` on all items concurrently. It waits for every call even if one fails, so that no process is still writing when the caller
+ * cleans up.
+ */
 async function atEach<T, R>(things: readonly T[], work: (thing: T) => Promise<R[]>): Promise<R[]> {
   const running = things.map(work);
   await Promise.allSettled(running);

@@ -11,8 +11,8 @@ const SILENCE_MS = 30_000;
 export const POLL_MS = 20;
 
 /**
- * Marks the pods as deleted and removes their finalizers. Then waits until the kubelets have cleaned up the containers and mounts, and have
- * deleted the Pod objects. `nodes` lists the nodes whose kubelets are known to be running.
+ * Marks the pods as deleted and removes their finalizers. Then waits for the kubelets to clean up the containers and mounts, and to delete
+ * the Pod objects. `nodes` lists the nodes whose kubelets are known to be running.
  */
 export async function endPods(
   store: StoreGateway,

@@ -53,8 +53,8 @@ async function revive(lab: OpenLab, except: readonly string[]): Promise<Revived[
     await writeNodeFiles(lab);
     await driver.prepare(lab, () => undefined);
   }
-  // Reconnect process members before starting any, because the reconnect signal would kill a process that is still starting. Reconnect
-  // containers afterwards, because only a running container can be reconnected.
+  // Members that run as processes are reconnected before `driver.start`, because the reconnect signal would kill a process that is still
+  // starting. Containers are reconnected after it, because they must be running.
   if (hasSupervisor) await reconnect();
   if (down.length > 0) await driver.start(lab, down);
   if (!hasSupervisor) await reconnect();

@@ -14,8 +14,10 @@ const SILENCE_MS = 15_000;
 const POLL_MS = 50;
 
 /**
- * Locks this folder of saves or images against other commands and the control service. `onWait` is called once if it has to wait.
- * RESET-3: one save or reset runs at a time, and a killed one never blocks the next.
+ * Locks a folder of saves or images, so that other commands and the control service cannot change it. If the lock is already held, calls
+ * `onWait` once and waits.
+ *
+ * RESET-3: only one save or reset runs at a time. If its process is killed, the next save or reset is not blocked.
  */
 export async function takeTurn(folder: string, onWait?: () => void): Promise<AsyncDisposable> {
   const path = join(folder, '.lock');

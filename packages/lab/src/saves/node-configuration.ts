@@ -11,7 +11,10 @@ const MACHINE = ['bash', '/kubelab/packages/node/src/systemd/machine.sh'];
 /** The timeout for `machine.sh`. It is long, because the script first waits for the node to boot. */
 const MACHINE_MS = 240_000;
 
-/** Reads the configuration archive of each node, using the command prefix `via`. Returns undefined if `nodes` is empty. */
+/**
+ * Reads the configuration archive of each node. A node's `via` is the command prefix that runs a command on that node. Returns undefined if
+ * `nodes` is empty.
+ */
 export async function readConfigurations(
   nodes: readonly { readonly name: string; readonly via: readonly string[] }[],
 ): Promise<NodeConfigurations | undefined> {
@@ -60,8 +63,8 @@ export async function restoreConfigurations(
     }),
   );
   const restored = nodes.filter((_, index) => changes[index] !== '').map(({ name }) => name);
-  // Start the static pods of the restored nodes. This updates manifests and certificates that were regenerated since the save, and starts
-  // members that were down when the save was made.
+  // Start the static pods of the restored nodes. This replaces any restored manifests and certificates that are out of date. It also starts
+  // components that were down when the save was made.
   const hosted = plan.members.filter(({ host }) => restored.includes(host ?? ''));
   if (hosted.length > 0) await driver.start(lab, hosted);
   // If etcd now has a different data folder, its revision may be lower than before. Restart the API clients, because their watches would

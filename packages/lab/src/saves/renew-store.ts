@@ -80,10 +80,10 @@ export async function findEtcdProblem(
 }
 
 /**
- * Rebuilds etcd from the saved objects. It kills etcd and its clients, which the caller must restart.
+ * Rebuilds etcd from the saved objects. This kills etcd and its clients, and the caller must restart them.
  *
- * Pods and nodes are taken from the old data instead, so that the following reset only terminates the pods that differ from the save.
- * Returns false if no etcd member could provide them.
+ * Pods and nodes are copied from the current etcd data, not from the save, so that the reset afterwards only terminates the pods that
+ * differ from the save. Returns false if they could not be read from any etcd member.
  *
  * The new revisions are higher than any that a client may have seen. All earlier revisions count as compacted.
  */
@@ -123,7 +123,10 @@ export async function renewStore(
   return remains !== undefined;
 }
 
-/** Reads the pods and nodes from the member with the highest revision. Serializable reads work without a quorum, and when etcd is full. */
+/**
+ * Reads the pods and nodes from the etcd member with the highest revision. It uses serializable reads, because they work even if etcd is
+ * full or has no quorum.
+ */
 async function remainsOf(store: StoreGateway): Promise<StoreCopy | undefined> {
   const reading = store.urls.map(async (url) => {
     const copy = new StoreCopy({ ask: (path, body) => store.askMember(url, path, body) });
@@ -133,6 +136,6 @@ async function remainsOf(store: StoreGateway): Promise<StoreCopy | undefined> {
   const copies = (await Promise.allSettled(reading)).flatMap((one) =>
     one.status === 'fulfilled' ? [one.value] : [],
   );
-  // A member that has lost its data and started empty has no nodes, and is skipped.
+  // Skip copies without any objects. They come from etcd members that lost their data and restarted empty.
   return copies.filter(({ objects }) => objects.size > 0).toSorted((a, b) => b.revision - a.revision)[0];
 }

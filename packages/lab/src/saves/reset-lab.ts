@@ -30,8 +30,8 @@ export interface ResetLabOptions {
 }
 
 /**
- * Resets a lab to a save, from any state. Before it discards anything, it validates the save, starts the members, unpacks the volumes and
- * saves the current state for an undo.
+ * Resets a lab to a save, whatever state the lab is in. Nothing is discarded until the save is validated, the members are started, the
+ * volumes are unpacked and the current state is saved for an undo.
  */
 export async function resetLab(
   opened: OpenLab,
@@ -93,15 +93,16 @@ export async function resetLab(
     return outcome;
   };
 
-  // An edited node configuration may be why etcd is down, so in that case etcd is checked after the configuration is restored. Check it
-  // here only if no node was edited, or if the current state has to be saved for an undo.
+  // Check etcd now if no node's configuration was edited, or if the current state has to be saved for an undo. Otherwise check it after the
+  // configuration is restored, because the edit may be the reason that etcd is down.
   const edited = await changedNodes(lab, save.configurations);
   let fault = edited.length > 0 && undo === undefined ? undefined : await findEtcdProblem(lab, store);
   const changesMore = changed.length + later.length + removedNodes(lab, save).length + edited.length > 0;
   return await withUndo(site, { name: save.name, objects: saved, changesMore }, undo, async () => {
     lab = await withoutLaterNodes(lab, save);
     await reconfigure(edited);
-    // If etcd cannot be rebuilt, wait for the reset's full timeout, because etcd's static pod may have to restart.
+    // If this lab does not support rebuilding etcd, allow the reset's full timeout for etcd to respond, because its static pod may have to
+    // restart.
     const etcdMs = describeLab(lab.plan).canRebuildEtcd ? undefined : options.waitMs;
     if (edited.length > 0) fault = await findEtcdProblem(lab, store, etcdMs);
     if (fault !== undefined) await renew(fault);

@@ -42,11 +42,14 @@ export interface ResetOptions {
   readonly saved: Objects;
   /** If absent, volume data is not restored. */
   readonly files?: VolumeRestore;
-  /** The members that were started, resumed or reconnected for this reset. `sinceMs` is the time at which that began. */
+  /**
+   * The members that were started, resumed or reconnected for this reset. `sinceMs` is the time at which the reset began to bring them
+   * back.
+   */
   readonly revived: readonly Revived[];
   readonly sinceMs: number;
   readonly restartsPods: boolean;
-  /** The timeout for nodes to become Ready, and separately for pods. */
+  /** How long to wait for nodes to become Ready. The wait for pods has its own timeout of the same length. */
   readonly waitMs: number;
 }
 
@@ -60,7 +63,10 @@ export interface ResetOutcome {
 
 const ROUNDS_MAX = 5;
 const EVENT_SECONDS = 3600;
-/** There may be thousands of Events and no cache depends on them, so they are written in batches. */
+/**
+ * The maximum number of Events to write in one transaction. There may be thousands of them, and batching is safe because no cache depends
+ * on Events.
+ */
 const EVENTS_AT_ONCE = 100;
 const POLL_MS_MAX = 250;
 const ENDPOINTS_MS = 30_000;
@@ -80,7 +86,7 @@ export class Reset {
   #nodes: ReadonlySet<string> = new Set();
   /** The revision of etcd before the first write of this reset. */
   #firstRevision: number | undefined;
-  /** A function that restarts the controllers. It is only defined while the reset has stopped them. */
+  /** Restarts the controllers that the reset has stopped. Undefined while they are not stopped. */
   #release: (() => Promise<void>) | undefined;
 
   constructor(options: ResetOptions) {
@@ -95,7 +101,7 @@ export class Reset {
     const { site, saved, revived, restartsPods } = this.#options;
     await logFault(dirname(site.saves.path), 'reset', []);
     this.#nodes = new Set(Object.keys(await site.nodes()));
-    // Restart the pods of nodes that were down, because their containers are gone regardless of the pods' status.
+    // Restart the pods on nodes that were down. Their containers no longer exist, even if the pod status says that they are running.
     const wereDown = new Set(revived.flatMap(({ name, wasDown }) => (wasDown ? [name] : [])));
     for (const key of podsWhere(
       saved,
@@ -134,7 +140,8 @@ export class Reset {
     );
     const hasIp = (pod: string, ip: string) =>
       podOf(objects.get(pod))?.status?.podIPs?.some((each) => each.ip === ip);
-    // A timeout is not an error, because a client may have changed a Service in the meantime.
+    // Wait for the saved endpoints to be ready again. A timeout is not an error, because a client may have changed a Service in the
+    // meantime.
     for (
       const untilMs = performance.now() + ENDPOINTS_MS;
       wanted.length > 0 && performance.now() < untilMs;
@@ -146,9 +153,7 @@ export class Reset {
     }
   }
 
-  /**
-   * Restores all objects except pods that have to be created, and terminates the pods that differ from the save. Returns the differences.
-   */
+  /** Restores the saved objects, but does not create pods yet. Terminates the pods that differ from the save. Returns the differences. */
   async #clear(beforePods?: () => Promise<void>): Promise<Differences> {
     const { store } = this.#options;
     let found = await this.#compare();
@@ -184,8 +189,8 @@ export class Reset {
   }
 
   /**
-   * Stops the controllers during the reset, because they would act on a half-restored cluster and they remember deleted uids. Also stops
-   * the scheduler if the save contains an unscheduled pod.
+   * Stops the controllers during the reset. Otherwise they would act on a half-restored cluster, and would still remember the UIDs of
+   * restored objects as deleted. Also stops the scheduler if the save contains an unscheduled pod.
    */
   async #holdControllers(): Promise<void> {
     const { site, store, saved } = this.#options;
@@ -196,13 +201,13 @@ export class Reset {
     await store.write(elected.map((kind) => ({ key: `${LEASES}kube-system/kube-${kind}` })));
   }
 
-  /** Waits for the restarted nodes, because their pods would be evicted if the controllers started first. */
+  /** Waits until the restarted nodes are back. If the controllers started before that, they would evict the pods of these nodes. */
   async #awaitNodes(): Promise<void> {
     const { saved, revived, sinceMs } = this.#options;
     const nodes = revived.filter(({ name }) => saved.has(NODES + name));
     const { revision, objects } = this.#live;
-    // A newer etcd revision also shows that the Lease was renewed. `renewTime` alone is unreliable, because the clock of the engine's VM
-    // may lag behind the host's.
+    // A Lease counts as renewed if it has a newer etcd revision or a newer `renewTime`. `renewTime` alone is not enough, because the clock
+    // in the container engine's VM may lag behind the host's.
     const hasRenewed = (lease: Stored | undefined) =>
       (lease?.revision ?? 0) > revision ||
       Date.parse(objectOf<Lease>(lease)?.spec?.renewTime ?? '') > sinceMs;
@@ -237,7 +242,10 @@ export class Reset {
     }
   }
 
-  /** Creates the pods, and repeats the comparison until nothing differs, because API servers, kubelets and operators keep writing. */
+  /**
+   * Creates the pods, then compares the cluster with the save again until nothing differs. Several rounds may be needed, because API
+   * servers, kubelets and operators keep writing in the meantime.
+   */
   async #converge(): Promise<string[]> {
     for (let round = 1; ; round++) {
       const found = await this.#clear();

@@ -92,7 +92,7 @@ test('rejects names that look like paths, flags or markup, and limits the number
   await folder.write({ ...facts(''), name: 'before-reset', isUndo: true }, noFiles);
 });
 
-test("RESET-3 the saves folder's lock is acquired once its holder releases it, or at once if the holder has exited", async (t) => {
+test('RESET-3 the lock on the saves folder is acquired after its holder releases it or exits', async (t) => {
   const { path } = await newFolder(t);
   await writeFile(join(path, '.lock'), `${spawnSync('true').pid} ${hostname()}`);
   const first = await takeTurn(path, () => assert.fail('it waits for a dead process'));
@@ -102,7 +102,7 @@ test("RESET-3 the saves folder's lock is acquired once its holder releases it, o
   await second[Symbol.asyncDispose]();
 });
 
-test('a save with a corrupt JSON file keeps its data until it is deleted, even when other saves are written or deleted', async (t) => {
+test('the data of a save with a corrupt JSON file is kept when other saves are written or deleted', async (t) => {
   const folder = await newFolder(t);
   const { data } = await folder.write(facts('YQ=='), noFiles);
   await writeFile(join(folder.path, 'one.json'), '{');
@@ -114,7 +114,7 @@ test('a save with a corrupt JSON file keeps its data until it is deleted, even w
   assert.deepEqual(await readdir(folder.path), []);
 });
 
-test('detects a truncated, changed or missing archive, even in a save without checksums', {
+test('a truncated, changed or missing volume archive is detected, even in a save without checksums', {
   skip: process.platform !== 'linux',
 }, async (t) => {
   const folder = await newFolder(t);

@@ -30,7 +30,7 @@ export interface Save {
   /** The configurations of the nodes that were running. Only set in labs with systemd. */
   readonly configurations?: NodeConfigurations;
   readonly volumes: DigestsByPlace;
-  /** The folder next to this file that contains the objects and the volume archives. */
+  /** The name of the folder that contains the objects and the volume archives. It is next to the save's JSON file. */
   readonly data: string;
   /** The SHA-256 of each file in that folder. Saves of earlier versions have none. */
   readonly checksums?: Readonly<Record<string, string>>;
@@ -50,8 +50,9 @@ const OBJECTS_BYTES_MAX = 400 << 20;
 const SAVES_MAX = 100;
 
 /**
- * The saves of a lab. They are in its images folder, which the control service can access and backups include. Callers must hold the lock
- * from `lock.ts` to change them.
+ * The folder that holds a lab's saves. It is inside the lab's images folder, because the control service can access that folder and backups
+ * include it. Callers must hold the lock from `lock.ts` to change a save.
+ *
  * SAVE-1: saves are atomic, because the file that refers to a save's data is written last and renamed into place.
  */
 export class SaveFolder {
@@ -226,8 +227,8 @@ export class SaveFolder {
   }
 
   /**
-   * Removes the data folders of saves that were replaced, deleted or never finished. If any save's metadata file is unreadable, it removes
-   * only the folders in `known`, because that save could be using any of the others.
+   * Removes the data folders of saves that were replaced, deleted or never finished. If a save's metadata file is unreadable, there is no
+   * way to tell which folder that save uses. In that case, only the folders in `known` are removed.
    */
   async #sweep(...known: readonly unknown[]): Promise<void> {
     const used = new Set<unknown>();
@@ -253,7 +254,10 @@ export function requireSaveName(name: string): void {
   );
 }
 
-/** Validates a save strictly, because it may come from a backup, and folder and member names are derived from it. */
+/**
+ * Checks that the value is a valid save. The check is strict, because the save may come from a backup, and its contents are used as folder
+ * names and member names.
+ */
 function isSave(save: Partial<Record<keyof Save, unknown>> | undefined): save is Save {
   const isTable = (table: unknown): table is object =>
     typeof table === 'object' && table !== null && Object.values(table).every((row) => row instanceof Object);
@@ -280,7 +284,8 @@ async function checksumOf(file: string): Promise<string> {
 }
 
 /**
- * Validates an archive from a save without checksums. Throws unless the archive can be read to its end and contains all of these volumes.
+ * Validates an archive by reading it, for saves that have no checksums. Throws unless the archive can be read to its end and contains all
+ * the volumes in `handles`.
  */
 async function readThrough(file: string, handles: readonly string[]): Promise<void> {
   const { checkTar } = await import('../images/check-tar.ts');

@@ -11,13 +11,18 @@ import { StoreGateway } from './store-gateway.ts';
 import type { Place } from './volume-archive.ts';
 
 const NAMESPACES = '/registry/namespaces/';
-/** The timeout for the Gateway API's CRDs. The controller that installs them may be turned off. */
+/**
+ * How long to wait for the Gateway API CRDs to be installed. They may never appear, because the controller that installs them can be
+ * disabled.
+ */
 const GATEWAYS_MS = 15_000;
 const POLL_MS = 50;
 const NODES_POLL_MS = 250;
 const RETRY_MS = 1000;
 
-/** Saves the objects of one revision, the list of nodes, and then the volume data. Only etcd has to be running. */
+/**
+ * Saves the API objects as of a single etcd revision and the list of nodes, and then saves the volume data. Only etcd has to be running.
+ */
 export async function saveLab(site: Site, name: string, onWait?: () => void): Promise<Save> {
   requireSaveName(name);
   await using _turn = await takeTurn(site.saves.path, onWait);
@@ -27,12 +32,12 @@ export async function saveLab(site: Site, name: string, onWait?: () => void): Pr
 /** Creates the save that `reset` uses by default. */
 export async function saveFirstReady(site: Site, hasGateways: boolean): Promise<void> {
   await using _turn = await takeTurn(site.saves.path);
-  // A failed save is not retried, because the lab may have been used by then.
+  // Clear the flag before saving, so that a failed save is not retried. By the time of a retry, the user may have changed the lab.
   await site.saves.setFirstDue(false);
   if (hasGateways) await gatewaysInstalled(site);
   const state = await readState(site);
-  // Checking the nodes for volume data is slow, so it is skipped if there are no PersistentVolumes. A lab can already have some if its
-  // first `up` was interrupted.
+  // Skip the slow search for volume data on the nodes if there are no PersistentVolumes. Even a new lab can have PersistentVolumes, if its
+  // first `kubelab up` was interrupted.
   const places = under(VOLUMES, state.objects).length === 0 ? [] : await site.places();
   await writeState(site, { ...state, name: FIRST_READY }, places);
 }

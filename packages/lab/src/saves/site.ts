@@ -25,6 +25,6 @@ export interface Site {
 
 export interface Revived {
   readonly name: string;
-  /** False for a member that was only paused or cut off. */
+  /** True if the node or component was not running. False if it was only paused or disconnected from the network. */
   readonly wasDown: boolean;
 }

@@ -2,10 +2,13 @@ import { REGISTRY, type Stored } from './core/objects.ts';
 import { keyBytes, keyText, type Ranged, type StoreGateway } from './store-gateway.ts';
 
 const VALUES_AT_ONCE = 100;
-/** The limit for all values, in base64. A save is read as one string, and V8's maximum string length is twice this. */
+/**
+ * The maximum total size of all values, after base64 encoding. It is half of V8's maximum string length, because a save is read as one
+ * string.
+ */
 const VALUES_BYTES_MAX = 256 << 20;
 
-/** A local copy of etcd's objects. An update reads all keys, but only the values that have changed. */
+/** A local copy of the objects in etcd. Each refresh lists all keys, but fetches only the values that have changed. */
 export class StoreCopy {
   readonly objects = new Map<string, Stored>();
   /** etcd's revision at the last read. */
@@ -43,7 +46,7 @@ export class StoreCopy {
   }
 }
 
-/** Reads the values of the keys that exist. */
+/** Reads the values of the given keys, skipping keys that do not exist. */
 export async function* valuesOf(
   store: Pick<StoreGateway, 'ask'>,
   keys: readonly string[],

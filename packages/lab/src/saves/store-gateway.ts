@@ -42,7 +42,10 @@ const REQUESTS_AT_ONCE = 8;
 export const keyBytes = (key: string) => Buffer.from(key, 'latin1').toString('base64');
 export const keyText = (bytes: string) => Buffer.from(bytes, 'base64').toString('latin1');
 
-/** A client for etcd's JSON gateway. Saves use it because loading the gRPC client alone would take longer than saving a new lab. */
+/**
+ * A client for etcd's JSON gateway. `kubelab save` uses it instead of gRPC, because just loading the gRPC client would take longer than
+ * saving a newly created lab.
+ */
 export class StoreGateway implements Disposable {
   readonly urls: readonly string[];
   readonly #agent: Agent;

@@ -1,6 +1,8 @@
 /**
- * Saves the current state as `before-reset`, so that a reset can be undone. RESET-5: that save is never overwritten with the state left by
- * an unfinished reset. It is also kept until a reset to `before-reset` has finished, because that reset may have to be repeated.
+ * Saves the current state as `before-reset`, so that a reset can be undone.
+ *
+ * RESET-5: `before-reset` is never overwritten with the state left by an unfinished reset. When the user undoes a reset, `before-reset` is
+ * kept until the undo has finished, because an interrupted undo must be run again.
  */
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -14,21 +16,24 @@ import type { Site } from './site.ts';
 export interface UndoOptions {
   /** Called with the reason if the state cannot be saved. The reset continues unless it throws. */
   readonly onFailure: (problem: string) => Promise<void>;
-  /** Called with a message if the state is saved under another name, or if the reset fails. */
+  /**
+   * Called to tell the user which save holds the state from before the reset. This happens if the usual save name (`BEFORE_RESET`) could
+   * not be used, or if the reset fails.
+   */
   readonly tell: (line: string) => void;
 }
 
 export interface Target {
-  /** Absent if the target is a past revision. */
+  /** The name of the save to restore. Absent if the reset restores a past revision instead. */
   readonly name?: string;
   readonly objects: Objects;
-  /** Whether the reset changes volumes or the list of nodes. */
+  /** Whether the reset changes more than API objects, namely volume data or the list of nodes. */
   readonly changesMore: boolean;
 }
 
 /**
- * A marker file that exists while a reset is unfinished. When the reset is an undo, the file names the save that will become the new
- * `before-reset`.
+ * A marker file that exists until a reset has finished. During an undo, the file contains the name of the save that will replace the
+ * `before-reset` save.
  */
 const UNFINISHED = '.unfinished';
 
@@ -68,7 +73,8 @@ export async function withUndo<T>(
     );
 
   const successor = isUndoing ? (unfinished ?? undo ?? '') : '';
-  // On a full disk the file is created empty, which is enough to protect the undo save.
+  // Ignore write errors. If the disk is full, the marker file is created but stays empty. Its existence is enough to keep the undo save
+  // from being overwritten.
   if (successor !== unfinished) await writeFile(mark, successor, { flush: true }).catch(() => undefined);
   const outcome = await reset().catch((error: unknown) => {
     if (undo !== undefined) options?.tell(`The reset failed. The state before it is saved as "${undo}".`);

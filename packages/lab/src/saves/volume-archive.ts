@@ -6,7 +6,7 @@ import { text } from 'node:stream/consumers';
 
 /** A folder that contains volumes. */
 export interface Place {
-  /** The name in archives and messages: a node's name, or `shared`. */
+  /** The name that identifies this folder in archives and messages. It is either a node's name or `shared`. */
   readonly name: string;
   readonly path: string;
   /** A command prefix, such as `docker exec`, for running a command that can access the folder. */

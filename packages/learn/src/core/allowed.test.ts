@@ -17,7 +17,7 @@ test("--name is added to a lesson's kubelab commands so that they target the les
   assert.equal(allowed('learn next --skip'), 'learn --name=learn --skip=true next');
 });
 
-test("LEARN-2 rejects commands that name another lab, a file or a URL, or that stop the whole lab or the terminal's node", () => {
+test("LEARN-2 a command is rejected if it reaches outside the lab, or stops the lab or the terminal's node", () => {
   const cases = [
     ['down', /only these kubelab commands/],
     ['shell etcd-1', /only these kubelab commands/],

@@ -18,7 +18,7 @@ const SHORT: Readonly<Record<string, string>> = {
   '-o': '--output',
   '-h': '--help',
 };
-/** A member, a range of members, a save, a lesson, or an object as `kind/name`. */
+/** Matches an allowed positional argument: a member, a range of members, a save, a lesson, or an object as `kind/name`. */
 const WORD = /^\w[\w.:-]*(\/\w[\w.:-]*)?$/;
 
 /** Returns the arguments for `kubelab`, or throws an error that explains why the command is not allowed. */
@@ -30,9 +30,9 @@ export function allowedCommand([verb = '', ...rest]: readonly string[], lab: str
   for (let at = 0; at < rest.length; at++) {
     const word = rest[at] ?? '';
     const [, name = '', value] = /^--([^=]+)(?:=(.*))?$/s.exec(longForm(word)) ?? [];
-    // Every flag is passed as --name=value, so that the command cannot parse the arguments differently from this function.
+    // Rewrite flags that have a value as --name=value, so that the command parses the arguments exactly as this function does.
     if (name === 'help') flags.push('--help');
-    // --name is accepted for this lab, because suggested commands include it.
+    // Accept `--name` if its value is the current lab, because the commands that kubelab suggests include this flag.
     else if (name === 'name' && (value ?? rest[++at]) === lab) continue;
     else if (SWITCHES.includes(name)) flags.push(`--${name}=${value ?? true}`);
     else if (WITH_VALUE.includes(name)) flags.push(`--${name}=${value ?? rest[++at] ?? ''}`);

@@ -12,13 +12,16 @@ const DEPTH_MAX = 40;
 /** These elements are removed together with their content. */
 const DROPPED =
   /^(script|style|iframe|object|embed|svg|math|template|noscript|textarea|select|input|link|meta)$/;
-/** These elements are replaced by their content. Any other unknown tag is treated as a placeholder such as `<pod-name>`. */
+/**
+ * For these elements, the tags are removed and the content is kept. An unknown tag that is not listed here is treated as a placeholder,
+ * such as `<pod-name>`.
+ */
 const UNWRAPPED =
   /^(div|span|center|font|u|s|small|big|mark|section|article|figure|figcaption|picture|tfoot|button|form)$/;
 
 /**
- * A private-use character that marks an annotation such as `{{exec}}` inside a code block. Annotations are moved there, because Markdown
- * allows no text after a closing fence.
+ * A Unicode private-use character that marks an annotation such as `{{exec}}`. Markdown allows no text after a closing fence, so the
+ * annotation is moved into the code block and prefixed with this character.
  */
 const MARK = '\ue000';
 const MARKED_FENCE = /^([ \t>]*)(`{3,}|~{3,})[ \t]*\{\{([\w ]*)\}\}.*$/gm;

@@ -3,7 +3,7 @@
 export interface Needs {
   /** Requirements that no lab can meet, one sentence each. */
   readonly impossible: readonly string[];
-  /** Requirements that only a lab with systemd and a control plane in static pods can meet. */
+  /** Requirements that a lab can meet only if it uses systemd and runs its control plane as static pods. */
   readonly systemd: readonly string[];
   /** Programs that the lesson calls and does not install. */
   readonly programs: readonly string[];

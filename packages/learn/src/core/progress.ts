@@ -1,4 +1,4 @@
-/** A learner's progress, and the report formats. Pure. */
+/** The data model for a learner's progress, and the formats of progress reports. This module is pure. */
 import type { Page } from './scenario.ts';
 import { table } from './terminal-text.ts';
 
@@ -22,8 +22,8 @@ export interface Progress {
 export const NO_PROGRESS: Progress = { version: PROGRESS_VERSION, lessons: {} };
 
 /**
- * Returns the key of a step's progress record. It is the step's file rather than its number, so the record survives when a new step is
- * inserted before it.
+ * Returns the key under which a step's progress is stored: the step's file name, or its title if it has no file. The step's number is not
+ * used, because it changes when an earlier step is inserted.
  */
 export function stepKey({ text, title }: Page): string {
   return text ?? title;

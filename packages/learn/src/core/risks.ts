@@ -93,7 +93,10 @@ export function findRisks(files: LessonFiles['files']): string[] {
   return [...privileges, ...paths].map(([what, name]) => `${what}, in ${oneLine(name, 80)}`);
 }
 
-/** Replaces control characters, including those that reverse or hide text, and shortens the text in its middle. */
+/**
+ * Replaces control characters, including those that reverse or hide text. If the result is longer than `lengthMax`, replaces its middle
+ * with an ellipsis.
+ */
 export function oneLine(text: string, lengthMax = Infinity): string {
   const line = text.replaceAll(/\p{C}/gu, '?').replaceAll(/\s+/g, ' ');
   return line.length <= lengthMax

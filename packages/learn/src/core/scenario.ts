@@ -27,7 +27,10 @@ export interface Asset {
 export interface Scenario {
   readonly title: string;
   readonly description: string;
-  /** Every lesson has an intro and a finish, even if they have no text. So step n is page n. */
+  /**
+   * The lesson's pages. The first is always the intro and the last is always the finish page, even if they have no text. Step n is
+   * therefore `pages[n]`.
+   */
   readonly pages: readonly Page[];
   readonly assets: readonly Asset[];
   /** The Killercoda cluster that the lesson was written for. If undefined, the lab is used unchanged. */

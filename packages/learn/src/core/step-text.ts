@@ -10,7 +10,7 @@ const SUMMARIES: Readonly<Record<Help, RegExp>> = {
   hint: /hint|\btip/i,
 };
 const SHELL = /^(bash|sh|shell|zsh|console)$/;
-/** Matches the language of plain-text code blocks. Outside a solution, they usually show output rather than commands. */
+/** Matches the language tag of a plain-text code block. Outside a solution, such blocks usually show output rather than commands. */
 const PLAIN = /^(|plain|text)$/;
 const APPLIED_FILE = /\b(?:apply|create|replace)\b[^\n|;&]{0,100}? -f ([\w./~-]{1,200}\.ya?ml)(?=\s|$)/;
 const EDITED_FILE = /^[ \t]*(?:vim?|nano) ([\w./~-]{1,200}\.ya?ml)\s*(?![^])/m;
@@ -33,8 +33,8 @@ export function helpIn(text: readonly TextNode[], help: Help): TextNode[] {
 }
 
 /**
- * Returns the commands that a learner would run: code marked `{{exec}}`, and the shell blocks and manifests in a solution. If all of a
- * step's marked code is inside <details> elements, or it has none, unmarked blocks are used too. Hints are always skipped.
+ * Returns the commands that a learner would run. These are the code marked `{{exec}}`, and the shell blocks and manifests in a solution. If
+ * a step has no `{{exec}}` code outside <details> elements, its unmarked code blocks are included too. Code in hints is never included.
  */
 export function commandsIn(text: readonly TextNode[], kind: Page['kind'] = 'step'): string[] {
   const isFolded = ({ tag }: TextElement) => tag === 'details';
@@ -93,6 +93,6 @@ function isManifest(code: string): boolean {
 
 function withoutPrompts(block: TextElement): string {
   const code = textOf(block);
-  // A line that starts with ">" is a redirection, unless the block uses that character as its prompt.
+  // Remove a leading ">" only if the block uses it as its prompt. In other blocks, it is a shell redirection.
   return code.replaceAll(/^> [a-z]+ /.test(code) ? /^> /gm : /^\$ /gm, '');
 }

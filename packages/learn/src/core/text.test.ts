@@ -44,7 +44,7 @@ test('LEARN-1 scripts, styles, event handlers and comments are stripped, but <po
   assert.deepEqual(parseMarkdown(text), [{ tag: 'p', children: ['e ', '<pod-name>'] }]);
 });
 
-test('LEARN-1 any mix of Markdown and HTML renders to known elements only, and to terminal text without control characters', () => {
+test('LEARN-1 any mix of Markdown and HTML is rendered safely, both as HTML elements and as terminal text', () => {
   const pieces = [
     '<details>',
     '</details>',
@@ -99,7 +99,7 @@ test('terminal output wraps prose but not commands, and formats lists and tables
   );
 });
 
-test('in the terminal, a link to source code shows a short excerpt inline, but only the path for a long one', () => {
+test('in the terminal, a link to source code shows its excerpt if that is short, and otherwise only the file path', () => {
   const shown = (text: string) =>
     terminalText(
       [{ tag: 'p', children: [{ tag: 'a', children: ['a.ts'], source: { path: 'a.ts', text } }] }],
@@ -122,7 +122,7 @@ test("commandsIn returns a step's {{exec}} code and the shell blocks in its solu
   assert.equal(helpIn(step, 'hint').map(textOf).join('').trim(), 'tip');
 });
 
-test("a lesson's requirements come from its commands, not from comments or arguments", () => {
+test("a lesson's requirements come from the commands that it runs, not from command names in comments or arguments", () => {
   const code = [
     '# kubeadm init',
     'kubectl get service web; kubectl create service clusterip x; echo "no helm here"',
@@ -141,7 +141,7 @@ test("a lesson's requirements come from its commands, not from comments or argum
   assert.deepEqual(images, ['nginx:1.27', 'registry.example/b@sha256:12']);
 });
 
-test("a lesson needs systemd if it uses node tools or kubeadm's files, but not for Helm or the learner's own static pod", () => {
+test('a lesson needs systemd if it uses node tools such as crictl, or the files that kubeadm creates', () => {
   const needsSystemd = (code: string) => needsOf(code, '').systemd.length > 0;
   for (const code of [
     'id=$(sudo crictl ps -q)',
@@ -161,7 +161,7 @@ test('">" is removed as a prompt, but kept as a redirection', () => {
   for (const code of ['> log\nls', 'ls \\\n> log']) assert.deepEqual(commands(code), [code]);
 });
 
-test('in a lesson step without {{exec}} markers, commandsIn returns all shell blocks and applies all manifests', () => {
+test('without {{exec}} markers, commandsIn returns every shell block and an apply command for every manifest', () => {
   const blocks = [
     '```bash\nfirst\n```\n```\nits output\n```',
     '```yaml\n# A note\nkind: Namespace\n```\n```yaml\nreplicas: 2\n```',
@@ -183,7 +183,7 @@ test("commandsIn returns every shell block of a lesson's solution, even if only 
   );
 });
 
-test('a YAML block is saved under the file name that the next commands apply, unless those commands create the file', () => {
+test('a YAML block is saved as the file that a later kubectl command applies, unless a command creates that file', () => {
   const before = (next: string) =>
     commandsIn(parseMarkdown(`~~~yaml\nkind: Pod\n~~~\nThen:\n~~~sh\n${next}\n~~~`))[0]?.split(' <<')[0];
   assert.equal(before('kubectl apply -f /opt/web.yaml\nkubectl get pods'), 'cat >/opt/web.yaml');
@@ -208,7 +208,7 @@ test('a YAML block after "vim web.yaml" is saved as web.yaml if a later command 
   assert.equal(manifest('vim web.yaml\nk apply -f web.yaml', 'k delete -f web.yaml'), APPLY);
 });
 
-test('needsOf reports commands that use the CoreDNS Deployment or ./assets, but not the CoreDNS ConfigMap or /root/assets', () => {
+test('needsOf reports commands that use the CoreDNS Deployment or files in ./assets', () => {
   const needy = needsOf(
     'kubectl -n kube-system scale deploy/coredns --replicas=0; k apply -f ./assets/a.yaml',
     '',
@@ -222,7 +222,7 @@ test('needsOf reports commands that use the CoreDNS Deployment or ./assets, but 
   assert.deepEqual([impossible, assets], [[], []]);
 });
 
-test('images are also found in variables such as IMAGE, and in "set image"', () => {
+test('needsOf also finds images in shell variables such as IMAGE, and in "kubectl set image" commands', () => {
   const code = [
     'OLD_IMAGE="shop:1"\nexport IMG=shop:2\nIMAGE=$(cat name)\nIMAGES_SEEN=3',
     'kubectl -n a set image deploy/shop \\\n  web=shop:3',
@@ -231,7 +231,7 @@ test('images are also found in variables such as IMAGE, and in "set image"', () 
   assert.deepEqual(needsOf(code.join('\n'), '').images, ['shop:1', 'shop:2', 'shop:3']);
 });
 
-test('needsOf reports download hosts and Killercoda node IPs, but not URLs in text or in-cluster addresses', () => {
+test('needsOf reports download hosts and Killercoda node IPs, and ignores other URLs and in-cluster addresses', () => {
   const code = [
     'kubectl apply --server-side -n a -f https://one.example/all.yaml',
     'curl -fsSL \\\n  "https://two.example/get.sh" | sh',

@@ -5,7 +5,7 @@ import { hostname } from 'node:os';
 import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
 
-/** The tutor may still be starting when a lesson's first script runs. */
+/** Retry the connection, because the tutor may still be starting when a lesson's first script runs. */
 const CONNECT_TRIES = 300;
 /** The options of ssh that are followed by a value. All options are ignored. */
 const SSH_VALUE = /^-[bcDEeFIiJLlmOopQRSWw]$/;

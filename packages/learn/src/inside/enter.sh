@@ -1,7 +1,7 @@
 #!/bin/sh
 # Runs a command on a node as the lesson's restricted root user. Usage: enter.sh COMMAND...
-# A node has its own files, but shares the host's devices and kernel. The command is denied access to both, and lacks the
-# capabilities to regain it.
+# A node has its own files, but shares the host's devices and kernel. This script hides the host's devices from the command, makes the
+# kernel settings read-only, and drops the capabilities that could undo these restrictions.
 set -e
 if [ -e "${0%/*}/needs-allowlist" ] && [ ! -e /run/kubelab/allowlist ]; then
   echo "The node is still starting." >&2
@@ -14,14 +14,15 @@ own=/run/lesson
 mkdir -p $own /run/lesson-dev
 mount --bind "${0%/kit/*}" $own
 
-# The host's programs may be in a folder that the mounts below hide.
+# Bind-mount the host's programs first, because they may be in a folder that the mounts below hide.
 for link in $own/kit/bound/*; do
   [ -e "$link" ] || continue
   place=$own/kit/bin/${link##*/}
   [ -e "$place" ] || : >"$place"
   mount --bind "$link" "$place"
 done
-# A node with systemd is a container, and its units and SSH sessions have to see the same files as the lesson.
+# Give the lesson private folders at these paths, except on a node with systemd. Such a node is a container, and its units and SSH sessions
+# must see the same files as the lesson.
 [ -e $own/kit/has-systemd ] || for folder in root home opt tmp var/tmp; do
   [ -d /$folder ] || mkdir -p /$folder
   mount --bind $own/files/$folder /$folder

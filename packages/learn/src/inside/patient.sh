@@ -1,4 +1,5 @@
-# --verify runs code blocks faster than a reader would, so this makes a command that needs a running pod wait for it.
+# Wraps kubectl so that commands that need a running pod wait for it. --verify needs this, because it runs code blocks faster than a reader
+# would.
 kubectl() {
   [[ " $* " =~ \ (exec|logs|cp|wait)\  ]] || { command kubectl "$@"; return; }
   local early='pods "[^"]+" not found|does not have a host assigned|container not found|is waiting to start: (ContainerCreating|PodInit)'

@@ -3,8 +3,8 @@
 set -e
 lesson=${0%/kit/*}
 
-# Terminals stay open, because a lesson may be started from one. Only their child processes have
-# KUBELAB_LESSON set, not the shells themselves.
+# Kill the processes that were started with KUBELAB_LESSON set. Terminals must stay open, because a lesson may be started from one. A
+# terminal's shell is not killed, because only its child processes start with that variable.
 for environ in $(grep -ls KUBELAB_LESSON=1 /proc/[0-9]*/environ); do
   pid=${environ#/proc/}
   kill -KILL "${pid%/*}" 2>/dev/null || true
@@ -14,7 +14,7 @@ done
 files=$lesson/files
 [ ! -e "$lesson/kit/has-systemd" ] || files=
 
-# The folders themselves stay, because open terminals have them mounted.
+# Empty these folders instead of deleting them, because open terminals have them mounted.
 for folder in "$files/root" "$files/home" "$lesson/files/opt" "$files/tmp" "$files/var/tmp" "$lesson/runs"; do
   mkdir -p "$folder"
   find "$folder" -xdev -mindepth 1 -delete

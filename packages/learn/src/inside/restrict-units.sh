@@ -1,10 +1,11 @@
 #!/bin/sh
-# Gives a node's systemd services the restrictions of enter.sh, because a lesson can run commands through its own units, cron and SSH.
+# Applies the restrictions of enter.sh to a node's systemd services, because a lesson can also run commands through its own units, cron and
+# SSH.
 set -e
 units=/usr/local/lib/systemd/system
 [ ! -e $units/restricted ] || exit 0
 
-# These services need the node's full privileges. An empty drop-in replaces the general one of the same name.
+# These services need the node's full privileges. For each, an empty drop-in file overrides the file of the same name in service.d.
 for unit in containerd kubelet kubelab-node systemd-journald; do
   mkdir -p $units/$unit.service.d
   : >$units/$unit.service.d/50-lesson.conf
@@ -17,7 +18,7 @@ CapabilityBoundingSet=CAP_NET_BIND_SERVICE CAP_NET_RAW CAP_NET_ADMIN CAP_AUDIT_W
 PrivateDevices=yes
 ProtectKernelTunables=yes
 END
-# This lets renew.sh end the processes that a lesson has started through these services.
+# This lets renew.sh kill the processes that a lesson has started through these services.
 for unit in ssh cron; do
   mkdir -p $units/$unit.service.d
   printf '[Service]\nKillMode=control-group\n' >$units/$unit.service.d/60-lesson.conf

@@ -23,7 +23,7 @@ export type Press = (
 
 export interface Tutor {
   readonly lab: OpenLab;
-  /** The command line that starts `kubelab` on the host, for the commands that are typed inside the lab. */
+  /** The command line that starts `kubelab` on the host. It is used to run the `kubelab` commands that the user types inside the lab. */
   readonly kubelab: readonly string[];
   readonly press: Press;
   readonly feed: ViewFeed;
@@ -31,9 +31,15 @@ export interface Tutor {
 
 /** A client of the tutor: either the dashboard or the relay inside the lab. */
 export interface Caller {
-  /** Only the user at the dashboard can agree to run a lesson. A call from the lab may come from a lesson's script. */
+  /**
+   * Whether this caller may approve running a lesson. Only the dashboard's user may, because a call from inside the lab could come from a
+   * lesson's own script.
+   */
   readonly mayConsent: boolean;
-  /** The dashboard receives text. The lab receives raw bytes, encoded as one character each. */
+  /**
+   * The encoding of event text. The dashboard receives UTF-8 text. The relay inside the lab receives raw bytes as `latin1`, one character
+   * per byte.
+   */
   readonly encoding: 'utf8' | 'latin1';
   /**
    * Sends an event, and resolves when the connection can take more data. For an `end` event, `text` is empty on success, and otherwise the

@@ -9,7 +9,10 @@ import { realClock } from '@kubelab/component-base';
 import { type LabFolder, labHome } from '@kubelab/lab';
 import { isRunning, playerFolder } from '../records.ts';
 
-/** Set for the tutor and the commands that it runs, so that hints show commands as the user types them inside the lab. */
+/**
+ * This environment variable is set for the tutor and the commands that it runs. It makes hints show commands in the form that the user
+ * types inside the lab.
+ */
 export const WITHIN_LESSON = 'KUBELAB_WITHIN_LESSON';
 
 const SILENT_MS_MAX = 30_000;

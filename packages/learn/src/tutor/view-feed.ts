@@ -1,4 +1,4 @@
-/** Sends every change in the lesson to the open dashboards, and runs the step's check while at least one is open. */
+/** Sends every change in the lesson to the open dashboards. While at least one dashboard is open, it also runs the current step's check. */
 import { setTimeout as delay } from 'node:timers/promises';
 import { errorMessage } from '@kubelab/component-base';
 import type { OpenLab } from '@kubelab/lab';

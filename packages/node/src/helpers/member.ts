@@ -38,7 +38,8 @@ const flags = {
 
 /**
  * Runs a node's kube-proxy, DNS and ingress controller in one process, to save memory and startup time. Each has its own identity,
- * connection, metrics port and log name. They do not run in the node's first process, because its exit would kill all pods.
+ * connection, metrics port and log name. This process is separate from the node's main process, because all pods are killed if the main
+ * process exits.
  */
 export const helpers: ComponentOptions<typeof flags> = {
   name: 'node-helpers',

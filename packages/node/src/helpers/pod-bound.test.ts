@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { PodBoundHelper } from './pod-bound.ts';
 
-test('PodBoundHelper runs its task only while a pod exists, and stops the old run before restarting for a new pod', async () => {
+test('PodBoundHelper runs its task only while a pod exists, and stops it before starting it for a new pod', async () => {
   const seen: string[] = [];
   const helper = new PodBoundHelper(async (signal) => {
     seen.push('start');

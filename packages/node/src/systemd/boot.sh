@@ -5,20 +5,22 @@ set -e
 # Until systemd runs, this process has to handle the engine's stop signal.
 trap 'exit 0' RTMIN+3
 
-# The unit kubelab-node runs the same command, with the container's environment.
+# Write the script that the kubelab-node unit runs. It runs this script's arguments as a command, with the container's environment.
 mkdir -p /run/kubelab
 { echo '#!/bin/bash'; export -p; printf '%q ' exec "$@"; } >/run/kubelab/kubelab-node
 chmod 700 /run/kubelab/kubelab-node
 "$@" --prepare-only
 
-# systemd itself raises fs.file-max and fs.nr_open if it can. Only the settings of the node's network stay writable.
+# Make the kernel settings read-only, because systemd would otherwise raise the host's fs.file-max and fs.nr_open. Only the node's network
+# settings stay writable.
 mountpoint -q /proc/sys || mount --bind /proc/sys /proc/sys
 mount --bind /proc/sys/net /proc/sys/net
 mount -o remount,bind,ro /proc/sys
 mount -o remount,bind,ro /sys
 
-# Masks the units that Debian starts by default, except for the journal. The patterns cover units that are started on demand, or that
-# packages may add later: devices, modules, sysctls, the clock, consoles, and the cleanup of folders that may be mounted from the host.
+# Mask the units that Debian starts by default, except for the journal. The other patterns match units that start on demand or that packages
+# may add later. Those units manage devices, kernel modules, sysctls, the clock and consoles, or clean up folders that may be mounted from
+# the host.
 mkdir -p /run/systemd/system /run/systemd/system-generators
 cd /usr/lib/systemd/system
 for path in *.wants/* modprobe@.service *getty*.service *.mount *.automount systemd-{binfmt,modules-load,sysctl,timesyncd,udevd,udev-trigger}.service \
@@ -28,11 +30,11 @@ for path in *.wants/* modprobe@.service *getty*.service *.mount *.automount syst
     *) ln -sf /dev/null "/run/systemd/system/${path##*/}" ;;
   esac
 done
-# Generators would add units for the host's disks, consoles and kernel command line.
+# Mask the generators too, because they would add units for the host's disks, consoles and kernel command line.
 for path in /usr/lib/systemd/system-generators/*; do ln -sf /dev/null "/run/systemd/system-generators/${path##*/}"; done
 cd /
 
-# With a boot ID of its own, "journalctl -b" starts at the node's last restart rather than at the host's.
+# Give the node its own boot ID, so that "journalctl -b" starts at the last boot of the node rather than of the host.
 cat /proc/sys/kernel/random/uuid >/run/kubelab/boot_id
 mount --bind /run/kubelab/boot_id /proc/sys/kernel/random/boot_id
 
@@ -45,6 +47,7 @@ mount --bind /run/kubelab/boot_id /proc/sys/kernel/random/boot_id
 # Drop these capabilities, which a privileged container would have. The variable "container" tells systemd to skip the setup that only a
 # real machine needs.
 without=-sys_time,-sys_module,-sys_boot
-# On cgroup v1, systemd would also mount the v2 hierarchy, in which the container may have no cgroup of its own.
+# SYSTEMD_PROC_CMDLINE stops systemd from also mounting the v2 hierarchy on a cgroup v1 host. The container may have no cgroup of its own in
+# that hierarchy.
 exec setpriv --bounding-set=$without --inh-caps=$without \
   env -i container=docker SYSTEMD_PROC_CMDLINE=systemd.legacy_systemd_cgroup_controller=1 /usr/lib/systemd/systemd

@@ -3,7 +3,7 @@ import { type FlagValues, KUBELET_KUBECONFIG } from '@kubelab/lab/plan';
 import type { ProcessWords } from '@kubelab/lab/self';
 import type { Files } from '../files.ts';
 
-/** The settings that only kubelab has, or that change with every boot. */
+/** The environment file for kubelet settings that exist only in kubelab or that change with every boot. */
 export const KUBELET_ENVIRONMENT = '/run/kubelab/kubelet.env';
 export const CA_FILE = '/etc/kubernetes/pki/ca.crt';
 export const CERT_DIR = '/var/lib/kubelet/pki';
@@ -44,7 +44,7 @@ export function kubeletFiles(
   program: ProcessWords,
 ): Files {
   const name = String(settings['hostname-override']);
-  // systemd splits the variable into words, and removes one level of quotes from each.
+  // Quote each flag, because systemd splits `KUBELET_KUBEADM_ARGS` into arguments and removes one level of quotes from each.
   const args = [`hostname-override=${name}`, ...extraArgs].map((text) => quoted(`--${text}`)).join(' ');
   return {
     '/usr/bin/kubelet': `#!/bin/bash
@@ -60,8 +60,8 @@ exec -a "$0" ${[program.command, ...program.args].map(quoted).join(' ')} "$@"
 }
 
 /**
- * The flags that have no field in `config.yaml`, and are passed in the environment instead. Other flags must not be, because the
- * environment overrides that file and would hide the user's edits.
+ * The flags that have no field in `config.yaml`, and are therefore passed as environment variables. Do not pass other flags that way,
+ * because the environment overrides `config.yaml` and would hide the user's edits.
  */
 const OWN_FLAGS = new Set([
   'node-ip',

@@ -1,18 +1,20 @@
 #!/bin/bash
 # Manages the configuration of a node with systemd.
 #   machine.sh install           installs the lab's default files
-#   machine.sh save              prints the configuration as a base64 archive, which is the same for the same configuration
-#   machine.sh restore MOUNT...  restores the archive on stdin, except for these mounts from the host, and prints the changed paths
+#   machine.sh save              prints the configuration as a base64 archive; identical configurations give identical archives
+#   machine.sh restore MOUNT...  restores the archive from stdin, skips the given host mounts, and prints the changed paths
 # KUBELAB_ROOT replaces the root folder in tests.
 set -e -o pipefail
 export LC_ALL=C
 cd "${KUBELAB_ROOT:-/}"
 wanted=run/kubelab/defaults
-# A record of the default files that were last installed, used to detect edits. It is on the node's volume, like some of those files.
+# A copy of the default files as they were last installed, used to detect edits. It is kept on the node's volume, as are some of the files
+# themselves.
 installed=var/lib/kubelab/defaults
-# This marker is missing in a newly recreated container. In that case, missing files do not count as deleted by the user.
+# This marker file is missing after the container has been recreated. Without it, missing default files are reinstalled instead of being
+# treated as deleted by the user.
 mark=etc/kubelab-installed
-# The units that were not running at the time of a save.
+# This file lists the units that were not running when the node was saved.
 stopped=run/kubelab/stopped-units
 units=(containerd kubelet kubelab-node ssh cron)
 saved=(
@@ -59,7 +61,7 @@ describe() {
   { find_saved -printf '%p\t%y %m %U %l\n' && find_saved -type f -exec sha256sum {} + | sed -E 's/^(\S+)  (.*)/\2\t\1/'; } | sort
 }
 
-# Makes one path the same as in the folder $old.
+# Restores one path from the extracted archive in $old, or deletes the path if the archive does not contain it.
 restore_path() {
   if [ -d "$old/$1" ] && [ ! -L "$old/$1" ]; then
     [ -d "$1" ] && [ ! -L "$1" ] || { rm -f "$1" && mkdir -p "$1"; }

@@ -53,7 +53,7 @@ async function fakeNode(t: TestContext) {
   return { at, write, machine, install, read: (path: string) => readFileSync(at(path), 'utf8') };
 }
 
-test('SYSTEMD-2 new defaults replace unedited files, and leave edited and deleted ones alone', {
+test('SYSTEMD-2 installing new defaults replaces only the files that the user has neither edited nor deleted', {
   skip,
 }, async (t) => {
   const { at, write, read, install } = await fakeNode(t);
@@ -97,7 +97,7 @@ test('a restore undoes edits, deletions and additions, and leaves mounts from th
   assert.match(read('calls'), /pkill/);
 });
 
-test('restoring a node keeps newer default config files, and does not start systemd units that were inactive', {
+test('restoring a node does not downgrade default config files or start systemd units that were inactive', {
   skip,
 }, async (t) => {
   const { at, write, read, machine, install } = await fakeNode(t);

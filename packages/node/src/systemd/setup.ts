@@ -33,7 +33,8 @@ export async function setUpSystemd(
   await keepOnVolume(data);
   await installSshKeys(flags['config-dir']);
   const { PATH, NODE_COMPILE_CACHE, MALLOC_ARENA_MAX } = process.env;
-  // The kubelet imports images with ctr, which does not read containerd's configuration.
+  // Pass the snapshotter as an environment variable, because the kubelet imports images with ctr, and ctr does not read containerd's
+  // configuration.
   const variables = {
     PATH,
     NODE_COMPILE_CACHE,
@@ -56,7 +57,10 @@ export async function setUpSystemd(
   });
 }
 
-/** Installs the CNI files for the pod network. containerd watches their folder, so it can start before the node has a pod CIDR. */
+/**
+ * Installs the CNI files for the pod network. containerd watches the CNI folder, so containerd can be started earlier, before the node has
+ * a pod CIDR.
+ */
 export async function installPodNetwork(podCidr: string): Promise<void> {
   await installDefaults(await bridgeFiles(STANDARD_CNI, podCidr));
 }

@@ -9,7 +9,7 @@ test("SYSTEMD-1 systemd uses neither the host's watchdog, nor its kernel log, no
     assert.ok(all.includes(`\n${line}\n`), line);
 });
 
-test('containerd gets the proxies that are set', () => {
+test("containerd's environment file contains only the proxy variables that are not empty", () => {
   const files = bootFiles({ HTTPS_PROXY: 'http://me:a"b@proxy', HTTP_PROXY: '' });
   assert.equal(files['/run/kubelab/containerd.env'], 'HTTPS_PROXY="http://me:a\\"b@proxy"\n');
 });

@@ -22,8 +22,8 @@ GlobalKnownHostsFile /etc/ssh/ssh_known_hosts ${SSH_FOLDER}/known_hosts
 };
 
 /**
- * Returns the file that lists sshd's listen addresses, excluding link-local ones. It is outside `/etc/ssh`, because a reset restores that
- * folder and the addresses may change at every boot.
+ * Returns the file that lists sshd's listen addresses, excluding link-local ones. The addresses may change at every boot, so the file is
+ * kept outside `/etc/ssh`, where a reset would restore an outdated copy.
  */
 export function sshAddressFiles(addresses: readonly NetworkInterfaceInfo[]): Files {
   const lines = addresses
@@ -48,8 +48,9 @@ export function bootFiles(runtimeEnv: Readonly<Record<string, string | undefined
     value ? `${name}=${JSON.stringify(value)}\n` : [],
   );
   return {
-    // SYSTEMD-1: the watchdog is off, because the device belongs to the host. The stop timeout is short, because pod processes that ignore
-    // SIGTERM delay a shutdown by that long.
+    // SYSTEMD-1: turn the watchdog off, because the watchdog device belongs to the host.
+    //
+    // Keep the stop timeout short, because a shutdown waits for the whole timeout if a pod's process ignores SIGTERM.
     '/run/systemd/system.conf.d/kubelab.conf': '[Manager]\nRebootWatchdogSec=off\nDefaultTimeoutStopSec=5s\n',
     // SYSTEMD-1: journald must not read the kernel log or change the audit settings, because both belong to the host.
     '/run/systemd/journald.conf.d/kubelab.conf':

@@ -1,6 +1,6 @@
 /**
- * Checks Raft's safety properties (Raft §5, figure 3) across the whole cluster, against everything that any member has ever written or
- * applied, including before restarts.
+ * Checks Raft's safety properties (Raft §5, figure 3) across the whole cluster. The checks cover everything that any member has ever
+ * written or applied, even before a restart.
  */
 import { assert } from '../assert.ts';
 import type { Entry, NodeId, Ready, Status } from '../index.ts';
@@ -133,7 +133,10 @@ export class Invariants {
     }
   }
 
-  /** The converse check for leader completeness: when an entry is committed, the leaders of all later terms must have it. */
+  /**
+   * Checks leader completeness at the moment when an entry is committed: every current leader with a term after `byTerm` must already have
+   * the entry.
+   */
   #checkLeadersHave(entry: Entry, byTerm: number): void {
     for (const { status, log } of this.#watched.values()) {
       if (status.role !== 'leader' || status.term <= byTerm || entry.index < status.firstIndex) continue;

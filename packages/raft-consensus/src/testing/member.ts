@@ -20,7 +20,7 @@ import { describeConf } from './describe.ts';
 
 interface Disk {
   hardState: HardState;
-  /** The last entry that is no longer in the stored log. */
+  /** The index and term of the entry just before the first entry in the stored log. */
   logStart: { index: number; term: number };
   entries: Entry[];
   /** The application's own snapshot, at or after `logStart`. */
@@ -80,7 +80,7 @@ export class Member {
     return this.#written.length > 0;
   }
 
-  /** Step 1 of a driver: returns the messages that may be sent immediately. */
+  /** Step 1 of driving Raft: takes the next Ready, and returns it with the messages that may be sent before it is persisted. */
   take(): { ready: Ready; messages: Message[] } | undefined {
     const ready = this.raft.ready();
     if (ready === undefined) return undefined;
@@ -88,7 +88,7 @@ export class Member {
     return { ready, messages: ready.messages.map((message) => this.#withState(message)) };
   }
 
-  /** Steps 2 and 3: writes the oldest Ready, and returns the messages that were waiting for the write. */
+  /** Steps 2 and 3 of a driver: writes the oldest `Ready` batch to storage, and returns the messages that had to wait for that write. */
   persist(): readonly Message[] {
     const ready = this.#taken.shift();
     if (ready === undefined) return [];
@@ -126,7 +126,10 @@ export class Member {
     this.raft.compact(index);
   }
 
-  /** Discards everything that is not on disk. A write in progress keeps its first `tornEntries` entries, but not its hard state. */
+  /**
+   * Simulates a crash, which loses everything that is not on disk. If a write is in progress, its first `tornEntries` entries reach the
+   * disk, but its hard state does not.
+   */
   crash(tornEntries = 0): void {
     const torn = this.#taken[0];
     if (torn !== undefined && torn.snapshot === undefined) this.#store(torn.entries.slice(0, tornEntries));

@@ -16,7 +16,7 @@ export interface SingleMemberOptions extends Partial<RaftOptions> {
   readonly hardState?: Partial<HardState>;
   /** The terms of the entries in the member's log, starting at index 1. */
   readonly logTerms?: readonly number[];
-  /** The election timeout is `electionTicks` plus this. */
+  /** Returns the number of ticks that is added to `electionTicks` to get the election timeout. */
   readonly jitter?: (below: number) => number;
 }
 

@@ -45,7 +45,7 @@ export interface AuthUserAddRequest {
   readonly options: UserAddOptions | null;
   readonly hashedPassword: string;
 }
-/** UserGet, UserDelete, RoleAdd. */
+/** The request message of the RPCs UserGet, UserDelete and RoleAdd. */
 export interface AuthNameRequest {
   readonly name: string;
 }
@@ -69,7 +69,7 @@ export interface AuthUserRevokeRoleRequest {
   readonly role: string;
 }
 
-/** RoleGet, RoleDelete. */
+/** The request of the RoleGet and RoleDelete RPCs. */
 export interface AuthRoleRequest {
   readonly role: string;
 }

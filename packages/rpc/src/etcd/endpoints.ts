@@ -89,8 +89,8 @@ export class Endpoints {
   }
 
   /**
-   * Calls `listener` when a channel hangs: streams on it should move to another endpoint. Returns a function that
-   * removes the listener.
+   * Registers `listener` to be called when a channel hangs, so that the caller can move its streams to another endpoint. Returns a function
+   * that removes the listener.
    */
   onSuspect(listener: (channel: Channel) => void): () => void {
     this.#suspectListeners.add(listener);
@@ -121,7 +121,7 @@ export class Endpoints {
     );
   }
 
-  /** Sends one request on a stream of its own and resolves to its one response. Only for requests that may be repeated. */
+  /** Opens a new stream, sends one request, and resolves with the response. The request may be retried, so it must be safe to repeat. */
   exchange<Res>(service: EtcdService, rpc: string, request: object): Promise<Res> {
     return this.#attempts('read', {}, (channel, timeoutMs, metadata) =>
       channel.exchange<Res>(etcdServices[service], rpc, request, { metadata, timeoutMs }),
@@ -149,10 +149,11 @@ export class Endpoints {
       try {
         return await this.asUser(channel, REQUIRE_LEADER, (metadata) => ask(channel, timeoutMs, metadata));
       } catch (error) {
-        // CANCELLED that does not come from the caller means that the server was shut down during the call.
+        // If the caller did not cancel the call, a CANCELLED status means that the server was shut down during the call.
         const isCutOff = isRpcError(error, 'CANCELLED') && options.signal?.aborted !== true;
         const isHung = isRpcError(error, 'DEADLINE_EXCEEDED') && timeoutMs < leftMs;
-        // Even if a write cannot be retried, its failure shows that this endpoint is down.
+        // Switch to another endpoint, even if this call is a write that cannot be retried. The failure still shows that this endpoint is
+        // not usable.
         if (isCutOff || isDiskFull(error) || isRpcError(error, 'UNAVAILABLE', 'DEADLINE_EXCEEDED'))
           this.moveOnFrom(channel, error);
         // Try another member, which may still have disk space. Once all members have been tried, return the error immediately.

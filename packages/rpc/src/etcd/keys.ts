@@ -17,7 +17,7 @@ export function prefixEnd(prefix: Uint8Array): Uint8Array {
   for (let i = prefix.length - 1; i >= 0; i--) {
     const byte = prefix[i] ?? 0;
     if (byte < 0xff) {
-      // `Uint8Array.from` copies, while the `slice` of a Buffer would share its memory.
+      // Copy with `Uint8Array.from`, because `prefix` may be a Buffer, and `Buffer.slice` shares memory with the original.
       const end = Uint8Array.from(prefix.subarray(0, i + 1));
       end[i] = byte + 1;
       return end;

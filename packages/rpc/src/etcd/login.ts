@@ -50,7 +50,7 @@ export class Login {
     return token === '' ? metadata : { ...metadata, token };
   }
 
-  /** Discards the token if a new one could fix this error. Returns true if the call should be retried. */
+  /** Discards the auth token if a new token could fix the error whose message is `text`. Returns true if the call should be retried. */
   forgetAfter(text: string): boolean {
     // Only compare the end of the text, because the message of a cancelled watch starts with its status code.
     if (!STALE.some((each) => text.endsWith(each))) return false;

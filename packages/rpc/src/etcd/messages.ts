@@ -143,7 +143,7 @@ export interface HashResponse extends WithHeader {
 }
 
 export type SnapshotRequest = object;
-/** A chunk of the database file. The last one is the SHA-256 of all the others. */
+/** A chunk of the database file. The last chunk contains the SHA-256 checksum of the preceding chunks. */
 export interface SnapshotResponse {
   readonly header: ResponseHeader | null;
   /** Bytes still to come after this chunk, without the checksum. */

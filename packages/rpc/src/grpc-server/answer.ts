@@ -5,9 +5,9 @@ import type { Sender } from './outbox.ts';
 
 export const OK_TRAILERS: OutgoingHttpHeaders = { 'grpc-status': '0' };
 const RESPONSE_HEADERS: OutgoingHttpHeaders = { ':status': 200, 'content-type': CONTENT_TYPE };
-/** The same headers as an array, which Node does not have to copy. */
+/** `RESPONSE_HEADERS` in array form. Node does not have to copy headers that are passed as an array. */
 const RESPONSE_LIST = [':status', '200', 'content-type', CONTENT_TYPE];
-// `sendDate` is missing in Node's types. gRPC clients do not read the date.
+// `sendDate: false` omits the Date header, which gRPC clients do not read. Node supports this option, but its type definitions lack it.
 const WAIT_FOR_TRAILERS = { waitForTrailers: true, sendDate: false };
 const END_STREAM = { endStream: true, sendDate: false };
 
@@ -24,8 +24,8 @@ export class Answer implements Sender {
   #isAwaitingDrain = false;
   #isLingering = false;
   /**
-   * The size of the response sent by `reply`. It is tracked because flow control does not limit it. Streamed messages are limited by
-   * `hasRoom` instead.
+   * The size of the response sent by `reply`. It is tracked because `reply` is not subject to flow control, unlike streamed messages, which
+   * are limited by `hasRoom`.
    */
   #replyBytes = 0;
 

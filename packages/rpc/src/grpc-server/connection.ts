@@ -46,9 +46,12 @@ export class Connection {
   readonly #pings: PingGuard;
   #callCount = 0;
   #unreadBytes = 0;
-  /** Calls that wait until the client has read some of its responses. */
+  /** Callbacks that are deferred until the client has read enough of the pending response data. */
   #waiting: (() => void)[] = [];
-  /** Streams that were answered before the client half-closed them. Each call of `closeLingering` moves them to `#lingeredLong`. */
+  /**
+   * Streams whose response is complete, but which the client has not half-closed yet. Each call to `closeLingering` moves them to
+   * `#lingeredLong`.
+   */
   #lingering = new Set<ServerHttp2Stream>();
   #lingeredLong = new Set<ServerHttp2Stream>();
   #pingTimer: NodeJS.Timeout | undefined;
@@ -70,7 +73,10 @@ export class Connection {
     });
   }
 
-  /** Runs `run` now, or once the client has read enough of its responses. */
+  /**
+   * Calls `run` immediately, unless the client has too much unread response data. In that case, `run` is called once the client has caught
+   * up.
+   */
   whenRead(run: () => void): void {
     if (this.#unreadBytes <= UNREAD_BYTES_MAX) run();
     else this.#waiting.push(run);
@@ -85,12 +91,14 @@ export class Connection {
     this.#callCount--;
   }
 
-  /** Adds a response to the bytes that the client has not read yet. */
+  /** Adds a response's size to the count of bytes that the client has not read yet. */
   unread(bytes: number): void {
     this.#unreadBytes += bytes;
   }
 
-  /** Counts a response as read, even if the client has disconnected and will never read it. */
+  /**
+   * Removes a response's bytes from the unread count. This is also called if the client has disconnected and will never read the response.
+   */
   read(bytes: number): void {
     this.#unreadBytes -= bytes;
     if (this.#waiting.length === 0 || this.#unreadBytes > UNREAD_BYTES_MAX / 2) return;
@@ -112,9 +120,13 @@ export class Connection {
     this.#lingeredLong.delete(stream);
   }
 
-  /** Called periodically: closes the streams that have lingered since the previous call. */
+  /**
+   * Called periodically. Closes each stream that was already answered before the previous call, but that the client has not yet
+   * half-closed.
+   */
   closeLingering(): void {
-    // Skip clients that have half-closed in the meantime, because they may still be reading a large response.
+    // Do not close a stream if its client has finished sending since the previous call, because that client may still be reading a large
+    // response.
     for (const stream of this.#lingeredLong)
       if (!stream.readableEnded) stream.close(constants.NGHTTP2_NO_ERROR);
     this.#lingeredLong = this.#lingering;

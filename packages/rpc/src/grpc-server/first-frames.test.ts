@@ -109,7 +109,7 @@ describe('the first frames of a connection', () => {
     assert.deepEqual(read(frames.next(ping)), Buffer.concat([SETTINGS, ping]));
   });
 
-  test('at the handshake timeout, a client that sent no request is accepted only if it acknowledged SETTINGS', () => {
+  test('a client that has sent no request by the handshake timeout is accepted only if it acknowledged SETTINGS', () => {
     const frames = new FirstFrames();
     frames.next(SETTINGS);
     assert.deepEqual(frames.end(), { kind: 'refuse' });
@@ -117,7 +117,7 @@ describe('the first frames of a connection', () => {
     assert.deepEqual(read(frames.end()), SETTINGS);
   });
 
-  test('truncated headers and wrong lengths are left to nghttp2', () => {
+  test('FirstFrames passes truncated headers and invalid lengths on to nghttp2', () => {
     for (const block of [[0x41], [0x41, 0xff], [0x44, 0x7f, 0xff, 0xff], [0x00, 0x05, 1], [0x3f, 0x80], []]) {
       const frame = rawFrame(FrameType.HEADERS, END_HEADERS, 1, Buffer.from(block));
       const atOnce = Buffer.concat([SETTINGS, frame]);

@@ -57,7 +57,7 @@ export type Verdict =
   | { readonly kind: 'go'; readonly bytes: Uint8Array };
 
 const HEAD_BYTES = 9;
-/** The buffer limit. It is more than a client may send before it has read the server's SETTINGS. */
+/** The maximum number of bytes to buffer. A valid client sends less than this before it has read the server's SETTINGS frame. */
 const HELD_BYTES_MAX = 128 * 1024;
 const SETTINGS = Buffer.from([0, 0, 0, 4, 0, 0, 0, 0, 0]);
 
@@ -88,7 +88,7 @@ function hasSecond(frames: Buffer): boolean {
   return frames.length >= head && frames.length >= head + frames.readUIntBE(HEAD_BYTES, 3);
 }
 
-/** `http://` in HPACK's Huffman code: 41 bits, of which the last is 0. */
+/** The first 40 bits of `http://` in HPACK's Huffman code. The code has one more bit, which is 0. */
 const HUFFMAN_HTTP = Buffer.from([0x9d, 0x29, 0xae, 0xe3, 0x0c]);
 const PLAIN_HTTP = Buffer.from('http://');
 

@@ -49,11 +49,11 @@ describe('a gRPC server keeps serving', () => {
     await hangsUpOn(Buffer.from('hello, is this telnet?\r\n'));
     await hangsUpOn(Buffer.alloc(100_000, 0xff));
     await hangsUpOn(PREFACE, Buffer.alloc(1000, 0xff));
-    // The last client begins like Go's, but then does not acknowledge the server's SETTINGS.
+    // The third client sends the preface and SETTINGS, as a Go client does, but never acknowledges the server's SETTINGS.
     await Promise.all([hangsUpOn(), hangsUpOn(PREFACE.subarray(0, 10)), hangsUpOn(PREFACE, SETTINGS)]);
   });
 
-  test('after frames that break the protocol', async () => {
+  test('the server survives frames that violate the HTTP/2 protocol', async () => {
     const headers = requestHeaders(RANGE);
     const bad: Record<string, Buffer> = {
       'data on stream 0': rawFrame(FrameType.DATA, 0, 0, Buffer.alloc(5)),
@@ -71,13 +71,13 @@ describe('a gRPC server keeps serving', () => {
     }
   });
 
-  test('after an endless header block', async () => {
+  test('the server keeps serving after a client sends an endless header block', async () => {
     const huge = rawHeaders({ 'x-large': 'x'.repeat(16_000) });
     const flood = Array.from({ length: 50 }, () => rawFrame(FrameType.CONTINUATION, 0, 1, huge));
     await hangsUpOn(PREFACE, SETTINGS, rawFrame(FrameType.HEADERS, 0, 1, requestHeaders(RANGE)), ...flood);
   });
 
-  test('after clients disconnect at any point', async () => {
+  test('the server keeps serving after clients disconnect at any point of a request', async () => {
     const whole = Buffer.concat([
       PREFACE,
       SETTINGS,
@@ -93,7 +93,7 @@ describe('a gRPC server keeps serving', () => {
     await assertLives();
   });
 
-  test('after floods of PING and SETTINGS frames whose responses are never read', async () => {
+  test('the server keeps serving after a client floods it with PING and SETTINGS frames and never reads the replies', async () => {
     for (const frame of [rawFrame(FrameType.PING, 0, 0, Buffer.alloc(8)), SETTINGS]) {
       const socket = await connectSocket(port);
       socket.pause();
@@ -110,7 +110,7 @@ describe('a gRPC server keeps serving', () => {
     }
   });
 
-  test('after streams that are reset as fast as they are opened', async () => {
+  test('the server survives a client that rapidly opens and resets streams', async () => {
     const socket = await connectSocket(port);
     const received = untilClosed(socket);
     socket.write(Buffer.concat([PREFACE, SETTINGS]));
@@ -131,7 +131,7 @@ describe('a gRPC server keeps serving', () => {
     await assertLives();
   });
 
-  test('after a few thousand random frames', async () => {
+  test('the server still responds after a few thousand random frames', async () => {
     const random = seededRandom(Number(process.env.SEED ?? 1));
     const bytes = (length: number): Buffer => Buffer.from(Array.from({ length }, () => random.int(256)));
     for (let connection = 0; connection < 150; connection++) {
@@ -163,7 +163,8 @@ describe('a gRPC server keeps serving', () => {
     );
     await eventually('the first calls', () => Promise.resolve(events.length > 0));
     await new Promise((resolve) => setTimeout(resolve, 200));
-    // The server must hold back most calls. It only answers those that arrived before it knew how large the responses are.
+    // The client is not reading, so the server must delay most calls. It only handles the calls that arrived before it knew how large the
+    // responses are.
     assert.ok(events.length <= 110, `${events.length} answers of ${STATUS_BYTES} bytes for one client`);
     await assertLives();
     session.settings({ initialWindowSize: 2 ** 20 });

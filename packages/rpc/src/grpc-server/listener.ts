@@ -48,7 +48,7 @@ export class Listener {
       (socket) => this.#detectProtocol(socket),
     );
     this.#server.on('tlsClientError', ignore);
-    // Runs before the server's own listener, which begins the handshake.
+    // Use `prependListener`, so that `#refresh` runs before the server's own connection handler starts the TLS handshake.
     this.#server.prependListener('connection', () => this.#refresh());
   }
 

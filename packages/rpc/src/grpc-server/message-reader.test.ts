@@ -41,7 +41,7 @@ test('messages are complete and in order, however the body is split', () => {
   );
 });
 
-test('reports an incomplete message', () => {
+test('the message reader reports an incomplete message', () => {
   const frame = frameOf(Buffer.from('hello'));
   assert.deepEqual(read([frame.subarray(0, 3)]), ['…']);
   assert.deepEqual(read([Buffer.concat([frame, frame.subarray(0, 7)])]), ['hello', '…']);
@@ -57,7 +57,7 @@ test('an oversized message is rejected based on its length prefix', () => {
   );
 });
 
-test('a compressed message is decompressed if the header names the encoding, up to the size limit', () => {
+test('a compressed message is decompressed if the header names its encoding and the result is within the size limit', () => {
   assert.deepEqual(read([compressed('hello')], 100, 'gzip'), ['hello']);
   assert.throws(() => read([compressed('hello')], 100), /compressed flag set with identity/);
   assert.throws(

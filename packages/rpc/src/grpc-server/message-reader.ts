@@ -32,7 +32,7 @@ export class MessageReader {
   /** The start of an incomplete message, kept in a single buffer regardless of how small the chunks are. */
   #held = NOTHING;
   #heldBytes = 0;
-  /** Size of the incomplete message with its prefix; 0 while the prefix is incomplete too. */
+  /** The full size of the message being received, including its prefix. It is 0 until the whole prefix has arrived. */
   #wantedBytes = 0;
 
   constructor(bytesMax: number, encoding: string | undefined) {
@@ -45,7 +45,7 @@ export class MessageReader {
     return this.#heldBytes > 0;
   }
 
-  /** Passes each message that this chunk completes to the receiver. */
+  /** Adds a chunk of the stream, and passes every message that is now complete to `receiver`. */
   push(piece: Buffer, receiver: MessageReceiver): void {
     let rest = piece;
     if (this.#heldBytes > 0) {
@@ -71,7 +71,10 @@ export class MessageReader {
     if (at < rest.length) this.#hold(rest.subarray(at));
   }
 
-  /** Buffers part of an incomplete message. The buffer doubles as data arrives, so a large length prefix alone allocates nothing. */
+  /**
+   * Buffers part of an incomplete message. The buffer grows only as data arrives, so a client cannot force a large allocation just by
+   * sending a large length prefix.
+   */
   #hold(piece: Buffer): void {
     const bytes = this.#heldBytes + piece.length;
     if (bytes > this.#held.length) {

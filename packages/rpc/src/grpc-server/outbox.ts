@@ -6,8 +6,8 @@ export interface Sender {
 }
 
 /**
- * Sends all responses of one event loop iteration together, after all input has been read. Each connection then writes once for many
- * responses, and its client is woken once. A single response is sent immediately.
+ * Batches the responses of one event loop iteration, and sends them after all input has been read. Each connection then needs only one
+ * write for many responses, and its client wakes up only once. Under light traffic, the first response is sent immediately.
  */
 export class Outbox {
   readonly #traffic = new Traffic();

@@ -10,7 +10,7 @@ test('pings at the permitted rate are accepted, and two early pings are tolerate
   assert.equal(guard.pinged(45_300, true), true);
 });
 
-test('sending a message resets the count of early pings', () => {
+test('sending a message resets the count of pings that arrived too early', () => {
   const guard = new PingGuard(5000);
   for (let i = 0; i < 10; i++) {
     assert.equal(guard.pinged(i * 100, true), false);

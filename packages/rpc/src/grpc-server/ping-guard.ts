@@ -1,4 +1,4 @@
-/** Number of early pings that are tolerated. */
+/** How many pings may arrive before the minimum ping interval has passed. */
 const STRIKES_MAX = 2;
 /** The minimum ping interval that gRPC allows for a client with no active calls. */
 const IDLE_PING_MIN_MS = 2 * 60 * 60 * 1000;

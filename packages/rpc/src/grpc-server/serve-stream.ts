@@ -12,7 +12,7 @@ import { isGrpc, trailersOf } from './headers.ts';
 import { StreamCall } from './stream-call.ts';
 import { UnaryCall } from './unary-call.ts';
 
-/** Serves a request that has arrived on a connection: as a call of its method, or as plain HTTP. */
+/** Serves one HTTP/2 stream, either as a gRPC call or as a plain HTTP request. */
 export function serveStream(
   connection: Connection,
   stream: ServerHttp2Stream,
@@ -49,7 +49,8 @@ function serveHttp(
     stream.respond({ ':status': 415, ...trailersOf({ code: 3, details: text }) }, { endStream: true });
     return;
   }
-  // The request and response classes of Node's compatibility layer have the same methods as those of HTTP/1.1.
+  // The casts below are safe, because Node's HTTP/2 compatibility classes have the same methods as its HTTP/1.1 request and response
+  // classes.
   const request = new Http2ServerRequest(stream, headers, {}, rawHeaders);
   const response = new Http2ServerResponse(stream);
   onHttp(request as unknown as IncomingMessage, response as unknown as ServerResponse);

@@ -56,7 +56,7 @@ describe('a gRPC server', () => {
     assert.equal(answer.resetCode, constants.NGHTTP2_NO_ERROR);
   });
 
-  test('accepts a message split across many frames, and an empty message', async () => {
+  test('the server accepts both an empty message and a message that is split across many frames', async () => {
     const frame = keyed('x'.repeat(50));
     const pieces = Array.from(frame, (byte) => Buffer.of(byte));
     assert.equal(await countOf({ path: RANGE, pieces }), 50);
@@ -69,7 +69,7 @@ describe('a gRPC server', () => {
     assert.equal(answer.status, '0');
   });
 
-  test('decompresses gzip and rejects unknown encodings', async () => {
+  test('the server decompresses gzip requests and rejects unknown encodings', async () => {
     const frame = frameOf(gzipSync(rangeRequest.encode({ key: Buffer.alloc(70_000) })));
     frame[0] = 1;
     assert.equal(
@@ -85,7 +85,7 @@ describe('a gRPC server', () => {
     assert.equal(unknown.headers['grpc-accept-encoding'], 'identity,gzip');
   });
 
-  test('returns the right status for each kind of invalid call', async () => {
+  test('the server returns the right gRPC status for each kind of invalid call', async () => {
     const oversize = Buffer.alloc(RECEIVE_BYTES_MAX + 10);
     const cases: [RawRequest, string, RegExp][] = [
       [{ path: '/etcdserverpb.KV/Nothing' }, '12', /unknown method Nothing for service etcdserverpb.KV/],
@@ -117,7 +117,7 @@ describe('a gRPC server', () => {
     }
   });
 
-  test('responds to non-gRPC requests with an HTTP status', async () => {
+  test('the server rejects non-gRPC requests with an HTTP error status', async () => {
     const wrongType = await call({ path: RANGE, headers: { 'content-type': 'application/json' } });
     assert.equal(wrongType.headers[':status'], 415);
     const wrongMethod = await call({ path: RANGE, headers: { ':method': 'GET' }, pieces: [] });
@@ -131,7 +131,7 @@ describe('a gRPC server', () => {
     assert.deepEqual(events, ['put aborted']);
   });
 
-  test('notifies handlers when the client cancels or disconnects', async () => {
+  test('the server notifies handlers when the client cancels or disconnects', async () => {
     events.length = 0;
     const open = async (via: ClientHttp2Session, path: string): Promise<ClientHttp2Stream> => {
       const stream = via.request({ ':method': 'POST', ':path': path, 'content-type': 'application/grpc' });
@@ -149,7 +149,7 @@ describe('a gRPC server', () => {
     await eventually('the loss', () => Promise.resolve(events.includes('keep-alive cut off')));
   });
 
-  test('carries messages both ways on one stream', async () => {
+  test('a bidirectional stream carries messages in both directions', async () => {
     events.length = 0;
     const pieces = [1, 2, 300].map((id) => frameOf(Buffer.from([8, id & 0x7f])));
     const answer = await call({ path: KEEP_ALIVE, pieces: [Buffer.concat(pieces), ...pieces] });

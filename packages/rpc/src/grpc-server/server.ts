@@ -22,9 +22,15 @@ export interface ServerOptions {
   /** Interval of pings to clients, and the time limit for their responses; default 30 s and 10 s. */
   readonly keepaliveTimeMs?: number;
   readonly keepaliveTimeoutMs?: number;
-  /** Clients that ping more often are disconnected (`too_many_pings`). Default 0: no limit. */
+  /**
+   * The minimum interval between a client's pings. Clients that ping more often are disconnected (`too_many_pings`). The default of 0 means
+   * no limit.
+   */
   readonly pingTimeMinMs?: number;
-  /** Time limit for the TLS handshake of a new connection, and then for its first bytes; default 10 s. */
+  /**
+   * The time limit for a new connection's TLS handshake. The same limit then applies to the wait for the client's first bytes. The default
+   * is 10 s.
+   */
   readonly handshakeTimeoutMs?: number;
   /**
    * Handles non-gRPC requests on the same ports: all HTTP/1.1 requests, and HTTP/2 requests with another content type. The latter use
@@ -33,8 +39,8 @@ export interface ServerOptions {
    */
   readonly onHttp?: RequestListener;
   /**
-   * Handles HTTP/1.1 connections that ask for an upgrade (`acceptMessages`, `refuseUpgrade`). Without `onHttp`, all other HTTP/1.1 requests
-   * get a 426.
+   * Handles HTTP/1.1 upgrade requests (see `acceptMessages` and `refuseUpgrade`). If this is set but `onHttp` is not, HTTP/1.1 requests
+   * that do not ask for an upgrade get status 426.
    */
   readonly onUpgrade?: (upgrade: Upgrade) => void;
 }
@@ -43,7 +49,7 @@ const RECEIVE_BYTES_MAX = 4 * 1024 * 1024;
 const KEEPALIVE_TIME_MS = 30_000;
 const KEEPALIVE_TIMEOUT_MS = 10_000;
 const HANDSHAKE_TIMEOUT_MS = 10_000;
-/** The minimum time that a client may keep sending after its call got an early response. */
+/** If a call is answered before the client has finished sending, the client may keep sending for at least this long. */
 const LINGER_MS = 5000;
 
 /** Limits for one HTTP/2 connection; see also `connection.ts`. */
@@ -54,7 +60,7 @@ const HTTP2_OPTIONS: http2.ServerOptions = {
   },
   // The memory limit in megabytes for streams, headers and unread responses. Above this limit, new streams are rejected.
   maxSessionMemory: 512,
-  // More invalid frames than this close the connection.
+  // The connection is closed if the client sends more than this many invalid frames.
   maxSessionInvalidFrames: 100,
   maxSessionRejectedStreams: 1000,
   // The rate limit for stream cancellations by a client (burst, and rate per second). Cancelling many watches at once is legitimate.

@@ -60,7 +60,7 @@ export class StreamCall extends Call<StreamMethod> implements ServerStream<unkno
     return this.#drained.promise;
   }
 
-  // ---- Call ----
+  // ---- Methods of `Call` ----
 
   override message(bytes: Uint8Array): void {
     const request = decode(this.method, bytes, 'failed to unmarshal the received message');

@@ -104,7 +104,7 @@ describe('a gRPC server over TLS', () => {
     assert.deepEqual(seen, ['alice']);
   });
 
-  test('serves gRPC clients and HTTP clients of both versions on one port', async () => {
+  test('one port serves gRPC, HTTP/1.1 and HTTP/2 clients', async () => {
     const port = await start(false);
     const channel = new Channel(`https://localhost:${port}`, { tls: { ca, ...alice } });
     await channel.unary(services.kv, 'Range', {});

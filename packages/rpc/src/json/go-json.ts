@@ -6,7 +6,7 @@ export type JsonValue = null | boolean | string | JsonNumber | readonly JsonValu
 /** A JSON object with its keys in source order. It is a Map, so that no key has a special meaning. */
 export type JsonObject = ReadonlyMap<string, JsonValue>;
 
-/** A number as it was written. */
+/** A JSON number that keeps its original source text. */
 export class JsonNumber {
   readonly text: string;
   constructor(text: string) {

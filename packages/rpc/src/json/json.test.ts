@@ -49,13 +49,13 @@ suite('Go-compatible JSON parsing', () => {
     ['['.repeat(10_000), 'exceeded max depth'],
   ];
   for (const [text, message] of broken) {
-    test(`rejects ${JSON.stringify(text.slice(0, 20))}: ${message}`, () =>
+    test(`readJson rejects ${JSON.stringify(text.slice(0, 20))}: ${message}`, () =>
       assert.throws(() => readJson(text), { message }));
   }
 });
 
 suite('messages as JSON', () => {
-  test('accepts both field name styles, and quoted or unquoted integers with full precision', () => {
+  test('the JSON parser accepts camelCase and snake_case names, and reads 64-bit integers without losing precision', () => {
     const text = '{"key":"Zm9v","rangeEnd":"","min_mod_revision":9007199254740993,"limit":"3","x":1}';
     const range = request('KV', 'Range', text) as Record<string, unknown>;
     assert.deepEqual(Buffer.from('foo'), range['key']);
@@ -63,7 +63,7 @@ suite('messages as JSON', () => {
     assert.equal(range['limit'], 3);
   });
 
-  test('accepts enums by name or number, nested messages and lists', () => {
+  test('JSON decoding accepts nested messages, lists, and enums given by name or by number', () => {
     const txn = request(
       'KV',
       'Txn',

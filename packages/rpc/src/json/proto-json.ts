@@ -6,15 +6,16 @@ import { bytesFrom } from './go-base64.ts';
 import { JsonNumber, type JsonObject, type JsonValue, readJson } from './go-json.ts';
 
 /**
- * Converts messages of a `.proto` file to and from JSON, as Go's `jsonpb` does with original names: 64-bit integers as strings, bytes in
- * base64, enums by name, zero and absent fields left out. It takes and returns messages in their wire form, so their representation in
- * memory does not matter.
+ * Converts the messages of a `.proto` file to and from JSON, like Go's `jsonpb` with the original field names. 64-bit integers become
+ * strings, bytes become base64, and enums become their names. Zero and absent fields are omitted.
+ *
+ * Messages are passed in and returned as encoded protobuf bytes, so their in-memory representation does not matter.
  */
 export interface ProtoJson {
   method(service: string, name: string): MethodJson;
 }
 
-/** The fields of a message by their names in the file. */
+/** A message's fields, keyed by their names in the `.proto` file. */
 interface Fields {
   [name: string]: FieldValue;
 }
@@ -157,7 +158,7 @@ function integerFrom(field: protobuf.Field, json: JsonValue): Int64 {
   const outside = new Error(
     `json: cannot unmarshal number ${number.text} into Go value of type ${field.type}`,
   );
-  // More than twenty digits and a sign cannot fit, and would take long to parse.
+  // A 64-bit integer has at most 20 digits plus a sign. Reject longer numbers without parsing them, because that would be slow.
   if (number.text.length > 21 || !/^-?\d+$/.test(number.text)) throw outside;
   const value = BigInt(number.text);
   const bits = isLong(field) ? 64 : 32;

@@ -8,12 +8,15 @@ export class ValueSplitter {
   #isInString = false;
   #isEscaped = false;
 
-  /** Length of the incomplete value that is held. */
+  /** The length of the buffered text of an incomplete JSON value. */
   get heldLength(): number {
     return this.#held.length;
   }
 
-  /** Returns the texts of the values that this piece completes. Text that is not JSON may be split anywhere; parsing it will then fail. */
+  /**
+   * Adds the next piece of the stream, and returns the text of each JSON value that is now complete. Invalid JSON may be split at arbitrary
+   * points, and fails later when it is parsed.
+   */
   push(piece: string): string[] {
     const values: string[] = [];
     let from = 0;
@@ -26,7 +29,10 @@ export class ValueSplitter {
     return values;
   }
 
-  /** Returns the text that remains at the end of the stream: a value without brackets, an incomplete value, or whitespace. */
+  /**
+   * Returns the text that remains at the end of the stream. This can be a value that is not an object or array, an incomplete value, or
+   * whitespace.
+   */
   rest(): string {
     const text = this.#held;
     this.#held = '';

@@ -39,7 +39,7 @@ export class MessageStream {
   readonly #connecting: Socket;
   readonly #keepalive: NodeJS.Timeout;
   #socket: MessageSocket | undefined;
-  /** Frames that were written before the server accepted. */
+  /** Frames that were written before the server accepted the stream. */
   #early: Uint8Array[] = [];
   #earlyBytes = 0;
   #sentBytes = 0;
@@ -50,8 +50,8 @@ export class MessageStream {
     this.#options = options;
     this.#connecting = connectSocket(options.url, options.tls, 'http/1.1');
     this.#connecting.on('error', (error) => this.#end(error));
-    // Create the HTTP request only after the socket has connected. Otherwise, building requests would be most of the cost of retrying an
-    // unreachable address.
+    // Create the HTTP request only after the socket has connected. Otherwise, each retry of an unreachable address would spend most of its
+    // work on a request that is never sent.
     this.#connecting.on(isSecure(options.url) ? 'secureConnect' : 'connect', () => this.#ask());
     this.#keepalive = setInterval(() => this.#ping(), options.keepaliveTimeMs);
   }

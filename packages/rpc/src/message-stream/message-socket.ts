@@ -5,13 +5,13 @@ export interface MessageSocketOptions {
   /** Size limit of one message. */
   readonly receiveBytesMax: number;
   readonly onMessage: (bytes: Uint8Array) => void;
-  /** Called once, unless the caller has destroyed the socket. */
+  /** Called once when the connection ends, unless the caller destroyed the socket. */
   readonly onEnd: (error: Error) => void;
 }
 
 /**
- * A connection that only carries messages, framed as in gRPC: a flag (0), the length, the bytes. `write` sends synchronously if the socket
- * has room.
+ * A connection that sends and receives whole messages. As in gRPC, each frame has a flag byte (0), a length and the payload. `write` sends
+ * synchronously if the socket's buffer has room.
  */
 export class MessageSocket {
   readonly #socket: Socket;

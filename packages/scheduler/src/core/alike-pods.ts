@@ -1,7 +1,7 @@
 /**
- * Caches plugin results for unchanged nodes. Similar pods usually arrive in a row, and only one node changes from one pod to the next. If a
- * plugin declares `dependsOn`, its results for the previous pod are reused for the next pod with the same inputs. This only saves CPU and
- * does not change any decision (docs/adr/0057-what-a-pod-costs-the-scheduler.md).
+ * Caches plugin results for unchanged nodes. This pays off because similar pods usually arrive one after another, and scheduling a pod
+ * changes only one node. If a plugin declares its inputs in `dependsOn`, its results are reused when the next pod has the same inputs. The
+ * cache only saves CPU time and never changes a decision (docs/adr/0057-what-a-pod-costs-the-scheduler.md).
  */
 import type { ClusterView, FilterPlugin, Profile, Rejection, ScorePlugin } from './framework.ts';
 import type { NodeInfo } from './node-info.ts';
@@ -41,8 +41,8 @@ function rememberingScore(plugin: ScorePlugin): ScorePlugin {
 type Judge<T> = (node: NodeInfo) => T;
 
 function createMemory<T>(): (needs: unknown, cluster: ClusterView, judge: Judge<T>) => Judge<T> {
-  // `states` and `results` are indexed by node position. Reordering the nodes is safe, because a result is only reused if its stored state
-  // is the node's current one.
+  // `states` and `results` are indexed by the node's position in the list. It is safe if positions change, because a result is reused only
+  // if the state stored with it is the node's current state.
   let last = { inputKey: '', states: [] as (object | undefined)[], results: [] as (T | undefined)[] };
   return (needs, { nodes }, judge) => {
     if (needs === undefined) return judge;

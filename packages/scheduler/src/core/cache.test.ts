@@ -12,7 +12,7 @@ function setUp() {
   return { cache, cpu };
 }
 
-test('SCHED-2 a pod is counted once, on the node it was last seen on', () => {
+test("SCHED-2 a pod's resources are counted only on the node where the pod was last seen", () => {
   const { cache, cpu } = setUp();
   cache.setNode(node('b'));
   cache.setPod(bound('p', 'a'));

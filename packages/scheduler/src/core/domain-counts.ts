@@ -1,6 +1,7 @@
 /**
- * Counts the matching pods in each topology domain. Topology spreading needs these counts for every pod that is scheduled. Only one node
- * changes between two pods of a Deployment, so `countByDomain` caches its sums and only recounts the changed nodes.
+ * Counts the matching pods in each topology domain. Topology spreading needs these counts each time a pod is scheduled. When a Deployment's
+ * pods are scheduled in a row, only one node changes from one pod to the next. `countByDomain` therefore caches its sums and recounts only
+ * the changed nodes.
  */
 import type { NodeInfo } from './node-info.ts';
 import type { AnyPod } from './pod-info.ts';
@@ -34,13 +35,16 @@ function sumsOf(shares: readonly Share[]): Map<string, number> {
 }
 
 interface Tally {
-  /** Both lists are in the order of the nodes. */
+  /** `states` and `shares` each have one entry per node, in the order of the node list. */
   readonly states: object[];
   readonly shares: Share[];
   sums: Map<string, number>;
 }
 
-/** Keyed by node list and query. The scheduler cache creates a new list whenever a node is added or removed. */
+/**
+ * A cache of pod counts, keyed by node list and then by query. Adding or removing a node invalidates it, because the scheduler cache then
+ * creates a new node list.
+ */
 const tallies = new WeakMap<readonly NodeInfo[], Map<string, Tally>>();
 const QUESTIONS_MAX = 32;
 
@@ -70,7 +74,7 @@ export function countByDomain(
     if (before?.domain !== now?.domain) hasMoved = true;
     else if (before && now) sums.set(now.domain, (sums.get(now.domain) ?? 0) + now.count - before.count);
   }
-  // Recompute all sums if a node changed its domain, because the old domain may now be empty.
+  // Recompute all sums if a node moved to another topology domain, because its old domain may now be empty.
   if (hasMoved) tally.sums = sumsOf(shares);
   return tally.sums;
 }

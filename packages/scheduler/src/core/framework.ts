@@ -21,7 +21,7 @@ import type {
 import type { AnyNode, NodeInfo } from './node-info.ts';
 import type { AnyPod, PodInfo } from './pod-info.ts';
 
-/** The reason why a node was rejected. If `filter` returns a Rejection directly, it applies to all nodes. */
+/** The reason why a node was rejected. If `filter` returns a Rejection instead of a `NodeFilter`, all nodes are rejected. */
 export interface Rejection {
   /** Upstream's reason messages, such as `Insufficient cpu`. The FailedScheduling event reports the number of nodes for each reason. */
   readonly reasons: readonly string[];
@@ -41,8 +41,11 @@ export type NodeFilter = (node: NodeInfo) => Rejection | undefined;
 export interface Rule {
   readonly name: string;
   /**
-   * Returns the parts of the pod that this plugin depends on, as JSON data. This is an optional optimization: pods with equal values share
-   * their results for unchanged nodes (`alike-pods.ts`). Returns undefined if the result for this pod also depends on other cluster state.
+   * Returns the parts of the pod that this plugin depends on, as JSON data. Returns undefined if the plugin's result for this pod also
+   * depends on other cluster state.
+   *
+   * This is an optional optimization. If two pods return equal data, the plugin's result for one is reused for the other on nodes that have
+   * not changed (`alike-pods.ts`).
    */
   readonly dependsOn?: (pod: PodInfo) => unknown;
 }
@@ -54,12 +57,13 @@ export interface FilterPlugin extends Rule {
    */
   readonly wakesOn: readonly ClusterEvent[];
   /**
-   * True if the plugin's result depends only on the node itself. A node change then does not requeue a pod if the plugin still rejects that
-   * node, as with upstream's queueing hints.
+   * True if the plugin's result for a node does not depend on other nodes or other cluster state. In that case, a change to a node does not
+   * requeue a pod while the plugin still rejects that node. Upstream's queueing hints work the same way.
    */
   readonly isNodeLocal?: boolean;
   /**
-   * Returns the only candidate nodes if the pod specifies them by name (upstream's PreFilterResult). This is checked before all filters.
+   * If the pod restricts itself to specific nodes by name, returns those names (upstream's PreFilterResult). Other nodes are ruled out
+   * before any filter runs.
    */
   nodeNames?(pod: PodInfo): ReadonlySet<string> | undefined;
   /** Returns a function that checks one node, a rejection for all nodes, or undefined if the plugin does not apply to this pod. */
@@ -118,7 +122,7 @@ export interface ClusterObjects {
   csiNode(name: string): DeepReadonly<CSINode> | undefined;
   csiDriver(name: string): DeepReadonly<CSIDriver> | undefined;
   storageCapacities(): readonly DeepReadonly<CSIStorageCapacity>[];
-  /** Comes from the optional part `devices`. */
+  /** Provided by the scheduler's optional `devices` feature. */
   readonly devices?: DevicePlans;
 }
 
@@ -128,7 +132,10 @@ export interface DevicePlans {
   planFor(pod: AnyPod): DevicePlan | string | undefined;
   /** Reports whether DRA drivers provide the extended resource on nodes that have no device plugin for it. */
   provides(resource: string): boolean;
-  /** Called if no node fits. Deallocates devices that tie the pod to unsuitable nodes, and returns upstream's text for the event. */
+  /**
+   * Called if no node fits the pod. Deallocates the devices that tie the pod to unsuitable nodes. Returns the message for the pod's event,
+   * worded as in upstream.
+   */
   deallocateFor(pod: AnyPod): string;
 }
 
@@ -139,7 +146,10 @@ export interface DevicePlan {
   preference(node: AnyNode): number;
 }
 
-/** Reserve and PreBind: runs after a node was chosen. If it throws, the choice is undone. */
+/**
+ * A plugin for the Reserve and PreBind extension points. It runs after a node has been chosen for the pod. If it throws, the choice is
+ * undone.
+ */
 export interface PreBindPlugin {
   readonly name: string;
   /** PreBindPreFlight: reports whether `preBind` has work to do. If so, the pod is nominated for its node while `preBind` runs. */
@@ -167,6 +177,9 @@ export interface Profile {
   readonly scores: readonly { readonly plugin: ScorePlugin; readonly weight: number }[];
   readonly canPreempt: boolean;
   readonly preemption?: PreemptionSearch | undefined;
-  /** Percentage of nodes after which the search for feasible nodes stops. With 0 or absent it depends on the cluster's size. */
+  /**
+   * The search for feasible nodes stops once it has found this percentage of the cluster's nodes. If 0 or unset, the percentage depends on
+   * the cluster's size.
+   */
   readonly percentageOfNodesToScore?: number | undefined;
 }

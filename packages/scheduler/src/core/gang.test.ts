@@ -53,7 +53,7 @@ test('a gang waits until enough of its pods exist, and then all of them are plac
   assert.equal(placed(), 4);
 });
 
-test('a PodGroup with a topology constraint is placed in one rack with room, and later pods cannot use another', async (t) => {
+test('all pods of a PodGroup with a topology constraint, including later ones, are scheduled in the same rack', async (t) => {
   const { client, settle, placed, member, stop } = await start();
   t.after(stop);
   const inRack = (name: string, rack: string, cpu: string) => newNode(name, { cpu, labels: { rack } });

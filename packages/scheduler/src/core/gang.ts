@@ -21,7 +21,8 @@ export type GangState =
   | { readonly is: 'no-gang' }
   | { readonly is: 'waiting'; readonly why: string }
   /**
-   * `missing` is the number of pods that still have to be placed together. If `domains` is set, they must all be in one of those domains.
+   * `missing` is the number of pods that still have to be placed together. If `domains` is set, all of these pods must be placed in the
+   * same domain from that list.
    */
   | { readonly is: 'complete'; readonly missing: number; readonly domains?: readonly TopologyDomain[] };
 

@@ -56,7 +56,7 @@ export function termMatches(term: AffinityTerm, other: AnyPod, objects: Namespac
   return isInNamespace && term.selector.matches(other.metadata.labels);
 }
 
-/** A namespace that is not in the cache yet counts as one without labels, which an empty selector still matches. */
+/** A namespace that is not in the cache yet is treated as having no labels, so an empty selector still matches it. */
 const NO_NAMESPACE = {};
 
 /** Keeps a count for each topology domain. Domains are keyed by `topologyKey=value`, such as `zone=a`. */
@@ -76,7 +76,7 @@ export class TopologyCounts {
   get isEmpty(): boolean {
     return this.#counts.size === 0;
   }
-  /** Yields the count of each topology key and value that matches the node's labels. */
+  /** Yields the count for each `topologyKey=value` pair that matches one of the node's labels. */
   *pairsOn(node: NodeLike): Generator<number> {
     for (const [pair, count] of this.#counts) {
       const equals = pair.indexOf('=');

@@ -74,7 +74,7 @@ function candidatesWanted(nodeCount: number, search: PreemptionSearch = {}): num
   return Math.max(share, minCandidateNodesAbsolute);
 }
 
-/** Reports whether the pod has already preempted other pods that are still terminating. */
+/** Reports whether the pod is still waiting for the victims of its earlier preemption to terminate. */
 function waitsForVictims({ pod, priority }: PodInfo, { nodes }: ClusterView): boolean {
   const nominated = pod.status?.nominatedNodeName ?? '';
   const node = nominated === '' ? undefined : nodes.find(({ name }) => name === nominated);

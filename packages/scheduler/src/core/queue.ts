@@ -31,7 +31,7 @@ type Place = 'active' | 'backoff' | 'unschedulable' | 'gated';
 export interface QueueOptions {
   readonly backoffFirstMs: number;
   readonly backoffMaxMs: number;
-  /** Returns the events in a plugin's `wakesOn`, or undefined if any event may make the pod schedulable. */
+  /** Returns the cluster events that can make a pod schedulable after `plugin` has rejected it. Undefined means any event. */
   readonly wakesOn: (plugin: string) => readonly ClusterEvent[] | undefined;
 }
 
@@ -40,7 +40,7 @@ const UNSCHEDULABLE_MAX_MS = 5 * 60_000;
 export class SchedulingQueue {
   readonly #options: QueueOptions;
   readonly #all = new Map<string, { readonly place: Place; readonly queued: QueuedPod }>();
-  /** Priority → pods in order of arrival. */
+  /** The active pods, grouped by priority. Each group is in order of arrival. */
   readonly #active = new Map<number, Map<string, QueuedPod>>();
   readonly #backoff = new Map<string, QueuedPod>();
   readonly #unschedulable = new Map<string, QueuedPod>();
@@ -72,7 +72,7 @@ export class SchedulingQueue {
     this.#put(isGated(pod) ? 'gated' : 'active', queued);
   }
 
-  /** Updates a queued pod. `mayFitNow` is true if the change may make the pod schedulable. It is false for a status change. */
+  /** Updates a queued pod. `mayFitNow` is true if the change may make the pod schedulable, so it is false if only the status changed. */
   update(pod: AnyPod, mayFitNow: boolean, nowMs: number): void {
     const info = podInfoOf(pod);
     const known = this.#all.get(info.key);

@@ -30,7 +30,7 @@ export type Search =
   | {
       readonly feasible: readonly NodeInfo[];
       readonly examined: number;
-      /** The verdicts against the nodes that do not fit. */
+      /** For each node that does not fit, the reason why it was rejected. */
       readonly verdicts: ReadonlyMap<string, Verdict>;
       readonly diagnosis?: undefined;
     }

@@ -22,7 +22,7 @@ interface Deps extends Pick<ControllerDeps, 'client' | 'clock' | 'log'> {
   readonly explain: (key: string) => PlacementTable | undefined;
 }
 
-/** Answers questions until `signal` is aborted. */
+/** Watches a ConfigMap for requests to explain a pod's placement, and answers them until `signal` is aborted. */
 export async function answerQuestions(deps: Deps, signal: AbortSignal): Promise<void> {
   const { client, clock, log } = deps;
   const scope = { namespace: QUESTIONS.namespace, fieldSelector: `metadata.name=${QUESTIONS.name}` };
@@ -44,14 +44,18 @@ async function answerAll(questions: ConfigMap, { client, explain }: Deps): Promi
   try {
     await client.update(ConfigMap, { ...questions, data });
   } catch (error) {
-    // Ignore a conflict: it means that another question arrived in the meantime, and the watch will deliver both.
+    // A conflict means that another question was added to the ConfigMap in the meantime. Ignore it, because the next watch event contains
+    // both questions.
     if (!isStatus(error, 'Conflict')) throw error;
   }
 }
 
 type Data = Readonly<Record<string, string>>;
 
-/** Returns the ConfigMap's data with each question replaced by its answer, or undefined if there are no questions. */
+/**
+ * Answers the queries about pods that are stored in the ConfigMap's data. Returns the data with each query replaced by its answer, or
+ * undefined if there are no queries.
+ */
 export function answered(data: Data, explain: Deps['explain']): Data | undefined {
   const questions = Object.entries(data).filter(([key]) => key.startsWith(ASK));
   if (questions.length === 0) return undefined;

@@ -16,11 +16,11 @@ export interface Decision {
 }
 
 export const DECISIONS_MAX = 1000;
-/** The maximum number of rows in a table, and so of nodes stored with a decision. */
+/** The maximum number of nodes in the table that explains a decision. No more nodes than this are stored with the decision. */
 export const NODES_MAX = 100;
 const SCORED_MAX = 50;
 
-/** DECIDE-1: keeps the last decision for each of the last 1,000 pods, and drops the oldest first. */
+/** DECIDE-1: keeps the latest scheduling decision per pod, for up to 1,000 pods. When it is full, it drops the oldest decision. */
 export class DecisionLog {
   readonly #decisions = new Map<string, Decision>();
 

@@ -98,7 +98,7 @@ function amountText(name: string, amount: number): string {
 
 const ADVICE_MAX = 5;
 
-/** Describes what would have to change for the pod to fit on the nodes with the fewest rejections. */
+/** Describes what would have to change for the pod to fit on a node. It considers only the nodes that failed the fewest filters. */
 function adviceFor(nodes: readonly NodeRow[]): string[] {
   const least = nodes[0]?.refusedBy.length;
   if (least === undefined) return ['There is no node at all.'];

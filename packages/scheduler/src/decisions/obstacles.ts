@@ -19,7 +19,8 @@ export function whyUntried(pod: AnyPod, isOurs: boolean): string | undefined {
 }
 
 /**
- * Explains a failed scheduling attempt whose cause is not one of the profile's filters, such as waiting for preempted pods to terminate.
+ * Explains a scheduling attempt that failed for a reason other than the profile's filters. For example, the pod may be waiting for
+ * preempted pods to terminate.
  */
 export function obstacleOf(
   { preFilter, verdicts }: Diagnosis,

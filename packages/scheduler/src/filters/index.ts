@@ -13,8 +13,8 @@ import { volumeRestrictions } from './volume-restrictions.ts';
 import { volumeZone } from './volume-zone.ts';
 
 /**
- * The filter plugins, in upstream's order. The order matters, because only a node's first rejection is reported. Cheap filters whose
- * rejections preemption cannot resolve come first.
+ * The filter plugins, in upstream's order. The order matters, because only the first filter that rejects a node is reported. The list
+ * starts with cheap filters that check conditions that preemption cannot change.
  */
 export const filters: readonly FilterPlugin[] = [
   nodeUnschedulable,

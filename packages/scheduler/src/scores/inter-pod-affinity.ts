@@ -5,13 +5,16 @@ import { termMatches, TopologyCounts } from '../core/pod-affinity.ts';
 import type { PodInfo, WeightedTerm } from '../core/pod-info.ts';
 
 export interface InterPodAffinityArgs {
-  /** The weight of an existing pod's required affinity for the new pod. */
+  /** The weight added to a node's score when an existing pod has a required affinity term that matches the new pod. */
   readonly hardPodAffinityWeight?: number;
-  /** Whether only the new pod's own preferences count. */
+  /** If true, the preferred affinity terms of existing pods are ignored, and only those of the new pod count. */
   readonly ignorePreferredTermsOfExistingPods?: boolean;
 }
 
-/** Scores nodes by preferred pod affinity and anti-affinity: both the pod's terms and the terms of existing pods that match it. */
+/**
+ * Scores nodes by preferred pod affinity and anti-affinity. It counts the new pod's own terms, and also the terms of existing pods that
+ * select the new pod.
+ */
 export const interPodAffinityScoreWith = (args: InterPodAffinityArgs = {}): ScorePlugin => ({
   name: 'InterPodAffinity',
   score(pod, cluster) {

@@ -46,7 +46,7 @@ function scorerOf(pod: AnyPod, constraints: readonly SpreadConstraint[], input: 
   const rules = constraints.map((constraint) => {
     const { topologyKey, maxSkew } = constraint;
     const counts = countByDomain(cluster.nodes, { pod, constraint, neededKeys });
-    // This weight compensates for the lower counts per domain when there are many domains.
+    // The more domains there are, the fewer pods each one has. The weight grows with the number of domains to compensate for that.
     const domainCount = topologyKey === HOSTNAME ? candidates.length : countDomains(candidates, topologyKey);
     return { topologyKey, maxSkew, counts, weight: Math.log(domainCount + 2) };
   });

@@ -30,7 +30,8 @@ export function defaultBinder(client: KubeClient): BindPlugin {
         await client.createSubresource(Pod, { name, namespace }, 'binding', binding);
       } catch (error) {
         if (!(error instanceof TransportError) || !error.maybeSent) throw error;
-        // The request may have succeeded, so keep the resources reserved until the server confirms either way.
+        // The binding may have succeeded despite the error, so keep the pod's resources reserved until the API server says whether the pod
+        // is bound.
         if (!(await isBoundTo(client, pod, nodeName))) throw error;
       }
     },
@@ -45,7 +46,7 @@ async function isBoundTo(client: KubeClient, pod: AnyPod, nodeName: string): Pro
       return now.metadata.uid === uid && now.spec.nodeName === nodeName;
     } catch (error) {
       if (isStatus(error, 'NotFound')) return false;
-      // The client has already retried with every server before it gave up.
+      // After a transport error, try again without a delay. The client only throws that error after it has retried on every server.
       if (!(error instanceof TransportError)) throw error;
     }
   }

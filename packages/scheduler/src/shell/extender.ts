@@ -1,6 +1,6 @@
 /**
- * Extenders: HTTP services that take part in the choice of nodes (upstream's `extender/v1`, whose JSON keys begin with capital letters as
- * in Go).
+ * Scheduler extenders are HTTP services that help to choose a node. They use upstream's `extender/v1` protocol, whose JSON keys are
+ * capitalized like Go field names.
  */
 import { errorMessage, type Logger, parseDuration } from '@kubelab/component-base';
 import type { ExtenderConfig } from '../configuration.ts';
@@ -79,7 +79,7 @@ export class Extender implements BindPlugin {
         ]),
       );
     } catch (error) {
-      // As in upstream, the pod is scheduled without the missing scores.
+      // Schedule the pod without this extender's scores, as upstream does.
       this.#log.warn('extender returned no priorities', { extender: this.name, err: errorMessage(error) });
       return new Map();
     }

@@ -2,7 +2,7 @@ import { Counter, Gauge, Histogram, Registry } from '@kubelab/component-base/met
 import type { SchedulingQueue } from '../core/queue.ts';
 import type { SchedulerMetrics } from './metrics.ts';
 
-/** Upstream's names. */
+/** Creates the scheduler's Prometheus metrics, which have the same names as upstream's. */
 export function prometheusMetrics(): { readonly metrics: SchedulerMetrics; readonly registry: Registry } {
   const registry = new Registry();
   const registers = [registry];

@@ -22,8 +22,8 @@ const WINDOW_BYTES = 64 * 1024;
 /** A window update is only sent once at least this many bytes have been consumed. */
 const UPDATE_BYTES_MIN = WINDOW_BYTES / 2;
 /**
- * The maximum amount of unread data per stream. Go's clients ignore flow-control windows, so beyond this limit the whole connection is
- * paused.
+ * The maximum amount of unread data per stream. If a stream exceeds it, the whole connection is paused, because Go's clients ignore
+ * flow-control windows.
  */
 const UNREAD_BYTES_MAX = 1024 * 1024;
 const STREAMS_MAX = 1000;
@@ -32,7 +32,7 @@ const LINGER_MS = 5_000;
 
 export interface SpdyOptions {
   readonly role: 'client' | 'server';
-  /** Bytes that arrived together with the upgrade. */
+  /** Bytes that were already read from the socket during the HTTP upgrade. */
   readonly head?: Buffer;
   /** Called when a stream opened by the other end has been accepted. */
   onStream?(stream: SpdyStream): void;
@@ -220,7 +220,10 @@ export class SpdyConnection {
     await stream.room();
   }
 
-  /** SPDY-1, SPDY-2 */
+  /**
+   * Sends the whole payload in order (SPDY-1). Waits while a flow control window is exhausted, unless the peer ignores these windows
+   * (SPDY-2).
+   */
   async #sendData(stream: SpdyStream, payload: Buffer): Promise<void> {
     let rest = payload;
     while (rest.length > 0) {
@@ -265,7 +268,7 @@ interface Wire {
 export class SpdyStream extends Duplex {
   readonly id: number;
   readonly headers: Headers;
-  /** Number of bytes that may still be sent, if the other end respects windows. */
+  /** The number of bytes that may still be sent. This limit only applies if the peer implements flow control. */
   sendWindow: number;
   readonly #wire: Wire;
   #received = 0;
@@ -311,8 +314,8 @@ export class SpdyStream extends Duplex {
   }
 
   /**
-   * Handles a reset of the stream by the other end. After a CANCEL reset, buffered data stays readable, because Go servers end all their
-   * streams this way.
+   * Handles a stream reset from the peer. Go servers end all their streams with a CANCEL reset, so buffered data stays readable after that
+   * kind of reset.
    */
   reset(status: number): void {
     this.#isReset = true;

@@ -1,6 +1,6 @@
 /**
- * Encodes and decodes frames of SPDY/3.1 (draft-mbelshe-httpbis-spdy-00 with the session window of 3.1). Only the parts that Kubernetes
- * uses are supported; header blocks stay compressed here.
+ * Encodes and decodes SPDY/3.1 frames (draft-mbelshe-httpbis-spdy-00, plus the session-level flow control of version 3.1). Only the parts
+ * that Kubernetes uses are supported. This module does not compress or decompress header blocks.
  */
 export type Frame =
   | { readonly type: 'data'; readonly streamId: number; readonly payload: Buffer; readonly isLast: boolean }

@@ -7,12 +7,12 @@ export type Headers = Readonly<Record<string, string>>;
 const BLOCK_BYTES_MAX = 64 * 1024;
 /** The two-byte zlib header for deflate with the default window size and no preset dictionary. */
 const ZLIB_HEAD = Buffer.from([0x78, 0x01]);
-/** An empty stored block. Decompressors output everything that they have when they read one (zlib's sync flush). */
+/** An empty uncompressed deflate block, as written by zlib's sync flush. It makes a decompressor emit all of its pending output. */
 const FLUSH = Buffer.from([0, 0, 0, 0xff, 0xff]);
 
 /**
- * Encodes header blocks, which form one zlib stream per direction for the whole connection. It only writes stored (uncompressed) blocks,
- * which are valid zlib, because compression would save little on these short headers.
+ * Encodes SPDY header blocks. All header blocks that a connection sends in one direction form a single zlib stream. The encoder writes only
+ * zlib's stored (uncompressed) blocks, because compression would save little on these short headers.
  */
 export class HeaderEncoder {
   #isFirst = true;

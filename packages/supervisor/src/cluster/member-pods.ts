@@ -15,7 +15,7 @@ const PODS = '/api/v1/namespaces/kube-system/pods';
 const OURS = `fieldSelector=${encodeURIComponent(`spec.schedulerName=${MEMBERS_SCHEDULER}`)}`;
 /** The interval at which the members' processes are checked. The check needs no API request. */
 const LOOK_MS = 1000;
-/** The delay before a failed write is repeated. The API server may be the member that is down. */
+/** The delay before a failed write is retried. A write can fail because the API server itself is down. */
 const RETRY_MS = 2000;
 
 export interface ShownLab {
@@ -40,8 +40,8 @@ interface PodList {
 }
 
 /**
- * Keeps the pods that represent the lab's members up to date. It writes a pod when its member changes, or when a watch shows that another
- * client has changed the pod. When idle, it holds one connection.
+ * Maintains the pods that represent the lab's members. It writes a pod when the member changes, or when a watch shows that another client
+ * has changed the pod. When idle, it keeps one connection open.
  */
 export class MemberPods {
   readonly #options: MemberPodsOptions;
@@ -133,7 +133,7 @@ export class MemberPods {
     return this.#ask('DELETE', `${PODS}/${name}?gracePeriodSeconds=0`);
   }
 
-  /** Watches the pods. Any event, or the end of the watch, marks them as stale so that they are reconciled again. */
+  /** Watches the pods. When an event arrives or the watch ends, the pods are marked as stale so that they are reconciled again. */
   #follow(resourceVersion: string): void {
     if (this.#watch !== undefined || this.#isStopped) return;
     const path = `${PODS}?${OURS}&watch=true&resourceVersion=${resourceVersion}`;

@@ -28,7 +28,7 @@ export function keepMarks(
   const url = `${connection.server}/api/v1/nodes`;
   return followList(connection, {
     url,
-    // The pause keeps a large lab from listing its nodes all the time.
+    // Pause between list requests, so that the nodes of a large lab are not listed constantly.
     pauseMs: { min: 2000, max: 2000 },
     failure: 'could not apply node labels and taints; retrying',
     async apply(nodes: readonly MarkedNode[]) {

@@ -28,9 +28,10 @@ type Context = ComponentContext<typeof flags>;
 const CONTROL_PATHS = /^\/(v1\/(lab|members|saves|back)|containerLogs|stats)\b/;
 
 /**
- * The `kubelab images` process, which is both the image server and the supervisor of a container lab. The container engine restarts the
- * members. The supervisor's other tasks run here because they need the engine's socket, which only the image server has. The control
- * service shares the image server's port.
+ * The `kubelab images` process, which is both the image server and the supervisor of a container lab.
+ *
+ * In such a lab, restarting the members is left to the container engine. The remaining supervisor tasks need the engine's socket, and they
+ * run here because only the image server has access to it. The control service shares the image server's port.
  */
 export const containerSupervisor: ComponentOptions<typeof flags> = {
   ...images,
@@ -52,7 +53,7 @@ export const containerSupervisor: ComponentOptions<typeof flags> = {
   },
 };
 
-/** Creates pods that represent the members, and applies the nodes' labels and taints. */
+/** Creates pods that make the lab's components visible in the API. Also applies the nodes' labels and taints. */
 function showMembers(lab: ContainerLab, server: string, { flags, clock, log, onStop }: Context): void {
   const pki = dirname(flags['client-ca-file']);
   const watch = watchContainers(lab, flags['host-routes'], clock, log);

@@ -78,7 +78,10 @@ function isHelpers({ words }: ProcessEntry): boolean {
   return words.some((word) => word.startsWith('--kube-proxy-arg='));
 }
 
-/** Converts member usage to per-pod usage. Pods that share a process or container split its usage equally, so that the total is correct. */
+/**
+ * Converts the CPU and memory usage of the lab's components to usage per pod. If several pods share a process or container, its usage is
+ * split equally among them, so that the total is correct.
+ */
 export function usageOfPods(found: readonly Usage[]): MemberUsage[] {
   return found.flatMap(({ members, cpuNanoCores, memoryBytes }) => {
     const pods = members.flatMap((member) => podsOfMember(member, () => []));

@@ -42,9 +42,12 @@ export interface LabControl {
   read(): Promise<ControlledLab>;
   /** Performs an operation on a member. Throws an error with a user-readable message if the operation is not possible. */
   operate(member: string, operation: Operation): Promise<void>;
-  /** Returns the last entries of an etcd member's Raft log. With `since`, also returns the entries of all later revisions. */
+  /** Returns the newest entries of an etcd member's Raft log, plus the entries of all revisions after `since`. */
   log?(member: string, since: number): Promise<unknown>;
-  /** Returns the log of the member that this pod represents. If the member is a node, returns the log of one of the node's processes. */
+  /**
+   * Returns the log of the lab component that a pod represents. For a component that runs inside a node, such as kube-proxy, this is its
+   * part of the node's log.
+   */
   podLog?(podName: string): Promise<PodLog | undefined>;
   site?(): Promise<Site>;
   /** The CPU and memory of the members that are shown as pods. */
@@ -64,7 +67,9 @@ const API_SERVER_USER = 'kube-apiserver-kubelet-client';
 
 /**
  * Serves `GET /v1/lab`, `POST /v1/members/<name>/<operation>`, `POST /v1/saves/<name>[/new]` and `POST /v1/back/<revision>[/no-undo]`.
- * CTRL-1: only the dashboard's identity is authorized, and only for members of this lab. API servers may also read members' logs and usage.
+ *
+ * CTRL-1: only the dashboard is authorized to call these endpoints, and it can act only on this lab's components. API servers have
+ * read-only access to the components' logs and resource usage.
  */
 export async function serveControl(
   control: LabControl,

@@ -8,7 +8,7 @@ import type { StoreStatus } from './serve.ts';
 
 /** A member that takes longer to answer is shown without its status. */
 const ANSWER_MS = 700;
-/** The timeout for searching the Raft log for the revisions of a trace. */
+/** The timeout for finding the Raft log entries that belong to a trace's revisions. */
 const SEARCH_MS = 5000;
 
 /** etcd's JSON gateway encodes numbers as strings and omits zero values. */
@@ -47,7 +47,10 @@ export class StoreReader {
     );
   }
 
-  /** Reads a member's Raft state and the end of its log. Unless `since` is 0, it also reads the entries of all later revisions. */
+  /**
+   * Reads an etcd member's Raft state and its latest log entries. If `since` is not 0, also finds the log entry that created each revision
+   * after `since`.
+   */
   log(name: string, since: number): Promise<unknown> {
     return this.#ask(name, `/debug/raft?since=${since}`, undefined, since > 0 ? SEARCH_MS : ANSWER_MS);
   }

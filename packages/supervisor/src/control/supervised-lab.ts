@@ -72,7 +72,8 @@ export function supervisedLab(folder: LabFolder, clock: Clock): RunningLab {
       const { members, hasPodNetwork } = describeLab(lab.plan);
       return meter.measure(
         members.flatMap((member) => {
-          // Static pods are measured by their kubelet. For a node, only kube-proxy and DNS are measured.
+          // Static pods are skipped because their kubelet measures them. A node's figures cover only its kube-proxy and DNS server, so a
+          // node is measured only if the lab has a pod network.
           const isMeasured = member.runsAs === 'process' && (member.kind !== 'node' || hasPodNetwork);
           const pid = states.get(member.name)?.pid;
           return isMeasured && pid !== undefined ? [{ ...member, pid }] : [];

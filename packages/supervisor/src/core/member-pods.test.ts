@@ -103,7 +103,7 @@ suite('pods that represent members', () => {
     assert.equal(status?.containerStatuses?.[0]?.lastState?.terminated?.exitCode, 1);
   });
 
-  test('the mirror pod of a component that was never seen running is waiting with reason Stopped, not terminated', () => {
+  test("if a component has never been seen running, its mirror pod's state is waiting (Stopped), not terminated", () => {
     const [wanted] = podsOf('netns');
     assert.ok(wanted);
     const status = memberPodStatus(wanted, undefined, undefined, 0);

@@ -24,7 +24,7 @@ export type MemberPod = NewObject<Pod> & {
 };
 
 interface Part {
-  /** Upstream's name of the component, with which the pod's name starts. */
+  /** The component's upstream name, such as `kube-scheduler`. The pod's name starts with it. */
   readonly component: string;
   readonly labels: Readonly<Record<string, string>>;
 }
@@ -49,7 +49,10 @@ export interface WantedPod {
   readonly pod: MemberPod;
 }
 
-/** Returns the pods that represent the plan's members. Hollow nodes get no pods, because they run neither kube-proxy nor DNS. */
+/**
+ * Returns the Pod objects that stand in for the lab's components in the API. Hollow nodes get no such pods, because they run neither
+ * kube-proxy nor DNS.
+ */
 export function memberPods(plan: LabPlan, configOf: (member: string) => string): WantedPod[] {
   const { members, hasPodNetwork, keepsPodsWithoutNode } = describeLab(plan);
   const kindNodes = hasKindObjects(plan) ? kindControlPlanes(plan.members) : undefined;
@@ -61,7 +64,7 @@ export function memberPods(plan: LabPlan, configOf: (member: string) => string):
   });
 }
 
-/** Returns the sorted names of the nodes that kind would use as control plane nodes. */
+/** Returns the sorted names of the control plane nodes, as identified by the kind tool's naming convention. */
 export function kindControlPlanes(members: readonly ShownMember[]): string[] {
   return members
     .flatMap(({ kind, name }) => (kind === 'node' && /-control-plane\d*$/.test(name) ? [name] : []))
@@ -69,8 +72,10 @@ export function kindControlPlanes(members: readonly ShownMember[]): string[] {
 }
 
 /**
- * Returns the pods that represent a member. `kindNodes` lists the control plane nodes, and is only set for a kind cluster. There, control
- * plane pods are named after those nodes, as with kubeadm. Nodes get no mirror pods there, because their components run as ordinary pods.
+ * Returns the pods that represent a component or node of the lab.
+ *
+ * `kindNodes` is set only for a kind cluster, and lists its control plane nodes. In a kind cluster, control plane pods are named after
+ * those nodes, as with kubeadm. A kind cluster's nodes get no mirror pods, because their components run as ordinary pods.
  */
 export function podsOfMember(
   member: ShownMember,
@@ -79,7 +84,7 @@ export function podsOfMember(
 ): WantedPod[] {
   if (kindNodes !== undefined && member.kind === 'node') return [];
   return (PARTS[member.kind] ?? []).map(({ component, labels }) => {
-    // A node chooses the flags of its processes itself, so only the component's name is shown.
+    // For a process on a node, show only the component's name as the command, because the node chooses the flags itself.
     const words = member.kind === 'node' ? [component] : command();
     // Upstream binaries are started by absolute path, so they get no `kubelab` prefix.
     const start = words[0]?.startsWith('/') === true ? [] : ['kubelab'];
@@ -119,8 +124,8 @@ function podNameOf(
 }
 
 /**
- * Maps the built-in containers of a kind cluster to the component names in their log lines. The API server requests their logs under the
- * name `<container>-<node>`.
+ * Maps the name of each built-in container in a kind cluster to the component name that appears in its log lines. The API server requests
+ * such a container's log under the name `<container>-<node>`.
  */
 const LOG_NAMES = Object.entries({ coredns: 'dns', 'kindnet-cni': 'network-policies' });
 
@@ -143,7 +148,8 @@ export function memberOfPod<M extends ShownMember>(
 
 /** Whether the existing pod still matches the desired one. If not, it is replaced, because most pod fields are immutable. */
 export function isSamePod(found: MemberPod, wanted: MemberPod): boolean {
-  // Replace a terminating pod too. It would be stuck forever, because no kubelet reports that its containers have stopped.
+  // A terminating pod is replaced too. Otherwise it would stay in Terminating forever, because no kubelet reports that its containers have
+  // stopped.
   return found.metadata.deletionTimestamp === undefined && identityOf(found) === identityOf(wanted);
 }
 

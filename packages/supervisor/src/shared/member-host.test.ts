@@ -57,7 +57,7 @@ async function ticksPass(own: { ticks: number }): Promise<void> {
 }
 
 suite('members that share a process', () => {
-  test('SHARE-1 cutting one component in a shared process off the network closes its connections and refuses new ones', async (t) => {
+  test('SHARE-1 a partitioned component in a shared process loses its connections and refuses new ones', async (t) => {
     const { host, a, b } = await twoMembers(t);
     const [toA, toB] = [a.open(), b.open()];
     assert.deepEqual([await toA.echo(), await toB.echo()], [true, true]);
@@ -95,7 +95,7 @@ suite('members that share a process', () => {
     successor.close();
   });
 
-  test('in a shared process, a fatal error stops only that component (exit 1), and SIGTERM stops one cleanly (exit 0)', async (t) => {
+  test('in a shared process, a fatal error or SIGTERM stops only the affected component', async (t) => {
     const { a, b } = await twoMembers(t);
     a.own.context.fatal('lost the lease');
     assert.equal(await a.running.ended, 'exit 1');

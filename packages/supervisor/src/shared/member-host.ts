@@ -140,7 +140,7 @@ class HostedMember implements RunningProcess {
     this.#endAs('exit 1');
   }
 
-  /** SHARE-2: ends the member. From this moment it sends and logs nothing, like a process that has died. */
+  /** SHARE-2: terminates the member. Afterwards it sends no messages and writes no logs, like a process that has exited. */
   #endAs(how: string): void {
     this.#isEnding = true;
     this.#scope.setCut(true);
@@ -154,7 +154,7 @@ class HostedMember implements RunningProcess {
       try {
         if (!this.#isEnding) appendFileSync(this.#spec.logFile, line, { mode: 0o600 });
       } catch {
-        // A full disk must not stop a member.
+        // Ignore the error, so that a full disk does not stop the component.
       }
     };
     return createLogger(component, isVerbose ? 'debug' : 'info', [{ write }]);

@@ -3,9 +3,9 @@ import type { Server, Socket } from 'node:net';
 import { type Clock, sleepOn, type Timer } from '@kubelab/component-base';
 import { guardSockets, type SocketGuard } from '@kubelab/component-base/cut-off';
 
-/** Identifies the member whose code is running. Node propagates it to every callback and promise that the code creates. */
+/** Identifies the member whose code is running. Node.js propagates this value to every callback and promise that the code creates. */
 const running = new AsyncLocalStorage<MemberScope>();
-// This flag is global to the process, because the guard patches Node's own classes.
+// Whether the socket guard is installed. The flag is process-wide, because the guard patches built-in Node.js classes.
 let isGuarded = false;
 
 /**
@@ -41,7 +41,7 @@ export class MemberScope implements SocketGuard {
     return running.getStore();
   }
 
-  /** Runs code as this member. Every socket and timer that the code creates, now or later, belongs to the member. */
+  /** Runs `code` in this component's scope. Every socket and timer that the code creates, now or later, belongs to the component. */
   run<T>(code: () => T): T {
     return running.run(this, code);
   }

@@ -27,7 +27,7 @@ export const sharedProcess: ComponentOptions<typeof flags> = {
     const host = new MemberHost(clock);
     host.takeOverProcess(fatal);
     if (flags.members !== undefined) {
-      // In a light lab's container, this process restarts its members itself, and they all share one log.
+      // When a light lab runs in a container, this process itself restarts the components that it hosts. They all write to the same log.
       const manager = new ProcessManager((_, { shared }) => host.start(must(shared)), clock, log);
       onStop(() => manager.stopAll());
       for (const [name, words] of Object.entries(JSON.parse(flags.members) as MemberCommands)) {

@@ -1,13 +1,16 @@
 import type { ComponentOptions, FlagSpecs } from '@kubelab/component-base';
 
 type Member = ComponentOptions<FlagSpecs>;
-/** Registers a shutdown listener. It replaces the SIGPWR signal that the member would receive if it had its own process. */
+/** Registers a listener for machine shutdown. A component that shares a process is notified this way instead of by SIGPWR. */
 type OnShutdown = (listener: () => void) => void;
 
 // The kubelets of one process share a semaphore, so that only a few of them start at a time.
 let kubelets: ((onShutdown: OnShutdown) => Member) | undefined;
 
-/** The members that can share a process, by the first word of their command. Each is loaded when it is first needed. */
+/**
+ * Loaders for the components that can share a process, keyed by the first word of the component's command line. Each component is imported
+ * when it is first needed.
+ */
 const MEMBERS: Readonly<Record<string, (onShutdown: OnShutdown) => Promise<Member>>> = {
   'etcd-lite': async () => (await import('@kubelab/etcd-lite/member')).etcdLite,
   apiserver: async () => (await import('@kubelab/apiserver/member')).apiserver,
@@ -21,7 +24,10 @@ const MEMBERS: Readonly<Record<string, (onShutdown: OnShutdown) => Promise<Membe
   },
 };
 
-/** Loads the member that a command starts, and returns it with its arguments. A hollow node consists only of its kubelet. */
+/**
+ * Loads the `Member` that runs `component`, and returns it with its arguments. For `node` this is the kubelet, because a hollow node runs
+ * nothing else.
+ */
 export async function loadProgram(
   component: string,
   argv: readonly string[],

@@ -7,7 +7,10 @@ import {
   spawnProcess,
 } from '@kubelab/lab/processes';
 
-/** If a shared process has not killed a member within this time, it is considered hung, and is killed with all its members. */
+/**
+ * How long a shared process may take to kill one of its members. After that, the process is considered hung, and is killed together with
+ * all its members.
+ */
 const KILL_MS = 30_000;
 
 interface Shared {

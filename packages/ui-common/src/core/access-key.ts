@@ -1,6 +1,6 @@
 import { createHmac, hkdfSync, timingSafeEqual } from 'node:crypto';
 
-/** How long the key in the URL that `kubelab open` prints is valid. */
+/** The lifetime of an access key. The key is part of the URL that `kubelab open` prints. */
 export const KEY_VALID_MS = 24 * 3_600_000;
 
 /**

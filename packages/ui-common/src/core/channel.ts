@@ -35,7 +35,7 @@ export function parsePageMessage(text: string): PageMessage | undefined {
   try {
     value = JSON.parse(text);
   } catch {
-    // The dashboard only sends JSON.
+    // Ignore text that is not JSON, because the dashboard never sends any.
     return undefined;
   }
   if (typeof value !== 'object' || value === null) return undefined;

@@ -17,7 +17,7 @@ export interface DemoObject {
 /** The information about the demo that the dashboard's server sends to the browser. */
 export interface DemoOffer {
   readonly objects: readonly DemoObject[];
-  /** Absent if the lab serves no Ingresses to this machine. */
+  /** The demo's URL. Absent if the lab's Ingresses are not reachable from this machine. */
   readonly url?: string | undefined;
 }
 

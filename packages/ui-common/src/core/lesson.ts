@@ -2,7 +2,7 @@
 
 /** Streams whose path starts with this prefix are routed to the tutor instead of the API server. */
 export const LESSON_PATH = '/lesson/';
-/** The dashboard accepts the tutor's WebSocket at this path, with an access key in this header. */
+/** The path at which the dashboard accepts the tutor's WebSocket. The tutor sends its access key in `TUTOR_KEY_HEADER`. */
 export const TUTOR_PATH = '/tutor';
 export const TUTOR_KEY_HEADER = 'x-kubelab-key';
 

@@ -8,7 +8,10 @@ import { formatLabelSelector } from '../../selectors/labels.ts';
 import { UNSET, withNameAndAge } from '../shared/table.ts';
 import { defaultMatch } from './policies.ts';
 
-/** Rules shared by the bindings of mutating and validating policies. The API server validates bindings together with the policies. */
+/**
+ * The rules for both MutatingAdmissionPolicyBinding and ValidatingAdmissionPolicyBinding. They include no validation, which is in the API
+ * server's admission policy code.
+ */
 export const policyBindingRules: KindRules<
   MutatingAdmissionPolicyBinding | ValidatingAdmissionPolicyBinding
 > = {

@@ -31,7 +31,7 @@ export const deploymentRules: KindRules<Deployment> = {
   podSpecPath: 'spec.template.spec',
   gatedFields: { DeploymentReplicaSetTerminatingReplicas: ['status.terminatingReplicas'] },
   applyDefaults: defaultDeployment,
-  // Annotations are part of the desired state, because they hold rollback information and change causes.
+  // Annotations count as desired state, because they hold rollback information and the `kubernetes.io/change-cause` text.
   desiredState: ({ spec, metadata }) => [spec, metadata.annotations],
   statusIgnores: ['labels'],
   validate: validateDeployment,

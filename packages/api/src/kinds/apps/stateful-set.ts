@@ -89,7 +89,7 @@ function* validateStatefulSet({ spec }: StatefulSet, old?: StatefulSet): Errors 
   if (old === undefined) {
     for (const [index, claim] of (spec.volumeClaimTemplates ?? []).entries()) {
       yield* validateClaimSpec(claim.spec, `spec.volumeClaimTemplates[${index}].spec`);
-      // The claim's name becomes a volume name in each pod, so upstream reports errors at that path.
+      // The claim's name becomes a volume name in each pod, so upstream reports an invalid name under `spec.template.spec.volumes`.
       const [name, path] = [claim.metadata?.name, `spec.template.spec.volumes[${index}].name`];
       if (name) yield* dnsLabel(path, name);
       else yield required(path);

@@ -104,7 +104,7 @@ function* validateTimeZone(timeZone: string | undefined): Errors {
   else if (!isTimeZone(timeZone)) yield invalid('spec.timeZone', timeZone, `unknown time zone ${timeZone}`);
 }
 
-/** Patterns for IANA time zone names that do not consist of capitalized words, such as `CET`. */
+/** Patterns for IANA time zone names that are abbreviations, such as `CET`, rather than capitalized words. */
 const ABBREVIATED = [
   /^(CET|EET|MET|WET|EST|HST|MST|EST5EDT|CST6CDT|MST7MDT|PST8PDT)$/,
   /^(PRC|ROC|ROK|GB(-Eire)?|NZ(-CHAT)?|W-SU|Australia\/(ACT|LHI|NSW))$/,

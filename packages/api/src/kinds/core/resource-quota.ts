@@ -16,7 +16,9 @@ import {
 } from '../shared/resources.ts';
 import { withNameAndAge } from '../shared/table.ts';
 
-/** The rules for ResourceQuota objects. Each of the other kinds defines its quota usage in the `quota` field of its rules. */
+/**
+ * The rules for ResourceQuota objects. How much quota an object uses is not defined here, but in the `quota` field of its own kind's rules.
+ */
 export const resourceQuotaRules: KindRules<ResourceQuota> = {
   applyDefaults: defaultResourceQuota,
   validate: validateResourceQuota,

@@ -26,7 +26,7 @@ function* validateRuntimeClass(runtimeClass: RuntimeClass, old?: RuntimeClass): 
   yield* validateRequirements({ limits: overhead?.podFixed }, 'overhead');
   yield* validateLabels(scheduling?.nodeSelector, 'scheduling.nodeSelector');
   const tolerations = scheduling?.tolerations ?? [];
-  // Upstream repeats the field name in this path.
+  // The repeated `tolerations` is intentional: it matches upstream's field path.
   yield* validateTolerations(tolerations, 'scheduling.tolerations.tolerations');
   const seen = new Set<string>();
   for (const [index, toleration] of tolerations.entries()) {

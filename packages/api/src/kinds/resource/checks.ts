@@ -103,7 +103,7 @@ export function* set<T>(
   }
 }
 
-/** The names of a claim's requests: `gpu`, and `gpu/large` for one of its alternatives. */
+/** The names of a claim's requests, such as `gpu`. An alternative within a request has a name such as `gpu/large`. */
 export type RequestNames = ReadonlySet<string>;
 
 const REFERENCES_MAX = 32;

@@ -6,7 +6,7 @@ import { NONE, withNameAndAge } from '../shared/table.ts';
 
 const CLAIMS_MAX = 4;
 
-/** The pods of a PodGroup are scheduled together. It is created from a template in a Workload. */
+/** A PodGroup is a set of pods that are scheduled together. The group is created from a template in a Workload. */
 export const podGroupRules: KindRules<PodGroup> = {
   validate: validatePodGroup,
   printer: withNameAndAge(['Name', 'Policy', 'Workload', 'Status', 'Age'], ({ spec, status }) => [

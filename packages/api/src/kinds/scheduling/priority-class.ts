@@ -6,7 +6,7 @@ import { withNameAndAge } from '../shared/table.ts';
 
 export const priorityClassRules: KindRules<PriorityClass> = {
   applyDefaults: defaultPriorityClass,
-  // The generation is always 1.
+  // No change increments `metadata.generation`, so it is always 1.
   desiredState: () => undefined,
   validate: validatePriorityClass,
   deletion: {

@@ -10,7 +10,8 @@ export function defaultClaimSpec(spec: PersistentVolumeClaimSpec): void {
   spec.resources ??= {};
   canonicalizeResources(spec.resources.limits);
   canonicalizeResources(spec.resources.requests);
-  // Both fields name the same source, but the older `dataSource` supports fewer kinds.
+  // `dataSource` and `dataSourceRef` name the same source, so each defaults to the other. The older field, `dataSource`, supports fewer
+  // kinds of source.
   if (spec.dataSource !== undefined) spec.dataSourceRef ??= { ...spec.dataSource };
   else if (spec.dataSourceRef !== undefined && !spec.dataSourceRef.namespace)
     spec.dataSource = { ...spec.dataSourceRef };

@@ -6,7 +6,7 @@ import { dns1123LabelErrors, qualifiedNameErrors } from '../../names.ts';
 import { because, type Errors, immutable, nonNegative } from './checks.ts';
 import { validateAnnotations, validateLabels } from './labels.ts';
 
-/** Returns the reasons why a text is not a valid name for a kind. */
+/** A function that checks an object's name. It returns the reasons why the name is invalid. */
 export type NameCheck = (name: string) => readonly string[];
 
 export interface MetaRules {

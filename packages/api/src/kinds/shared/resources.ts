@@ -34,7 +34,7 @@ const STANDARD = new Set([
   'storage',
   ...COUNTED,
 ]);
-/** A quota cannot limit plain `storage`, which only applies to volumes. */
+/** The resource names that a ResourceQuota may use. `storage` without a prefix is left out, because it is only valid for volumes. */
 const QUOTA = new Set([...STANDARD].filter((name) => name !== 'storage'));
 const NANOS_PER_UNIT = 1_000_000_000n;
 
@@ -42,7 +42,7 @@ const isPageSize = (name: string) => name.startsWith('hugepages-');
 const isHugePages = (name: string) => isPageSize(name) || name.startsWith('requests.hugepages-');
 /** Resources that Kubernetes defines: those without a domain, or in `kubernetes.io`. */
 const isNative = (name: string) => !name.includes('/') || name.includes('kubernetes.io/');
-/** Whether the name is an extended resource, such as `example.com/gpu`. Quota names that begin with `requests.` are not. */
+/** Whether the name is an extended resource, such as `example.com/gpu`. Returns false for quota names that begin with `requests.`. */
 export const isExtendedResource = (name: string) =>
   !isNative(name) && !name.startsWith('requests.') && qualifiedNameErrors(`requests.${name}`).length === 0;
 /** Whether the resource can be overcommitted, that is, its limit may be above its request. */

@@ -14,8 +14,8 @@ export function isReport(subresource: string | undefined): subresource is 'statu
 }
 
 /**
- * Discards the client's changes to the metadata. As in upstream, the client still becomes the field manager of those fields.
- * `statusIgnores`, in contrast, also prevents that ownership.
+ * Discards the client's changes to the metadata. As in upstream, the client is still recorded as the field manager of the fields that it
+ * tried to change. To prevent that too, use `statusIgnores`.
  */
 export function keepMetadata({ metadata }: KubeObject, old: KubeObject): void {
   for (const field of CLIENT_METADATA) Object.assign(metadata, { [field]: old.metadata[field] });

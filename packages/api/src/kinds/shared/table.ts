@@ -8,7 +8,7 @@ export type Cell = string | number | boolean;
 export interface ColumnDefinition {
   readonly name: string;
   readonly type: 'string' | 'integer' | 'boolean' | 'date';
-  /** `name` for the column with the object's name. */
+  /** The column's format. It is `name` for the column that shows the object's name. */
   readonly format: string;
   readonly description: string;
   /** Priority 0 columns are always shown. Priority 1 columns are only shown with `-o wide`. */

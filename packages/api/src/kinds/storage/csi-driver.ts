@@ -52,7 +52,7 @@ function* validateCsiDriver({ spec }: CSIDriver, old?: CSIDriver): Errors {
   for (const mode of spec.volumeLifecycleModes ?? [])
     yield* optionalOneOf('spec.volumeLifecycleModes', mode, LIFECYCLE_MODES);
   if (old === undefined) return;
-  // Upstream misspells the field name in this error path.
+  // The misspelling `attachedRequired` is intentional, because upstream's error has it too.
   yield* immutable('spec.attachedRequired', spec.attachRequired, old.spec.attachRequired);
   yield* immutable('spec.volumeLifecycleModes', spec.volumeLifecycleModes, old.spec.volumeLifecycleModes);
 }

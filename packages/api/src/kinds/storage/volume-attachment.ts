@@ -37,7 +37,7 @@ function* validateVolumeAttachment(attachment: VolumeAttachment, old?: VolumeAtt
     yield tooLong('status.attachmentMetadata', METADATA_BYTES_MAX);
   for (const field of ['attachError', 'detachError'] as const)
     if (Buffer.byteLength(status?.[field]?.message ?? '') > ERROR_BYTES_MAX)
-      // Upstream's message quotes the size limit for metadata, not the limit for this field.
+      // As in upstream, the error message states the size limit for metadata, although this field has a different limit.
       yield tooLong(`status.${field}.message`, METADATA_BYTES_MAX);
   if (old !== undefined) {
     yield* immutable('spec', spec, old.spec);

@@ -107,8 +107,8 @@ function existingViolations(pods: readonly Pod[], namespace: string, level: Leve
 }
 
 /**
- * Moves one pod per controller to the front of the list. If there are too many pods to check them all, these are checked first. One is
- * enough, because a controller's pods are similar.
+ * Moves one pod per controller to the front of the list, so that it is checked even if there are too many pods to check them all. One pod
+ * per controller is enough, because a controller's pods are similar.
  */
 function firstOfEach(pods: readonly Pod[]): Pod[] {
   const seen = new Set<string>();

@@ -21,7 +21,7 @@ export interface Check {
   readonly since: number;
   /** The less strict check that this one replaces. */
   readonly replaces?: string;
-  /** `minor` is the requested version, because rules have changed over time. */
+  /** Checks the pod against the rules of Kubernetes 1.`minor`. The version is needed because the rules differ between releases. */
   violation(pod: PodLike, minor: number): Violation | undefined;
 }
 
@@ -85,8 +85,8 @@ export function forbiddenProfiles(pod: PodLike, field: 'appArmorProfile' | 'secc
 }
 
 /**
- * Returns whether the pod is exempt from the capability, seccomp and set-user-ID checks because it runs on Windows, which lacks those
- * features.
+ * Returns whether the pod counts as a Windows pod. Such pods are exempt from the capability, seccomp and set-user-ID checks, because
+ * Windows lacks those features.
  */
 export function isWindows({ spec }: PodLike, minor: number): boolean {
   return minor >= 25 && spec.os?.name === 'windows';

@@ -134,7 +134,7 @@ test('a pinned policy version applies the checks of that version', () => {
   assert.equal(violations({ containers: [container({ runAsNonRoot: true })] }, 'restricted', 7), '');
 });
 
-test('namespace labels enforce a level, warn about workloads, and report running pods that violate a stricter level', async (t) => {
+test('Pod Security labels on a namespace enforce their level, and warn about workloads and pods that violate it', async (t) => {
   const api = await Harness.start();
   t.after(() => api.stop());
   await api.namespace('web');

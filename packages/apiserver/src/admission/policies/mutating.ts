@@ -47,7 +47,7 @@ export function mutatingPolicies(deps: PolicyDeps): AdmissionPlugin {
   };
 }
 
-/** `reason` becomes the reason of the Status if this is the first failure. */
+/** A failure of a policy. The `reason` of the first failure becomes `reason` in the Status that the client receives. */
 type Failure = Misconfigured<Policy, Binding> & { readonly reason?: 'Invalid' };
 
 interface Run {
@@ -128,7 +128,8 @@ function applied({ resource }: Attributes, object: KubeObject, configuration: un
   const { managedFields, ...own } = metadata;
   const wanted = configuration as { metadata?: object };
   const { unknown } = conformObject(resource, { ...wanted, apiVersion, kind });
-  // Unknown fields are only an error for the resource's own kind, because a Scale has a different schema.
+  // Only reject unknown fields if the object has the resource's own kind. They were checked against that kind's schema, which does not
+  // apply to a Scale.
   if (unknown.length > 0 && kind === resource.kind)
     throw new Error(`invalid ApplyConfiguration: ${unknown.join(', ')}`);
   // Reject changes to atomic values, because replacing one would silently discard its existing contents.

@@ -59,7 +59,7 @@ function* resourceErrors(resources: readonly string[], at: string): Generator<Fi
   if (resources.length > 1 && resources.includes('*/*'))
     yield invalid(at, resources, "if '*/*' is present, must not specify other resources");
   const plain = resources.filter((name) => name !== '' && !name.includes('/'));
-  // Like upstream, report this only if the last entry without a subresource is not `*`.
+  // Like upstream, do not report this error if `*` is the last entry in `plain`.
   if (plain.includes('*') && plain.at(-1) !== '*')
     yield invalid(at, resources, "if '*' is present, must not specify other resources without subresources");
 }

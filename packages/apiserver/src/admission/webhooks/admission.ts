@@ -81,7 +81,8 @@ async function applyPatch(name: string, attributes: Attributes, patch: readonly 
   try {
     patched = jsonPatch(object, patch);
   } catch (error) {
-    // PATCH responses normally hide the cause, but the webhook's author needs to see it.
+    // Report the underlying cause, because the webhook's author needs it. The error from `jsonPatch` is meant for PATCH responses and hides
+    // the cause.
     const { cause = error } = error as Error;
     throw errors.internalError(errorMessage(cause));
   }

@@ -85,7 +85,7 @@ export function verified(
   type Review = { kind?: string; apiVersion?: string; response?: ReviewResponse | null };
   const { kind = '', apiVersion = '', response } = (answer ?? {}) as Review;
   if (response === undefined || response === null) return 'webhook response was absent';
-  // v1beta1 responses are not checked further, and patches from validating webhooks are ignored.
+  // A v1beta1 response is not checked further. If it comes from a validating webhook, any patch in it is ignored.
   if (version === 'v1beta1') {
     const patch = isMutating ? response.patch : undefined;
     return { ...response, patch: patch || '', patchType: 'JSONPatch' };

@@ -98,7 +98,7 @@ suite('webhook requests and responses', () => {
     });
   });
 
-  test('request.options is set correctly for an apply, and request.namespace for a Namespace', async () => {
+  test('a review has the correct request.options for server-side apply, and request.namespace for a Namespace', async () => {
     await having('validating', [webhook('v')], allow, async () => {
       const apply = () =>
         api.ask(`PATCH ${CONFIG_MAPS}/applied?fieldManager=me`, {
@@ -311,7 +311,7 @@ suite('webhook requests and responses', () => {
     );
   });
 
-  test('the index in the failed-open audit annotation does not count validating webhooks that were skipped', async () => {
+  test('skipped validating webhooks do not count towards the index in the failed-open audit annotation', async () => {
     const elsewhere = { objectSelector: { matchLabels: { no: 'match' } } };
     const broken = webhook('broken', { failurePolicy: 'Ignore' });
     await having(

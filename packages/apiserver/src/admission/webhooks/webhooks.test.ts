@@ -129,7 +129,7 @@ suite('admission webhooks', () => {
     });
   });
 
-  test('selectors and match conditions decide which webhooks are called, and dry runs require webhooks without side effects', async () => {
+  test('selectors and match conditions decide which webhooks are called', async () => {
     const conditions = [
       {
         name: 'not-mine',
@@ -154,7 +154,7 @@ suite('admission webhooks', () => {
     });
   });
 
-  test('an unreachable, slow, untrusted or misbehaving webhook fails with a reason, or is skipped with failurePolicy Ignore', async () => {
+  test('a failed webhook call rejects the request with a reason, unless failurePolicy is Ignore', async () => {
     const cases: [string, object, Respond, RegExp][] = [
       [
         'down',

@@ -8,7 +8,7 @@ const leases = (name: string) => [
 
 /** Roles of kubelab's own processes, with the names of their upstream counterparts. */
 export const componentRoles: readonly BootstrapRole[] = [
-  // Not bound to any user, because the node authorizer grants these permissions, restricted to the kubelet's own node.
+  // This role is not bound to any user. The node authorizer grants each kubelet these permissions instead, but only for its own node.
   { name: 'system:node', rules: NODE_RULES },
   {
     name: 'system:kube-scheduler',
@@ -33,7 +33,7 @@ export const componentRoles: readonly BootstrapRole[] = [
       allow(READ).of('resource.k8s.io', 'deviceclasses devicetaintrules resourceslices'),
       allow(READ_UPDATE).of('resource.k8s.io', 'resourceclaims'),
       allow('update patch').of('resource.k8s.io', 'resourceclaims/status resourceclaims/binding'),
-      // For pods that request a device as an extended resource.
+      // The scheduler creates ResourceClaims for pods that request a device as an extended resource.
       allow('create delete').of('resource.k8s.io', 'resourceclaims'),
       allow('update').of('', 'pods/finalizers'),
       allow(READ).of('scheduling.k8s.io', 'priorityclasses podgroups'),
@@ -171,7 +171,8 @@ export const componentRoles: readonly BootstrapRole[] = [
   },
   approver('kube-apiserver-client'),
   approver('kube-apiserver-client-kubelet'),
-  // Used by `--approve-kubelet-serving-certificates`, which approves a certificate request only if all of its addresses belong to the node.
+  // The controller manager needs this role for `--approve-kubelet-serving-certificates`. With that flag, it approves a certificate request
+  // only if all requested addresses belong to the node.
   { ...approver('kubelet-serving'), subjects: [user('system:kube-controller-manager')] },
   approver('legacy-unknown'),
   {

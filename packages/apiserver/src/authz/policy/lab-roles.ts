@@ -5,8 +5,8 @@ import { allow, group } from './rule.ts';
 export { uncovered } from '../rules.ts';
 
 /**
- * A binding to add to upstream's API server. It binds either an existing upstream role (`role`) or a new role with the binding's name
- * (`rules`).
+ * An RBAC binding that kubelab creates when the lab runs the upstream API server. If `role` is set, it binds that existing upstream role.
+ * If `rules` is set, it binds a new role that has the same name as the binding.
  */
 export interface AddedBinding {
   readonly name: string;

@@ -3,7 +3,7 @@ import { allow, type BootstrapNamespaceRole, READ, serviceAccount, user } from '
 /** Bootstrap Roles in the system namespaces. */
 export const namespaceRoles: readonly BootstrapNamespaceRole[] = [
   {
-    // For the lab's supervisor, which represents the lab's processes as pods.
+    // The role for the lab's supervisor, which creates a Pod object for each of the lab's processes.
     namespace: 'kube-system',
     name: 'kubelab:members',
     rules: [allow('get list watch create delete').of('', 'pods'), allow('patch').of('', 'pods/status')],

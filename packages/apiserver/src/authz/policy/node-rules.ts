@@ -1,7 +1,7 @@
 import type { PolicyRule } from '@kubelab/api';
 import { allow, events, READ } from './rule.ts';
 
-/** The permissions of kubelets that do not depend on their pods (upstream: `NodeRules`). Only used by the node authorizer. */
+/** The permissions that every kubelet has, regardless of which pods it runs (upstream: `NodeRules`). Only the node authorizer uses them. */
 export const NODE_RULES: readonly PolicyRule[] = [
   allow('create').of('authentication.k8s.io', 'tokenreviews'),
   allow('create').of('authorization.k8s.io', 'subjectaccessreviews localsubjectaccessreviews'),

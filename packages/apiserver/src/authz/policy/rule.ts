@@ -4,14 +4,17 @@ import type { PolicyRule, Subject } from '@kubelab/api';
 export interface BootstrapRole {
   readonly name: string;
   readonly rules?: readonly PolicyRule[];
-  /** Set for an aggregated role, for example to `admin`. The role includes the rules of all roles with the matching aggregation label. */
+  /**
+   * Set only for aggregated roles, to a name such as `admin`. The role then includes the rules of all roles that have the aggregation label
+   * for that name.
+   */
   readonly aggregates?: string;
   readonly labels?: Readonly<Record<string, string>>;
-  /** Subjects of a ClusterRoleBinding with the same name. */
+  /** The subjects of the role's ClusterRoleBinding, which has the same name as the role. */
   readonly subjects?: readonly Subject[];
 }
 
-/** A Role in one namespace, with its subjects there. */
+/** A namespaced Role, and the subjects that are bound to it in that namespace. */
 export interface BootstrapNamespaceRole {
   readonly namespace: string;
   readonly name: string;

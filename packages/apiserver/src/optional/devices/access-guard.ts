@@ -1,6 +1,6 @@
 /**
- * Field-level authorization for devices (upstream: `pkg/registry/resource/utils.go`). Checks requests for admin access to devices that are
- * in use, and writes to each part of a ResourceClaim's status.
+ * Field-level authorization for devices (upstream: `pkg/registry/resource/utils.go`). It covers two cases: requesting admin access to
+ * devices that are in use, and writing to the individual parts of a ResourceClaim's status.
  */
 import {
   type AllocatedDeviceStatus,

@@ -74,7 +74,7 @@ suite('devices', () => {
     await api.make(CLAIMS, admin);
   });
 
-  test("writing a ResourceClaim's status.allocation and status.devices requires separate permissions", async (t) => {
+  test('status.allocation and status.devices of a ResourceClaim each require their own write permission', async (t) => {
     const api = await start(t);
     await api.make(CLAIMS, claim('c'));
     const grant = async (name: string, user: string, rule: object) => {

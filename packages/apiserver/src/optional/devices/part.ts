@@ -1,6 +1,7 @@
 /**
- * Devices (dynamic resource allocation). `access-guard.ts` decides who may write which ResourceClaim fields. The rest of this feature is in
- * `optional/devices/` of `scheduler`, `controller-manager` and `kubelet`. The kinds are in `api/src/kinds/resource/`.
+ * The API server's part of dynamic resource allocation (DRA). `access-guard.ts` decides who may write which ResourceClaim fields. The
+ * packages `scheduler`, `controller-manager` and `kubelet` implement the rest of DRA, each in its `optional/devices/` folder. The kinds are
+ * defined in `api/src/kinds/resource/`.
  */
 import type { OptionalPart } from '../part.ts';
 

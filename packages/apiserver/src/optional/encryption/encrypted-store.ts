@@ -14,8 +14,8 @@ import type {
 import { UnreadableValueError, type ValueTransformer } from './transformer.ts';
 
 /**
- * A store with encryption at rest: it encrypts values before storing them, and decrypts them on read. If a value cannot be decrypted, the
- * reason is returned in place of its content.
+ * A store that provides encryption at rest. It encrypts values on write and decrypts them on read. If a value cannot be decrypted, the read
+ * returns the reason for the failure instead of the value.
  */
 export class EncryptedStore implements Store {
   readonly #store: Store;

@@ -87,7 +87,7 @@ for (const type of ['aescbc', 'aesgcm', 'secretbox']) {
   });
 }
 
-test('adding an encryption key at run time makes its Secrets readable, and new writes use the first key', async (t) => {
+test('adding a decryption key at run time makes the Secrets that were encrypted with it readable', async (t) => {
   const memory = new MemoryStore();
   const owner = await serverWith(memory, [keyed('aesgcm', ['one', 'a'])]);
   await owner.make(SECRETS, { metadata: { name: 's' }, data: { a: 'Yg==' } });

@@ -157,7 +157,7 @@ suite('the kms provider', () => {
     await stop();
   });
 
-  test('without the plugin, the health check fails and Secrets cannot be written', async () => {
+  test('if the KMS plugin is unreachable, the health check fails and Secrets cannot be written', async () => {
     const { api, stop } = await serverWith(new MemoryStore(), `unix://${join(folder, 'nobody.sock')}`);
     const refused = await api.ask(`POST ${SECRETS}`, { body: { metadata: { name: 'a' } } });
     assert.ok(refused.code === 503 || refused.code === 504, refused.text);

@@ -29,7 +29,7 @@ export const FLAGS = {
   },
 } as const satisfies FlagSpecs;
 
-/** Includes two general server flags, because the configuration file is checked against them. */
+/** The OIDC flags, plus two general API server flags that are needed to validate the configuration file. */
 export type OidcFlags = Flags<typeof FLAGS> & {
   readonly 'anonymous-auth': boolean | undefined;
   readonly 'service-account-issuer': string;

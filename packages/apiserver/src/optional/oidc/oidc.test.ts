@@ -44,7 +44,7 @@ async function startIssuer(t: TestContext) {
   return { url, ca: ca.cert, sign, key: keys.privateKey };
 }
 
-test('S1 OIDC ID tokens are mapped to users by their claims; wrong keys, wrong audiences and expired tokens get 401', async (t) => {
+test('S1 a valid OIDC ID token is mapped to a user by its claims, and an invalid or expired one gets 401', async (t) => {
   const { url, ca, sign, key } = await startIssuer(t);
   const api = await Harness.start({
     flags: {
@@ -130,7 +130,7 @@ test('an AuthenticationConfiguration maps claims with expressions, and errors na
   assert.throws(() => of([{ issuer: { ...issuer, uri: '' } }]), /unknown field "jwt\[0\].issuer.uri"/);
   const unverified = { issuer, claimMappings: { username: { expression: 'claims.email' } } };
   assert.throws(() => of([unverified]), /claims.email_verified must be used/);
-  // A token for the API server is not valid for other audiences.
+  // A token whose audience is the API server is not valid for other audiences.
   const review = await api.ask('POST /apis/authentication.k8s.io/v1/tokenreviews', {
     body: { spec: { token: await token('ann'), audiences: ['vault'] } },
   });

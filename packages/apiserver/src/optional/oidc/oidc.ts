@@ -76,7 +76,7 @@ export class OidcTokens implements TokenAuthenticator {
   async authenticate(token: string): Promise<FoundToken | undefined> {
     const { decodeJwt, errors } = await import('jose');
     try {
-      // Tokens of other issuers are ignored, without contacting the issuer.
+      // Ignore a token from another issuer. This check does not contact the configured issuer.
       if (decodeJwt(token).iss !== this.#config.issuer.url) return undefined;
       const payload = await this.#verify(token);
       return { user: this.#mapping.userOf(payload), audiences: undefined };
@@ -135,7 +135,7 @@ export class OidcTokens implements TokenAuthenticator {
         throw new errors.JWSSignatureVerificationFailed();
       },
     );
-    // Check `exp` again without leeway, as upstream does. The JWT library applies the clock skew leeway to `exp` too.
+    // The JWT library accepts a token that expired within the allowed clock skew. Upstream does not, so check `exp` again strictly.
     if ((payload.exp ?? 0) * 1000 <= this.#clock.now()) throw new ClaimError('the token has expired');
     return payload;
   }

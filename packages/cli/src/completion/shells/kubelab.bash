@@ -1,7 +1,7 @@
 # bash completion for kubelab. macOS ships bash 3.2, so this avoids newer features, and tolerates a missing compopt.
 _kubelab() {
   local line=${COMP_LINE:0:COMP_POINT} words=() word program current
-  # bash also splits words at "=" and ":", so the parts without a space between them are joined again.
+  # bash splits words at "=" and ":" as well as at spaces. This loop rejoins the parts that had no space between them.
   for word in "${COMP_WORDS[@]:0:COMP_CWORD+1}"; do
     if [[ ${#words[@]} == 0 || $line == [[:space:]]* ]]; then words+=(''); fi
     line=${line#"${line%%[![:space:]]*}"}

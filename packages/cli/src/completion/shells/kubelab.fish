@@ -8,7 +8,7 @@ function __kubelab_complete
     type -q -- $program; or return
     for line in ($program completion --suggest -- $words "$current" 2>/dev/null </dev/null)
         if test "$line" = :files
-            # fish completes file names for a command that it does not know.
+            # To get file names, complete a nonexistent command. fish suggests file names for any command that it does not know.
             complete -C "__kubelab_files $typed"
         else
             printf '%s\n' $line

@@ -23,7 +23,10 @@ type FlagRule = (setting: Setting) => string | void;
 
 const IS_MANAGED = 'kubelab manages this flag';
 const MANAGED = ignored(IS_MANAGED);
-/** kind configurations set this flag so that Prometheus can scrape the component. In a lab, pods can always reach the component. */
+/**
+ * kind configurations set `--bind-address` so that Prometheus can scrape the component. A lab does not need the flag, because pods can
+ * always reach the component.
+ */
 const BIND_ADDRESS = always(['0.0.0.0', '::'], MANAGED);
 const GATES: FlagRule = (setting) => usableGates(splitList(setting.text), setting.tell, true).join(',');
 
@@ -64,7 +67,8 @@ const RULES: Readonly<Record<Part, Readonly<Record<string, FlagRule>>>> = {
   'controller-manager': {
     ...SERVING('10257', '/etc/kubernetes/controller-manager.conf'),
     'cluster-name': NO_EFFECT,
-    // Accept both an empty value and `external`. Upstream has no built-in cloud controllers, so it runs the same controllers in both cases.
+    // Accept both an empty value and `external`. Upstream's controller manager runs the same controllers for both values, because it has no
+    // built-in cloud controllers.
     'cloud-provider': always(['', 'external'], (setting) => setting.fail('expected external')),
   },
 };
@@ -76,8 +80,8 @@ const ACCESS_FLAG = /auth|admission|encryption|^oidc-|^service-account-/;
 const OIDC_ALGORITHMS = ['RS', 'ES', 'PS'].flatMap((family) => [256, 384, 512].map((bits) => family + bits));
 
 /**
- * Flags that the API server recognizes but cannot apply. Each function returns whether a value is stricter than the server's actual
- * behaviour.
+ * Flags that the API server accepts but does not implement. Each function reports whether the given value asks for stricter behaviour than
+ * the server has.
  */
 const RESTRICTS: Readonly<Record<string, (value: string) => boolean>> = {
   'oidc-signing-algs': (value) => !OIDC_ALGORITHMS.every((name) => splitList(value).includes(name)),

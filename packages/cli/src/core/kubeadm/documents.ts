@@ -1,6 +1,6 @@
 /**
- * Generates the kubeadm configuration that kind would create for a node, limited to the parts that patches can refer to. All scalars are
- * strings. Pure.
+ * Pure functions that generate the kubeadm configuration that kind would create for a node. The result has only the parts that patches can
+ * refer to, and all of its scalars are strings.
  */
 
 export type Tree = Readonly<Record<string, unknown>>;
@@ -18,7 +18,7 @@ export const DOCUMENT_KINDS = [
 export type DocumentKind = (typeof DOCUMENT_KINDS)[number];
 export type Documents = Readonly<Record<DocumentKind, Tree>>;
 
-/** The settings of the kind file that appear in the documents. */
+/** The settings from kind's configuration file that go into the kubeadm configuration documents. */
 export interface DocumentInput {
   readonly version: KubeadmVersion;
   readonly featureGates: readonly string[];
@@ -44,8 +44,8 @@ export function versionFor(minor: number): KubeadmVersion {
 }
 
 /**
- * Generates the kubeadm documents. Node-specific values, such as the address, are included as empty placeholders, because JSON patches
- * address list items by index.
+ * Generates the kubeadm documents. Node-specific values, such as the address, are included as empty placeholders. Leaving them out would
+ * shift list items, which JSON patches refer to by index.
  */
 export function generateDocuments(input: DocumentInput): Documents {
   const { version, podSubnet, serviceSubnet } = input;

@@ -44,8 +44,8 @@ export function proxySettings(comparison: Comparison): ProxySettings {
     'conntrack.tcpCloseWaitTimeout': duration('conntrack-tcp-timeout-close-wait'),
     logging: NO_EFFECT,
   });
-  // Turn off kube-proxy's HTTPS server if the kind file puts plain HTTP metrics on port 10249 of the node's address. Both would use the
-  // same port.
+  // If the kind configuration serves plain HTTP metrics on port 10249 of the node's address, turn off kube-proxy's HTTPS server, which
+  // would use the same port.
   if (/^(?!127\.|\[::1\]).*:10249$/.test(settings.args['metrics-bind-address'] ?? ''))
     settings.args['secure-port'] = '0';
   return settings;

@@ -22,7 +22,10 @@ const AUTHORIZED = ignored('the kubelet always authenticates and authorizes requ
 const MANAGED = ignored('kubelab manages this setting');
 const refused = (why: string) => (setting: Setting) => setting.refuse(why);
 
-/** The settings for which kubelab's kubelet has no flag, each with its configuration field and its upstream flag. */
+/**
+ * Upstream kubelet settings that cannot be configured in kubelab's kubelet. Each entry gives the configuration field, the upstream flag and
+ * the rule for handling it.
+ */
 const FIXED: readonly (readonly [field: string, flag: string, rule: Rule])[] = [
   ['authentication.anonymous.enabled', 'anonymous-auth', always(['false'], AUTHORIZED)],
   ['authorization.mode', 'authorization-mode', always(['Webhook'], AUTHORIZED)],

@@ -28,8 +28,8 @@ const SECTIONS: Readonly<Record<string, readonly string[]>> = {
 
 const ADDS_FLAG = /^\/spec\/containers\/0\/(command|args)\/-$/;
 /**
- * Matches the static pod fields for which a patch has no effect. Names only identify what to patch. Resource requests do not matter,
- * because the control plane takes no resources from a node.
+ * Matches the static pod fields on which a patch has no effect. The name fields only identify the patch's target. Resource requests do not
+ * matter, because the control plane does not count against a node's resources.
  */
 const WITHOUT_EFFECT =
   /^\/(apiVersion|kind|metadata\/name(space)?|spec\/containers\/\d+\/(name|resources\/requests(\/.*)?))$/;

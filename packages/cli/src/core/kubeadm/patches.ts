@@ -53,7 +53,10 @@ export function hasPatchFor(patches: readonly Patch[], version: KubeadmVersion):
   return patches.some(({ apiVersion }) => apiVersion === `${KUBEADM_GROUP}/${version}`);
 }
 
-/** Applies the patches, and reports any that kind would skip. Throws a usage error if a JSON patch cannot be applied. */
+/**
+ * Applies the patches. A patch that the kind tool would ignore is skipped and reported through `tell`. Throws a usage error if a JSON patch
+ * cannot be applied.
+ */
 export function applyPatches(
   documents: Documents,
   patches: readonly Patch[],
@@ -70,8 +73,8 @@ export function applyPatches(
     const version = String(documents[kind]['apiVersion']);
     if (patch.apiVersion === '' || patch.apiVersion === version)
       result[kind] = applyPatch(result[kind], patch, tell);
-    // Report this skipped patch only if no other patch for the same kind targets the current kubeadm version. Projects that test several
-    // Kubernetes versions repeat a patch for each kubeadm version.
+    // Projects that test several Kubernetes versions often repeat a patch for each kubeadm version. So report a skipped patch only if its
+    // kind has no patch for the current version.
     else if (!patches.some((other) => other.kind === kind && other.apiVersion === version))
       skip(`it targets ${patch.apiVersion}, but ${kind} uses ${version}; remove its version to apply it`);
   }

@@ -8,14 +8,16 @@ import { always, type Comparison, ignored, NO_EFFECT, type Setting, translate } 
 
 /** Phases of `kubeadm init` that install add-ons, which a cluster can do without. */
 const ADDON_PHASE = /^addon(\/(coredns|kube-proxy))?$/;
-/** Phases that leave nothing behind in the cluster. */
+/** kubeadm phases that make no changes to the cluster. */
 const CHECKING_PHASE = /^(preflight|show-join-command|wait-control-plane)$/;
 
 export interface Registration {
   name?: string;
   /** The node's taints. Undefined unless the patches replace kubeadm's default taints. */
   taints?: readonly string[];
-  /** The lab applies these labels through the API, because a kubelet is not allowed to set some labels on its own Node. */
+  /**
+   * The node's labels. The lab sets them through the API, because there are labels that a kubelet is not allowed to set on its own Node.
+   */
   labels?: Readonly<Record<string, string>>;
   readonly args: Record<string, string>;
   readonly skippedPhases: string[];

@@ -20,7 +20,7 @@ export class Setting {
     return `kubeadmConfigPatches: ${this.keys.join('.')} of ${this.kind}`;
   }
 
-  /** The last key, which for a flag is its name. */
+  /** The last element of `keys`. For a flag, this is the flag's name. */
   get key(): string {
     return this.keys.at(-1) ?? '';
   }
@@ -52,8 +52,8 @@ export class Setting {
 
 export type Rule = (setting: Setting) => void;
 /**
- * Rules keyed by the setting's path. A rule is called with the whole value at its path. `PATH.*` matches each key below PATH that has no
- * more specific rule.
+ * Maps the path of a setting to its rule. The rule is called with the whole value at that path. A path such as `a.b.*` matches each key
+ * below `a.b` that has no more specific rule.
  */
 export type Rules = Readonly<Record<string, Rule>>;
 
@@ -66,8 +66,8 @@ export const ignored =
     setting.ignore(why);
 
 /**
- * Returns a rule for a setting whose behaviour is fixed in kubelab. `values` are the values that match that behaviour, and are accepted.
- * Any other value is passed to `otherwise`.
+ * Returns a rule for a setting that cannot be changed in kubelab. The rule accepts `values`, which describe what kubelab does anyway. Any
+ * other value is passed to `otherwise`.
  */
 export const always =
   (values: readonly string[], otherwise: Rule): Rule =>

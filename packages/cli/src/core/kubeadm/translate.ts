@@ -1,6 +1,6 @@
 /**
- * Applies the kubeadm patches of a kind file. It generates the same documents as kind, applies the patches
- * in kind's order, and translates the differences. Pure.
+ * Pure functions that translate the kubeadm patches in a kind configuration file to lab settings. They generate the same kubeadm documents
+ * as kind, apply the patches in the same order as kind, and translate what the patches changed.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { NodeMount } from '@kubelab/lab/plan';
@@ -47,10 +47,10 @@ export function kubeadmSettings(input: KubeadmInput, tell: Tell): KubeadmSetting
   const generated = generateDocuments({ ...input, version: chooseVersion(input, tell) });
   const shared = applyPatches(generated, input.patches, tell);
   const ofFirst = applyPatches(shared, first.patches, tell);
-  // Use the first node's patched settings for the cluster, the kubelets and kube-proxy. `kubeadm init` uploads these, and the other nodes
-  // download them.
+  // The cluster, kubelet and kube-proxy settings come from the first node, after its patches are applied. This is because `kubeadm init`
+  // uploads that node's settings, and the other nodes download them.
   const uploaded = { generated, patched: ofFirst, tell };
-  /** Each node applies its `patches.directory` to the settings that it downloaded. */
+  /** Applies the patches in a node's `patches.directory` on top of the settings that `kubeadm init` uploaded. */
   const withFolder = (node: PatchedNode, registration: Tree): Comparison => {
     const directory = valueAt(registration, ['patches', 'directory']);
     if (typeof directory !== 'string' || directory === '') return uploaded;
@@ -84,7 +84,7 @@ function chooseVersion({ patches, nodes, first }: KubeadmInput, tell: Tell): Kub
   return 'v1beta3';
 }
 
-/** Reports the settings in a node's own patches that do not take effect on that node. */
+/** Reports each setting that a node's own patches change, but that has no effect on that node. */
 function reportUnused(shared: Documents, patched: Documents, used: Documents, tell: Tell): void {
   const report: Rule = (setting) => {
     const { kind } = setting;

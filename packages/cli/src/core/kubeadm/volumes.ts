@@ -35,7 +35,10 @@ const OWN_PKI: Readonly<Record<Part, RegExp | undefined>> = {
 const FILE_FLAG = /(file|-path|(?<!^runtime)-config|^config)$/;
 const SYSTEM_CERTIFICATES = '/etc/ssl/certs/ca-certificates.crt';
 
-/** The lab folder for the audit log. It is used if the kind file does not mount the log's path from the host. */
+/**
+ * The folder inside the lab that holds the audit log by default. It is used unless the kind configuration file mounts a host path at the
+ * log's location.
+ */
 const AUDIT_FOLDER = { hostPath: 'data/audit', isInLab: true, readOnly: false } as const;
 const AUDIT_MOUNT: NodeMount = { ...AUDIT_FOLDER, containerPath: '/var/log/kubelab-audit' };
 
@@ -65,8 +68,8 @@ export interface MountedComponent {
 }
 
 /**
- * Returns the mounts for the files that a component's flags refer to. Throws a usage error if a flag refers to a file that would be missing
- * in kind too.
+ * Returns the mounts for the files that a component's flags refer to. Throws a usage error if such a file would be missing even in a real
+ * kind cluster.
  */
 export function mountFiles(
   part: Part,
@@ -85,7 +88,8 @@ export function mountFiles(
     const isFile = value !== '-' && (FILE_FLAG.test(name) || (value.startsWith('/') && !/prefix/.test(name)));
     if (!isFile) args[name] = value;
     if (isFile && value === '') setting.ignore("an empty path does not replace kubelab's default");
-    // Skip the system CA certificates unless a mount replaces them, because they are already the default.
+    // Skip a flag that points to the system CA certificates, because they are already the default. Keep the flag if a mount replaces those
+    // certificates.
     if (!isFile || value === '' || (value === SYSTEM_CERTIFICATES && !mountAt(mounts, value))) continue;
     hasFiles = true;
     const paths = value.split(',').map((path) => posix.resolve('/', path));
@@ -131,8 +135,8 @@ function requireOwnFile(part: Part, path: string, setting: Setting, volumes: rea
 }
 
 /**
- * Returns the mount that shows the audit log on the node. Normally it mounts the whole folder, so that rotated files are visible too. For a
- * shared folder such as /var/log, it mounts only the log file.
+ * Returns the mount that makes the audit log visible on the node. It normally covers the log's whole folder, so that rotated files are
+ * visible too. If the folder has other uses, as /var/log does, the mount covers only the log file.
  */
 function auditLogOnNode(path: string, extraMounts: readonly NodeMount[]): NodeMount {
   const folder = posix.dirname(path);

@@ -23,7 +23,10 @@ export interface Manifests {
 
 export interface InstallOptions {
   readonly client: KubeClient;
-  /** Whether the lab runs real containers for other Deployments. If so, the API server cannot reach this machine's loopback interface. */
+  /**
+   * Whether the lab runs real containers for Deployments other than the operator's. If so, the API server cannot reach this machine's
+   * loopback interface.
+   */
   readonly runsPods: boolean;
   readonly signal: AbortSignal;
   warn(this: void, line: string): void;
@@ -172,8 +175,8 @@ export class Installation {
         ({ spec }) => spec.schedulerName === SCHEDULER,
       );
     });
-    // Replace the Pod with one that has the same name in every lab, because operators store their Pod's name. The `pod-deletion-cost`
-    // annotation makes the ReplicaSet keep the replacement.
+    // Replace the Pod with a copy that has a fixed name. Operators store their Pod's name, so it must be the same in every lab. The
+    // `pod-deletion-cost` annotation makes the ReplicaSet keep the copy.
     const { generateName, labels, ownerReferences } = first.metadata;
     const annotations = { ...first.metadata.annotations, 'controller.kubernetes.io/pod-deletion-cost': '1' };
     const metadata = { name: `${generateName}local`, namespace, labels, annotations, ownerReferences };

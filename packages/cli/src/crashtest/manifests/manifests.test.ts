@@ -102,7 +102,7 @@ test("the local command replaces the container's executable, and its flags come 
     );
 });
 
-test('webhook certificates are issued in place of cert-manager or a Job, unless the manifests include the Secret', async () => {
+test('crashtest issues the webhook certificates itself, unless the manifests include their Secret', async () => {
   const provide = async (annotations: object, ...others: KubeObject[]) => {
     const volumes = [{ name: 'cert', secret: { secretName: 'serving' } }];
     const webhooks = [{ clientConfig: { service: { name: 'hooks' }, caBundle: 'Cg==' } }];
@@ -167,7 +167,7 @@ test('if PATH includes /tmp/venv/bin, the sandbox exposes /tmp/venv but not all 
   assert.ok(paths.includes('/tmp/venv') && !paths.includes('/tmp'), paths.join(' '));
 });
 
-test('without a mount namespace, a read-only volume that cannot be mounted is a warning, and a writable one is an error', () => {
+test('without a mount namespace, a read-only volume causes a warning, and a writable volume causes an error', () => {
   const mount = { source: '', target: join(tmpdir(), 'kubelab-test') };
   assert.match(
     explainMissing([{ ...mount, isReadOnly: true }], 'denied'),

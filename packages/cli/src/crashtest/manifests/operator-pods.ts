@@ -32,7 +32,7 @@ export async function createPod(options: Options, stack: DisposableStack): Promi
   const known = DRIVER_NAMES.find((name) => name === options.driver);
   const runsPods = known !== undefined && describeDriver(known).hasContainers;
   const isolation = stack.use(new Isolation());
-  // If the lab runs real pods, default to the host network, because only the host has routes to them.
+  // If the lab runs real pods, the operator uses the host network by default, because only the host has routes to those pods.
   const wantsOwnNetwork = !(hostNetwork ?? runsPods);
   // Serve the API on port 443, because some clients expect it at kubernetes.default.svc:443. Use a free port if the operator itself listens
   // on 443.

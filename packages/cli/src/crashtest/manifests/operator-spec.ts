@@ -54,8 +54,8 @@ export function findOperator(
       `use --deployment with one of: ${[...new Set(all.map(({ id }) => id))].join(', ')}`,
     );
   const { workload, container } = chosen;
-  // Find the operator's namespace in the role bindings for its service account. Manifests written for "kubectl apply -n" mention it only
-  // there.
+  // Look for the operator's namespace in the role bindings for its service account. In manifests that are meant for `kubectl apply -n`, the
+  // bindings are the only place that names it.
   const bound = objects
     .flatMap((object) => (object as ClusterRoleBinding).subjects ?? [])
     .find(
@@ -79,10 +79,11 @@ export function commandLine(
 ): string[] {
   if (isShellScript([...command, ...args])) return [...local];
   const end = Math.max(1, local.findLastIndex((word) => !word.startsWith('-')) + 1);
-  // A local command such as "python main.py" also replaces the words that follow the container's program, up to the first flag.
+  // If the local command includes arguments, as in "python main.py", it replaces the container's command up to the first flag. Otherwise it
+  // replaces only the container's program.
   const firstFlag = command.findIndex((word) => word.startsWith('--'));
   const kept = end === 1 ? command.slice(1) : firstFlag === -1 ? [] : command.slice(firstFlag);
-  // If the container's arguments start with the subcommand that the user has already typed, drop the duplicate.
+  // If the local command already ends with the subcommand that the container's arguments start with, do not repeat that subcommand.
   const added = [...kept, ...args].filter((word, index) => index > 0 || end === 1 || word !== local[end - 1]);
   return [...local.slice(0, end), ...added, ...local.slice(end)];
 }

@@ -1,4 +1,7 @@
-/** Builds the file system that the operator sees: the host's, with the pod's volumes at their paths. Nothing is created on the host. */
+/**
+ * Builds the operator's view of the file system: the host's file system, plus the pod's volumes at their mount paths. No mount points are
+ * created on the host.
+ */
 import {
   accessSync,
   constants,
@@ -22,13 +25,13 @@ export interface Mount {
   readonly isReadOnly?: boolean | undefined;
 }
 
-/** These paths are empty folders for the operator, as they would be in a container. */
+/** The operator sees an empty folder at each of these paths, as it would in a container. */
 const PRIVATE = ['/tmp', '/run', '/var/run'];
 const READ_ONLY = ['/etc', '/run'];
 
 const isWithin = (path: string, folder: string) => path === folder || path.startsWith(`${folder}/`);
 
-/** Resolves links such as /var/run in the part of the path that exists. */
+/** Resolves symlinks, such as /var/run. If the path does not exist, its longest existing prefix is resolved. */
 function canonical(path: string): string {
   return attempt(() => realpathSync(path)) ?? join(canonical(dirname(path)), basename(path));
 }
@@ -49,8 +52,8 @@ export function buildRoot(root: string, volumes: readonly Mount[], needed: reado
   const hasMountPoint = (path: string) =>
     mounts.has(path) && isFolder(path) === isFolder(mounts.get(path)?.source ?? '');
   const hostPaths: string[] = [];
-  // Recreates a host folder under `root`, entry by entry. This is needed when a mount point is missing from the folder, because nothing may
-  // be created on the host.
+  // Recreates a host folder under `root`, entry by entry. This allows adding a mount point that the folder lacks, without creating anything
+  // on the host.
   const mirror = (folder: string) => {
     mkdirSync(join(root, folder), { recursive: true });
     for (const entry of attempt(() => readdirSync(folder, { withFileTypes: true })) ?? []) {
@@ -77,8 +80,8 @@ export function buildRoot(root: string, volumes: readonly Mount[], needed: reado
     const point = join(folder, relative(outer, target));
     if (!existsSync(point)) mkdirSync(isFolder(source) ? point : dirname(point), { recursive: true });
     if (!existsSync(point)) writeFileSync(point, '');
-    // Read-only mounts also set nosuid and nodev. The host's mount may have these flags, and in a user namespace a remount fails if it
-    // would drop them.
+    // Add nosuid and nodev to read-only mounts. The host's mount may have these flags, and a remount in a user namespace fails if it would
+    // drop them.
     return `${escaped(source)} ${escaped(join(root, target))} none rbind${isReadOnly ? ',ro,nosuid,nodev' : ''} 0 0\n`;
   });
   return lines.join('');
@@ -88,7 +91,7 @@ export function buildRoot(root: string, volumes: readonly Mount[], needed: reado
 export function neededPaths({ words, env: { HOME = '', PATH = '' } }: Launch): string[] {
   const named = words.map((word) => resolve(word.replace(/^-[\w-]+=/, ''))).filter(existsSync);
   const paths = [process.cwd(), homedir(), ...PATH.split(':'), ...named];
-  // Include the whole top-level folder of a path in /tmp, because a program there may need nearby files, such as its virtual environment.
+  // For a path such as /tmp/a/b/c, include all of /tmp/a. A program there may need nearby files, such as its virtual environment.
   const surroundings = paths.flatMap((path) => /^\/tmp\/[^/]+/.exec(path) ?? []);
   return [HOME, '/etc/resolv.conf', ...paths, ...surroundings];
 }

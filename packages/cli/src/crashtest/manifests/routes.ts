@@ -51,8 +51,8 @@ export class Routes {
           annotations: { [MADE_FOR]: revision },
           ownerReferences: [{ apiVersion: 'v1', kind: 'Service', name: service, uid }],
         },
-        // IPv4 slices must not contain loopback addresses, so use the FQDN type. API servers use FQDN slices too, but kube-proxy ignores
-        // them.
+        // Use the FQDN address type, because IPv4 EndpointSlices must not contain loopback addresses. The API server can route to FQDN
+        // endpoints, although kube-proxy ignores them.
         addressType: 'FQDN',
         endpoints: [{ addresses: [LOOPBACK], conditions: { ready: true } }],
         ports,

@@ -66,14 +66,14 @@ export interface KernelFacts {
 export interface SubordinateIds {
   /** The number of subordinate user IDs or subordinate group IDs that the user has, whichever is smaller. */
   readonly count: number;
-  /** The first id above the ranges of all users. */
+  /** The first ID that is higher than every user's subordinate ID range. */
   readonly firstFree: number;
   /** Whether newuidmap and newgidmap are installed. */
   readonly hasTools: boolean;
 }
 
 export interface FirewallFacts {
-  /** `ufw`, `firewalld` */
+  /** The names of the active firewalls, such as `ufw` or `firewalld`. */
   readonly active: readonly string[];
   /** The output of `iptables -S FORWARD`. Only available when running as root. */
   readonly forward?: string | undefined;
@@ -110,7 +110,7 @@ export function fine(found: string): Verdict {
   return { level: 'ok', found };
 }
 
-/** Reports whether the user chose hollow nodes, as opposed to falling back to them because no other driver works. */
+/** Reports whether the user explicitly chose hollow nodes. Returns false if they are only the fallback because no other driver works. */
 export function wantsHollowNodes({ driver }: Facts): boolean {
   return driver === 'hollow';
 }

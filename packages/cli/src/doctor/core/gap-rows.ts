@@ -13,8 +13,8 @@ import { type Facts, fine, MODULES, type Verdict } from './facts.ts';
 import { asRoot } from './kernel-rows.ts';
 
 /**
- * Returns those of `features` that the kernel lacks. If the driver was probed with a test node, that result is used. Otherwise the result
- * is derived from the kernel's files.
+ * Returns the entries of `features` that the kernel lacks. Uses the result of probing the driver with a test node if there is one, and
+ * otherwise relies on the kernel's files.
  */
 function gapsOf(
   { netns, kernel }: Facts,
@@ -43,7 +43,7 @@ function warning(gaps: readonly Gap[], mend: string): Verdict | undefined {
 export function cgroups(facts: Facts, driver: DriverCapabilities): Verdict | undefined {
   const { cgroupVersion, controllers, isFixed } = facts.kernel;
   const gaps = gapsOf(facts, driver, 'cgroups', 'cpu', 'memory');
-  // Only the memory cgroup controller is commonly disabled by a kernel argument.
+  // Check only the memory controller, because it is the only cgroup controller that is commonly disabled on the kernel command line.
   const isOff =
     isFixed !== true &&
     controllers?.includes('memory') === false &&
@@ -91,7 +91,7 @@ export function modules(facts: Facts, driver: DriverCapabilities): Verdict | und
       : asRoot('modprobe br_netfilter', facts, driver);
   const loaded = ['br_netfilter', ...(missingModules === undefined ? [] : MODULES)].join(', ');
   const gaps = gapsOf(facts, driver, 'br_netfilter');
-  // Without nftables, NetworkPolicies also fail between nodes, so the usual fix is not enough.
+  // Without nftables, NetworkPolicies do not work between nodes either, so the fix in `mend` is not enough.
   const hasPolicies = gapsOf(facts, driver, 'nftables').length === 0;
   return (
     warning(gaps, hasPolicies ? mend : 'test NetworkPolicies on another machine') ??

@@ -381,7 +381,7 @@ suite('simulated machines', () => {
   }
 });
 
-test('the socket path comes from the Docker context for a local engine, and is /var/run/docker.sock for an engine in a VM', () => {
+test('the socket path is /var/run/docker.sock for an engine in a VM, and otherwise comes from the Docker context', () => {
   const socket = (said: EngineAnswers, host = UBUNTU) => socketOf(readEngine(said, host));
   assert.equal(socket(ENGINES.rootless), '/run/user/1000/docker.sock');
   assert.equal(socket(ENGINES.desktopOnLinux), '/var/run/docker.sock');

@@ -60,7 +60,9 @@ function refusal({ engine, triesAnyEngine }: Facts): Obstacle | undefined {
   return triesAnyEngine === true ? undefined : refusalOf(engine);
 }
 
-/** Returns the driver that `up` would choose. `up` does not fall back to another driver just because the engine is unsupported. */
+/**
+ * Returns the driver that `kubelab up` would choose. An unsupported container engine does not by itself make `up` choose another driver.
+ */
 function bestDriver({ engine, netns, threaded }: Facts): DriverName {
   const isRuledOut =
     threaded !== undefined || (sharesKernel(engine) && reasonAgainstDocker(netns.gaps ?? []) !== undefined);

@@ -11,7 +11,10 @@ const MEMORY_MIN_BYTES = 1.5 * GIB;
 const MEMORY_GOOD_BYTES = 3.5 * GIB;
 const DISK_MIN_BYTES = 2 * GIB;
 const DISK_GOOD_BYTES = 6 * GIB;
-/** The kernel's default limit for inotify instances. All nodes and their pods share these limits, because they run as the same user. */
+/**
+ * The kernel's default limit for inotify instances. inotify limits apply per user, and all nodes and their pods run as the same user, so
+ * they share these limits.
+ */
 const INOTIFY_INSTANCES_MIN = 128;
 const INOTIFY_WATCHES_MIN = 8192;
 const INOTIFY_INSTANCES_GOOD = 512;

@@ -29,12 +29,12 @@ function rank(version: string): number {
 
 export function engine(facts: Facts, driver: DriverCapabilities): Verdict {
   const { engine } = facts;
-  // The other drivers need no container engine.
+  // No container engine is needed if the nodes run the host's programs or are hollow.
   const isNeeded = !driver.usesHostPrograms && !wantsHollowNodes(facts);
   const isTried = facts.triesAnyEngine === true && refusalOf(engine) !== undefined;
   const level = isNeeded ? (isTried ? 'warning' : 'wrong') : 'note';
-  // Only suggest starting a container engine if that would help. It does not help if nested containers are not allowed, and is unnecessary
-  // if the netns driver's test node works.
+  // Do not suggest starting a container engine if nested containers are not allowed, because it would not help. Do not suggest it either if
+  // the netns driver's test node runs but lacks some kernel features.
   const isAdvised = facts.netns.isRestricted !== true && (facts.netns.gaps ?? []).length === 0;
   if (engine.state !== 'running')
     return {

@@ -23,7 +23,7 @@ type Environment = Readonly<Record<string, string | undefined>>;
 
 export interface ClusterConfig {
   readonly cluster: string;
-  /** The lab's configuration. Its notices are the warnings to print. */
+  /** The lab's configuration. `config.notices` contains the warnings to print. */
   readonly config: LabConfig;
 }
 

@@ -32,7 +32,7 @@ export function isCommand(path: string): path is CommandName {
 
 export function readCall(argv: readonly string[]): Call {
   const { path, rest } = findCommand(argv[0] === 'help' ? [...argv.slice(1), '--help'] : argv);
-  // Each command has a subset of all flags, and none of them has a default.
+  // The cast is safe, because each command's flags are a subset of `ALL_FLAGS` and no flag has a default.
   const { flags, words } = parseCommandLine(flagsOf(path) as typeof ALL_FLAGS, rest, { hasGoBooleans: true });
   const [first] = words;
   if (first === undefined) return { path, flags, words };

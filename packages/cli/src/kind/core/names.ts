@@ -22,8 +22,8 @@ export function contextOf(cluster: string): string {
 
 /** Returns the lab name for a kind cluster. Lab names must be short and have no dots, so some cluster names are abbreviated. */
 export function labNameOf(cluster: string): string {
-  // Also abbreviate a cluster name that ends like a node name. Network namespaces are named LAB and LAB-NODE, so such a name could collide
-  // with a node of another lab.
+  // Also abbreviate the cluster name if its suffix looks like that of a node name. A lab's network namespaces are named LAB and LAB-NODE,
+  // so this lab's namespace could otherwise have the same name as that of a node in another lab.
   const fits = FITS_LAB_NAME.test(cluster) && !isNodeName(cluster);
   return `kind-${fits ? cluster : abbreviate(cluster, 17)}`;
 }

@@ -63,7 +63,7 @@ test('a cluster without the default CNI plugin has no kindnet', () => {
   assert.deepEqual(names(planned({ cni: 'none' })), ['kube-proxy']);
 });
 
-test('a kind cluster has add-ons such as ingress only with KUBELAB_KIND_EXTRAS, or if an older kubelab created it', () => {
+test('add-ons such as ingress need KUBELAB_KIND_EXTRAS, except in kind clusters created by an older kubelab', () => {
   const kind = ['--kind-addons=true', '--pod-bound-helpers=true'];
   const extras = ['--gateway-api=true', '--load-balancer-range'];
   assert.deepEqual(flagsOf(planned()), ['--built-in-metrics-api=false', '--ingress=false', ...kind]);

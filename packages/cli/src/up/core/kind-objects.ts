@@ -38,7 +38,7 @@ function typed<T extends KubeObject>(type: ResourceType<T>, object: NewObject<T>
   return { type, object };
 }
 
-/** Returns the objects in creation order, so that each workload follows its ServiceAccount. */
+/** Returns the objects in the order in which to create them: each ServiceAccount comes before the workload that uses it. */
 export function kindObjects(plan: LabPlan): KindObject[] {
   const { hasPodNetwork } = describeLab(plan);
   const addon = (name: KindWorkload, ...objects: KindObject[]) =>
@@ -78,7 +78,8 @@ function metadata(name: string) {
 }
 
 function configMap(name: string, key: string, text: string): KindObject {
-  // Users may edit the Corefile, so exports include it.
+  // Omit the `BOOTSTRAPPED` label from the CoreDNS ConfigMap. Exports skip objects with that label, and they must include the Corefile
+  // because users may edit it.
   const own = name === 'coredns' ? { namespace: NAMESPACE, name } : metadata(name);
   return typed(ConfigMap, { metadata: own, data: { [key]: text } });
 }

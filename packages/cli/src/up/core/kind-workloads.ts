@@ -31,8 +31,8 @@ export function corednsDeployment(hasPodNetwork: boolean): NewObject<Deployment>
       strategy: { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: 1 } },
       template: template(DNS_LABELS, {
         ...spec,
-        // Use the host network, because the DNS server listens on the node's address. On hollow nodes that is a loopback address, which
-        // cannot be an endpoint, so they do not use the host network.
+        // Use the host network, because the DNS server listens on the node's address. Hollow nodes are the exception: their address is a
+        // loopback address, which cannot be a Service endpoint.
         hostNetwork: hasPodNetwork,
         dnsPolicy: 'Default',
         priorityClassName: 'system-cluster-critical',
@@ -40,8 +40,8 @@ export function corednsDeployment(hasPodNetwork: boolean): NewObject<Deployment>
           { key: 'CriticalAddonsOnly', operator: 'Exists' },
           { key: CONTROL_PLANE, effect: 'NoSchedule' },
         ],
-        // Prefer control-plane nodes, because tests written for kind expect DNS to survive the loss of a worker. kind starts CoreDNS before
-        // the workers join.
+        // Prefer control-plane nodes. In kind, CoreDNS runs there because it starts before the workers join, so tests written for kind
+        // expect DNS to survive the loss of a worker.
         affinity: {
           nodeAffinity: {
             preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, preference: onControlPlane }],
@@ -95,7 +95,7 @@ function podSpec(name: string, container: string, httpGet: Probe['httpGet']): Po
     containers: [
       {
         name: container,
-        // No real registry can have this host name.
+        // The `.invalid` top-level domain is reserved, so no real registry can have this host name.
         image: `kubelab.invalid/${name}:built-in`,
         // `command` and `args` must exist, because scripts append flags to them with JSON patches.
         command: [name],

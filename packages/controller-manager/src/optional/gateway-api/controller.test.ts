@@ -95,7 +95,7 @@ test("GWAPI-2 kubelab's old CRDs are upgraded before any node is Ready, and CRDs
   const gateways = found(earlier.metadata.name);
   assert.equal(gateways.metadata.annotations?.[release], 'v1.6.0');
   assert.ok(gateways.spec.versions[0]?.schema?.openAPIV3Schema?.properties?.spec?.properties?.tls);
-  // The ListenerSet CRD is added, because edition 2 of the CRDs did not include it.
+  // The controller also installs the ListenerSet CRD, which was missing from the earlier set of CRDs (edition 2).
   assert.equal(found('listenersets.gateway.networking.k8s.io').metadata.annotations?.[release], 'v1.6.0');
 });
 

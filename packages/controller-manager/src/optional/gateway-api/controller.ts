@@ -56,7 +56,7 @@ export function gatewayApiInstaller({ client, informers }: ControllerDeps): Cont
       // Wait for a Ready node: the definitions are not needed earlier, and the API server is busy while a lab starts.
       if (installed === 0 && !nodes.list().some(isNodeReady)) return done;
       await installDefinitions(installed);
-      // This create fails until the API server serves GatewayClass, in which case the key is retried.
+      // Creating the GatewayClass fails if the API server does not serve that kind yet. The work queue then retries the key.
       if (installed === 0) await ifFree(() => client.create(GatewayClass, CLASS));
       const patch = { metadata: { annotations: { [INSTALLED]: String(EDITION) } } }; // GWAPI-1
       await client.patch(Namespace, refOf(system), patch, { type: 'merge' });
@@ -65,7 +65,7 @@ export function gatewayApiInstaller({ client, informers }: ControllerDeps): Cont
   };
 
   async function installDefinitions(installed: number): Promise<void> {
-    // Import the definitions lazily, because they are large and only needed once for each edition.
+    // Import the CRDs lazily. They are large, and are needed only when a new `EDITION` has to be installed.
     const { definitions, isOwn } = await import('./definitions.ts');
     for (const { edition, definition } of definitions) {
       const { name = '' } = definition.metadata;

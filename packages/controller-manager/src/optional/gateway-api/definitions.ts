@@ -215,7 +215,7 @@ const backendTlsPolicy: Kind = {
   status: object({ 'ancestors!': list(object({ 'ancestorRef!': parentReference, ...verdict }), 16) }),
 };
 
-/** The Gateway API release whose standard channel has these kinds and versions. Other controllers require this annotation. */
+/** The annotation that names the Gateway API release from whose standard channel these CRDs are taken. Other controllers require it. */
 const BUNDLE_VERSION = 'gateway.networking.k8s.io/bundle-version';
 const APPROVED = 'api-approved.kubernetes.io';
 const APPROVED_AT = 'https://github.com/kubernetes-sigs/gateway-api';
@@ -228,7 +228,7 @@ export function isOwn({ metadata }: CustomResourceDefinition): boolean {
   return metadata.annotations?.[APPROVED] === APPROVED_AT;
 }
 
-/** The kinds of the Gateway API that a lab serves. Upstream's definitions, with more kinds and all fields, can replace them. */
+/** kubelab's own CRDs for the Gateway API. They can be replaced with the upstream CRDs, which have more kinds and all fields. */
 export const definitions = [
   gatewayClass,
   gateway,

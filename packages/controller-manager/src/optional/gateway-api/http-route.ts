@@ -62,7 +62,7 @@ export const needsPort = rules(
 
 export const localReference = { 'group!': group, 'kind!': kind, 'name!': objectName };
 
-/** The field that belongs to each type of filter. */
+/** Maps each filter type to the field that holds its configuration. */
 const FILTER_FIELDS: Readonly<Record<string, string>> = {
   RequestHeaderModifier: 'requestHeaderModifier',
   ResponseHeaderModifier: 'responseHeaderModifier',

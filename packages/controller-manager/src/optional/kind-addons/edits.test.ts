@@ -18,7 +18,7 @@ test('editing the image or args of the built-in coredns container is reported as
   );
 });
 
-test('no "has no effect" warning is given for a rollout restart, a probe change or a container that is not built in', () => {
+test('a rollout restart, a probe change or an edit to a user\'s own container gets no "has no effect" warning', () => {
   const restarted = { [BUILT_IN_CONTAINER]: 'coredns', 'kubectl.kubernetes.io/restartedAt': 'now' };
   for (const after of [
     template({}, restarted),
@@ -28,7 +28,7 @@ test('no "has no effect" warning is given for a rollout restart, a probe change 
     assert.equal(ignoredTemplateEdit(template({}), after), undefined);
 });
 
-test('edits to the kube-proxy and kubeadm ConfigMaps are reported as ignored; Corefile edits only with hollow nodes', () => {
+test('a ConfigMap edit is reported as ignored for kube-proxy and kubeadm, and also for CoreDNS if nodes are hollow', () => {
   const map = (name: string, text: string) =>
     ({ metadata: { name }, data: { text } }) as unknown as ConfigMap;
   const reported = (text: string, isHollow: boolean) =>

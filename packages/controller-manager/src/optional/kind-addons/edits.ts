@@ -1,5 +1,6 @@
 /**
- * Detects add-on edits in a kind cluster that have no effect on kubelab's built-in components, and returns an event message for each. Pure.
+ * Pure functions that detect edits to the add-ons of a kind cluster. They return an event message for each edit that kubelab's built-in
+ * components ignore.
  */
 import {
   BUILT_IN_CONTAINER,
@@ -41,7 +42,8 @@ export function ignoredTemplateEdit(before: Template, after: Template): string |
 const REASONS: ReadonlyMap<string, string> = new Map([
   ['kube-proxy', 'the built-in kube-proxy is configured when the cluster is created'],
   ['kubeadm-config', 'kubelab does not use kubeadm'],
-  // This only applies to hollow nodes. On real nodes, the DNS server itself reports unsupported parts of a Corefile.
+  // Edits to the CoreDNS ConfigMap are reported here only if the nodes are hollow. On real nodes, the DNS server itself reports the
+  // unsupported parts of a Corefile.
   ['coredns', 'hollow nodes run no DNS server'],
 ]);
 

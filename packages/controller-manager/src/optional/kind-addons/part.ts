@@ -13,7 +13,7 @@ type Workload = DeepReadonly<DaemonSet | Deployment>;
 export const kindAddons: readonly Registration[] = [
   {
     name: 'addon-edit-reporter',
-    // Reuse an existing service account that may record events, because that is all the reporter writes.
+    // The reporter only writes Events, so it reuses an existing service account that has this permission.
     account: 'daemon-set-controller',
     make: (deps, { flags }) => (flags['kind-addons'] ? addonEditReporter(deps) : undefined),
   },
@@ -33,7 +33,7 @@ function addonEditReporter({ informers, events }: ControllerDeps): ControllerSpe
   return {
     name: 'addon-edit-reporter',
     workers: 1,
-    // An event describes one edit and not a state, so there is nothing to queue or to reconcile.
+    // The handlers report each edit directly. There is no desired state, so nothing is queued or reconciled.
     watch() {
       informers.of(Deployment).addHandler({ onUpdate });
       informers.of(DaemonSet).addHandler({ onUpdate });

@@ -1,6 +1,6 @@
 /**
- * FAULT-2: causes a real conflict. The object is changed just before the operator's write, so the server rejects the write and sends a
- * watch event, which operators may rely on.
+ * FAULT-2: causes a real conflict by changing the object just before the operator writes it. The server then rejects the operator's write.
+ * The change also produces a watch event, which operators may rely on after a conflict.
  */
 import type { KubeObject } from '@kubelab/api';
 import { differences } from '@kubelab/inspect/differences';

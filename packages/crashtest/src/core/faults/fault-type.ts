@@ -7,14 +7,14 @@ import type { ApiRequest, Delivery } from '../wire.ts';
 export interface FaultType<F> {
   /** Plans a trial at one of the operator's writes. */
   atWrite?(write: OperatorWrite): Candidate<F> | undefined;
-  /** Plans a trial at a change that someone else made and that the operator reads. */
+  /** Plans a trial that injects the fault when the operator reads a change made by another client. */
   atChange?(change: ExternalChange): Candidate<F> | undefined;
   /** Plans trials from a whole baseline run, rather than from a single write or change. */
   inRun?(outcome: Outcome): Candidate<F>[];
   /** Returns a note for the report if this fault type cannot be injected into the operator. Its trials are then dropped. */
   whyImpossible?(operator: OperatorFacts): string | undefined;
   inject(fault: F, injection: Injection): FaultHooks;
-  /** Describes the fault in one sentence for the report, with the operator as the implied subject. */
+  /** Describes the fault in one sentence for the report. The sentence omits its subject, which is the operator. */
   describe(fault: F): string;
   /** Returns a key that distinguishes trials of this type with the same `at`. */
   variantOf?(fault: F): string;
@@ -29,8 +29,8 @@ export interface Candidate<F> {
 }
 
 /**
- * How likely a trial is to find a bug. These are estimates, and only decide which trials run before the time budget ends. A trial's rank
- * is one of these values plus the penalties in `plan.ts`.
+ * Estimates of how likely a trial is to find a bug, where a lower value means more likely. They only affect which trials get to run within
+ * the time budget. A trial's rank is one of these values plus the penalties in `plan.ts`.
  */
 export const RANK = { first: -1, best: 0, high: 1, good: 2, medium: 3, low: 4, lowest: 5 } as const;
 
@@ -55,7 +55,10 @@ export interface ExternalChange {
   readonly until: Moment | undefined;
   readonly isWorkloadStep: boolean;
   readonly isWatched: boolean;
-  /** Added to the trial's rank. It is 0 for the changes that are most likely to expose a bug if the operator misses them. */
+  /**
+   * A penalty that is added to the trial's rank, so that the trial runs later. Changes that are most likely to expose a bug when the
+   * operator misses them have a penalty of 0.
+   */
   readonly penalty: number;
 }
 
@@ -67,7 +70,8 @@ export interface OperatorFacts {
 }
 
 /**
- * `armed`: waiting for the fault's trigger. `active`: something is held back or the operator is down, until the trial releases the fault.
+ * The phase of a fault. An `armed` fault is waiting for its trigger. An `active` fault is delaying something or keeping the operator down.
+ * The fault is `over` once the trial has released it.
  */
 export type Phase = 'armed' | 'active' | 'over';
 
@@ -90,10 +94,11 @@ export interface Injection {
   /** Reports whether a watch starts from a revision older than the change at `fault.at`. */
   isBehind(watch: ApiRequest): boolean;
   /**
-   * Returns the fault's phase for a watch. If the watch has pending events, first waits until it is known whether they trigger the fault.
+   * Returns the phase of the fault that applies to a watch. If the watch has pending events, this first waits to learn whether one of them
+   * triggers the fault.
    */
   phaseFor(watch: ApiRequest, isStart: boolean): Promise<Phase>;
-  /** Waits before an event or a list is delivered. The trial counts this as activity. */
+  /** Delays the delivery of a watch event or a list response. The trial counts the delay as activity. */
   delayEvent(ms: number): Promise<void>;
   idOf(object: KubeObject): string;
   /** Returns the current state of the request's target object. */
@@ -114,21 +119,24 @@ export interface GuardedWrite {
 
 /** The callbacks through which a fault acts during a trial. */
 export interface FaultHooks {
-  /** Called when the change at `fault.at` is observed. */
+  /** Called when the object change that `fault.at` identifies is observed. */
   onMoment?(): void;
-  /** Called when the operator's write at `fault.at` has been committed. If this hook exists, the operator gets no response. */
+  /**
+   * Called when the operator's write at `fault.at` has been committed. If a fault defines this hook, the operator gets no response to that
+   * write.
+   */
   onCommitted?(): void;
   /** Called for every request, which is held until this returns. */
   beforeRequest?(request: ApiRequest, body: Buffer): Promise<void>;
-  /** Called while the fault is armed, before the write is forwarded. */
+  /** Called before a write is forwarded to the API server, but only while the fault is armed. */
   beforeGuardedWrite?(write: GuardedWrite): Promise<void>;
   /** Called for a list request that allows a stale response (`resourceVersion=0`). May modify the request's query. */
   onCachedList?(request: ApiRequest): void;
   /** Called when a watch starts and before each batch of its events. */
   onEvents?(watch: ApiRequest, isStart: boolean): Promise<Delivery>;
   /**
-   * Called when the cluster has stopped changing and the fault has not been triggered yet. This is checked after the change `fault.until`
-   * and after the workload.
+   * Called if the cluster has stopped changing but the fault has not been triggered yet. The trial checks for this twice: after the change
+   * that `fault.until` identifies, and after the workload has finished.
    */
   onQuiet?(): void;
   /** If true, the operator is not restarted while the fault is active. */

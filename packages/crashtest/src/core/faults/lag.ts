@@ -24,8 +24,9 @@ export const lag: FaultType<{ readonly type: 'lag'; readonly at: Moment }> = {
       }
       if (isStart || injection.phase !== 'active' || !injection.writtenResources.has(watch.resource))
         return 'deliver';
-      // Operators often compare two caches, for example to check that a child named in its owner's status exists. For the other resources
-      // that the operator writes, deliver events one at a time so that the operator sees every intermediate state.
+      // This watch is not the lagging one, but the operator writes to its resource. Deliver its events one at a time, so that the operator
+      // sees every intermediate state. This matters because operators often compare two caches, for example to check that a child object
+      // listed in its owner's status exists.
       await injection.delayEvent(SLOW_EVENT_MS);
       return 'deliver-one';
     },

@@ -9,8 +9,8 @@ export interface LateWrite {
   readonly at: Moment;
   readonly subresource: string;
   /**
-   * The number of earlier operator writes to this object. The fault uses this count to recognize the write to delay, because the fields
-   * that a write changes are not known in advance.
+   * How many times the operator writes to this object before the write that is delayed. The write is identified by this count, because the
+   * fields that it changes are not known in advance.
    */
   readonly earlierWrites: number;
 }

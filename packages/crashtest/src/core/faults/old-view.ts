@@ -1,6 +1,6 @@
 /**
- * Restarts the operator and then serves it stale cluster state, from just before the change `fault.at`. The restart happens at the change
- * `fault.until`, or after the workload if `until` is not set.
+ * Restarts the operator, and then serves it the stale cluster state from just before the change that `fault.at` identifies. The restart
+ * happens when the change in `fault.until` occurs. If `fault.until` is not set, it happens after the workload.
  */
 import type { Span } from '../run.ts';
 import { changeText } from '../words.ts';
@@ -9,7 +9,7 @@ import { type FaultType, RANK } from './fault-type.ts';
 export const oldView: FaultType<{ readonly type: 'old-view' } & Span> = {
   atWrite({ at, recreation: until }) {
     if (at.action !== 'delete' && at.action !== 'finalize') return undefined;
-    // A repeated deletion does the most damage if the object has been recreated in the meantime.
+    // This fault can make the operator repeat a deletion, which does the most damage if the object has been recreated in the meantime.
     return { fault: { type: 'old-view', at, until }, rank: until === undefined ? RANK.lowest : RANK.high };
   },
   atChange: ({ at, isWorkloadStep }) =>

@@ -3,8 +3,8 @@ import type { Moment } from '../run.ts';
 import { type FaultType, RANK } from './fault-type.ts';
 
 /**
- * The `restart` fault. Its `at` field is the workload's last step, which only positions the trial in the plan and does not trigger the
- * restart.
+ * The `restart` fault. Unlike in other faults, the `at` field is not a trigger. It holds the workload's last step, and only determines the
+ * trial's position in the plan.
  */
 export const restart: FaultType<{ readonly type: 'restart'; readonly at: Moment }> = {
   inRun: ({ lastStep: at }) =>

@@ -10,15 +10,18 @@ import { type FaultType, type Injection, RANK } from './fault-type.ts';
 
 export interface SlowList {
   readonly type: 'slow-list';
-  /** The write after which the operator is killed. With `isSettled`, it is killed after the workload instead, as in `restart`. */
+  /**
+   * The write after which the operator is killed. If `isSettled` is true, the operator is instead killed after the workload has finished,
+   * as in the `restart` fault.
+   */
   readonly at: Moment;
   readonly isSettled: boolean;
   readonly resource: string;
 }
 
 /**
- * The list response is sent once the operator has made no request for `IDLE_MS`, which is shorter than the usual leader lease renewal
- * period.
+ * The delayed list response is sent once the operator has made no request for this long. It is shorter than the usual interval between
+ * leader lease renewals.
  */
 const IDLE_MS = 1000;
 const DELAY_MS_MAX = 5000;
@@ -29,8 +32,8 @@ export const slowList: FaultType<SlowList> = {
     const own = outcome.steps.filter(
       ({ write, change }) => write && change.atMs >= outcome.run.workloadMs[0],
     );
-    // Plan one restart during the workload and one after it. While the list is delayed, the operator may fail to resume its work, or may
-    // redo finished work.
+    // Plan one operator restart during the workload and one after it. While the response to its list request is delayed, a restarted
+    // operator may fail to resume unfinished work, or may redo finished work.
     const halfDone = (own.find(({ moment }) => moment.action === 'create') ?? own[0])?.moment;
     const restarts = [
       { at: outcome.lastStep, isSettled: true },
@@ -49,8 +52,8 @@ export const slowList: FaultType<SlowList> = {
     };
     let delay: Promise<void> | undefined;
     return {
-      // To kill the operator during the workload, use `onMoment`. `onCommitted` is called a round trip later, and by then another goroutine
-      // or thread of the operator may have finished the work.
+      // During the workload, kill the operator in `onMoment` rather than in `onCommitted`. `onCommitted` is called one round trip later,
+      // when another goroutine or thread of the operator may already have finished the work.
       ...(fault.isSettled ? { onQuiet: kill } : { onMoment: kill }),
       async beforeRequest({ verb, resource, query }) {
         // A watch without a starting `resourceVersion` is treated as a list, because it also returns the existing objects.
@@ -74,9 +77,10 @@ async function untilIdle(injection: Injection): Promise<void> {
 }
 
 /**
- * Ranks the resources whose list could be delayed: those that the operator watches and that have objects. Custom resources that rarely
- * change come first, because they usually hold configuration. In a tie, the resource that the operator lists last comes first, because an
- * operator often waits only for its first lists.
+ * Ranks the resources whose list request could be delayed. A resource qualifies if the operator watches it and it has objects.
+ *
+ * Custom resources that rarely change rank first, because they usually hold configuration. Ties go to the resource that the operator lists
+ * last, because operators often wait only for their first few list responses.
  */
 function listedResources({ run }: Outcome): { resource: string; rank: number }[] {
   const watched = [...run.reads].flatMap((read) => /^watch (.*)/.exec(read)?.[1] ?? []);

@@ -18,8 +18,8 @@ export async function fileSource(packed: string): Promise<Source> {
         method === 'GET' ? answerFrom(replay, path, accept) : refusal(405, 'A recording cannot be changed.');
       return { code, text: JSON.stringify(body) };
     },
-    // A log stream delivers all its lines at once, and a watch delivers no events. Neither stream ever ends, because the UI would then
-    // reopen it.
+    // In a recording, a log stream delivers all its lines at once, and a watch delivers no events. Both streams then stay open, because the
+    // UI reopens a stream that ends.
     open(_, url, { onData }) {
       const [path = '', search] = url.split('?');
       const { namespace, name, subresource } = parseApiPath(path) ?? {};

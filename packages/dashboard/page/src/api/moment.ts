@@ -34,7 +34,7 @@ export async function listAt<T>(url: string, at: Moment | undefined, ask?: Ask):
   return (await kubeAt<{ items: readonly T[] | null }>(url, at, ask)).items ?? [];
 }
 
-/** Shows a recording at the given time. The end of the recording is represented by an undefined `moment`. */
+/** Moves the replay to the given time. At the end of the recording, `moment` is set to undefined. */
 export function goToTime(replay: Replay, wantedMs: number): void {
   const timeMs = Math.max(replay.startMs, wantedMs);
   moment.set(timeMs >= replay.endMs ? undefined : { revision: replay.revisionAt(timeMs), timeMs });

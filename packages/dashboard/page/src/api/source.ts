@@ -4,7 +4,7 @@ import type { Replay } from '@kubelab/inspect/recording';
 export interface Source {
   /** True for a recording. Views then hide everything that would change the lab or needs a running one. */
   readonly isReadOnly: boolean;
-  /** The recording itself, for the views that a live lab does not have. */
+  /** The recording itself. It is used by the views that exist only for recordings. */
   readonly replay?: Replay;
   /** Requests a path from the dashboard's server. Rejects only if there is no response at all. */
   ask(path: string, ask: Ask): Promise<Answer>;

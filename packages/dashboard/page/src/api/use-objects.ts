@@ -6,7 +6,7 @@ import { useStore } from './store.ts';
 
 export interface Objects<T> {
   readonly items: readonly T[];
-  /** Only for a Table. */
+  /** The column definitions. Only set if the objects were requested as a Table. */
   readonly columns?: readonly Column[];
   readonly isLoaded: boolean;
   readonly error?: ApiError | undefined;
@@ -14,7 +14,10 @@ export interface Objects<T> {
 
 const NOTHING: Objects<never> = { items: [], isLoaded: false };
 
-/** Returns a collection's objects. Watches them if the UI shows the present, and otherwise lists them at the revision shown. */
+/**
+ * Returns a collection's objects. Watches them while the dashboard shows the live state. If it shows a past revision, lists them at that
+ * revision instead.
+ */
 export function useObjects<T extends KubeObject>(path: string | undefined, accept?: string): Objects<T> {
   return useObjectsAt(path, useStore(moment), accept);
 }

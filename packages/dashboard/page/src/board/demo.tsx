@@ -19,7 +19,8 @@ export function FirstSteps() {
     setStarting(true);
     attempt(() => applyDemo().finally(() => setStarting(false)));
   };
-  // A lesson starts its own pods, so hide the demo in a lesson lab, and until it is known whether this is one.
+  // Hide the demo in a lesson lab, because a lesson starts its own pods. Also hide it until the dashboard knows whether this is a lesson
+  // lab.
   if (!isLive || members === undefined || members.some(isLessonNode)) return null;
   return (
     <section class="card demo">

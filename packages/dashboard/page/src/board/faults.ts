@@ -32,8 +32,8 @@ export interface Faults {
 }
 
 /**
- * Starts a stopwatch when a node or component fails, whether the fault was injected here or elsewhere. The stopwatch then tracks the
- * cluster until all recovery stages are reached.
+ * Starts a stopwatch when a node or component fails, even if the fault was not injected from this dashboard. The stopwatch runs until the
+ * cluster has reached every stage of recovery.
  */
 export function useFaults(cluster: Cluster, lab: Lab | undefined, leaders: Leaders): Faults {
   const watch = useStore(running);

@@ -77,7 +77,7 @@ export function KillOrStart({ member, onAct }: { member: Member } & Pick<Props, 
 /** Returns the actions that are available in the current state of a node or component. */
 export function memberActions(member: Member | undefined, onAct: Act): MenuItem[] {
   if (member === undefined || source.isReadOnly) return [];
-  // A lesson cannot continue without its node, so the menu only offers recovery actions for that node.
+  // A lesson cannot continue if the node that it runs on fails. For that node, the menu offers only recovery actions.
   const mayFail = !isLessonNode(member);
   const mayHalt = mayFail && member.state === 'running';
   const item = (label: string, operation: Operation, isShown: boolean, isDanger = false) => ({

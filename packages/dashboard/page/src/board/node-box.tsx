@@ -20,7 +20,7 @@ interface Props extends NodeProps {
   readonly isRoomy: boolean;
   /** With very many nodes, each node is drawn as just a name and a bar that is split by pod state. */
   readonly isBar: boolean;
-  /** False while a past state is shown, which is read-only. */
+  /** False while the dashboard shows a past state of the cluster. Past states are read-only. */
   readonly isLive: boolean;
   readonly onPickNode: (node: NodeObject) => void;
 }

@@ -44,7 +44,7 @@ export function PodCard({ pod, onClose }: { pod: PodObject } & Closable) {
   );
 }
 
-/** Details of one node. Its pods are always listed by name, however dense the board is. */
+/** Shows the details of one node. The card always lists the node's pods by name, even if the board is too crowded to show pod names. */
 export function NodeCard({ node, member, pods, lit, onPick, onAct, onClose }: NodeProps & Closable) {
   const { name } = node.metadata;
   const actions = memberActions(member, onAct).filter(({ isHidden }) => !isHidden);

@@ -21,7 +21,7 @@ export function LessonPane() {
   const { current, ownKubeconfig, problem } = view ?? {};
   useEffect(() => setListsCourse(false), [current?.round]);
   const isResetting = current?.pageIndex === 0 && current.state === 'preparing';
-  // The stopwatch of a fault from the previous lesson no longer applies.
+  // When a new lesson starts, dismiss the recovery stopwatch, because it times a fault from the previous lesson.
   useEffect(() => (isResetting ? dismissStopwatch() : undefined), [isResetting]);
   // The terminal opens after the intro's scripts have run, so that it gets the variables they set.
   const hasBegun = current !== undefined && (current.pageIndex > 0 || current.state === 'ready');

@@ -83,7 +83,7 @@ function LessonTerminal({
         terminal.focus();
       });
     typist.current = type;
-    // Take the focus back from the button that showed or resized this terminal.
+    // Move the keyboard focus back to the terminal, after the user has clicked a button to show or resize it.
     type('');
   }, [isShown, isLarge]);
   return (
@@ -99,7 +99,10 @@ function LessonTerminal({
   );
 }
 
-/** Leave Ctrl+V to the browser, so that it pastes the clipboard. On a Mac, Cmd+V does that already. */
+/**
+ * Reports whether the key is Ctrl+V, which the terminal lets the browser handle as a paste. This does not apply on a Mac, where Cmd+V
+ * already pastes.
+ */
 function isPasteKey({ ctrlKey, altKey, key }: KeyboardEvent): boolean {
   return ctrlKey && !altKey && key === 'v' && !navigator.userAgent.includes('Mac');
 }

@@ -11,7 +11,10 @@ const CTRL_C = '\x03';
 /** The delay between sending Ctrl+C and typing a command, because a shell discards input while it handles an interrupt. */
 const AFTER_INTERRUPT_MS = 300;
 
-/** Renders a lesson's text from parsed elements, never from raw HTML, and only with the attributes that are set here. */
+/**
+ * Renders a lesson's text from parsed elements, never from raw HTML. An element only gets the attributes that this function sets
+ * explicitly.
+ */
 export function LessonText({ nodes, type }: { nodes: readonly TextNode[]; type: Typist }) {
   const draw = (node: TextNode): ComponentChild => {
     if (typeof node === 'string') return node;

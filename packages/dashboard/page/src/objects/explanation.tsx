@@ -66,8 +66,8 @@ export function Explained({ subject }: { subject: Subject }) {
 }
 
 /**
- * Diagnoses an object. Returns undefined if the object does not exist and the diagnosis cannot explain why. The object's page already
- * reports that it is missing.
+ * Diagnoses an object. Returns undefined if the object does not exist and there is no explanation for that, because the object's page
+ * already says that it is missing.
  */
 async function diagnosisOf(...question: Parameters<typeof gather>): Promise<Diagnosis | undefined> {
   try {

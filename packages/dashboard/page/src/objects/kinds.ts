@@ -68,7 +68,7 @@ export function objectOfParts(
   return { namespace: namespace === NONE ? undefined : namespace, name };
 }
 
-/** The sections of the list of kinds. A kind that is in none of them gets a section named after its group. */
+/** The sections into which the dashboard groups resource kinds. Any other kind goes into a section named after its API group. */
 const SECTIONS: readonly (readonly [title: string, resources: readonly string[]])[] = [
   [
     'Workloads',

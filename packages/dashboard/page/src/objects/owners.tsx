@@ -121,7 +121,7 @@ async function childrenOf({ kind, object }: Place, list: readonly Kind[]): Promi
       return own.map((each): Place => ({ kind: child, label: child.kind, object: each }));
     }),
   );
-  // Hides the empty ReplicaSets that a Deployment keeps of earlier rollouts.
+  // Hide the empty ReplicaSets that are left over from a Deployment's earlier rollouts.
   return lists
     .flat()
     .filter(({ object: child }) => (child as { spec?: { replicas?: number } }).spec?.replicas !== 0);

@@ -10,7 +10,7 @@ export interface ObjectEdit {
   readonly isTrial: boolean;
 }
 
-/** The fields that someone else has also changed, and the object's current text. */
+/** An edit conflict. Contains the fields that both the user and another client have changed, and the object's current YAML. */
 export interface Clash {
   readonly conflicts: readonly Conflict[];
   readonly theirs: string;

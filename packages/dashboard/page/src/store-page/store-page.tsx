@@ -10,7 +10,7 @@ import { memberActions, KillOrStart, toneOf } from '../board/members.tsx';
 import { Menu } from '../shell/menu.tsx';
 import { attempt } from '../shell/notices.tsx';
 
-/** A member's view of its Raft group. The ids are those of etcd. */
+/** An etcd member's view of its Raft group. The ids are etcd member IDs. */
 interface RaftView {
   readonly id: string;
   readonly role: string;

@@ -24,7 +24,7 @@ interface Leases {
 /** Returns etcd's revision at `timeMs`, or the oldest available revision if that one has been compacted. */
 export async function findMoment(timeMs: number): Promise<Moment & { readonly isOldest: boolean }> {
   const now = await kube<Leases>(LEASES);
-  // Use the times in the Leases, because the browser's clock may differ from the cluster's.
+  // Match revisions to times by the timestamps in the Leases, because the browser's clock may differ from the cluster's.
   learn(Number(now.metadata.resourceVersion), now.items ?? []);
   for (let probes = 0; probes < PROBES_MAX; probes++) {
     const guess = guessRevision(marks, timeMs, floor);
@@ -35,7 +35,7 @@ export async function findMoment(timeMs: number): Promise<Moment & { readonly is
       const { items } = await kube<Leases>(
         `${LEASES}?resourceVersion=${guess.probe}&resourceVersionMatch=Exact`,
       );
-      // If no Lease exists at this revision, it predates the first node and its time is unknown. Treat the revision as compacted.
+      // A revision without any Lease is older than the first node, so its time is unknown. Treat that revision as compacted.
       if (!learn(guess.probe, items ?? [])) floor = Math.max(floor, guess.probe + 1);
     } catch (error) {
       if (!(error instanceof ApiError) || error.code !== 410) throw error;

@@ -152,7 +152,7 @@ export function Marks({
 }) {
   const { items } = useObjects<EventObject>(recorded === undefined ? '/api/v1/events' : undefined);
   const seen = useRef<readonly EventObject[]>([]);
-  // The marks always come from the live cluster, even when the UI shows an earlier point in time.
+  // The event markers on the time bar always come from the live cluster, even while the dashboard shows an earlier point in time.
   if (moment.value === undefined) seen.current = items;
   const marks = new Map<number, boolean>();
   for (const event of recorded ?? seen.current.slice(-MARKS_MAX * 4)) {

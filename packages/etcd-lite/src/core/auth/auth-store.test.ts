@@ -29,7 +29,7 @@ function enabled(): AuthStore {
 }
 
 describe('the auth store', () => {
-  test('AUTH-1 starts at revision 1, and each change increments it', () => {
+  test('AUTH-1 the auth revision starts at 1, and each change increments it', () => {
     const store = new AuthStore();
     assert.equal(store.revision, 1);
     const changes: readonly (readonly [string, () => void])[] = [
@@ -124,7 +124,7 @@ describe('the auth store', () => {
     ['revoking the root role from root', (store) => store.revokeRole('root', 'root')],
   ];
   for (const [name, change] of rootOnly)
-    test(`AUTH-2 rejects ${name} only while auth is enabled`, () => {
+    test(`AUTH-2 ${name} is rejected only while auth is enabled`, () => {
       const on = enabled();
       on.addRole('root');
       assert.throws(() => change(on), { message: 'etcdserver: invalid auth management' });
@@ -138,7 +138,7 @@ describe('the auth store', () => {
     assert.deepEqual(store.user('u')?.roles, []);
   });
 
-  test('a user created with noPassword has no password', () => {
+  test('changing the password has no effect on a user created with noPassword', () => {
     const store = new AuthStore();
     store.addUser('cn', NONE, true);
     store.changePassword('cn', HASH);
@@ -173,7 +173,7 @@ describe('the auth store', () => {
     ]);
   });
 
-  test('CKPT-1 keeps its users, roles and auth revision when it is serialized and restored', () => {
+  test('CKPT-1 the auth store keeps its users, roles and auth revision when it is serialized and restored', () => {
     const store = enabled();
     store.grantPermission('r', permission('k', 'z'));
     store.addUser('cn', NONE, true);

@@ -15,7 +15,7 @@ export interface User {
   readonly noPassword: boolean;
 }
 
-/** The name of both the user that auth requires and the administrator role. */
+/** The name of the administrator role, and of the user that must exist before authentication can be enabled. */
 export const ROOT = 'root';
 
 /**
@@ -101,7 +101,7 @@ export class AuthStore {
     return merged;
   }
 
-  // ---- changes: each one validates first and then modifies ----
+  // ---- Methods that change the store. Each validates its input before it modifies anything. ----
 
   enable(): void {
     if (this.#enabled) return;

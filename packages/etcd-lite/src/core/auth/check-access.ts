@@ -15,12 +15,12 @@ export interface Guarded {
   readonly lessor: Lessor;
 }
 
-// While auth is off, these checks pass for every caller. Otherwise they throw, in etcd's order and with etcd's messages
-// (server/etcdserver/apply/auth.go).
+// While auth is disabled, these checks pass for every caller. While it is enabled, a failed check throws. The order of the checks and their
+// error messages match etcd's (server/etcdserver/apply/auth.go).
 
 /**
- * Checks that the user may perform the request in a log entry. The check runs when the entry is applied, not when it is proposed. Only the
- * log determines whether a concurrent permission change came before the request (AUTH-3).
+ * Checks that the user may perform the request in a log entry. The check runs when the entry is applied, not when it is proposed, because
+ * only the log order determines whether a concurrent permission change came first (AUTH-3).
  */
 export function checkRequest(guarded: Guarded, request: InternalRequest): void {
   if (!guarded.auth.enabled) return;

@@ -40,7 +40,7 @@ describe('merged permissions', () => {
       assert.equal(covers(mergeRanges(granted.map(range)), range(asked)), isCovered);
     });
 
-  test('cover a requested range if and only if every key in it is in a granted range', () => {
+  test('a requested range is covered if and only if each of its keys is in a granted range', () => {
     const random = seededRandom(7);
     const letters = ['a', 'b', 'c', 'd', 'e', 'f'];
     const letter = (): string => letters[random.int(letters.length)] ?? 'a';

@@ -14,8 +14,8 @@ interface Interval {
 }
 
 /**
- * Key intervals that are sorted and neither overlap nor touch. A range that spans two intervals is therefore never fully covered, because
- * there is a gap between them.
+ * Sorted key intervals with a gap between each one and the next. A key range is therefore fully covered only if it fits inside a single
+ * interval.
  */
 export type MergedRanges = readonly Interval[];
 
@@ -55,7 +55,8 @@ export function mergeRanges(ranges: readonly KeyRange[]): MergedRanges {
 /** Reports whether the intervals cover every key in the range. */
 export function covers(merged: MergedRanges, range: KeyRange): boolean {
   const { start, end } = intervalOf(range);
-  // Finds the last interval that starts at or before the range. As intervals are never adjacent, no other one can cover it.
+  // Find the last interval that starts at or before the start of the range. Adjacent intervals have been merged, so the range is covered
+  // only if this one interval covers it.
   let low = 0;
   let high = merged.length;
   while (low < high) {

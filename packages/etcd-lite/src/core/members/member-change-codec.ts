@@ -1,7 +1,7 @@
 import { type ConfChange, confChange, decodeConfChange, type Entry, encodeConfChange } from 'raft-consensus';
 import { type MemberChange, stepsOf } from './replicated-members.ts';
 
-/** A change as it is stored in a `conf-change` entry, with the member that waits for the result. */
+/** A membership change as it is stored in a `conf-change` entry. `proposer` is the member that is waiting for the result. */
 export interface ProposedChange {
   readonly change: MemberChange;
   readonly proposer: string;

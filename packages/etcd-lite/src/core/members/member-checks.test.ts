@@ -14,7 +14,10 @@ function cluster(...members: string[]): ReplicatedMembers {
   );
 }
 
-/** Describes the connections: `2` has been connected for a long time, and `2~` for a second. Other members are not connected. */
+/**
+ * Builds the connection state from a list of member IDs. `2` means that member 2 has been connected for a long time, and `2~` that it
+ * connected a second ago. Members that are not listed are disconnected.
+ */
 function connected(...words: string[]): Connections {
   const since = new Map(words.map((word) => [word.replace('~', ''), word.includes('~') ? 99_000 : 1000]));
   return { self: '1', nowMs: 100_000, activeSinceMs: (raftId) => since.get(raftId) };
@@ -69,7 +72,7 @@ describe("etcd's strict reconfiguration checks", () => {
     ['learners are not counted', cluster('1', '2*'), false, connected(), 'ok'],
   ];
   for (const [name, members, isLearner, connections, want] of adds) {
-    test(`adding: ${name}`, () =>
+    test(`adding a member: ${name}`, () =>
       assert.equal(
         outcome(() => checkAdd(members, isLearner, connections)),
         want,

@@ -5,7 +5,7 @@ import type { MemberRecord, ReplicatedMembers } from './replicated-members.ts';
 export interface Connections {
   readonly self: string;
   readonly nowMs: number;
-  /** Returns when that member became reachable, or undefined while it is unreachable. */
+  /** Returns the time at which the member `raftId` became reachable, or undefined if it is currently unreachable. */
   readonly activeSinceMs: (raftId: string) => number | undefined;
 }
 
@@ -32,7 +32,7 @@ export function checkAdd(members: ReplicatedMembers, isLearner: boolean, connect
 }
 
 /**
- * Checks that a member can be removed, like etcd's `mayRemoveMember`. Throws if too few of the remaining members have started to form a
+ * Checks that a member can be removed, like etcd's `mayRemoveMember`. Throws if the started members that would remain are too few for a
  * quorum.
  */
 export function checkRemove(members: ReplicatedMembers, raftId: string, connections: Connections): void {

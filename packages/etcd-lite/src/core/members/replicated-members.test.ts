@@ -61,7 +61,7 @@ describe('invalid membership changes', () => {
     test(name, () => assert.throws(() => some().check(change), { details: `etcdserver: ${text}` }));
   }
 
-  test('adding a learner is allowed up to the learner limit, which does not count a learner that is being replaced', () => {
+  test('a learner can be added up to the limit, and a learner being replaced does not count toward it', () => {
     some().check(add(unstarted('4', learner), 2));
     some().check({ kind: 'replace', raftId: '3', member: unstarted('4', learner), learnersMax: 1 });
   });
@@ -86,7 +86,7 @@ describe('applying membership changes', () => {
     assert.throws(() => members.apply(add(unstarted('2'))), /CONF-1/);
   });
 
-  test("CONF-8 a member's name and client URLs are not overwritten by another incarnation with the same member ID", () => {
+  test("CONF-8 a second incarnation with the same member ID cannot overwrite the member's name and client URLs", () => {
     const members = new ReplicatedMembers([record('1')]);
     members.publish('1', 'one', ['http://a'], 'first');
     members.publish('1', 'two', ['http://b'], 'second');

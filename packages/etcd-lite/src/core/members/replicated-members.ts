@@ -2,7 +2,7 @@ import { assert } from '@kubelab/component-base';
 import type { ConfChangeStep } from 'raft-consensus';
 import { EtcdError } from '../errors.ts';
 
-/** The record of a member, the same on all members. */
+/** The replicated information about one etcd member. Every member holds an identical copy. */
 export interface MemberRecord {
   /** The member ID in hexadecimal, as etcdctl prints it. */
   readonly raftId: string;
@@ -159,7 +159,7 @@ export class ReplicatedMembers {
   }
 }
 
-/** CONF-8: reports whether the two incarnations are known to differ, which means that the member has lost its data. */
+/** CONF-8: reports whether both incarnation IDs are set and differ. A different ID means that the member has lost its data. */
 export function isAnotherIncarnation(known: string, claimed: string): boolean {
   return known !== '' && claimed !== '' && known !== claimed;
 }

@@ -1,7 +1,10 @@
 import type { KeyHistory, KeyVersion } from './key-version.ts';
 import type { MvccStore } from './mvcc-store.ts';
 
-/** The number of histories to visit, or versions to sort or merge, between yields. It is small enough not to delay other requests. */
+/**
+ * These limits set how much work is done between yields: how many key histories are visited, and how many versions are sorted or merged.
+ * They are small enough not to delay other requests.
+ */
 const SLICE_KEYS = 128;
 const RUN_VERSIONS = 1024;
 const SLICE_VERSIONS = 4096;
@@ -18,14 +21,14 @@ export function* versionsByRevision(
 ): Generator<undefined, KeyVersion[]> {
   const versions: KeyVersion[] = [];
   for (const slice of store.walk(SLICE_KEYS)) {
-    // Pushed one by one, because a key may have more versions than a call can have arguments.
+    // Avoid `push(...versions)`, because the number of versions of a key can exceed the limit on function arguments.
     for (const history of slice) for (const version of select(history)) versions.push(version);
     yield;
   }
   return yield* sortByRevision(versions);
 }
 
-/** Sorts in slices, and yields between them. */
+/** Sorts the versions by revision. The work is split into small steps, and the generator yields after each one. */
 export function* sortByRevision(versions: readonly KeyVersion[]): Generator<undefined, KeyVersion[]> {
   let runs: KeyVersion[][] = [];
   for (let at = 0; at < versions.length; at += RUN_VERSIONS) {

@@ -127,7 +127,7 @@ export class CountedTree<V> {
     else for (const child of node.children) yield* this.values(child);
   }
 
-  /** Returns the number of counted entries whose keys are less than `key`. */
+  /** Returns the number of entries whose key is less than `key`, including only those for which `counts` returns true. */
   #countBelow(key: KeyText): number {
     let node = this.#root;
     let count = 0;

@@ -15,9 +15,9 @@ export interface KeyValueHash {
 const BUCKET = Buffer.from('key');
 
 /**
- * Computes etcd's `HashKV`: a CRC-32C of the bucket name and all entries up to `revision`, in revision order. Members with the same
- * compacted revision get the same hash, and so does a real etcd. A version that survived the last compaction is hashed only if it would
- * also survive a compaction at `revision`.
+ * Computes etcd's `HashKV`: a CRC-32C of the bucket name and all entries up to `revision`, in revision order. Members that were compacted
+ * at the same revision get the same hash, which also matches upstream etcd's. A key version that is left over from before the last
+ * compaction is only hashed if a compaction at `revision` would keep it too.
  *
  * Yields periodically. Throws if `revision` is compacted or in the future.
  */
@@ -38,12 +38,13 @@ export function* hashKv(store: MvccStore, revision: number): Generator<undefined
 }
 
 /**
- * Selects the versions to hash. At or below the compacted revision, only a key's newest version can be selected. That version is skipped if
- * it is a deletion, or if it is no longer current at `hashRevision`. As in etcd, nothing is omitted if no key exists at `hashRevision`.
+ * Selects the versions to hash. Of a key's versions at or below the compacted revision, only the newest is considered, and it is skipped if
+ * it is a deletion. If it is no longer current at `hashRevision`, it is returned in `replaced` instead of `counted`. As in etcd, `replaced`
+ * is hashed only if no key exists at `hashRevision`.
  */
 function* selectVersions(store: MvccStore, hashRevision: number) {
   const { compactRevision } = store;
-  /** Versions that survived compaction, but were replaced or deleted by the requested revision. */
+  /** Versions that survived compaction, but were overwritten or deleted at or before `hashRevision`. */
   const replaced: KeyVersion[] = [];
   let isAnyAlive = false;
   /** The versions to hash, provided that at least one key exists. */

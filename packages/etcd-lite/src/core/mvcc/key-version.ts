@@ -111,7 +111,7 @@ export class KeyVersion extends WireForm implements VersionRecord, Tenant {
     return keyBytes(this.history.text);
   }
 
-  /** The encoded `mvccpb.KeyValue`: a slice of the slab, as `value` is. */
+  /** The encoded `mvccpb.KeyValue`. Like `value`, it is a view into the slab. */
   get wire(): Uint8Array {
     return this.#slab.bytes.subarray(this.#at, this.#at + this.#length);
   }
@@ -136,7 +136,7 @@ export class KeyVersion extends WireForm implements VersionRecord, Tenant {
     this.#slab.bytes.copy(target, at, this.#at, this.#at + this.#length);
   }
 
-  // ---- Tenant ----
+  // ---- methods of the `Tenant` interface ----
 
   isKept(): boolean {
     return !this.#isGone;
@@ -151,8 +151,8 @@ export class KeyVersion extends WireForm implements VersionRecord, Tenant {
   /** Called when the version was removed from its history. */
   release(slabs: Slabs): void {
     this.#isGone = true;
-    // Clear `previous` so that older slabs (shared memory blocks) can be freed. This version is still referenced by its own slab, so the
-    // link would keep an older slab alive, and through it all earlier ones.
+    // Clear `previous` so that older slabs (shared memory blocks) can be garbage collected. This version stays reachable from its own slab,
+    // so its `previous` link would keep the whole chain of older slabs alive.
     this.previous = undefined;
     slabs.release(this.#slab, this.#length);
   }

@@ -5,7 +5,7 @@
 export type KeyText = string;
 export const KEY_ENCODING = 'latin1';
 
-/** Greater than every key: no byte is as large as this character. */
+/** A string that sorts after every key, because its character code is larger than any byte value. */
 export const BEYOND_ALL_KEYS: KeyText = '\u0100';
 
 export function keyText(bytes: Uint8Array): KeyText {

@@ -37,7 +37,7 @@ export interface Page {
 export class MvccStore {
   #revision = FIRST_REVISION;
   #compactRevision = -1;
-  /** Counts the keys that exist at the newest revision. */
+  /** The index of all key histories. Its counts include only the keys that exist at the newest revision. */
   readonly #index = new CountedTree<KeyHistory>((history) => history.isLive);
   readonly #slabs = new Slabs();
   #log: KeyVersion[] = [];
@@ -67,8 +67,8 @@ export class MvccStore {
   }
 
   /**
-   * Reads a key range at `revision`, where 0 means the latest. Throws if the revision is compacted or in the future. `at` lets a
-   * transaction see its own writes.
+   * Reads a key range at `revision`, where 0 means the latest. Throws if the revision is compacted or in the future. `at` is the revision
+   * that counts as the latest. A transaction sets it in order to see its own writes.
    */
   range(range: KeyRange, revision: number, limit = 0, at = this.#revision): RangeResult {
     if (revision > at) throw new EtcdError('futureRevision');
@@ -89,7 +89,10 @@ export class MvccStore {
     return { kvs, count };
   }
 
-  /** Reads a range at a past revision. Each key must be checked, because the index only counts current keys. */
+  /**
+   * Reads a range at a past revision. Every key in the range must be visited to get the count, because the index only has counts for the
+   * current revision.
+   */
   #rangeOfThePast(start: KeyText, end: KeyText, revision: number, limit: number): RangeResult {
     const kvs: KeyVersion[] = [];
     let count = 0;
@@ -201,7 +204,7 @@ export class MvccStore {
     return { log: this.#log, start: firstAtLeast(this.#log, from) };
   }
 
-  /** Walks all histories in key order, in slices between which other work may run. */
+  /** Yields the history of every key, in key order. It yields them in batches, so that other work can run in between. */
   *walk(sliceKeys: number): Generator<readonly KeyHistory[]> {
     this.#walkers++;
     try {
@@ -213,7 +216,7 @@ export class MvccStore {
         });
         const last = slice.at(-1);
         if (last === undefined) return;
-        // The smallest possible key after this one.
+        // Continue from the smallest possible key that sorts after `last`.
         from = `${last.text}\0`;
         yield slice;
       }
@@ -239,7 +242,7 @@ export class MvccStore {
     return finish(revision, compactRevision);
   }
 
-  /** Like `restore`, for versions that are already in memory in the format of the store. */
+  /** Like `restore`, but for key versions that are already in memory, in the store's own format. */
   static restoring() {
     const store = new MvccStore();
     let log: KeyVersion[] = [];
@@ -250,7 +253,7 @@ export class MvccStore {
     return {
       store,
       add,
-      /** Adds a version that is in `slab`. */
+      /** Adds a key version whose bytes are already stored in `slab`. */
       adopt: (wire: WireKeyValue, sub: number, slab: Slab): KeyVersion =>
         add(KeyVersion.adopt(store.#historyOf(wire.key), wire, sub, slab)),
       finish: (revision: number, compactRevision: number): MvccStore => {
@@ -286,8 +289,8 @@ export class MvccStore {
   }
 
   /**
-   * Drops the compacted versions of the keys in the next batch of the change log. The log lists every key that changed up to the compacted
-   * revision, so other keys have nothing to drop.
+   * Takes the next batch of entries from the change log, and drops the compacted versions of their keys. Keys that are not in the log have
+   * nothing to drop, because the log lists every key that changed up to the compacted revision.
    */
   #sweepLog(from: number): void {
     const revision = this.#compactRevision;
@@ -295,7 +298,8 @@ export class MvccStore {
     const end = Math.min(upTo, from + SWEEP_CHANGES);
     for (let at = from; at < end; at++) {
       const version = this.#log[at];
-      // Skip a version that was already dropped, so that a key with many versions is processed only once.
+      // Skip versions that were already dropped. `#forget` drops all of a key's compacted versions at once, so each key is processed only
+      // once.
       if (version?.isKept() === true) this.#forget(version.history, revision);
     }
     this.#sweptTo = end;
@@ -315,7 +319,7 @@ export class MvccStore {
   }
 }
 
-/** Number of changes in one slice of a sweep. */
+/** The number of change log entries that `#sweepLog` processes in one batch after a compaction. */
 const SWEEP_CHANGES = 500;
 
 function sizeOf(version: KeyVersion): number {

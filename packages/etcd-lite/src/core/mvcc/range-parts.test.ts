@@ -72,7 +72,7 @@ function whole({ header, more = false, count, kvs = [] }: Init<RangeResponse>): 
 }
 
 describe('a streamed range', () => {
-  test('equals the Range response for any range, limit and revision', () => {
+  test('a streamed range returns the same data as a Range request, for any keys, limit and revision', () => {
     const store = filled();
     const key = fc.constantFrom('k', 'k00', 'k00150', 'k02999', 'k9', 'a', 'k00007');
     const given = fc.record({
@@ -92,7 +92,7 @@ describe('a streamed range', () => {
     );
   });
 
-  test('is split into small parts, except for a single large key', () => {
+  test('a large range is split into small parts, but a request for a single large key is not split', () => {
     const store = filled();
     put(store, 'k00500', Buffer.alloc(1_000_000));
     const parts = [...rangeParts(store, request({}))];
@@ -103,7 +103,7 @@ describe('a streamed range', () => {
     assert.deepEqual(merged(rangeParts(store, single)), whole(executeRange(store, single)));
   });
 
-  test('is read at one revision, regardless of writes between parts', () => {
+  test('a streamed range is read at one revision, even if there are writes between its parts', () => {
     const store = filled();
     const expected = whole(executeRange(store, request({})));
     function* disturbed(): Generator<Init<RangeResponse>> {
@@ -117,7 +117,7 @@ describe('a streamed range', () => {
     assert.deepEqual(merged(disturbed()), expected);
   });
 
-  test('fails if its revision is compacted during the stream or does not exist', () => {
+  test('a streamed range fails if its revision is in the future, or is compacted while it is being read', () => {
     const store = filled();
     const parts = rangeParts(store, request({}));
     parts.next();

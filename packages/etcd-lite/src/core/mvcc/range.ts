@@ -43,8 +43,8 @@ export function withoutValue(kv: KeyVersion): KeyValue {
 }
 
 /**
- * Reports whether the limit is applied in ascending key order. As in etcd, this includes requests without a `sortOrder`, even if the result
- * is then sorted by another `sortTarget`.
+ * Reports whether `limit` selects the first keys in ascending order. As in etcd, this is true for every request without a `sortOrder`, even
+ * if the selected keys are then sorted by another `sortTarget`.
  */
 export function hasKeyOrder({ sortOrder, sortTarget }: RangeRequest): boolean {
   return sortOrder === SortOrder.NONE || (sortTarget === SortTarget.KEY && sortOrder === SortOrder.ASCEND);

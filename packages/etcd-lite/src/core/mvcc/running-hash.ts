@@ -3,7 +3,7 @@ import { crc32c } from '../../wal/crc32c.ts';
 /** The number of bytes hashed at once: large enough to hash efficiently, and small enough not to delay other requests. */
 const SLICE_BYTES = 128 * 1024;
 
-/** Computes the CRC-32C of bytes that are written in small pieces, by collecting them into slices. */
+/** Computes a CRC-32C incrementally. Small writes are collected in a buffer and hashed together. */
 export class RunningHash {
   #hash: number;
   #slice = Buffer.alloc(SLICE_BYTES);
@@ -14,7 +14,10 @@ export class RunningHash {
     this.#hash = seed;
   }
 
-  /** Adds `size` bytes, which `write` has to write. Returns true when a slice is full, which is a good moment for the caller to yield. */
+  /**
+   * Adds `size` bytes to the hash. The `write` callback must write them into the given buffer. Returns true if the buffer was full and has
+   * been flushed, which is a good moment for the caller to yield.
+   */
   add(size: number, write: (target: Buffer, offset: number) => void): boolean {
     const isFull = this.#used + size > this.#slice.length;
     if (isFull) {

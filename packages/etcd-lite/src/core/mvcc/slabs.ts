@@ -63,7 +63,7 @@ export class Slabs {
     return this.#sparse.size > 0;
   }
 
-  /** Moves the content of one sparse slab into another. */
+  /** Empties one sparse slab by moving its live items to other slabs. */
   moveOne(): void {
     const [slab] = this.#sparse;
     if (slab === undefined) return;

@@ -131,7 +131,7 @@ export class WatchHub {
     return !isDone;
   }
 
-  /** Called after the state was replaced by a newer one. All watchers continue from their positions. */
+  /** Called after the store's state was replaced with a newer one. Each watcher continues from the revision that it had reached. */
   restored(): void {
     const { revision } = this.#store();
     const synced = [...this.#syncedRanges, ...[...this.#syncedKeys.values()].flatMap((set) => [...set])];

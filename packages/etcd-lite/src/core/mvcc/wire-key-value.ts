@@ -16,7 +16,7 @@ export type WireNumbers = Pick<KeyValue, 'createRevision' | 'modRevision' | 'ver
 
 /** The position of an encoded `KeyValue` in memory, and all its fields except the value. */
 export interface WireKeyValue {
-  /** Position in the `ArrayBuffer`. */
+  /** The offset in the `ArrayBuffer` at which the encoded `KeyValue` starts. */
   readonly at: number;
   readonly length: number;
   readonly key: KeyText;

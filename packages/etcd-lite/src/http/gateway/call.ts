@@ -39,8 +39,8 @@ export class GatewayCall implements CallInfo {
 }
 
 /**
- * The stream of a call that was made over HTTP. Requests come from the body, and `answers` yields the responses. The end of the body only
- * ends the requests: a watch continues until the client disconnects.
+ * A streaming call made over HTTP. Request messages are read from the HTTP body, and `answers` yields the responses. The call does not end
+ * when the body does: a watch continues until the client disconnects.
  */
 export class GatewayStream extends GatewayCall implements ServerStream<unknown, unknown> {
   readonly ended: Promise<void>;
@@ -106,7 +106,7 @@ export class GatewayStream extends GatewayCall implements ServerStream<unknown, 
     this.finish();
   }
 
-  /** Yields all responses in order. If the stream fails, throws after the responses that were written before. */
+  /** Yields all responses in order. If the stream fails, it first yields the responses that were already written, and then throws. */
   async *answers(): AsyncGenerator {
     for (;;) {
       while (this.#waiting.length > 0) {

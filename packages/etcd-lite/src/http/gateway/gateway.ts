@@ -36,7 +36,7 @@ const HTTP_STATUS: Readonly<Record<number, number>> = {
 const { STATUS_CODES } = process.getBuiltinModule('node:http');
 
 export interface GatewayOptions {
-  /** Size limit of a request as a gRPC message. As JSON it may be twice as large. */
+  /** The size limit for a request that is encoded as a gRPC message. The JSON body may be up to twice this size. */
   readonly requestBytesMax: number;
 }
 
@@ -105,7 +105,7 @@ async function streamed(
   return { status: 200, headers: OK_HEADERS, body: lines() };
 }
 
-/** @throws RpcError */
+/** Converts a JSON value to the RPC's request message. Throws `RpcError` if the value is invalid. */
 function decoded(rpc: Rpc, json: MethodJson, value: Parameters<MethodJson['requestFromJson']>[0]): unknown {
   return rpc.decode(asStatus(() => json.requestFromJson(value)));
 }

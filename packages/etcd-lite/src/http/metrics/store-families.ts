@@ -7,7 +7,7 @@ export function storeFamilies(member: Member, rpcs: RpcTable): Family[] {
   const { machine, counts, leases, watches } = member;
   const watchCalls = rpcs.counts.get('/etcdserverpb.Watch/Watch');
   const rangeCalls = rpcs.counts.get('/etcdserverpb.KV/Range');
-  // The state is looked up each time, because a snapshot from the leader replaces it.
+  // Read `machine.store` on every scrape instead of caching it, because a snapshot from the leader replaces the store.
   return [
     gauge(
       'etcd_mvcc_db_total_size_in_bytes',

@@ -94,7 +94,7 @@ async function nextPut(
   return undefined;
 }
 
-/** Yields the leader's values until its key is deleted. */
+/** Writes each new value of the leader's key to `stream`, until the key is deleted. */
 async function observeOne(
   client: LocalClient,
   { kv: { key }, header }: LeaderResponse,

@@ -33,13 +33,13 @@ export interface LocalServices {
   readonly lease: ReturnType<typeof leaseService>;
 }
 
-/** TTL in seconds of the lease for callers without one, as in etcd's `concurrency.NewSession`. */
+/** TTL in seconds of the lease that is created for a caller that supplies no lease. It matches etcd's `concurrency.NewSession`. */
 const SESSION_TTL = 60;
 /** This client's watches need no progress notifications, so the interval is long. */
 const PROGRESS_INTERVAL_MS = 600_000;
 /**
- * Number of responses that may wait for a slow reader. The watch then falls behind, and continues from the history once these have been
- * read.
+ * The maximum number of watch responses that are buffered for a slow reader. At this limit, the watch pauses. Once the buffer has been
+ * read, the watch catches up from the store's history.
  */
 const WAITING_MAX = 64;
 

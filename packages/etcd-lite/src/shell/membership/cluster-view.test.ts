@@ -19,13 +19,13 @@ function memberA() {
 }
 
 describe('peer addresses', () => {
-  test('come from the member list', () => {
+  test('peer addresses come from the member list', () => {
     const { clusterView, members } = memberA();
     members.update('b', ['http://b2', 'http://b3']);
     assert.deepEqual([...clusterView.others()], [['b', ['http://b2', 'http://b3']]]);
   });
 
-  test('include addresses reported by peers, and ignore duplicate reports', () => {
+  test('the cluster view adds the addresses that peers report, and ignores duplicate reports', () => {
     const { clusterView, told } = memberA();
     clusterView.met('b', ['http://b']);
     clusterView.met('b', []);
@@ -34,7 +34,7 @@ describe('peer addresses', () => {
     assert.deepEqual(told, [new Map([['b', ['http://b', 'http://moved']]])]);
   });
 
-  test('are accepted from a peer that is not a member yet, but ignored for removed members and for the local member', () => {
+  test('a reported address is kept even before the peer is a member, but not for a removed member or this member', () => {
     const { clusterView, members } = memberA();
     clusterView.met('c', ['http://c']);
     clusterView.met('a', ['http://elsewhere']);
@@ -44,7 +44,7 @@ describe('peer addresses', () => {
     assert.deepEqual([...clusterView.others().keys()], ['c']);
   });
 
-  test('are limited in number, and the newest are kept', () => {
+  test('the number of addresses that are remembered from connecting peers is limited, and the newest are kept', () => {
     const { clusterView } = memberA();
     for (let i = 0; i < 1000; i++) clusterView.met(`x${i}`, [`http://x${i}`]);
     assert.ok(clusterView.others().size < 100);

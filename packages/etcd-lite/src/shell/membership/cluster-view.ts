@@ -63,11 +63,11 @@ export class ClusterView {
   }
 
   /**
-   * Records the peer URLs that a connecting member reports. This member needs them to respond: if the caller is the leader, it only sends
-   * missing log entries after a response. (etcd instead responds on the incoming stream.)
+   * Records the peer URLs that another member reports when it connects. This member needs them to send responses, whereas etcd responds on
+   * the incoming stream. A leader sends missing log entries only after it has received a response.
    *
-   * The local log may not have these URLs yet. The caller may have been added or moved after the last entry applied here, or restarted at a
-   * new address before the member list was updated.
+   * The local log may not have these URLs yet. The other member may have been added or moved after the last entry applied here, or
+   * restarted at a new address before the member list was updated.
    */
   met(raftId: string, urls: readonly string[]): void {
     if (raftId === this.raftId) return;
@@ -79,7 +79,7 @@ export class ClusterView {
     this.changed();
   }
 
-  /** Returns this member's peer URLs from its flags, plus any that a member update set later. */
+  /** Returns this member's peer URLs: those from its flags, plus any that were set later with `etcdctl member update`. */
   urlsOfSelf(flagged: readonly string[]): string[] {
     return [...new Set([...flagged, ...(this.self?.peerUrls ?? [])])];
   }

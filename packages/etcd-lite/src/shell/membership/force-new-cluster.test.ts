@@ -51,7 +51,7 @@ describe('--force-new-cluster', () => {
     assert.deepEqual(confAfter(state, added), confOf(['a']));
   });
 
-  test('a surviving learner becomes the voter', () => {
+  test('a surviving learner becomes the only voter of the new cluster', () => {
     const state = initial(['a', 'b'], ['l'], []);
     const members = new ReplicatedMembers([record('a'), record('b'), record('l', true)]);
     assert.deepEqual(confAfter(state, entriesToBeAlone(state, members, 'l')), confOf(['l']));

@@ -23,7 +23,8 @@ export function entriesToBeAlone(initial: InitialState, before: ReplicatedMember
   const { snapshotIndex, snapshotTerm, entries } = initial.log;
   const lastIndex = entries.at(-1)?.index ?? snapshotIndex;
   const term = Math.max(initial.hardState.term, entries.at(-1)?.term ?? snapshotTerm);
-  // Use one entry for each member, as in any membership change. The entries are applied before this member starts an election.
+  // Write a separate log entry for each affected member, as a normal membership change does. The entries are applied before this member
+  // starts an election.
   return changes.map((change, i) =>
     changeEntry({ change, proposer: self, id: 0 }, { term, index: lastIndex + 1 + i }),
   );

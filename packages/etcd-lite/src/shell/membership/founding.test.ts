@@ -9,7 +9,7 @@ describe("a member's bootstrap record (founding.json)", () => {
   const founding = foundingOf(parseInitialCluster(['a=http://a:2380', 'b=http://b:2380'], 'a', 't'));
   const path = '/data/member/founding.json';
 
-  test('is read back as it was written', async () => {
+  test('the record is unchanged after it is written and read back', async () => {
     const disk = new MemoryDisk();
     assert.equal(await readFounding(disk, '/data/member'), undefined);
     await writeFounding(disk, '/data/member', founding);
@@ -24,7 +24,7 @@ describe("a member's bootstrap record (founding.json)", () => {
     assert.equal((await readFounding(disk, '/data/member'))?.incarnation, 'first');
   });
 
-  test('is reported as damaged after any bit flip that changes its content', async () => {
+  test('founding.json is reported as damaged after any bit flip that changes its content', async () => {
     const disk = new MemoryDisk();
     await writeFounding(disk, '/data/member', founding);
     const file = Buffer.from(must(disk.files.get(path)));

@@ -13,21 +13,21 @@ export interface Founding {
   readonly clusterId: number;
   readonly raftId: string;
   readonly name: string;
-  /** True for one of the cluster's first members. Any other member has joined, and gets all state from the others. */
+  /** True if this member was part of the initial cluster. A member that joined later gets all its state from the other members. */
   readonly isFounder: boolean;
   /** True if the log starts from a checkpoint that was made from a snapshot. The member must not start without that checkpoint. */
   readonly isRestored?: boolean;
-  /** The member has created its log, so a missing log means that data was lost. */
+  /** True once the member has created its log. If the log is missing after that, data was lost. */
   readonly hasLog?: boolean;
   /** The position just before the first entry of the member's log. */
   readonly first: { readonly index: number; readonly term: number };
   /**
-   * In terms up to this one, the member votes only for the candidate in `vote`. It may already have voted in those terms and lost the
-   * record.
+   * In this term and earlier ones, the member votes only for the candidate in `vote`. This is because it may already have voted in those
+   * terms and then lost its record of the vote.
    */
   readonly term: number;
   readonly vote: string | undefined;
-  /** The cluster's first members; for a member that joined later, the members at that time. */
+  /** The cluster's initial members. If this member joined later, the list holds the members at the time it joined. */
   readonly members: readonly MemberRecord[];
   /** See `MemberRecord.incarnation`. */
   readonly incarnation?: string;

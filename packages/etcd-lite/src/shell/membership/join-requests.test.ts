@@ -71,7 +71,7 @@ function leader(world: World) {
 const request = (raftId: string) => ({ raftId, name: raftId, peerUrls: [`http://${raftId}`] });
 
 describe('the leader handling a join request from a member without data', () => {
-  test('CONF-4 a member that never started or sent a message keeps its id, but may not vote in earlier terms', async () => {
+  test('CONF-4 a member that was never active keeps its ID, but may not vote in earlier terms', async () => {
     const { joins, changes, asked } = leader({});
     const answer = await joins.join(request('c'));
     assert.deepEqual([answer.raftId, answer.term, answer.vote], ['c', 5, 'a']);
@@ -101,7 +101,7 @@ describe('the leader handling a join request from a member without data', () => 
     });
   }
 
-  test('identifies a joining member by its peer URL if the member missed the response with its new id', async () => {
+  test('a joining member that missed the response with its new ID is identified by its peer URL', async () => {
     const members = new ReplicatedMembers(
       [
         memberRecord('a', started),
@@ -113,7 +113,7 @@ describe('the leader handling a join request from a member without data', () => 
     assert.equal((await leader({ members }).joins.join(request('c'))).raftId, 'n');
   });
 
-  test('admits the second voter without confirming leadership, because there is no quorum until that voter joins', async () => {
+  test('the second voter is admitted without a leadership check, because there is no quorum until it joins', async () => {
     const members = new ReplicatedMembers([memberRecord('a', started), memberRecord('b')]);
     const { joins, asked } = leader({ members, committedTerm: 4 });
     assert.equal((await joins.join(request('b'))).raftId, 'b');
@@ -126,7 +126,7 @@ describe('the leader handling a join request from a member without data', () => 
     assert.deepEqual([asked, changes], [[], []]);
   });
 
-  test('rejects removed members, and rejects all join requests on a non-leader', async () => {
+  test('a join request is rejected if it comes from a removed member, or if the receiver is not the leader', async () => {
     await assert.rejects(leader({}).joins.join(request('z')), /permanently removed/);
     await assert.rejects(leader({ isLeader: false }).joins.join(request('c')), { reason: 'notLeader' });
   });

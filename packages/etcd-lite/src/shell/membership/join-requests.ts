@@ -72,9 +72,10 @@ export class JoinRequests {
   }
 
   /**
-   * True if the member has no client URLs and no acknowledged entries, so it is not known to have started. Entries of the current term must
-   * also have been committed, so that a quorum of the other members has every committed entry. The second of two voters is exempt from this
-   * condition.
+   * Returns true if there is no sign that the member has ever started: it has no client URLs and has acknowledged no entries.
+   *
+   * It also requires that an entry of the current term has been committed, which shows that a quorum of the other members has every
+   * committed entry. This last requirement is waived if the member is the second of two voters.
    */
   #hasNeverVoted({ raftId, clientUrls }: MemberRecord): boolean {
     const { progress, commit, term } = this.#options.raft.status();

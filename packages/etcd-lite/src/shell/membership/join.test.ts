@@ -36,7 +36,10 @@ const joined: JoinResponse = { raftId: 'new', term: 3, vote: idOf('a'), members:
 /** The response of each host, or a function that is called for each request. Hosts that are not listed are unreachable. */
 type Answers = Readonly<Record<string, ClusterDescription | (() => ClusterDescription | JoinResponse)>>;
 
-/** Fakes the other members' responses. For host `a`, the key `a` is the Describe response and `join a` is the Join response. */
+/**
+ * Fakes the other members' responses. For host `a`, `answers['a']` is the response to Describe, and `answers['join a']` is the response to
+ * Join.
+ */
 function world(answers: Answers) {
   const clock = new FakeClock();
   const asked: string[] = [];
@@ -85,13 +88,13 @@ describe('a first start with --initial-cluster-state=new', () => {
     assert.equal((await joinAsNew({ ...options, cluster: alone })).isFounder, true);
   });
 
-  test('CONF-4 uses the id that the leader assigns, and does not vote in past terms', async () => {
+  test('CONF-4 a joining member uses the id that the leader assigns, and does not vote in past terms', async () => {
     const { options } = world({ a: described(), 'join a': () => joined });
     const { raftId, isFounder, first, term, vote } = await joinAsNew(options);
     assert.deepEqual([raftId, isFounder, first.index, term, vote], ['new', false, 0, 3, idOf('a')]);
   });
 
-  test('CONF-5 keeps the id derived from its flags if the leader allows it, and records a vote for that leader', async () => {
+  test('CONF-5 a joining member keeps its flag-derived ID if the leader allows it, and records a vote for the leader', async () => {
     const { options } = world({ a: described(), 'join a': () => ({ ...joined, raftId: idOf('c') }) });
     const { raftId, isFounder, term, vote } = await joinAsNew(options);
     assert.deepEqual([raftId, isFounder, term, vote], [idOf('c'), true, 3, idOf('a')]);
@@ -111,12 +114,12 @@ describe('a first start with --initial-cluster-state=new', () => {
     assert.equal((await founding).raftId, 'new');
   });
 
-  test('fails if its peers belong to another cluster', async () => {
+  test('a new member fails to join if its peers belong to another cluster', async () => {
     const { options } = world({ b: { ...fresh, clusterId: 5 } });
     await assert.rejects(joinAsNew(options), /cluster ID mismatch/);
   });
 
-  test('CONF-1 stops without joining if it was removed', async () => {
+  test('CONF-1 a member that was removed from the cluster stops instead of joining', async () => {
     const removed = (): never => {
       throw new RpcError(StatusCode.FAILED_PRECONDITION, REMOVED_TEXT);
     };
@@ -138,12 +141,12 @@ describe('a first start with --initial-cluster-state=existing', () => {
     ],
   ];
   for (const [name, description, message] of wrong) {
-    test(`fails with etcd's message if the flags list ${name}`, async () => {
+    test(`joining fails with etcd's message if the existing cluster has ${name}`, async () => {
       await assert.rejects(joinExisting(world({ a: description }).options), message);
     });
   }
 
-  test('joins if one peer lists it as a member, even if another peer has an outdated member list', async () => {
+  test('a member joins if one peer lists it, even if another peer has an outdated member list', async () => {
     const { options } = world({
       a: described({ members: [record('a'), record('b')], removedMembers: [idOf('c')] }),
       b: described(),
@@ -166,7 +169,7 @@ describe('a first start with --initial-cluster-state=existing', () => {
     assert.deepEqual([raftId, isFounder, known.length], ['cc', false, 3]);
   });
 
-  test('starts without a leader if it is the second voter, because no leader can be elected without it', async () => {
+  test('a joining member starts without a leader if it is the second voter, because an election needs its vote', async () => {
     const two = parseInitialCluster(FLAGS.slice(1), 'c', 'test');
     const members = [record('b'), record('c', unstarted)];
     const { options } = world({ b: described({ leader: '', members }) });
@@ -174,7 +177,7 @@ describe('a first start with --initial-cluster-state=existing', () => {
     assert.deepEqual([raftId, term, vote], [idOf('c'), 3, idOf('c')]);
   });
 
-  test('CONF-4 needs a leader to join a three-member cluster, even if a peer lists it as never started', async () => {
+  test('CONF-4 a member cannot join a three-member cluster that has no leader, even if it is listed as never started', async () => {
     const members = [record('a'), record('b'), record('c', unstarted)];
     const { clock, options } = world({ b: described({ leader: '', members }) });
     const refused = assert.rejects(
@@ -185,7 +188,7 @@ describe('a first start with --initial-cluster-state=existing', () => {
     await refused;
   });
 
-  test('CONF-4 cannot rejoin without a leader if it has started before', async () => {
+  test('CONF-4 a member that has started before cannot rejoin while the cluster has no leader', async () => {
     const members = [record('a'), record('b'), record('c')];
     const { clock, options } = world({ a: described({ leader: '', members }) });
     const refused = assert.rejects(

@@ -45,7 +45,10 @@ const LEADER_TIMEOUT_MS = 5000;
 /** etcd's time limit for asking one peer about an existing cluster. */
 const EXISTING_TIMEOUT_MS = 10_000;
 
-/** Creates the function that a member without data calls at startup. If the member was removed, it calls `onRemoved` and never resolves. */
+/**
+ * Returns the function that joins the cluster when a member starts without data. If the member was removed from the cluster, that function
+ * calls `onRemoved` and never resolves.
+ */
 export function makeJoin(
   options: JoinOptions & { readonly isNew: boolean; readonly onRemoved: () => void },
 ): () => Promise<Founding> {
@@ -62,9 +65,9 @@ export function makeJoin(
 }
 
 /**
- * Starts a member that has no data and `--initial-cluster-state=new`. Either the cluster is new or this member has lost its data, so it
- * polls the other members to find out. It keeps waiting while too few members respond, because the cluster could not commit anything then
- * anyway.
+ * Starts a member that has no data and was given `--initial-cluster-state=new`. Either the cluster really is new or this member has lost
+ * its data, so the function polls the other members to find out which. It keeps waiting while too few members respond, because without them
+ * the cluster could not commit anything anyway.
  */
 export async function joinAsNew(options: JoinOptions): Promise<Founding> {
   const { cluster, clock, log, call, hasAsked } = options;
@@ -130,9 +133,11 @@ export async function joinExisting(options: JoinOptions): Promise<Founding> {
     }
     const voterCount = members.filter(({ isLearner }) => !isLearner).length;
     const isSecondVoter = !self.isLearner && voterCount === 2 && self.clientUrls.length === 0;
-    // In a cluster of two voters, this member may start without a leader: the other voter has every entry that this member may have
-    // acknowledged. With three voters this is unsafe. The voter that responds may lack an entry that the other two committed, and this
-    // member, having lost its data, could help elect that voter.
+    // In a cluster of two voters, this member may start without a leader, because the other voter has every entry that this member could
+    // have acknowledged.
+    //
+    // With three voters that would be unsafe. One voter may lack an entry that this member and the third voter committed. Since this member
+    // has lost its data, it could vote for the voter that lacks the entry.
     if (step.kind === 'wait' && isSecondVoter) {
       return newcomer(options, clusterId, { raftId: self.raftId, term, vote: self.raftId, members });
     }
@@ -159,7 +164,9 @@ class ClusterMismatchError extends Error {
   }
 }
 
-/** Sends a Join request to the leader. Returns undefined if that member is no longer the leader or cannot admit this member yet. */
+/**
+ * Sends a Join request to the leader. Returns undefined if the recipient is no longer the leader, or cannot admit the joining member yet.
+ */
 async function tryJoin(
   options: JoinOptions,
   leaderUrls: readonly string[],
@@ -170,8 +177,8 @@ async function tryJoin(
   const { name, peerUrls } = cluster.self;
   const request: JoinRequest = { raftId, name, peerUrls };
   for (const url of leaderUrls) {
-    // Skip the request if the leader's URL is this member's own. This member was the leader before it lost its data, and the others have
-    // not noticed yet that it stopped.
+    // Skip the request if the reported leader's URL is this member's own. That happens if this member was the leader before it lost its
+    // data, and the others have not yet noticed that it stopped.
     if (peerUrls.includes(url)) return undefined;
     try {
       const joined = await call<JoinResponse>(url, 'Join', request, JOIN_TIMEOUT_MS);

@@ -57,7 +57,7 @@ function leader() {
 }
 
 describe('a membership change', () => {
-  test("stays pending when another member's change with the same request id is applied", async () => {
+  test("a membership change is not completed by another member's change that has the same request id", async () => {
     const { changes, proposed } = leader();
     const change = { kind: 'add', member: learner('c'), learnersMax: 5 } as const;
     const answered = changes.change(change);

@@ -77,7 +77,7 @@ export class MemberChanges {
       return;
     }
     const waiter = proposed.proposer === clusterView.raftId ? this.#waiters.get(proposed.id) : undefined;
-    // Only this member's proposals have a waiter, because another member may use the same id for a different change.
+    // Only this member's own proposals are matched to a waiter, because another member may use the same ID for a different change.
     if (waiter !== undefined) this.#waiters.delete(proposed.id);
     try {
       clusterView.members.check(proposed.change);
@@ -163,7 +163,7 @@ export class MemberChanges {
         if (outcome === 'accepted' || outcome === 'forwarded') break;
         if (outcome === 'conf-change-refused') throw new EtcdError('unhealthy');
         if (this.#isStopped) throw new EtcdError('stopped');
-        // Try again: the last entries of an earlier leader are not applied yet, or leadership is being transferred.
+        // Retry until the deadline. Either an earlier leader's last entries are not applied yet, or leadership is being transferred.
         if (clock.monotonic() > untilMs) throw new EtcdError('timeout');
         await clock.sleep(heartbeatMs);
       }

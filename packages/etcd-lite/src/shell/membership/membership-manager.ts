@@ -20,7 +20,7 @@ import { requestTimeoutMs } from '../limits.ts';
 export interface MembershipManagerOptions {
   readonly cluster: InitialCluster;
   readonly clientUrls: readonly string[];
-  /** The URLs at which other members reach this one, from its current flags. Defaults to those in `cluster`, which may be outdated. */
+  /** This member's peer URLs, taken from its current flags. Defaults to the URLs in `cluster`, which may be outdated. */
   readonly peerUrls?: readonly string[];
   readonly clock: Clock;
   readonly log: Logger;
@@ -144,8 +144,8 @@ export class MembershipManager {
   }
 
   /**
-   * CONF-8: stops this member because it has lost data: its peers know an earlier incarnation of it that had more. If it kept running, it
-   * could contradict the votes and acknowledgements that it sent before the loss.
+   * CONF-8: stops this member because it has lost data. Its peers remember an earlier incarnation of this member that had more data. If it
+   * kept running, it could contradict the votes and acknowledgements that it sent before the loss.
    */
   stopAfterDataLoss(): void {
     const { fatal, cluster } = this.#host.options;
@@ -189,7 +189,7 @@ export class MembershipManager {
       if (isKnown && known.clientUrls.join(',') === clientUrls.join(',')) return;
       try {
         await propose({ memberAttributes: { raftId, name, clientUrls: [...clientUrls], incarnation } });
-        // A joining member's name can only be stored once the member is in the member list.
+        // Finish only if this member is in the member list. A joining member's name cannot be stored before that, so the loop tries again.
         if (this.clusterView.self !== undefined) return;
       } catch (err) {
         if (err instanceof EtcdError && err.reason === 'stopped') return;
@@ -210,7 +210,8 @@ export class MembershipManager {
       member: this.clusterView.raftId,
       advice: 'its data directory can be removed; to bring it back, add it as a new member',
     });
-    // A member that has only just started has no connections, so it needs no delay before closing them.
+    // The delay lets the other members learn of the removal before the connections close. Skip it if this member has only just started,
+    // because it has no connections yet.
     const hasTakenPart = this.#host.leadership.term > 0;
     clock.setTimer(hasTakenPart ? REMOVED_DELAY_MS : 0, () => onRemoved?.());
   }

@@ -28,7 +28,7 @@ const KEPT = 2;
 const KEPT_OF_LARGE = 1;
 const LARGE_BYTES = 8 * 1024 * 1024;
 
-/** Writes checkpoints, finds the newest valid one at the start, and deletes old ones. */
+/** Writes checkpoints and deletes old ones. At startup, it finds the newest valid checkpoint. */
 export class Checkpointer {
   readonly #disk: Disk;
   readonly #log: Logger;
@@ -106,7 +106,8 @@ export class Checkpointer {
         if (isDiskFull(error)) await writer.discard();
         throw error;
       }
-      // Record this checkpoint as the newest only if no newer snapshot was restored during the write. Such a snapshot must not be deleted.
+      // If a newer snapshot was restored while this checkpoint was being written, leave that snapshot recorded as the newest, so that it is
+      // not deleted.
       if (metadata.index > (this.#newest?.index ?? 0)) {
         this.#newest = metadata;
         this.#bytes = writer.bytes;

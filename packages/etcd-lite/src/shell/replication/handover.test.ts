@@ -42,7 +42,7 @@ test('leadership is transferred to a lagging voter only if there is no other can
   );
 });
 
-test('unresponsive members, learners and the leader itself are never chosen', () => {
+test('leadership is never transferred to an unresponsive member, a learner or the leader itself', () => {
   const silent = { isRecentlyActive: false };
   assert.equal(
     transferee({ a: {}, b: silent, c: silent, d: { isLearner: true } }, { b: 1, c: 2, d: 3 }),

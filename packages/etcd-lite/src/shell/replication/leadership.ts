@@ -20,7 +20,7 @@ export class Leadership {
   #leader: string | undefined;
   #isLeader = false;
   #term = 0;
-  /** Number of times that a different leader became known. */
+  /** The number of leader changes that this member has seen. */
   changes = 0;
   #lostTimer: Timer | undefined;
   #lost = new AbortController();
@@ -71,8 +71,10 @@ export class Leadership {
   }
 
   /**
-   * Starts an election soon after startup, without waiting for an election timeout, because there is no leader if all members start
-   * together. If a leader exists, the voters reject the request, and this member learns of the leader from its next heartbeat. In a
+   * Starts an election soon after startup, without waiting for an election timeout. This helps when all members start together and there is
+   * no leader yet.
+   *
+   * If a leader already exists, the voters reject the vote request, and the leader's next heartbeat reaches this member as usual. In a
    * single-member cluster, the election starts immediately.
    */
   findLeader(isAlone = false): void {

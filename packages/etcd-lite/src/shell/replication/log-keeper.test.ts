@@ -92,7 +92,7 @@ class World {
 }
 
 describe('log retention', () => {
-  test('keeps under 1 MiB of Raft log entries in memory without followers, and a few MiB with followers', () => {
+  test('the in-memory Raft log stays under 1 MiB without followers, and grows to a few MiB with followers', () => {
     const alone = new World(['a'], 1e9);
     alone.apply(50_000);
     assert.ok(alone.keptKiB <= 512 + 128, `${alone.keptKiB} KiB`);
@@ -102,7 +102,7 @@ describe('log retention', () => {
     assert.ok(leading.keptKiB > 3 * KiB && leading.keptKiB <= 13 * KiB, `${leading.keptKiB} KiB`);
   });
 
-  test('keeps the entries that a slow follower needs in memory, up to a limit', () => {
+  test('log entries stay in memory while a slow follower needs them, up to a size limit', () => {
     const world = new World(['a', 'b'], 1e9);
     world.match = { b: 5000 };
     world.apply(40_000);

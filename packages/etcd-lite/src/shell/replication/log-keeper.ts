@@ -21,7 +21,10 @@ export interface LogKeeperOptions {
 }
 
 const MiB = 1024 * 1024;
-/** Limits for applied entries in memory: beyond `max`, the oldest are dropped until `kept` remain. */
+/**
+ * Size limits for the applied entries held in memory. When their size exceeds `max`, the oldest entries are dropped until `kept` bytes
+ * remain.
+ */
 const MEMORY = { max: 12 * MiB, kept: 4 * MiB };
 /**
  * Limits for the log entries kept in memory by a member without followers. They are low so that entries are dropped while still in V8's
@@ -32,7 +35,7 @@ const MEMORY_ALONE = { max: MiB / 2, kept: MiB / 4 };
 const MEMORY_FOR_FOLLOWERS_MAX = 64 * MiB;
 const MARK_BYTES = MiB / 8;
 
-/** The total number of bytes applied up to and including this entry. */
+/** A position in the log. `bytes` is the total size of the applied entries, up to and including the entry at `index`. */
 interface Mark {
   readonly index: number;
   readonly bytes: number;
@@ -40,8 +43,8 @@ interface Mark {
 
 /**
  * Decides how much of the log to retain, and when to write a checkpoint. On disk, it retains everything after the newest checkpoint. In
- * memory, it retains only the entries that other members may need soon. Keeping all entries since the checkpoint could take half as much
- * memory as the state itself.
+ * memory, it retains only the entries that other members may need soon, because keeping every entry since the checkpoint could add 50% to
+ * the memory that the state uses.
  */
 export class LogKeeper {
   readonly #options: LogKeeperOptions;
@@ -50,7 +53,7 @@ export class LogKeeper {
   /** The total size of all entries applied since startup, and the total size of the entries that were dropped from memory. */
   #appliedBytes = 0;
   #goneBytes = 0;
-  /** Log indexes with their cumulative sizes. A mark is recorded about once per `MARK_BYTES` of applied entries. */
+  /** Each mark is a log index with the total size of the entries applied up to it. A new mark is added about every `MARK_BYTES`. */
   #marks: Mark[] = [];
   #writing: Promise<void> | undefined;
 
@@ -111,8 +114,8 @@ export class LogKeeper {
     const { checkpointer, snapshotCount, stateBytes } = this.#options;
     const { newest, bytes } = checkpointer;
     if (this.#writing !== undefined || applied - (newest?.index ?? 0) < snapshotCount) return false;
-    // Require the new log entries to reach half the size of the last checkpoint, because frequent rewrites of a large state would dominate
-    // disk I/O. If compaction has made the state smaller than that checkpoint, use the state's size instead.
+    // Wait until the new log entries add up to half the size of the last checkpoint. Otherwise, rewriting a large state would dominate disk
+    // I/O. If compaction has since made the state smaller, use its current size as the reference instead.
     return this.#bytesSinceCheckpoint >= Math.min(bytes, stateBytes()) / 2;
   }
 

@@ -34,7 +34,7 @@ class World {
 }
 
 describe('proposals', () => {
-  test("resolve with the response once applied, and ignore another member's request with the same id", async () => {
+  test("a proposal resolves when it is applied, not when another member's request with the same ID is applied", async () => {
     const world = new World();
     const answer = world.propose();
     world.proposals.applied(
@@ -45,7 +45,7 @@ describe('proposals', () => {
     assert.deepEqual(await answer, { header: { revision: 7 } });
   });
 
-  test('LEASE-2 are rejected instead of retried after a leader change if they are valid for only one term', async () => {
+  test('LEASE-2 a proposal that is valid for only one term is rejected after a leader change, not retried', async () => {
     const world = new World();
     const revoked = world.proposals.propose({ leaseRevoke: { ID: 1 } }, true);
     world.term = 2;
@@ -54,7 +54,7 @@ describe('proposals', () => {
     assert.equal(world.sent.length, 1);
   });
 
-  test('SM-3 are proposed again, for the new term, once an entry of that term has been applied', async () => {
+  test('SM-3 a pending proposal is resubmitted in the new term once an entry of that term has been applied', async () => {
     const world = new World();
     const answer = world.propose();
     world.term = 2;
@@ -72,7 +72,7 @@ describe('proposals', () => {
     assert.deepEqual(await answer, { header: { revision: 7 } });
   });
 
-  test('SM-3 are not retried after a snapshot restore, because the snapshot may already contain them', async () => {
+  test('SM-3 a proposal is not retried after a snapshot restore, because the snapshot may already contain it', async () => {
     const world = new World();
     const taken = world.propose();
     world.outcome = 'no-leader';
@@ -92,7 +92,7 @@ describe('proposals', () => {
     assert.deepEqual(await untaken, { header: { revision: 7 } });
   });
 
-  test('wait for a leader, and are proposed when there is one', async () => {
+  test('a proposal waits while there is no leader, and is sent once a leader is known', async () => {
     const world = new World();
     world.outcome = 'no-leader';
     const answer = world.propose();
@@ -103,7 +103,7 @@ describe('proposals', () => {
     assert.deepEqual(await answer, { header: { revision: 7 } });
   });
 
-  test('time out with an error that says whether a leader ever accepted them', async () => {
+  test('a timeout error says whether a leader ever accepted the proposal', async () => {
     const world = new World();
     const taken = world.propose();
     world.outcome = 'no-leader';
@@ -113,7 +113,7 @@ describe('proposals', () => {
     assert.equal(world.clock.pendingTimers, 0);
   });
 
-  test('are rejected if they are too large, if too many are pending, or if the member is stopping', async () => {
+  test('a proposal is rejected if it is too large, if too many are pending, or if the member is stopping', async () => {
     const world = new World();
     assert.equal(await world.propose(2000), 'requestTooLarge');
     world.outcome = 'too-many-uncommitted';

@@ -33,8 +33,8 @@ interface Waiter {
 const WAITERS_MAX = 5000;
 
 /**
- * Tracks this member's requests from proposal to response. A request is valid only in the term in which it was proposed (SM-3). Once an
- * entry of a later term has been applied, the old copy can never take effect, so the request is proposed again. Clients therefore see a
+ * Tracks this member's requests from proposal to response. A proposal is valid only in the term in which it was made (SM-3). Once an entry
+ * of a later term has been applied, a pending proposal can no longer take effect, so its request is proposed again. Clients therefore see a
  * leader failure as a delay, not as an error.
  */
 export class Proposals {
@@ -56,9 +56,11 @@ export class Proposals {
   }
 
   /**
-   * Proposes a request, and resolves with the response once this member has applied it. Rejects if the request fails or times out; after a
-   * timeout, the outcome is unknown. With `isForThisTerm`, a term change rejects the request instead of proposing it again, because it may
-   * be invalid under another leader (LEASE-2).
+   * Proposes a request, and resolves with the response once this member has applied it. Rejects if the request fails or times out. After a
+   * timeout, the outcome is unknown.
+   *
+   * Set `isForThisTerm` for a request that may be invalid under another leader. If the term changes, such a request is rejected instead of
+   * being proposed again (LEASE-2).
    */
   propose(body: RequestBody, isForThisTerm = false): Promise<Init<object>> {
     return new Promise((resolve, reject) => {
@@ -116,7 +118,7 @@ export class Proposals {
   #tryPropose(waiter: Waiter): void {
     const { self, requestBytesMax } = this.#options;
     const term = this.#options.term();
-    // Raft keeps this data in memory for up to two checkpoints.
+    // Copy the data with `keepBytes`, because Raft keeps it in memory for up to two checkpoint intervals.
     const data = keepBytes(
       internalRequestCodec.encode({ ...waiter.body, proposer: self, id: waiter.id, term }),
     );
@@ -125,7 +127,7 @@ export class Proposals {
     if (outcome === 'accepted' || outcome === 'forwarded') waiter.term = term;
     else if (outcome === 'too-large') this.#refuse(waiter, 'requestTooLarge');
     else if (outcome === 'too-many-uncommitted') this.#refuse(waiter, 'tooManyRequests');
-    // Without a leader the request waits for the next one.
+    // If there is no leader, the request stays pending until a leader is elected.
   }
 
   #proposeAgain(waiter: Waiter): void {

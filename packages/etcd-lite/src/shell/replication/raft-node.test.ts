@@ -75,7 +75,7 @@ class World {
 }
 
 describe('the Raft driver', () => {
-  test('NODE-2 sends appends before the disk write and acknowledgements after it, then applies and advances', async () => {
+  test('NODE-2 the driver sends append messages before the disk write, and acknowledgements only after it', async () => {
     const world = new World();
     await world.give(
       ready({ entries: [entry(1)], messages: [message('append')], messagesAfterWrite: [message('ack')] }),

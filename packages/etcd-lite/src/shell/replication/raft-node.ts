@@ -31,11 +31,11 @@ export interface RaftNodeOptions {
   readonly reads: (reads: readonly ReadState[]) => void;
   readonly leadership: (state: SoftState) => void;
   /**
-   * Called when there is a new leader. Requests proposed during the call are sent without delay: a leader includes them in its first
-   * appends, and a follower in its messages to the leader in this round.
+   * Called when there is a new leader. Requests that are proposed from within this callback are sent without delay. A leader includes them
+   * in its first append messages, and a follower forwards them to the leader in the current round.
    */
   readonly leaderKnown: () => void;
-  /** Called just before each round, so that requests from this event loop iteration can still be included. */
+  /** Called just before each Raft round, so that requests that arrived in this event loop iteration can still join the round. */
   readonly beforeRound: () => void;
   /** Called when the disk has failed or an invariant was violated. The process must exit. */
   readonly fatal: (error: unknown) => void;
@@ -67,19 +67,21 @@ interface Taken {
  */
 export class RaftNode {
   readonly #options: RaftNodeOptions;
-  /** The Readies for which `advance` has not been called yet, in order. */
+  /** The Raft `Ready` batches for which `advance` has not been called yet, in order. */
   readonly #taken: Taken[] = [];
   readonly #traffic = new Traffic();
   #isAwake = false;
   #isStopped = false;
   #isDriving = false;
   #driving: Promise<void> | undefined;
-  /** A new commit index, to be written with the next record. */
+  /** Hard state in which only the commit index has changed. It is written together with the next WAL record. */
   #commitOnly: Ready['hardState'];
   #tickTimer: Timer | undefined;
   #isLeader = false;
   #leader: string | undefined;
-  /** Ticks that ran more than one interval late while this member was the leader: a sign of a starved process. */
+  /**
+   * Counts the ticks that ran more than one interval late while this member was the leader. Late ticks suggest that the process is starved.
+   */
   lateHeartbeats = 0;
 
   constructor(options: RaftNodeOptions) {
@@ -99,8 +101,8 @@ export class RaftNode {
   }
 
   /**
-   * Processes Raft's new input in a microtask. Unlike `wake`, it never waits for the end of this event loop iteration. It is meant for
-   * leader changes, during which no client is served.
+   * Processes Raft's new input in a microtask. Unlike `wake`, it never waits for the end of the event loop iteration. It is used during
+   * leader changes, because clients cannot be served until the change is complete.
    */
   runSoon(): void {
     queueMicrotask(() => this.#round());
@@ -151,7 +153,10 @@ export class RaftNode {
     if (!this.#isDriving) this.#driving = this.#drive();
   }
 
-  /** The first half of the loop: takes Raft's Readies, and immediately does the work that need not wait for a write. */
+  /**
+   * The first half of the Raft loop. Takes each pending `Ready` from Raft, and immediately does the work that does not have to wait for a
+   * disk write.
+   */
   #take(): void {
     const { raft, send, leadership, leaderKnown, beforeRound } = this.#options;
     const { leader } = raft;
@@ -159,7 +164,7 @@ export class RaftNode {
     this.#leader = leader;
     beforeRound();
     for (let ready = raft.ready(); ready !== undefined; ready = raft.ready()) {
-      // A leader's appends are sent now, before its own write.
+      // A leader sends its append messages now, before it has written the entries to its own disk.
       if (ready.messages.length > 0) {
         send(ready.messages);
       }
@@ -168,7 +173,8 @@ export class RaftNode {
         leadership(ready.softState);
       }
       this.#taken.push({ ready, isPersisted: false, isApplied: false });
-      // A leader applies first, because its clients are waiting. A follower writes first, because the leader is waiting for that.
+      // A leader applies committed entries before it writes new ones to disk, because its clients are waiting. A follower writes to disk
+      // first, because the leader is waiting for that write.
       if (this.#isLeader || this.#isDriving) this.#applyDurable();
       // Each read then waits until its own index has been applied.
       if (ready.reads.length > 0) this.#options.reads(ready.reads);
@@ -176,11 +182,13 @@ export class RaftNode {
   }
 
   /**
-   * The second half of the Raft loop. For each Ready, it writes to disk, sends the messages that waited for the write, restores any
-   * snapshot, applies entries and calls `advance`. It never rejects.
+   * The second half of the Raft loop. For each Ready, it writes to disk, sends the messages that were waiting for that write, restores any
+   * snapshot, applies entries and calls `advance`. The returned promise never rejects.
    *
-   * It only awaits steps that are still pending. On a fast disk, a single client's write is therefore persisted, committed, applied and
-   * answered in one event loop iteration. `#isDriving` becomes false as soon as no Ready is left, so that the next round restarts the loop.
+   * A step that completes synchronously is not awaited. With a fast disk and a single client, a write is therefore persisted, committed,
+   * applied and answered in one event loop iteration.
+   *
+   * `#isDriving` is cleared as soon as no Ready is left, so that the next Ready starts this loop again.
    */
   async #drive(): Promise<void> {
     const { raft, send, restore } = this.#options;
@@ -228,7 +236,7 @@ export class RaftNode {
     const record = this.#recordOf(batch.map(({ ready }) => ready));
     let written: Promise<void> | undefined;
     if (record !== undefined) {
-      // Allow a blocking write for a single entry or a vote, because a client or candidate is waiting for just this write.
+      // A single entry or a vote may be written synchronously, because a client or a candidate is waiting for this one write.
       const isLone = record.snapshot === null && (record.entries?.length ?? 0) <= 1;
       written = this.#options.append(record, isLone);
       if (written !== undefined) this.#applyDurable();
@@ -254,7 +262,7 @@ export class RaftNode {
     };
   }
 
-  /** Applies committed entries that are on disk, up to the next snapshot to restore (NODE-3). */
+  /** Applies the committed entries that are already on disk. It stops when it reaches a snapshot that has to be restored (NODE-3). */
   #applyDurable(): void {
     let unwritten = Number.POSITIVE_INFINITY;
     for (const taken of this.#taken) {

@@ -25,7 +25,7 @@ export function serverNameOf(bytes: Buffer): string | undefined {
 
 function readServerName(hello: Buffer): string {
   if (hello[0] !== CLIENT_HELLO) return '';
-  // Type and length, version, random bytes.
+  // Skip the message type and length (4 bytes), the version (2) and the random bytes (32).
   let at = 4 + 2 + 32;
   at += 1 + hello.readUInt8(at); // session
   at += 2 + hello.readUInt16BE(at); // ciphers
@@ -36,7 +36,7 @@ function readServerName(hello: Buffer): string {
   while (at + 4 <= end) {
     const [type, length] = [hello.readUInt16BE(at), hello.readUInt16BE(at + 2)];
     at += 4;
-    // The extension is a list of names, but host names are the only defined type.
+    // The SNI extension holds a list of names of different types. Host name is the only defined type, so read the first entry.
     if (type === SERVER_NAME && length > 5)
       return hello.toString('latin1', at + 5, at + 5 + hello.readUInt16BE(at + 3)).toLowerCase();
     at += length;

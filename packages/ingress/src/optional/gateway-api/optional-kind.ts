@@ -32,7 +32,7 @@ export class OptionalKind<T extends KubeObject> {
     const definitions = this.#options.createInformers();
     this.#definition = followDefinition(definitions, this.#options.plural, (served) => this.#follow(served));
     definitions.start(signal);
-    // If the CRD does not exist, the informer emits no event, so also call `onChange` after the first list.
+    // Call `onChange` after the initial sync too, because the informer emits no event if the CRD does not exist.
     definitions.waitForSync(signal).then(this.#options.onChange, () => undefined);
     signal.addEventListener('abort', () => this.#stop(), { once: true });
   }

@@ -11,7 +11,7 @@ import { type ChosenStream, chooseGatewayRoute, chooseStream } from './core/matc
 import { forwardStream, UdpForwarder } from './stream-forward.ts';
 import { TlsPort } from './tls-port.ts';
 
-/** Serves the listeners of Gateways: alongside Ingresses on ports 80 and 443, and on additional ports that it opens. */
+/** Serves the listeners of Gateways. Ports 80 and 443 are shared with Ingresses. This class opens any other ports itself. */
 export class GatewayPorts implements ServerPart {
   readonly #server: IngressServer;
   readonly #listeners: () => readonly ServedListener[];

@@ -120,7 +120,7 @@ suite('connections through Gateways', () => {
     });
   });
 
-  test('TLS for a TLSRoute is passed through, and other host names on the port are still served', async () => {
+  test("a TLSRoute's connections are passed through, and other host names on the same port are still served", async () => {
     const backend = await listening(
       createTlsServer({ cert: own.cert, key: own.key }, (socket) => socket.end('from the backend')),
     );

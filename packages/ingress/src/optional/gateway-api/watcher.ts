@@ -40,7 +40,7 @@ export class GatewayWatcher {
   readonly #deps: IngressDeps;
   readonly #onListeners: () => void;
   readonly #definitions: InformerFactory;
-  /** Informers for classes and Gateways. Other kinds are only watched while there is a Gateway of this controller. */
+  /** Informers for GatewayClasses and Gateways. Other kinds are only watched while this controller manages at least one Gateway. */
   #gateways: Watched | undefined;
   #routes: Watched | undefined;
   readonly #kinds: {
@@ -151,8 +151,8 @@ export class GatewayWatcher {
   }
 
   /**
-   * Starts or stops watches immediately, and schedules an update of the ports and the status. The update is delayed, so that another node
-   * may write the status first.
+   * Starts or stops watches immediately, and schedules an update of the ports and the status. The update is delayed to give another node
+   * the chance to write the status first.
    */
   #lookSoon(): void {
     const hasGateway = this.#hasGateway();

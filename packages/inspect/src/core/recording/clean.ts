@@ -25,12 +25,12 @@ const ONLY_TIME = new RegExp(`^${TIME}$`);
 const LEADING_TIME = new RegExp(`^${TIME} `);
 /** Numbers below this value are not treated as secrets, because they are usually ports, counts or sizes. */
 const SECRET_NUMBER_MIN = 100_000;
-/** Data that is nested more deeply is removed without being inspected. */
+/** Data nested deeper than this limit is removed without being inspected. */
 const DEPTH_MAX = 200;
 
 export class Cleaner {
   readonly #search: Search;
-  /** A field whose whole value is one of these names is never changed, so that references between objects stay intact. */
+  /** Names and UIDs that are never redacted when they are the whole value of a field. This keeps references between objects intact. */
   readonly #names: Set<string>;
   /** Caches cleaned values, so that data shared between versions of an object is still shared after cleaning. */
   readonly #cleaned = new WeakMap<object, unknown>();
@@ -38,8 +38,9 @@ export class Cleaner {
 
   /**
    * Collects the Secret values to redact. `objects` must include every version of every object, because a value may appear in an object
-   * that is older than its Secret. A value is not redacted if it occurs in a name or in `publicWords`, because the recording shows those
-   * anyway.
+   * before its Secret is created.
+   *
+   * A value that occurs in an object name or in `publicWords` is not redacted, because the recording shows names and public words anyway.
    */
   constructor(objects: readonly object[], publicWords: readonly string[] = []) {
     const known = knownValuesOf(objects.filter(isSecret));
@@ -49,7 +50,7 @@ export class Cleaner {
     this.#search = new Search(known);
   }
 
-  /** Cleans the keys and values of any JSON. Returns the value itself if there is nothing to remove. */
+  /** Redacts secrets from the keys and values of any JSON value. Returns `value` itself if there is nothing to redact. */
   clean<T>(value: T, depth = 0): T {
     if (typeof value === 'string') return this.#text(value, depth) as T;
     if (typeof value === 'number')
@@ -77,7 +78,8 @@ export class Cleaner {
   }
 
   /**
-   * Redacts a log, keeping every line and its timestamp. Timestamps are stripped during the search, so that multi-line values are found.
+   * Redacts secrets in a log, and keeps every line and its timestamp. The search for secrets ignores the timestamps, so that it also finds
+   * a value that spans several lines.
    */
   cleanLog(log: string): string {
     const lines = log.split('\n');
@@ -124,7 +126,7 @@ export class Cleaner {
   #newText(text: string, depth: number): string {
     if (isSecretManifest(text)) return LEFT_OUT;
     if (jsonIn(text) === undefined) return this.#redacted(text, true);
-    // JSON is searched as text before it is parsed, because a Secret's value may itself be JSON.
+    // Redact the raw text before parsing it. A Secret's value may itself be JSON, and parsing would split that value into fields.
     const searched = this.#redacted(text, false);
     const json = jsonIn(searched);
     if (json === undefined) return LEFT_OUT;
@@ -164,7 +166,8 @@ function knownValuesOf(secrets: readonly object[]): KnownValues {
     for (const part of partsOf(bytes)) known.add(part);
     for (const certificate of certificatesIn(bytes)) certificates.add(certificate);
   }
-  // Do not search for values that also occur in a certificate. A private key contains its public key, which is also in the certificate.
+  // Values that also occur in a certificate are public, so do not redact them. For example, a private key file contains the public key,
+  // which is also in the certificate.
   for (const certificate of certificates) known.forgetThoseIn(certificate);
   return known;
 }

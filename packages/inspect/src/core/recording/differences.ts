@@ -36,9 +36,11 @@ export function pathText(path: readonly string[]): string {
 const ENTRY_AGE_MS_MAX = 3000;
 
 /**
- * Returns the field manager that made the write, which is normally the one whose `managedFields` timestamp changed. Timestamps have a
- * resolution of one second, so a second write may not change them. In that case, returns a manager that owns a changed field. Returns
- * undefined for deletions, bindings and lab resets.
+ * Returns the field manager that made the write, which is normally the one whose `managedFields` timestamp changed. These timestamps have a
+ * resolution of one second, so another write within the same second may leave them unchanged. In that case, returns a manager that owns a
+ * changed field.
+ *
+ * Returns undefined for deletions, bindings and lab resets.
  */
 export function managerOf(
   before: RecordedObject | undefined,

@@ -63,7 +63,7 @@ function dataAt(recording: Recording, revision: number, query = ''): unknown {
   return code === 200 ? Object.fromEntries(items.map(({ metadata, data }) => [metadata.name, data])) : code;
 }
 
-/** Few keys are used, so that two values often share some. */
+/** Generates random JSON values. Object keys come from a small set, so that two values often have keys in common. */
 const { value: values } = fc.letrec((tie) => ({
   value: fc.oneof(
     { maxDepth: 3 },

@@ -6,7 +6,7 @@ import type { RecordedFault } from './format.ts';
 import type { Replay } from './replay.ts';
 
 const STEP_MS = 100;
-/** With Kubernetes' default timings, pods stay on a dead node for six minutes. */
+/** This must be longer than six minutes, which is how long pods stay on a dead node with Kubernetes' default timings. */
 const GIVE_UP_MS = 10 * 60_000;
 
 /**
@@ -26,7 +26,7 @@ export function lastNodeFault({ recording, startMs }: Replay, timeMs: number): R
   );
 }
 
-/** Computes each state of the stopwatch after the fault, with the time at which that state begins. */
+/** Replays the stopwatch that times the recovery from a fault. Returns each of its states, with the time at which that state begins. */
 export function stopwatchAfter(replay: Replay, { atMs, operation, members: [member = ''] }: RecordedFault) {
   let state = { revision: 0, cluster: stateAt(replay, 0, member) };
   const clusterAt = (timeMs: number) => {
@@ -36,7 +36,8 @@ export function stopwatchAfter(replay: Replay, { atMs, operation, members: [memb
   };
   let watch = startStopwatch({ member, what: FAULTS[operation] ?? '', isNode: true }, clusterAt(atMs), atMs);
   const states: { fromMs: number; watch: Stopwatch }[] = [{ fromMs: atMs, watch }];
-  // After the node is back or the lab is reset, new pods no longer count as recovery from this fault.
+  // Stop measuring at the next operation on this node, or when the lab is reset. Pods created after that do not count as recovery from this
+  // fault.
   const next = replay.recording.faults.find(
     (later) => later.atMs > atMs && (later.operation === 'reset' || later.members.includes(member)),
   );

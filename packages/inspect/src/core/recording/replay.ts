@@ -26,12 +26,12 @@ const EFFECTS: Readonly<Record<Operation | 'reset', Partial<Member>>> = {
 export class Replay {
   readonly recording: Recording;
   readonly history: History;
-  /** The versions after the first revision. */
+  /** The object versions that were written after the recording's first revision. */
   readonly writes: readonly Version[];
   readonly startMs: number;
   readonly endMs: number;
   readonly #byObject: ReadonlyMap<string, readonly Version[]>;
-  /** For each kind, the versions of each of its objects, in the order of their keys. */
+  /** Maps each kind to its objects, sorted by key. Each object is represented by the list of its versions. */
   readonly #byKind: ReadonlyMap<number | undefined, readonly (readonly Version[])[]>;
   readonly #objects = new WeakMap<Version, RecordedObject>();
   readonly #steps: ReadonlyMap<number | undefined, Step>;
@@ -116,8 +116,8 @@ export class Replay {
         ({ members, operation }) => members.includes(name) || operation === 'reset',
       );
       const member: Member = { name, kind, state: 'running', isCut: false };
-      // If all of a member's faults predate the recording, ignore them and use its final state. They may come from an earlier lab, through
-      // a backup or a Compose folder.
+      // If all of a member's faults happened before the recording started, ignore them and use the member's final state. Such faults may
+      // have been carried over from an earlier lab in a backup or a Compose folder.
       if (own.length > 0 && own.every(({ atMs }) => atMs < this.startMs)) return { ...member, state, isCut };
       for (const { atMs, operation } of own) if (atMs <= timeMs) Object.assign(member, EFFECTS[operation]);
       return member;

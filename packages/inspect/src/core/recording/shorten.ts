@@ -1,7 +1,9 @@
 /** Drops the oldest parts of a recording that is too large. */
 import { type History, idOf, type RecordedLog } from './format.ts';
 
-/** Keeps this fraction of the writes, dropping the oldest. The objects remain exact at every remaining revision. */
+/**
+ * Drops the oldest writes, so that the fraction `share` of them remains. The state of all objects at each remaining revision is unchanged.
+ */
 export function newestHistory(history: History, share: number): History {
   const { versions } = history;
   const writes = versions.filter(({ revision }) => revision > history.first);

@@ -7,7 +7,7 @@ import { type Inference, type TraceSubject, UNKNOWN, type Write, Writes } from '
 
 /** One line of a trace. Times are wall-clock times. */
 export interface Span {
-  /** Stable across builds of the same trace. */
+  /** The span's id, which stays the same when the trace is rebuilt. */
   readonly id: string;
   readonly parent: string | undefined;
   /** `admission`, `commit` and `watch` are phases of their parent write. */
@@ -19,7 +19,7 @@ export interface Span {
   readonly endMs: number;
   readonly error?: string | undefined;
   readonly inferred?: Inference | undefined;
-  /** Only for a write. */
+  /** Only set if the span represents a write. */
   readonly step?: Step | undefined;
 }
 
@@ -39,9 +39,9 @@ export interface Trace {
 }
 
 export interface TraceChoice {
-  /** The write to trace, instead of the last change. */
+  /** The revision of the write to trace. By default, the latest change is traced. */
   readonly revision?: number | undefined;
-  /** Trace the last change up to this revision. */
+  /** Trace the latest change that was made at or before this revision. */
   readonly untilRevision?: number | undefined;
 }
 

@@ -3,7 +3,7 @@ import type { TraceStep } from '@kubelab/api/trace';
 export interface Step extends TraceStep {
   /** The API server that recorded the step. */
   readonly server: string;
-  /** The index and the term of its entry in etcd's Raft log. */
+  /** The index and term of this step's entry in etcd's Raft log. */
   readonly raft?: readonly [number, number] | undefined;
 }
 

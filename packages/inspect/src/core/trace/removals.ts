@@ -16,7 +16,7 @@ export function joinRemovals(steps: readonly Step[]): {
     const mark = step.verb === 'delete' ? byRevision.get(step.previous ?? 0) : undefined;
     if (mark?.revision === undefined || mark.verb !== 'update' || !isSameRequest(mark, step)) continue;
     firstOf.set(step.revision, mark.revision);
-    // The times of both writes are measured from the start of the request.
+    // Each write's `admitMs` is measured from the start of the request, which the two writes share.
     const storeMs = (step.admitMs ?? 0) + (step.storeMs ?? 0) - (mark.admitMs ?? 0);
     joined.set(mark, {
       ...mark,

@@ -52,7 +52,10 @@ export function rowsOf({ spans }: Trace, hasPhases: boolean): Row[] {
   return rows;
 }
 
-/** Ranks admission and commit spans first. A watch event may arrive before etcd's response, but is shown after it. */
+/**
+ * Sorts admission and commit spans before other spans. A watch event is therefore shown after the commit, even if it arrived before etcd's
+ * response.
+ */
 function rankOf({ type }: Span): number {
   return type === 'admission' || type === 'commit' ? 0 : 1;
 }

@@ -16,7 +16,7 @@ function subjectOf(object: string) {
   return { group: '', resource: `${kind}s`, kind, namespace: 'default', name };
 }
 
-/** Returns a write made by kubectl, unless `more` overrides that. An object's uid is its name. */
+/** Returns a trace step for a write by kubectl. `more` overrides its fields. The object's name is also used as its uid. */
 function write(revision: number, verb: string, object: string, more: Partial<Step> = {}): Step {
   const times = { atMs: 1000 + revision * 10, admitMs: 1, storeMs: 2, raft: [revision + 5, 2] as const };
   return {
@@ -159,7 +159,7 @@ test('a change that is no longer in the history is reported as missing, not repl
   assert.match(known.notes.join(), /Some later writes of these objects are missing/);
 });
 
-test("a trace infers what caused an operator's write from the object, owner or watch, but not a user's write", () => {
+test("a trace infers the cause of an operator's write, but never of a user's write", () => {
   const operator = { user: 'system:serviceaccount:ops:sites', agent: 'manager' };
   const sent = (revision: number) =>
     write(revision, 'watch', 'site/one', {
@@ -237,7 +237,7 @@ test("if a lab reset wrote or deleted an object last, the object's trace names t
   assert.match(at()?.notes.join() ?? '', /no longer exists. It was probably deleted by the reset/);
 });
 
-test('a chain of thousands of writes restarts at the left margin instead of being indented further', () => {
+test('a trace of thousands of chained writes resets its indentation instead of indenting without limit', () => {
   const chain = Array.from({ length: 5000 }, (_, index) =>
     write(index + 2, 'create', `job/${index}`, by('cronjob', index + 1)),
   );
@@ -274,7 +274,7 @@ test('every source file that a trace links to exists, and every controller is ma
   );
 });
 
-test("a trace merges setting a pod's deletionTimestamp and deleting the pod, and shows the effects of both", () => {
+test("a trace merges a pod's deletionTimestamp update and its deletion into one step with the effects of both", () => {
   const steps = [
     write(10, 'update', 'pod/a', { change: 'mark', atMs: 1100 }),
     write(11, 'create', 'pod/b', by('replicaset', 10)),

@@ -90,7 +90,7 @@ function fileOf(step: Step): string {
   ];
 }
 
-/** The text that precedes the detail, and the source file. */
+/** For each kind of work, the phrase that is shown before the work's `detail`, and the key of its source file in `STEP_FILES`. */
 const WORK = new Map<string, readonly [string, keyof typeof STEP_FILES]>([
   ['choice', ['chooses', 'choice']],
   ['sandbox', ['creates the sandbox', 'sandbox']],

@@ -23,8 +23,8 @@ export interface Write extends Step {
 }
 
 /**
- * How the cause of a write was inferred if the client did not report it. The cause is the last change of the same object (`object`), the
- * last change of its owner (`owner`), or the last custom resource event sent to the client (`watch`).
+ * How the cause of a write was inferred when the client did not report one. With `object`, the cause is the previous change to the same
+ * object. With `owner`, it is the last change to the object's owner. With `watch`, it is the last custom resource event sent to the client.
  */
 export type Inference = 'object' | 'owner' | 'watch';
 
@@ -79,7 +79,10 @@ export class Writes {
     return this.#resets.findLast(({ revisions: [after, last] }) => revision > after && revision <= last);
   }
 
-  /** Returns the revisions that caused a step, newest first. A controller is also triggered by its own writes, which are listed last. */
+  /**
+   * Returns the revisions that caused a step, newest first. A controller can also be triggered by its own writes; those revisions are moved
+   * to the end of the list.
+   */
   causesOf(step: Step): number[] {
     const inferred = this.#inferred.get(step);
     if (inferred !== undefined) return [inferred.revision];
@@ -106,7 +109,8 @@ export class Writes {
   }
 
   /**
-   * Returns the object's latest write up to `untilRevision`, ignoring status updates and consequences of an earlier write to the object.
+   * Returns the object's latest write up to `untilRevision`. Status updates are ignored, and so are writes that were caused by an earlier
+   * write to the same object.
    */
   lastChange({ group, resource, namespace, name }: TraceSubject, untilRevision: number): Write | undefined {
     return this.all.findLast(
@@ -139,10 +143,10 @@ export class Writes {
     this.#byRevision.set(revision, { ...object, verb: UNKNOWN, revision, user: '', server: '', atMs: 0 });
   }
 
-  /** TREE-1: infers the causes of writes that have no trace header, and of no others. Inferred links are marked in the output. */
+  /** TREE-1: infers the cause of a write only if the write has no trace header. Inferred links are marked in the output. */
   #infer(): void {
-    // A client counts as an object's controller if it reacts to the object or creates one of its dependents. Updating a dependent is not
-    // enough to make a client the owner's controller.
+    // A client counts as an object's controller if it reacts to the object or creates one of the object's dependents. Merely updating a
+    // dependent does not count.
     const controllers = new Set<string>();
     const watchers = new Set(
       [...this.#sent.values()].flat().map((step) => `${writerOf(step)} ${this.at(step.sent)?.uid}`),
@@ -163,8 +167,8 @@ export class Writes {
     const lastChanges = new Map<string | undefined, Write>();
     const reacts = (write: Write) => {
       if (write.change !== 'metadata' || write.note !== undefined) return isReaction(write);
-      // A metadata change needs extra checks to count as a controller's reaction. Users also edit labels and annotations, and a user who
-      // once removed a finalizer looks like a controller.
+      // Apply extra checks before treating a metadata change as a controller's reaction, because users also edit labels and annotations. A
+      // user who once removed a finalizer would otherwise be mistaken for a controller.
       const last = lastChanges.get(write.uid);
       return (
         controls(write, write) &&
@@ -181,8 +185,8 @@ export class Writes {
       const sent = this.at(
         this.#sent.get(write.user)?.findLast((step) => step.sent < write.revision)?.sent ?? 0,
       );
-      // Only treat the watch event as the cause if the write is to a different resource. A test often runs in the same program as its
-      // operator, and itself changes the objects that the operator watches.
+      // Only treat the watch event as the cause if the write is to a different resource than the event. A write to the same resource may
+      // come from a test, which often runs in the same process as the operator and edits the objects that the operator watches.
       return [
         sent !== undefined && sent.resource !== write.resource && controls(write, sent) ? sent : undefined,
         'watch',
@@ -207,7 +211,9 @@ function writerOf({ user, agent }: Step): string {
   return `${user} ${agent}`;
 }
 
-/** Whether this is the kind of write with which a controller responds to an object. */
+/**
+ * Reports whether the write looks like a controller's reaction to an object, such as a status update, a binding or a change to finalizers.
+ */
 function isReaction(step: Step): boolean {
   return step.change === 'status' || keepsGeneration(step);
 }
@@ -226,8 +232,8 @@ function isEnd({ verb, change }: Step): boolean {
 }
 
 /**
- * Reports whether an unknown write may be more than a status update. If the write did not change the generation, it is assumed to be a
- * status update.
+ * Reports whether a write whose verb is unknown may have changed more than the object's status. A write that leaves the generation
+ * unchanged is assumed to be a status update.
  */
 function mayBeChange({ generation }: Write, known: Write | undefined): boolean {
   if (known === undefined) return true;

@@ -22,7 +22,10 @@ import { type Backends, gatherBackends } from './service.ts';
 
 const HTTPS = 443;
 
-/** Extends the advice with an alternative: delete the object, in case it was left behind when its server was uninstalled. */
+/**
+ * Appends a second option to the advice: delete the object. This helps if the server behind the object was uninstalled and the object was
+ * left over.
+ */
 function orDelete(facts: Facts, { next, ...rest }: Explanation): Explanation {
   return {
     ...rest,
@@ -78,7 +81,7 @@ export function conversionStep(command: string): string {
 export const NO_CONVERSION = { spec: { conversion: { strategy: 'None', webhook: null } } };
 
 interface Related extends Backends {
-  /** Whether `awaited` is an object of this kind rather than the webhook's Service. */
+  /** True if `awaited` is a custom resource of this CRD. False if it is the conversion webhook's Service. */
   awaitsObject: boolean;
 }
 

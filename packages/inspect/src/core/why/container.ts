@@ -83,8 +83,8 @@ export function whyEnded(
   if (end.reason === 'StartError' || end.reason === 'ContainerCannotRun')
     return because('start', `${who} cannot run its command.`, [ended], 'Correct `command`, or the image.');
   const kill = findEvent(own, ['Killing'], /failed (liveness|startup) probe/);
-  // Attribute the exit to the kill event if the event is from this run, or if the exit code shows a kill. An older event must be accepted
-  // in that case, because repeated events are eventually dropped.
+  // Blame the exit on the failed probe if the `Killing` event is from this run of the container. If the exit code shows that the container
+  // was killed, accept an older event too, because repeated events are eventually dropped.
   if (kill && (KILLED.has(end.exitCode) || (kill.lastTimestamp ?? '') >= (end.startedAt ?? ''))) {
     const probe = kill.message?.includes('liveness') === true ? 'Liveness' : 'Startup';
     const failure = findEvent(own, ['Unhealthy'], new RegExp(`^${probe} probe`));
@@ -113,7 +113,7 @@ function whyNotCreated(facts: Facts<Pod>): Explanation | undefined {
     FailedCreatePodSandBox: ['sandbox', 'its node cannot create its sandbox'],
     FailedPrepareDynamicResources: ['device', 'its devices cannot be prepared'],
   };
-  // If a container has been created since then, the problem is resolved.
+  // Also look for `Created` events: if a container was created after the failure, the problem is resolved.
   const event = findEvent(facts, [...Object.keys(needs), 'Created']);
   const [cause, what] = needs[event?.reason ?? ''] ?? [];
   if (cause === undefined) return undefined;

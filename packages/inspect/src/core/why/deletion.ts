@@ -28,7 +28,7 @@ const CLAIM_PROTECTION = 'kubernetes.io/pvc-protection';
 const VOLUME_PROTECTION = 'kubernetes.io/pv-protection';
 const FOREGROUND = 'foregroundDeletion';
 
-/** The finalizers of Kubernetes' own controllers: what each waits for, and the next step. */
+/** Maps each finalizer of a built-in Kubernetes controller to the condition that it waits for and the advice for the user. */
 const FINALIZERS = new Map<string, readonly [until: string, next: Advice]>([
   [CLAIM_PROTECTION, ['no pod uses it', CHECK_CONTROLLER]],
   [VOLUME_PROTECTION, ['no claim is bound to it', CHECK_CONTROLLER]],
@@ -148,7 +148,10 @@ function whyHeld(facts: Known<AnyObject, Related>, awaited?: Explanation): Expla
   return because('finalizer', removed, held, next);
 }
 
-/** Explains a deletion that waits for `facts.awaited` to be deleted first. `problem` is the awaited object's problem. */
+/**
+ * Explains a deletion that is blocked until another object, `facts.awaited`, has been deleted. `problem` explains what is wrong with that
+ * other object, if anything.
+ */
 export function whyAwaited(
   facts: Facts,
   problem: Explanation | undefined,

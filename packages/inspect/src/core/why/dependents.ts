@@ -3,7 +3,10 @@ import type { AnyObject, Subject } from './facts.ts';
 import { CLAIMS, INGRESSES, type Kind, PODS, SERVICES, WORKLOADS } from './kinds.ts';
 import { type Lookup, subjectOf } from './rules.ts';
 
-/** The built-in kinds that operators create and that can have problems. Workloads come first, because they explain the others. */
+/**
+ * The built-in kinds that operators create and that can have problems. Workloads come first, because a problem with a workload explains
+ * problems with the other kinds.
+ */
 const USUAL = [...WORKLOADS, PODS, CLAIMS, SERVICES, INGRESSES];
 
 function isBuiltIn({ group }: Kind): boolean {
@@ -11,9 +14,9 @@ function isBuiltIn({ group }: Kind): boolean {
 }
 
 /**
- * Finds an object's dependents by listing each kind, because the API has no index of owners. With `breadth` set to `likely`, it only lists
- * the kinds in `USUAL`. If the owner is a custom resource, it also lists custom resources, HorizontalPodAutoscalers, PodDisruptionBudgets
- * and PersistentVolumes.
+ * Finds an object's dependents by listing each kind, because the API has no index of owners. If `breadth` is `likely`, only the kinds in
+ * `USUAL` are listed for a built-in owner. For an owner that is a custom resource, `likely` also covers custom resources,
+ * HorizontalPodAutoscalers, PodDisruptionBudgets and PersistentVolumes.
  */
 export async function dependentsOf(
   owner: AnyObject,

@@ -3,10 +3,10 @@ import { humanDuration } from '@kubelab/api/age';
 import { address, type Explanation, type Facts, kubectl, title } from './facts.ts';
 import { conditionsIn } from './other.ts';
 
-/** Most steps of a healthy cluster take less than this. */
+/** In a healthy cluster, most state changes finish within this time. */
 export const PATIENCE_MS = 2 * 60_000;
 
-/** Replaces the advice to wait if the object has not changed for a long time. */
+/** If the object has not changed for `PATIENCE_MS`, the explanation stops advising the user to wait and suggests a next step. */
 export function withElapsedTime(facts: Facts, found: Explanation): Explanation {
   if (found.whenOverdue === undefined) return found;
   const { creationTimestamp, deletionTimestamp, managedFields = [] } = facts.object?.metadata ?? {};

@@ -61,7 +61,7 @@ suite('why a pod does not run', () => {
       assert.match(textOf(factsOf(name)), wanted);
       return must(factsOf(name).object);
     });
-  /** Recreates a pod, which is how most of its fields are corrected, and waits until it has no problem. */
+  /** Deletes and recreates a pod, because most pod fields cannot be edited. Then waits until `why` reports no problem with the pod. */
   const recreate = async (...words: Parameters<typeof testPod>) => {
     await node.client.delete(Pod, named(words[0]), { gracePeriodSeconds: 0 });
     return run(...words);
@@ -145,7 +145,7 @@ suite('why a pod does not run', () => {
       await eventually('its event', () => factsOf(name).events.some(({ reason }) => reason === 'Evicted'));
       assert.match(textOf({ ...factsOf(name), object: undefined, isGone: true }), wanted);
     }
-    // Follow the advice: with a request or a priority, the pod survives and one that uses less is evicted instead.
+    // Check that the advice works: once the pod has a resource request or a priority, a pod with lower usage is evicted in its place.
     const requesting = (name: string) => testPod('big', {}, { resources: { requests: { [name]: '1Ki' } } });
     const steps = [
       ['memory.available', requesting('memory')],
@@ -185,7 +185,7 @@ suite('why a pod does not run', () => {
     await answers('shrunk', /^$/);
   });
 
-  test("a CronJob's missed start is reported even without an event, until startingDeadlineSeconds is changed", () => {
+  test("a CronJob's missed start is reported even without an event, but not after startingDeadlineSeconds is edited", () => {
     const at = (time: string, spec: object, editedAt = '00:00:00') => {
       const day = (clock: string) => `2026-01-01T${clock}Z`;
       const metadata = { name: 'x', uid: 'x', resourceVersion: '1', creationTimestamp: day('00:00:00') };
@@ -318,7 +318,7 @@ suite('why a pod does not run', () => {
   });
 
   // This test runs last, because it replaces the kubelet.
-  test('suggests starting the node and recreating the pod after a node shutdown terminates the pod', async () => {
+  test('for a pod terminated by a node shutdown, the advice is to start the node and recreate the pod', async () => {
     await node.stop();
     node = await startTestKubelet();
     await run('victim');

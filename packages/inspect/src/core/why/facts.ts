@@ -21,12 +21,12 @@ export interface AnyObject {
 export interface Facts<T = AnyObject> {
   readonly subject: Subject;
   readonly nowMs: number;
-  /** For a deleted pod, this is the last state that the API can still return, if any. */
+  /** The object to explain. For a deleted pod, this is its last known state, provided that the API can still return it. */
   readonly object: T | undefined;
   readonly isGone: boolean;
   /** The newest first. */
   readonly events: readonly Event[];
-  /** The node of a pod. */
+  /** The pod's node, if the object is a pod. */
   readonly node?: Node | undefined;
   /**
    * The object that this one is waiting for. For example, a pod waits for a claim, a workload or Service for a pod, and a namespace for an
@@ -57,7 +57,7 @@ export interface Explanation {
   readonly whenOverdue?: string | undefined;
 }
 
-/** The next step. Advice to wait comes from `wait`, `waitOr` or `waitThen`. */
+/** The next step that is suggested to the user. To advise waiting, build the value with `wait`, `waitOr` or `waitThen`. */
 export type Advice = string | Pick<Explanation, 'next' | 'whenOverdue'>;
 
 /** The result when the rules find no problem. */
@@ -109,8 +109,8 @@ export function because(
 }
 
 /**
- * Builds the explanation for an object that is waiting for another one. The answer is `sentence`, followed by the root cause from `inner`.
- * Any objects in between are listed as evidence.
+ * Builds the explanation for an object that is waiting for another object, which `inner` explains. The answer is `sentence`, followed by
+ * the root cause from `inner`. If the root cause is further down a chain of objects, the intermediate ones are listed as evidence.
  */
 export function through(
   sentence: string,
@@ -171,7 +171,7 @@ export function said(source: string, message: string | undefined): string {
   return message === undefined || message.trim() === '' ? source : `${source}: ${message.trim()}`;
 }
 
-/** `Pod web-1` */
+/** Returns the kind and name of the object being explained, such as `Pod web-1`. */
 export function title({ subject }: Facts): string {
   return `${subject.kind} ${subject.name}`;
 }

@@ -85,7 +85,7 @@ suite('WHY-2 advice that can destroy data', () => {
     );
   });
 
-  test('kubelab why warns about data loss before it suggests how to unblock deleting a claim', async () => {
+  test('kubelab why warns about data loss before it suggests a fix for a claim that is stuck in Terminating', async () => {
     const spec = { nodeName: 'node-1', volumes: [{ persistentVolumeClaim: { claimName: 'data' } }] };
     for (const finalizer of ['kubernetes.io/pvc-protection', 'example.com/keep']) {
       const objects = [claim(leaving(finalizer)), volume('Delete'), make(PODS, 'p', { spec })] as const;
@@ -241,7 +241,7 @@ suite('elapsed time', () => {
   });
 });
 
-test('kubelab why traces a Service, PDB or PVC without pods to a Deployment that is failing or scaled to 0', async () => {
+test('kubelab why blames a failing or scaled-down Deployment when a Service, PDB or PVC has no pods', async () => {
   const selector = { matchLabels: labels };
   const template = {
     metadata: { labels },

@@ -71,8 +71,8 @@ class Question {
   }
 
   /**
-   * Reads the last state of a deleted pod. Events record the pod's resourceVersion, and the API can list that version until etcd is
-   * compacted.
+   * Reads the last state of a deleted pod. It takes the pod's resourceVersion from its Events, and lists the pod at that version. This
+   * works until etcd compacts that revision.
    */
   async #lastState({ subject, events }: Facts): Promise<Pod | undefined> {
     const version = Math.max(

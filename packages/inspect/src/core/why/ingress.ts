@@ -121,7 +121,7 @@ export const ingressRules: Rules<Ingress, Related> = {
     const hasAddress = (ingress.status?.loadBalancer?.ingress ?? []).length > 0;
     const noClass = whyNoClass(facts, hasAddress);
     if (noClass !== undefined) return noClass;
-    // The lab's controller reports an annotation once, and its message begins with the annotation's name.
+    // The lab's ingress controller reports each unsupported annotation only once. The event's message begins with the annotation's name.
     const warning =
       facts.events.find(
         ({ reason, message = '' }) =>
@@ -167,7 +167,7 @@ function whyNoClass(facts: Known<Ingress, Related>, hasAddress: boolean): Explan
     classes,
   } = facts;
   const name = spec.ingressClassName ?? metadata.annotations?.['kubernetes.io/ingress.class'];
-  // Some controllers serve Ingresses that specify no IngressClass.
+  // Some ingress controllers also serve an Ingress that has no IngressClass.
   if (
     classes === undefined ||
     classes.some((one) => isClassOf(facts.object, one)) ||

@@ -224,7 +224,7 @@ function whyMissed(facts: Known<CronJob>, schedule: string): Explanation | undef
   );
 }
 
-/** Returns the first scheduled time after the last run and the last edit. */
+/** Returns the first time in the schedule that is later than both the CronJob's last run and its last edit. */
 function dueTime(cronJob: CronJob): number | undefined {
   const { metadata, spec, status } = cronJob;
   const afterMs = Math.max(

@@ -100,8 +100,8 @@ async function unconvertible(message: string, look: Lookup): Promise<string | un
 }
 
 /**
- * Returns the facts about one object that the namespace controller is still waiting for. Pods are preferred, because claims and owners wait
- * for pods.
+ * Returns the facts about one remaining object that blocks the namespace's deletion. Picks a pod if there is one, because the deletion of
+ * claims and owners in turn waits for pods.
  */
 async function leftIn(namespace: Namespace, look: Lookup): Promise<Facts | undefined> {
   const message = troubleOf(namespace, 'NamespaceContentRemaining') ?? '';

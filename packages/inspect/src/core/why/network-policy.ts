@@ -76,8 +76,8 @@ function admits({ from = [] }: Rule, pod: Pod, client: Client | undefined): bool
 }
 
 /**
- * Returns a problem if NetworkPolicies block one of these ports, `unknown` if they allow only some clients, and undefined if the ports are
- * open.
+ * Checks whether NetworkPolicies allow traffic to `ports`. Returns a problem if a port is blocked, an `unknown` finding if only some
+ * clients are allowed, and undefined if the ports are open.
  */
 export async function checkPolicies(
   { metadata, spec }: Service,

@@ -39,7 +39,7 @@ test('conditions such as Ready=False and Degraded=True are reported as problems'
     for (const status of ['True', 'False']) assert.equal(await ask(having(type, status)), 'unknown', type);
 });
 
-test('Warning events are reported until the object is Ready, and an outdated observedGeneration is reported too', async () => {
+test('kubelab why reports an outdated observedGeneration, and Warning events of an object that is not yet Ready', async () => {
   const events = [
     { metadata: {}, involvedObject: { uid: 'u' }, type: 'Warning', lastTimestamp: '2026-01-01T00:00:00Z' },
   ];

@@ -26,7 +26,7 @@ const NEGATIVE = [
   /Degraded|Fail|Error|Stalled|Pressure|Invalid|Conflict|Missing|Denied|Rejected|Blocked|Stuck|Problem|Exceeded|Expired|Lost/,
   /Dangling|Paused|Suspended|Disrupted|OutOf|Not[A-Z]|Un(available|healthy|ready|reachable|schedulable|satisfied|resolved)/,
 ];
-/** Conditions that describe an activity or a choice, for which both values are normal. */
+/** Condition types that describe an activity or a choice. Both True and False are normal for them. */
 const NEUTRAL =
   /ing$|Progress$|(Required|Needed|Requested|Limited|Enabled|Disabled|Deleted|Deprecated|Upgradeable|Drifted|Fallback)$|^(Active|Idle)$/;
 const FAILURE = /Fail|Error|Exceeded|Timeout|Invalid|Degraded|Crash|Unhealthy/i;

@@ -36,7 +36,10 @@ import { lossWarning } from './pods.ts';
 import type { Known, Lookup, Rules } from './rules.ts';
 import { gatherUnscheduled, type Unscheduled, whyUnscheduled } from './scheduling.ts';
 
-/** A running container that restarted within this time is still explained, because a crash-looping container runs intermittently. */
+/**
+ * A restart within this time is reported even if the container is running again, because a crash-looping container runs for part of the
+ * time.
+ */
 const RECENT_MS = 10 * 60_000;
 
 interface Owner extends AnyObject {
@@ -109,7 +112,8 @@ function isOutdated({ object: pod, owner }: Known<Pod, Related>): boolean {
   if (owner === undefined || template === undefined || isPodTerminal(pod)) return false;
   const revision = owner.status?.updateRevision;
   if (revision !== undefined) {
-    // A pod with an ordinal below the partition is not outdated, because it would be recreated from the old template.
+    // A StatefulSet pod whose ordinal is below `rollingUpdate.partition` does not count as outdated, because it would be recreated from the
+    // old template.
     const index = Number(name.slice(name.lastIndexOf('-') + 1)) - (owner.spec?.ordinals?.start ?? 0);
     return (
       labels['controller-revision-hash'] !== revision &&
@@ -118,8 +122,8 @@ function isOutdated({ object: pod, owner }: Known<Pod, Related>): boolean {
   }
   const generation = owner.metadata.annotations?.['deprecated.daemonset.template.generation'];
   if (generation !== undefined) return (labels['pod-template-generation'] ?? generation) !== generation;
-  // Skip the comparison if the owner is itself controlled. A Deployment never changes a ReplicaSet's template, so any difference from the
-  // pod comes from admission.
+  // Skip the template comparison if the owner has its own controller, as a Deployment's ReplicaSet does. A Deployment never changes a
+  // ReplicaSet's template, so the pod can only differ from that template because of admission.
   if (controllerOf(owner) !== undefined) return false;
   const essence = ({ nodeSelector, containers }: Pod['spec']) =>
     JSON.stringify([
@@ -247,12 +251,13 @@ function whyTerminating(facts: Known<Pod, Related>, awaited?: Explanation): Find
   );
 }
 
-/** Returns undefined if nothing is known about the pod. */
+/** Explains why a pod no longer exists. Returns undefined if nothing is known about the pod. */
 export function whyGone(facts: Facts<Pod>): Explanation | undefined {
   const { object: pod, events } = facts;
   const evicted = whyEvicted(facts);
   if (evicted !== undefined || events.length === 0) return evicted;
-  // A pod is often deleted because it was failing, so look for failed containers. Ignore those that were only stopped by the deletion.
+  // A pod is often deleted because it was failing, so look for failed containers. Ignore containers that stopped only because the pod was
+  // deleted.
   const statuses = [...(pod?.status?.initContainerStatuses ?? []), ...(pod?.status?.containerStatuses ?? [])];
   const trouble = statuses
     .filter(
@@ -267,7 +272,7 @@ export function whyGone(facts: Facts<Pod>): Explanation | undefined {
     owner === undefined
       ? 'Recreate it if you need it. Only the pods of a workload are replaced automatically.'
       : `${kubectl(facts, 'describe', owner.kind, owner.name)} shows whether its owner deleted or replaced it.`;
-  // An eviction can only be ruled out if the last known state was recorded while the pod was being deleted.
+  // Only claim that the pod was not evicted if its last known state has a `deletionTimestamp`. An earlier state would not show an eviction.
   const answer =
     pod?.metadata.deletionTimestamp === undefined
       ? `${title(facts)} no longer exists. No event reports an eviction, and the cause is unknown.`

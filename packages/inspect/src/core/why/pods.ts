@@ -33,8 +33,8 @@ export function inTrouble(pods: readonly Pod[]): string | undefined {
 }
 
 /**
- * Returns the name of the pod with the most restarts, if it has restarted more than once. This finds crash-looping pods, which are
- * intermittently ready.
+ * Returns the name of the pod with the most restarts, if it has restarted more than once. This finds a crash-looping pod even if it happens
+ * to be ready at the moment.
  */
 export function mostRestarted(pods: readonly Pod[]): string | undefined {
   const restarts = ({ status }: Pod) =>

@@ -48,15 +48,15 @@ export const rolloutRules: Rules<Workload, Related> = {
   async gather(workload, look) {
     const { kind } = look.subject;
     const { selector, template } = workload.spec;
-    // A ReplicationController's selector has another form, so its pods are found by their owner alone.
+    // A ReplicationController's selector is a plain label map, not a LabelSelector. Its pods are therefore found by owner reference only.
     const query = kind === 'ReplicationController' ? {} : selecting(selector);
     const owners =
       kind === 'Deployment' ? (await look.list(REPLICA_SETS, query)).filter(ownedBy(workload)) : [workload];
     const pods = (await look.list<Pod>(PODS, query)).filter(ownedBy(...owners));
     const active = pods.filter(isPodActive);
     const { isComplete, wanted } = progressOf(kind, workload);
-    // Evicted pods still exist after they have been replaced, so ignore them once enough pods are active. StatefulSets and DaemonSets are
-    // exceptions, because they must delete such pods before replacing them.
+    // Evicted pods remain in the API after they have been replaced, so ignore them once enough pods are active. Do not ignore them for a
+    // StatefulSet or DaemonSet, which cannot replace such a pod until it has been deleted.
     const relevant = isComplete
       ? active
       : pods.filter(

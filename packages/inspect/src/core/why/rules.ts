@@ -3,7 +3,9 @@ import type { DiscoveredResource } from '@kubelab/api/discovery';
 import type { AnyObject, Explanation, Facts, Finding, Subject } from './facts.ts';
 import type { Kind } from './kinds.ts';
 
-/** Reads the cluster. Objects are looked up in the subject's namespace, and `cluster` reads outside it. */
+/**
+ * Gives read access to the cluster. Lookups are in the subject's namespace by default. Use `cluster` for objects outside that namespace.
+ */
 export interface Lookup {
   readonly subject: Subject;
   /** True for the object that the user asked about. False for an object that is examined because another one waits for it. */
@@ -14,7 +16,10 @@ export interface Lookup {
   in(namespace: string | undefined): Lookup;
   get<T>(kind: Kind, name: string): Promise<T | undefined>;
   list<T = AnyObject>(kind: Kind, query?: Record<string, string>): Promise<T[]>;
-  /** Records a failure and resolves with undefined. The rules still run, but the result can no longer be "healthy". */
+  /**
+   * Awaits a read that is allowed to fail. If it fails, the failure is recorded and the promise resolves with undefined. The rules still
+   * run, but they can no longer report the object as healthy.
+   */
   optional<T>(reading: Promise<T>): Promise<T | undefined>;
   /** Rejects if the resources of the `required` API group cannot be discovered. */
   resources(required?: string): Promise<readonly DiscoveredResource[]>;
@@ -34,7 +39,10 @@ export interface Rules<T = AnyObject, R = unknown> {
   /** True if the status of this kind becomes stale when no controller manager is running. */
   readonly needsController?: boolean;
   gather?(object: T, look: Lookup): Promise<Partial<R> & Pick<Facts, 'awaited' | 'node'>>;
-  /** Explains the object's state, without side effects. `awaited` describes the problem with `facts.awaited`, if there is one. */
+  /**
+   * Explains the object's state, without side effects. If the object is waiting for another object (`facts.awaited`) that has a problem,
+   * the `awaited` parameter explains that problem.
+   */
   explain(facts: Known<T, R>, awaited?: Explanation): Finding;
 }
 

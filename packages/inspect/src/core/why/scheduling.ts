@@ -204,7 +204,7 @@ function stepsFor(facts: Known<Pod, Unscheduled>, reasons: string): string {
   );
 }
 
-/** Returns the suggested step for a pod or template whose node selector and affinity do not match any node. */
+/** Returns advice on how to fix a pod or pod template whose node selector and affinity do not match any node. */
 export function selectorStep({ nodeSelector = {}, affinity }: Pod['spec'], node = 'NODE'): string {
   const labels = Object.entries(nodeSelector).map(([key, value]) => `${key}=${value}`);
   // Do not suggest changing a node's well-known labels. They describe facts about the node, so changing them would only hide the mistake.

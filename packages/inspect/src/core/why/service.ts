@@ -32,8 +32,8 @@ interface Related {
   /** True if the Service is being examined as another object's backend, in which case it does not need an external address. */
   isBackend: boolean;
   /**
-   * The effect of NetworkPolicies on the Service. Not computed if the Service is being examined as another object's backend, because then
-   * only one port and one client matter.
+   * The effect of NetworkPolicies on the Service as a whole. It is not computed if `isBackend` is true, because only one port and one
+   * client matter for a backend.
    */
   policy: Finding | undefined;
 }
@@ -145,8 +145,8 @@ function whyWrongPort(facts: Known<Service, Related>): Explanation | undefined {
 }
 
 /**
- * Explains why a Service has no endpoints. `pod` explains the problem of the newest selected pod that is not ready. If the Service selects
- * no pods, `pod` explains the problem of the workload instead.
+ * Explains why a Service has no endpoints. The `pod` argument is the explanation for the newest of the Service's unready pods. If the
+ * Service selects no pods, it is the explanation for the workload instead.
  */
 function whyNoEndpoints(facts: Known<Service, Related>, pod?: Explanation): Explanation {
   const { object: service, slices = [], pods = [] } = facts;

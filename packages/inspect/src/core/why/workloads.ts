@@ -43,8 +43,8 @@ export async function workloadWith(
 }
 
 /**
- * Explains that pods are missing because of the workload that should create them. `lack` is the start of the answer, and `problem` is the
- * workload's problem. `facts.awaited` must be a workload found by `workloadWith`; otherwise the result is undefined.
+ * Builds an explanation that blames missing pods on the workload that should create them. `lack` is the opening phrase of the explanation,
+ * and `problem` is the workload's own problem. Returns undefined unless `facts.awaited` is a workload found by `workloadWith`.
  */
 export function whyWorkloadLacksPods(
   { awaited }: Facts,

@@ -26,8 +26,8 @@ interface CpuManagerDeps
 }
 
 /**
- * Creates the CPU manager. Throws if the flags or the saved state are invalid for this node. With the `none` policy, it only validates
- * them.
+ * Creates the CPU manager. Throws if the flags or the saved state are invalid for this node. With the `none` policy, this function only
+ * performs that validation.
  */
 export async function createPart(deps: CpuManagerDeps): Promise<OptionalPart> {
   const topology = topologyManagerIn(deps.parts);

@@ -6,7 +6,7 @@ import type { CsiDriver } from './driver.ts';
 
 /** A pod's request for a CSI volume. */
 export interface CsiRequest {
-  /** The name of the pod's volume or of the PersistentVolume. */
+  /** The volume's name in the pod spec, or the name of the PersistentVolume. */
   readonly name: string;
   readonly driver: string;
   readonly handle: string;

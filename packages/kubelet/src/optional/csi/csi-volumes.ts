@@ -28,7 +28,7 @@ import {
 import type { CsiDriver } from './driver.ts';
 
 export interface CsiVolumesOptions extends Pick<KubeletContext, 'nodeName' | 'client' | 'clock'> {
-  /** `/var/lib/kubelet`, the path that drivers use. */
+  /** The kubelet's root directory as CSI drivers refer to it: `/var/lib/kubelet`. */
   readonly rootDir: string;
   readonly tokens: Pick<TokenManager, 'status'>;
   driver(name: string): CsiDriver | undefined;
@@ -42,7 +42,7 @@ interface MountRecord {
   readonly handle: string;
   /** Empty if the driver does not stage volumes. */
   readonly stagingPath: string;
-  /** Defaults to the `mount` folder next to the record. */
+  /** The path at which the volume is mounted. The default is the `mount` folder next to this record's file. */
   readonly targetPath?: string;
   /** True if the driver's controller attached the volume to this node. */
   readonly isAttached?: boolean;
@@ -54,7 +54,7 @@ export interface DriverUsage {
   readonly available: number | bigint;
   readonly total: number | bigint;
   readonly used: number | bigint;
-  /** Bytes or inodes. */
+  /** The CSI enum value that says whether the amounts are bytes or inodes. */
   readonly unit: number;
 }
 
@@ -231,7 +231,7 @@ export class CsiVolumes {
       if (record !== undefined) await this.#inTurn(record, () => this.#release(place, record));
       await rm(place, { recursive: true, force: true });
     }
-    // Only removes empty folders, because the content of a remaining mount must not be deleted.
+    // Remove the folders only if they are empty. If a volume is still mounted inside, its data must not be deleted.
     for (const path of [folder, join(folder, '..'), join(folder, '../..')])
       await rmdir(path).catch(() => undefined);
   }

@@ -195,7 +195,7 @@ suite('CSI', () => {
     await volumes.tearDown('uid-d');
   });
 
-  test("a mounted volume is expanded on the node, reports its usage, and updates the claim's size", async () => {
+  test("the kubelet expands a mounted volume, reports its usage, and updates the claim's size", async () => {
     const claim = {
       metadata: { name: 'disk', namespace: 'default' },
       spec: { volumeName: 'pv' },
@@ -241,7 +241,7 @@ suite('CSI', () => {
     await assert.rejects(stat(path));
   });
 
-  test('a driver that requests tokens gets the pod’s tokens, and fresh ones when it is called again', async () => {
+  test('a CSI driver with tokenRequests gets fresh service account tokens on each NodePublishVolume call', async () => {
     const key = 'csi.storage.k8s.io/serviceAccount.tokens';
     const tokenRequests = [{ audience: 'vault', expirationSeconds: 600 }, { audience: '' }];
     for (const place of ['volumeContext', 'secrets']) {

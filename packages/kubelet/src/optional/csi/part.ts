@@ -1,7 +1,9 @@
 /**
- * CSI volumes. `driver.ts` talks to a driver, `csi-volumes.ts` stages and publishes pods' volumes with it, `grow-volume.ts` expands them,
- * and `csi-node.ts` lists this node's drivers in its CSINode.
- * Its other parts are `optional/csi/` in `apiserver`, `scheduler` and `controller-manager`; its kinds are in `api/src/kinds/storage/`.
+ * The kubelet's support for CSI volumes. `driver.ts` talks to a CSI driver, `csi-volumes.ts` stages and publishes pod volumes,
+ * `grow-volume.ts` expands them, and `csi-node.ts` lists this node's drivers in its CSINode.
+ *
+ * The rest of the CSI support is in the `optional/csi/` folders of `apiserver`, `scheduler` and `controller-manager`. The API kinds are in
+ * `api/src/kinds/storage/`.
  */
 import { bytesOf, storageCapacity } from '@kubelab/api';
 import type { NodeObject, PodObject, VolumeSpec } from '../../core/types.ts';
@@ -36,7 +38,7 @@ export function createPart(context: PartContext): OptionalPart {
     try {
       await ensureCsiNode(client, metadata, drivers.list());
     } catch (err) {
-      // Reset the uid, so that the next change to the Node retries this. A heartbeat also counts as a change.
+      // Forget the Node's UID, so that `ensureCsiNode` is retried on the next Node update. A heartbeat also counts as an update.
       ownerOfCsiNode = undefined;
       log.warn('failed to update the CSINode', { err });
     }

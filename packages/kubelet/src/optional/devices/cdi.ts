@@ -80,7 +80,7 @@ async function specsIn(folder: string): Promise<CdiSpec[]> {
   return Promise.all(files.map(async (name) => (await readConfigFile(join(folder, name))) as CdiSpec));
 }
 
-/** Converts the devices and options that plugins have granted a container to options of the runtime. */
+/** Converts the grants that device plugins made to a container into container runtime options. */
 export async function grantedOptions(
   granted: readonly DeviceGrant[],
 ): Promise<Required<Omit<Grant, 'cpuset'>>> {

@@ -16,7 +16,7 @@ export interface ClaimManagerOptions extends Pick<KubeletContext, 'client' | 'cl
 /** A claim whose devices are being prepared, or are prepared, on this node. */
 interface PreparedClaim extends ClaimName {
   readonly podUids: readonly string[];
-  /** Devices by driver name; null while its call is pending. */
+  /** The prepared devices, keyed by driver name. The value is null while the call to that driver is pending. */
   readonly drivers: Readonly<Record<string, readonly PreparedDevice[] | null>>;
 }
 
@@ -225,7 +225,10 @@ function claimsOf(pod: PodObject): ReadonlySet<string> {
   return new Set([...claimNames(pod).values(), ...(extended === undefined ? [] : [extended])]);
 }
 
-/** Maps the claim names in the pod's spec to the names of the ResourceClaims. A claim that was not needed has no ResourceClaim. */
+/**
+ * Maps each name in the pod's `spec.resourceClaims` to the name of its ResourceClaim. Entries for which no ResourceClaim had to be created
+ * are left out.
+ */
 function claimNames({ spec, status }: PodObject): ReadonlyMap<string, string> {
   const made = new Map(
     (status?.resourceClaimStatuses ?? []).map(({ name, resourceClaimName }) => [name, resourceClaimName]),

@@ -168,7 +168,7 @@ suite('claims for devices', () => {
     assert.deepEqual(calls, ['prepare', 'unprepare']);
   });
 
-  test('a recreated claim is not prepared until the old claim with its name is unprepared', async () => {
+  test('a recreated claim is prepared only after the old claim of the same name has been unprepared', async () => {
     const old = { namespace: 'default', name: 'card', uid: 'old', podUids: ['gone'], drivers: {} };
     await writeFile(join(folder, 'state'), JSON.stringify([old]));
     const manager = newManager();
@@ -178,7 +178,7 @@ suite('claims for devices', () => {
     assert.deepEqual([...(await manager.podUids())], ['a']);
   });
 
-  test('a pod whose driver never registered can be deleted', async () => {
+  test('a pod can be deleted even if the DRA driver for its claim never registered', async () => {
     const stateFile = join(folder, 'no-driver');
     const manager = new ClaimManager({ client, clock: realClock, stateFile, driver: () => undefined });
     await assert.rejects(manager.prepare(podOf('a')), /is not registered/);

@@ -146,7 +146,9 @@ export class DeviceManager {
     });
   }
 
-  /** Returns the container's options for its devices, and tells the plugins that it is about to start. */
+  /**
+   * Tells the device plugins that the container is about to start, and returns the settings that give the container access to its devices.
+   */
   async prepare(pod: PodObject, container: string): Promise<readonly DeviceGrant[]> {
     await this.allocate(pod); // a pod that was admitted before the plugin registered has no devices yet
     const own = this.#allocationsOf(pod.metadata.uid, container);

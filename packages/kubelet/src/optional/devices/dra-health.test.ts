@@ -29,7 +29,7 @@ test('a DRA device health report expires after healthCheckTimeoutSeconds, or 30 
   assert.equal(changes, 4);
 });
 
-test('reports a changed health message, truncated to 1024 bytes', () => {
+test("a change to a device's health message is reported, and the message is truncated to 1024 bytes", () => {
   const stream = new EventEmitter();
   const channel = { serverStream: () => stream } as unknown as Channel;
   let changes = 0;

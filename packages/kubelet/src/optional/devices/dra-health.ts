@@ -83,7 +83,7 @@ export class DraHealth {
     });
   }
 
-  /** Keeps each report until it expires. */
+  /** Drops the expired reports, and sets a timer to run again when the next one expires. */
   #keepFresh(reports: ReadonlyMap<string, Report>): void {
     const nowMs = this.#options.clock.monotonic();
     const fresh = [...reports].filter(([, { untilMs }]) => untilMs > nowMs);

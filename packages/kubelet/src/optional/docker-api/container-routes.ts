@@ -98,7 +98,7 @@ export function isTrue(value: string | null): boolean {
 
 async function stop(engine: NodeEngine, { id, isSandbox }: Container, seconds: number): Promise<void> {
   if (isSandbox) await engine.runtime.stopPodSandbox(id);
-  // A negative timeout makes Docker wait indefinitely.
+  // In Docker's API, a negative timeout means waiting indefinitely. One day is used here instead.
   else await engine.runtime.stopContainer(id, seconds < 0 ? 24 * 3600 : seconds);
 }
 

@@ -1,4 +1,4 @@
-/** Builds a container or pod sandbox from CRI responses. */
+/** Converts CRI responses to the Docker API's description of a container or pod sandbox. */
 import { containerName, LABEL, podOf, SANDBOX_CONTAINER } from '../../core/names.ts';
 import {
   CONTAINER_STATE,
@@ -10,7 +10,7 @@ import { timeMs } from '../../runtime/cri/records.ts';
 import type { ProcessSpec } from '../../runtime/cri/tasks.ts';
 import { shortName } from './names.ts';
 
-/** The parts of the OCI runtime specification that are shown. */
+/** The fields of the OCI runtime specification that the Docker API reports. */
 export interface RuntimeSpec {
   readonly process?: ProcessSpec & { readonly oomScoreAdj?: number };
   readonly hostname?: string;

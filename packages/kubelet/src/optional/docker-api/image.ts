@@ -3,7 +3,7 @@ import type { Image } from '../../runtime/cri/messages.ts';
 import { anyOf, type Filters, hasLabels } from './filters.ts';
 import { shortName } from './names.ts';
 
-/** The configuration of the OCI image specification. */
+/** An image's configuration, as defined by the OCI image specification. */
 export interface ImageConfig {
   readonly created?: string;
   readonly author?: string;

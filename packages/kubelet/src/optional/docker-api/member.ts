@@ -19,7 +19,7 @@ const flags = {
   },
   'run-dir': {
     type: 'string',
-    // A socket in this folder is out of reach for pods that mount the node's folders, just like the runtime's own socket.
+    // Use the folder of the runtime's own socket, so that this socket is equally inaccessible to pods that mount the node's folders.
     default: '/run/containerd',
     description: 'the folder in which the API’s socket is created',
   },

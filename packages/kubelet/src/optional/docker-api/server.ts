@@ -18,7 +18,7 @@ export interface Exchange {
   readonly signal: AbortSignal;
   /** Parses the request body as JSON. Returns an empty object if there is no body. */
   readonly json: <T>() => Promise<Partial<T>>;
-  /** Responds with JSON, or with no content. */
+  /** Sends a response with `value` as its JSON body, or with no body if `value` is omitted. */
   readonly reply: (status: number, value?: unknown) => void;
   /** Starts a streaming response. */
   readonly stream: (type: string) => ServerResponse;
@@ -42,7 +42,7 @@ export function dockerServer(engine: NodeEngine, routes: readonly Route[]): Serv
     { requestTimeout: 0 },
     (request, response) => void answer(request, response),
   );
-  // Clients request a raw stream with this header.
+  // Clients request a raw stream by sending an `Upgrade` header.
   server.on('upgrade', (request: IncomingMessage, socket: Socket, head: Buffer) => {
     const response = new http.ServerResponse(request);
     response.shouldKeepAlive = false;

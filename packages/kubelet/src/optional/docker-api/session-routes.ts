@@ -110,7 +110,7 @@ async function start(exchange: Exchange, session: Session): Promise<void> {
     engine.tasks.exec(container.id, spec, io, engine.folder).then(
       (code) => (session.exitCode = code),
       (error: unknown) => {
-        // The exit code with which a shell reports a command that it cannot run.
+        // Use a shell's exit codes: 127 if the command is not found, and 126 if it cannot be run.
         session.exitCode = /not found|no such file/i.test(String(error)) ? 127 : 126;
         throw error;
       },

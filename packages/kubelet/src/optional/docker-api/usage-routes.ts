@@ -74,7 +74,9 @@ async function stats({ engine, parts, query, signal, stream }: Exchange): Promis
   response.end();
 }
 
-/** Returns the total busy and idle time of all CPUs, from the first line of /proc/stat, excluding guest time. */
+/**
+ * Returns the total time of all CPUs (busy plus idle) in nanoseconds, from the first line of /proc/stat. The guest columns are not added.
+ */
 function machineTime(text: string): number {
   const [first = ''] = text.split('\n');
   const ticks = first.trim().split(/\s+/).slice(1, 9).map(Number);

@@ -48,7 +48,7 @@ test('parseReservedMemory parses quantities per NUMA node, and rejects an entry 
   assert.deepEqual(reserved.get(1), { memory: 2 ** 29 });
 });
 
-test("the Static policy checkpoints a Guaranteed pod's memory, and a restart with policy None then fails", async (t) => {
+test("after the Static policy has checkpointed a pod's memory, the kubelet fails to restart with policy None", async (t) => {
   const rootDir = await mkdtemp(join(tmpdir(), 'kubelet-memory-'));
   t.after(() => rm(rootDir, { recursive: true }));
   const { client, stop } = await startTestKubelet({ rootDir, flags: { 'memory-manager-policy': 'Static' } });

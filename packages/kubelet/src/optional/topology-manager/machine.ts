@@ -1,4 +1,7 @@
-/** Maps a lab node's CPUs and NUMA nodes to the machine's. A node may have fewer or more CPUs than the machine. */
+/**
+ * Maps the CPUs and NUMA nodes of a Kubernetes node to those of the host machine. The Kubernetes node may declare fewer or more CPUs than
+ * the machine has.
+ */
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type CpuSet, formatCpuSet, parseCpuSet, sorted } from '../../core/cpu-set.ts';
@@ -6,7 +9,7 @@ import { type Cpu, type CpuTopology, flatTopology } from './core/cpu-topology.ts
 
 export interface NodeCpus {
   readonly topology: CpuTopology;
-  /** Converts the node's CPUs to the machine's, in the kernel's list format. */
+  /** Converts the node's CPU IDs to the corresponding CPU IDs of the host machine, and returns them in the kernel's CPU list format. */
   toMachine(cpus: CpuSet): string;
 }
 

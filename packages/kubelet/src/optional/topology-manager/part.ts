@@ -1,4 +1,7 @@
-/** Decides on which NUMA nodes a container gets its CPUs and memory. The parts `cpu-manager` and `memory-manager` are built on it. */
+/**
+ * Chooses the NUMA nodes that provide a container's CPUs and memory. The optional parts `cpu-manager` and `memory-manager` depend on this
+ * one.
+ */
 import { must } from '@kubelab/component-base';
 import type { Refusal } from '../../core/admission.ts';
 import { podContainers, type PodContainer, type PodObject } from '../../core/types.ts';
@@ -61,8 +64,8 @@ export class TopologyManager implements OptionalPart {
 
   /** Allocates the exclusive resources of the pod's containers. If the pod is rejected, they are all released. */
   async admit(pod: PodObject): Promise<Refusal | undefined> {
-    // Release the assignments of terminated pods, and of this pod too. Before a restart, the kubelet may have admitted this pod without
-    // starting it.
+    // Release the resources assigned to terminated pods. Also release those of this pod, because the kubelet may have admitted it earlier
+    // and then restarted before starting it.
     for (const podUid of [...this.endedPods(), pod.metadata.uid]) this.#forget(podUid);
     const refusal = this.#assign(pod);
     if (refusal === undefined) await this.#commit();

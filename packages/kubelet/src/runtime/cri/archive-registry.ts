@@ -41,7 +41,10 @@ export interface ServeOptions {
   readonly address?: { readonly host: string; readonly port: number };
 }
 
-/** Calls `pull` with the alias of each image in the archive, and serves the images until the last call has finished. */
+/**
+ * Serves the images in the archive from a temporary registry, and calls `pull` with each image's alias. The registry stops when the last
+ * call has finished.
+ */
 export async function serveArchive(
   tar: Readable,
   { name, scratch, clock, address = ARCHIVE_REGISTRY }: ServeOptions,
@@ -99,7 +102,7 @@ async function unpack(tar: Readable, folder: string) {
   let count = 0;
   for await (const entry of entries) {
     const { name, type, linkname } = entry.header;
-    // Docker saves a repeated layer as a link.
+    // If a layer occurs more than once, `docker save` stores the duplicates as links.
     if (linkname) links.set(normalize(name), join(type === 'symlink' ? dirname(name) : '.', linkname));
     if (type !== 'file') {
       entry.resume();
@@ -128,8 +131,8 @@ async function unpack(tar: Readable, folder: string) {
 }
 
 /**
- * Listens on the address, and retries while it is in use. The port acts as a lock, so image loads in this or another process wait for each
- * other.
+ * Listens on the address, and retries while the address is in use. The port acts as a lock, so only one image is loaded at a time, even
+ * across processes.
  */
 async function listenWhenFree(server: Server, address: object, clock: ServeOptions['clock']): Promise<void> {
   const untilMs = clock.monotonic() + PORT_WAIT_MS_MAX;

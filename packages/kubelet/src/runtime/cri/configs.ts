@@ -136,7 +136,7 @@ export function containerMessage(config: ContainerConfig, nodeName: string) {
 }
 
 export const TERMINAL_ANNOTATION = 'kubelab.dev/terminal';
-/** The container's initial resources, which CRI only returns since version 1.27. */
+/** Stores the container's initial resources, because CRI does not return them before version 1.27. */
 export const RESOURCES_ANNOTATION = 'kubelab.dev/resources';
 
 function appliedOf({ cpuShares = 0, cpuQuotaUs = 0, memoryBytes = 0 }: ContainerResources): AppliedResources {

@@ -211,7 +211,7 @@ describe('logs on disk', () => {
       assert.equal((await read(path, { tailLines: count })).split('\n').length - 1, Math.min(count, 5_001));
   });
 
-  test("Docker's log files are read too, including numbered rotated ones", async () => {
+  test("the log reader supports Docker's JSON log files, including rotated files with numeric suffixes", async () => {
     const path = join(folder, 'x-json.log');
     const entry = (log: string, second: number, stream = 'stdout') =>
       `${JSON.stringify({ log, stream, time: `2026-01-01T00:00:0${second}.5Z` })}\n`;
@@ -234,8 +234,8 @@ describe('logs on disk', () => {
     await eventually('the first line', () => text() === 'one\n');
     await appendFile(path, line(2, 'two'));
     await eventually('the second line', () => text() === 'one\ntwo\n');
-    // Simulates two rotations in quick succession. The runtime still appends to the old file after it is renamed, and the new file is
-    // immediately longer than the old one.
+    // Simulate two rotations in quick succession. The runtime appends to the old file once more after the rename. The new file is already
+    // longer than the old one when the reader first sees it.
     await rename(path, `${path}.20260101-000002`);
     await appendFile(`${path}.20260101-000002`, line(3, '3'));
     await writeFile(path, line(4, '4'.repeat(500)));

@@ -48,7 +48,7 @@ for (const [version, script] of Object.entries(VERSIONS))
     assert.equal(await text(archive), 'archive');
   });
 
-test('PullImage sends credentials without serverAddress, however the pull secret names the registry', async () => {
+test('PullImage omits serverAddress from credentials, regardless of how the pull secret names the registry', async () => {
   const sent: object[] = [];
   const client = { callImages: async (_rpc: string, request: object) => void sent.push(request) };
   const images = criImages(client as unknown as CriClient, new Ctr('/none'), realClock);

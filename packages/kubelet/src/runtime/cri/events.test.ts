@@ -7,7 +7,7 @@ import type { Channel } from '@kubelab/rpc/client';
 import type { RuntimeEvent } from '../types.ts';
 import { watchEvents } from './events.ts';
 
-test("a container's exit is reported only after the runtime shows it as stopped, and exits of exec processes are ignored", async () => {
+test('an exit is reported only once the runtime shows the container as stopped, and never for an exec process', async () => {
   const clock = new FakeClock();
   const stream = Object.assign(new EventEmitter(), { cancel: () => stream.emit('end') });
   const channel = { serverStream: () => stream } as unknown as Channel;

@@ -26,7 +26,10 @@ export interface EventSource {
   readonly podUidOf: (id: string, type: RuntimeEvent['type']) => Promise<string | undefined>;
   /** Whether the runtime still shows the container or sandbox as running. */
   readonly isRunning?: (id: string) => Promise<boolean>;
-  /** Receives the pid of each running container and sandbox. CRI only returns a pid together with the whole spec. */
+  /**
+   * A map that is filled with the pid of each running container and sandbox. It saves asking CRI, which only returns a pid together with
+   * the whole container spec.
+   */
   readonly pids?: Map<string, number>;
   readonly listStates: () => Promise<readonly StateEntry[]>;
 }
@@ -94,7 +97,10 @@ async function followEvents(
   signal.removeEventListener('abort', stop);
 }
 
-/** Waits until containerd lists the container as exited. It sends the exit event before it updates the container's state. */
+/**
+ * Waits until containerd lists the container as exited. This is needed because containerd sends the exit event before it updates the
+ * container's state.
+ */
 async function recorded({ clock, isRunning }: EventSource, id: string): Promise<void> {
   const sinceMs = clock.monotonic();
   for (let pauseMs = RECORDED_POLL_MS; clock.monotonic() - sinceMs < RECORDED_MS_MAX; pauseMs *= 2) {

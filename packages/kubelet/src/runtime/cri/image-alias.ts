@@ -1,7 +1,8 @@
 /**
- * Converts between image names and aliases such as `127.0.0.1:10260/docker.io/library/web:1`. CRI cannot import images, so the runtime
- * pulls a loaded image from a registry in the kubelet, under an alias. The image keeps that alias, because CRI cannot rename images either.
- * Pure.
+ * Pure functions that convert between image names and aliases such as `127.0.0.1:10260/docker.io/library/web:1`.
+ *
+ * CRI cannot import images. To load an image, the kubelet serves it from a built-in registry under an alias, and the runtime pulls it from
+ * there. The image keeps the alias, because CRI cannot rename images either.
  */
 import { ARCHIVE_REGISTRY } from '@kubelab/component-base/default-networks';
 import { registryOf, withTag } from '../../core/image-names.ts';
@@ -14,7 +15,7 @@ export function aliasOf(image: string): string {
   const registry = registryOf(name);
   const path = name.startsWith(`${registry}/`) ? name.slice(registry.length + 1) : name;
   const library = registry === 'docker.io' && !path.includes('/') ? 'library/' : '';
-  // Replace the colon before the registry's port, which is not allowed in an image path.
+  // A colon is not allowed in an image path, so replace the one before the registry's port.
   return `${ALIAS_PREFIX}${registry.toLowerCase().replace(':', '__')}/${library}${path}`;
 }
 

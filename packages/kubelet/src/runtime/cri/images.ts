@@ -52,8 +52,8 @@ function commonCalls(client: CriClient) {
 }
 
 /**
- * Image operations for a runtime that only supports CRI. To load an archive, the runtime pulls its images from a temporary registry, under
- * alias names.
+ * Image operations for a runtime that supports only CRI. An archive is loaded by serving its images from a temporary registry, from which
+ * the runtime pulls them under alias names.
  */
 export function pulledImages(client: CriClient, scratch: string, clock: Clock): CriImages {
   const common = commonCalls(client);
@@ -66,12 +66,13 @@ export function pulledImages(client: CriClient, scratch: string, clock: Clock): 
       return found === null ? undefined : imageInfo(found);
     },
     async pullImage(name, auth) {
-      // Reject alias names. Otherwise a host-network pod could listen on the alias registry's port and replace another pod's image.
+      // Reject names with the alias prefix, which is reserved for images loaded from archives. Otherwise a host-network pod could serve its
+      // own images on the archive registry's port and replace another pod's image.
       if (name.startsWith(ALIAS_PREFIX))
         throw new RuntimeError('refused', `${ALIAS_PREFIX} is reserved for loaded images`);
       await common.pullImage(name, auth);
-      // Remove any image of this name that was loaded from an archive, because it would take precedence over the pulled one. Errors are
-      // ignored, because the runtime may not remove an image that is in use.
+      // Remove any image of this name that was loaded from an archive, because it would take precedence over the pulled one. Ignore errors,
+      // because the runtime may refuse to remove an image that is in use.
       if ((await findImage(client, aliasOf(name))) !== null)
         await common.removeImage(aliasOf(name)).catch(() => undefined);
     },
@@ -82,7 +83,7 @@ export function pulledImages(client: CriClient, scratch: string, clock: Clock): 
       await serveArchive(tar, { name, scratch, clock }, (alias) => common.pullImage(alias, undefined));
     },
     exportImage: () => Promise.reject(new RuntimeError('refused', 'CRI cannot export the files of an image')),
-    // Errors are ignored: a runtime that kubelab has not configured may reject kubelab's pause image, but pulls its own.
+    // Ignore errors. A runtime that was not configured by kubelab may reject kubelab's pause image, but it then pulls its own pause image.
     ensurePauseImage: () => ensurePause().catch(() => undefined),
   };
   const ensurePause = onceWithRetry(() => loadPauseImage(images));

@@ -20,8 +20,8 @@ export class Inventory {
   /** The host names of sandboxes, from which containers get the variable HOSTNAME. */
   readonly hostnames = new Map<string, string>();
   /**
-   * The resources of containers that were resized, because the runtime only reports the initial values. After a kubelet restart, the resize
-   * is applied again.
+   * The current resources of resized containers. They are tracked here because the runtime reports only a container's initial resources.
+   * After a kubelet restart, the resize is applied again.
    */
   readonly updatedResources = new Map<string, AppliedResources>();
   /** The pids of containers and sandboxes, for reading their cgroup statistics. */
@@ -78,7 +78,8 @@ export class Inventory {
   }
 
   async podUidOf(id: string, eventType: RuntimeEvent['type']): Promise<string | undefined> {
-    // A start event with an unknown id is for a sandbox that is still being created, or for a container that is not ours.
+    // If a `started` event has an unknown ID, do not search for it. It belongs to a sandbox that is still being created, or to a container
+    // that this kubelet does not manage.
     if (this.podUids.has(id) || eventType === 'started') return this.podUids.get(id);
     return (await this.listStates()).find((entry) => entry.id === id)?.podUid;
   }

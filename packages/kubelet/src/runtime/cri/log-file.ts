@@ -20,7 +20,7 @@ export interface LogFormat {
   readonly isOldestFirst: boolean;
 }
 
-/** Lines of `<time> <stdout|stderr> <F|P> <text>`, where P stands for an incomplete line. */
+/** The CRI log format. Each line is `<time> <stdout|stderr> <F|P> <text>`, where F marks a full line and P a partial one. */
 export const CRI_LOGS: LogFormat = { parse: parseLogLine, isOldestFirst: true };
 
 export function parseLogLine(line: Buffer): LogEntry | undefined {
@@ -60,11 +60,11 @@ interface LogPart {
   readonly inode: number;
   /** Where the next whole line begins. */
   offset: number;
-  /** Lines that begin here or later are not read. */
+  /** The offset at which reading stops. Lines that begin at or after this offset are not read. */
   end?: number;
 }
 
-/** Sends a log to its reader, beginning with rotated files, and follows it while the container runs. */
+/** Writes a container's log to `out`, starting with the rotated files. Can also follow the log while the container runs. */
 export async function readLog(
   path: string,
   options: ReadLogOptions,
@@ -161,7 +161,7 @@ async function inodeOf(path: string): Promise<number | undefined> {
 /** Opens the log files that are newer than `last`. If `last` was deleted, all remaining files are newer. */
 async function newerParts(path: string, last: LogPart | undefined, format: LogFormat): Promise<LogPart[]> {
   const present = await inodeOf(path);
-  // No new log file exists yet. During a rotation, the runtime keeps writing to the old file.
+  // Return nothing if no new log file exists yet. In the middle of a rotation, the runtime is still writing to the old file.
   if (present === undefined || present === last?.inode) return [];
   const parts = await openParts(path, format);
   const known = parts.findIndex(({ inode }) => inode === last?.inode) + 1;
@@ -200,7 +200,10 @@ async function readPart(
   }
 }
 
-/** Sets each file's offset so that only the last `count` lines of the log are read. Returns the end of each file's last line. */
+/**
+ * Sets each file's offset so that only the last `count` lines of the log are read. Returns, for each file, the offset at which its last
+ * line ends.
+ */
 async function skipToTail(parts: readonly LogPart[], count: number, format: LogFormat): Promise<number[]> {
   const ends: number[] = [];
   let left = count;

@@ -34,7 +34,7 @@ export interface ContainerStatus {
   readonly finishedAt: Int64;
   readonly exitCode: number;
   readonly image: { readonly image: string } | null;
-  /** For containerd the image's id, and for CRI-O a name with a digest. */
+  /** containerd reports the image ID here. CRI-O reports the image name with a digest. */
   readonly imageRef: string;
   readonly imageId?: string;
   readonly reason: string;

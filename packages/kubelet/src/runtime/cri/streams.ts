@@ -53,8 +53,8 @@ export async function pipeSession(url: string, io: StreamIo, tty: boolean): Prom
 }
 
 /**
- * Opens a connection to a port of the pod. The returned stream does not end until the runtime's error stream has been read. The runtime
- * only reports a connection error there after the data stream has ended.
+ * Opens a connection to a port of the pod. The runtime reports a failed connection on a separate error stream, and only after the data
+ * stream has ended. The returned stream therefore stays open until the error stream has been read.
  */
 export async function forwardPort(url: string, port: number): Promise<Duplex> {
   const { socket, head } = await upgrade(url, PORT_FORWARD_PROTOCOL);

@@ -1,4 +1,7 @@
-/** Uses containerd's own API to run commands and to send signals. CRI has fewer options for commands, and no signals. */
+/**
+ * Runs commands in containers and sends signals through containerd's own API. CRI is not used, because it has fewer options for running
+ * commands and cannot send signals.
+ */
 import { execFile } from 'node:child_process';
 import { closeSync, constants, openSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -15,11 +18,11 @@ import { withReason } from './client.ts';
 const run = promisify(execFile);
 /** containerd's namespace for Kubernetes. */
 const METADATA = { 'containerd-namespace': 'k8s.io' };
-/** As in Docker, output is read for this long after a command has exited. */
+/** How long to keep reading a command's output after the command has exited. Docker does the same. */
 const OUTPUT_GRACE_MS = 2000;
 const PROCESS_TYPE = 'types.containerd.io/opencontainers/runtime-spec/1/Process';
 
-/** The process of the OCI runtime specification; other fields are passed on unchanged. */
+/** The `process` section of an OCI runtime specification. Fields that are not listed here are passed on unchanged. */
 export interface ProcessSpec {
   readonly args: readonly string[];
   readonly env?: readonly string[];
@@ -51,7 +54,10 @@ export class Tasks {
     return processes.map(({ pid }) => pid);
   }
 
-  /** Runs a command in the container, and resolves with its exit code. `folder` is for its pipes. */
+  /**
+   * Runs a command in the container, and resolves with its exit code. The named pipes for the command's standard streams are created under
+   * `folder`.
+   */
   async exec(containerId: string, spec: ProcessSpec, io: StreamIo, folder: string): Promise<number> {
     const pipes = await mkdtemp(join(folder, 'exec-'));
     const place = { containerId, execId: pipes.slice(pipes.lastIndexOf('/') + 1) };
@@ -84,7 +90,8 @@ export class Tasks {
         io.signal.addEventListener('abort', stop, { once: true });
         if (input !== undefined && io.stdin !== undefined) {
           io.stdin.once('close', () => input.end()).pipe(input);
-          // Call `CloseIO`, because containerd also holds the pipe open, so closing this end is not enough.
+          // Closing this end of the stdin pipe is not enough, because containerd also holds the pipe open. `CloseIO` makes containerd close
+          // it too.
           input.once('finish', () => {
             this.#call('CloseIO', { ...place, stdin: true }).catch(() => undefined); // the command has just exited
           });
@@ -135,7 +142,7 @@ function outputOf(path: string): Output {
   };
 }
 
-/** Opens a named pipe for writing, before anybody reads it. */
+/** Opens a named pipe for writing, even if it has no reader yet. */
 function inputOf(path: string): Socket {
   const socket = new Socket({
     fd: openSync(path, constants.O_RDWR | constants.O_NONBLOCK),

@@ -11,7 +11,7 @@ interface Mount {
   readonly folder: string;
 }
 
-/** The mount table is read only once, because it grows with every pod and the cgroup mounts never change. */
+/** Caches the cgroup mounts, which never change. Rereading the mount table would be slow, because it grows with every pod. */
 const mountsByRoot = new Map<string, readonly Mount[]>();
 
 /**
@@ -23,8 +23,8 @@ export async function cgroupFolders(membership: string, root: string): Promise<M
   mountsByRoot.set(root, mounts);
   const folders = new Map<string, string>();
   for (const [, names = '', path = ''] of membership.matchAll(/^\d+:([^:\n]*):(.+)$/gm)) {
-    // Derive the node's cgroup from the kubelet's by removing a suffix. With systemd, the suffix is the kubelet's unit. With cgroup v2, it
-    // is `/init`, the kubelet's leaf cgroup next to the containers.
+    // Derive the node's cgroup path by removing a suffix from the kubelet's cgroup path. With systemd, the suffix is the kubelet's unit.
+    // With cgroup v2, it is `/init`, the leaf cgroup in which the kubelet runs alongside the containers' cgroups.
     const own = path.replace(/\/system\.slice(\/kubelet\.service)?$/, '');
     const cgroup = names === UNIFIED ? own.replace(/\/init$/, '') : own;
     for (const name of names.split(',')) {

@@ -31,7 +31,7 @@ test('cgroup v2 statistics are converted to the units of v1', async (t) => {
     pageFaults: 7,
     majorPageFaults: 2,
   });
-  // The machine's root cgroup has no usage figure.
+  // The machine's root cgroup has no `memory.current` file.
   await rm(join(folder, 'memory.current'));
   assert.equal(statsV2(folder, 5)?.memoryBytes, 4900);
 });

@@ -21,8 +21,8 @@ export async function cgroupStats(
   containerId = '',
   root = '/',
 ): Promise<ContainerStats | undefined> {
-  // This read is asynchronous, because it may block on a kernel lock that is held while a container starts. The counters are read
-  // synchronously, which is much cheaper.
+  // Read this file asynchronously, because the read may block on a kernel lock that is held while a container starts. The counter files
+  // below are read synchronously, which is much cheaper.
   const membership = await readFile(join(root, `proc/${pid}/cgroup`), 'utf8').catch(() => undefined);
   if (membership?.includes(containerId) !== true) return undefined;
   const folders = await cgroupFolders(membership, root);
@@ -103,7 +103,7 @@ export function interfaceStats(table: string): InterfaceStats[] {
   return table.split('\n').flatMap((line) => {
     const [name, counters] = line.split(':');
     if (name === undefined || counters === undefined || name.trim() === 'lo') return [];
-    // Each direction has eight columns.
+    // The first eight columns count received traffic, and the next eight count transmitted traffic.
     const columns = counters.trim().split(/\s+/).map(Number);
     const [rxBytes = 0, rxPackets = 0, rxErrors = 0, rxDropped = 0] = columns;
     const [txBytes = 0, txPackets = 0, txErrors = 0, txDropped = 0] = columns.slice(8);

@@ -31,7 +31,7 @@ const config = (seccomp: SeccompProfile): ContainerConfig => ({
   },
 });
 
-test('a seccomp profile is passed as text, and containers can access their volumes under SELinux', () => {
+test("Docker's SecurityOpt contains the seccomp profile's text, and disables labeling under SELinux", () => {
   const options = (seccomp: SeccompProfile, engine = {}) =>
     containerOptions('s', config(seccomp), 'node-1', engine).HostConfig?.SecurityOpt;
   assert.deepEqual(options({ type: 'unconfined' }), ['no-new-privileges', 'seccomp=unconfined']);

@@ -5,7 +5,10 @@ import { containerName, LABEL, labelsOf, SANDBOX_CONTAINER } from '../../core/na
 import type { LogLimits } from '../../logs/rotate.ts';
 import { type ContainerConfig, CPU_PERIOD_US, type Mount, type PodSandboxConfig } from '../types.ts';
 
-/** The pause program sleeps nearly all the time and uses hardly any memory, so it should never be the first to be killed. */
+/**
+ * The pause container needs only the minimum CPU shares, because it sleeps nearly all the time. It also uses hardly any memory, so the OOM
+ * killer is unlikely to pick it first.
+ */
 const PAUSE_CPU_SHARES = 2;
 
 export function sandboxOptions(
@@ -108,7 +111,8 @@ function hostConfig(
     })),
     ...(Object.keys(config.annotations ?? {}).length === 0 ? {} : { Annotations: config.annotations }),
     ...(resources.cpuShares === undefined ? {} : { CpuShares: resources.cpuShares }),
-    // Set as period and quota, because the engine refuses NanoCpus beyond the machine's cores.
+    // Set the CPU limit with `CpuPeriod` and `CpuQuota`, because Docker rejects a `NanoCpus` value that exceeds the machine's number of
+    // cores.
     ...(resources.cpuQuotaUs === undefined
       ? {}
       : { CpuPeriod: CPU_PERIOD_US, CpuQuota: resources.cpuQuotaUs }),

@@ -4,7 +4,7 @@ import { sinkOf, write } from '../sinks.ts';
 const HEADER_BYTES = 8;
 const STDERR = 2;
 const NEWLINE = 10;
-/** `2026-01-01T00:00:00.000000000Z ` */
+/** The length of a timestamp such as `2026-01-01T00:00:00.000000000Z`, plus the space that follows it. */
 const TIMESTAMP_BYTES = 31;
 
 export interface DemuxOptions {
@@ -25,7 +25,7 @@ export function demuxer(
   let stream = 0;
   let left = 0;
   let toSkip = 0;
-  /** Streams whose last piece was not the end of a line. */
+  /** The streams that are in the middle of a line, because their last chunk did not end with a newline. */
   const unended = new Set<number>();
   return sinkOf((chunk) => {
     pending = pending.length === 0 ? chunk : Buffer.concat([pending, chunk]);

@@ -153,7 +153,7 @@ describe('the Docker runtime on a real engine', { skip: skip ?? false }, () => {
     await runtime.removePodSandbox(sandbox.id);
   });
 
-  test('a start failure has a reason, and removing a missing container succeeds', async () => {
+  test('a failed container start reports a reason, and removing an already removed container succeeds', async () => {
     const sandbox = await runtime.runPodSandbox(sandboxConfig('u4'));
     const id = await runtime.createContainer(sandbox.id, containerConfig('u4', ['/no/such/thing']));
     await assert.rejects(runtime.startContainer(id), {

@@ -213,7 +213,7 @@ async function sandboxPlace(
   };
 }
 
-/** Creates a container. An existing one with the same name can only be left over from an earlier attempt, and is removed. */
+/** Creates a container. If a container with the same name exists, it must be left over from an earlier attempt, so it is removed first. */
 async function createFresh(
   engine: Engine,
   options: Parameters<Engine['createContainer']>[0],

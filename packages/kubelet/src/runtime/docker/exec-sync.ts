@@ -6,7 +6,7 @@ import { killProcessTree } from '../processes.ts';
 import { demuxer } from './demux.ts';
 import { call, type Engine } from './engine.ts';
 
-/** Longer output of a probe or hook is cut off. */
+/** The output of a probe or hook is truncated to this size. */
 const EXEC_OUTPUT_BYTES_MAX = 10 * 1024;
 
 /** Runs a command to completion. On a timeout, it is killed together with its descendants. */

@@ -1,6 +1,6 @@
 import type { LogEntry, LogFormat } from '../cri/log-file.ts';
 
-/** The files of Docker's log driver `json-file`. The newest rotated one is `….log.1`. */
+/** The file format of Docker's `json-file` log driver. Among the rotated files, the one that ends in `.log.1` is the newest. */
 export const JSON_LOGS: LogFormat = { parse: parseJsonLine, isOldestFirst: false };
 
 /** Parses `{"log":"text\\n","stream":"stdout","time":"…"}`. A piece of a long line has no newline at its end. */

@@ -1,7 +1,7 @@
 /**
- * Creates the pause program: a few hundred bytes of machine code in an ELF file, so that nothing has to be compiled or downloaded. It
- * blocks INT, TERM and CHLD and waits for one of them. On CHLD it reaps all exited children, and on the others it exits with 0, as the
- * PID 1 of a pod should.
+ * Creates the pause program: a few hundred bytes of machine code in an ELF file, so that nothing has to be compiled or downloaded. The
+ * program blocks SIGINT, SIGTERM and SIGCHLD, and waits for one of these signals. As a pod's PID 1 should, it reaps all exited children on
+ * SIGCHLD, and exits with code 0 on the other two.
  */
 interface Machine {
   readonly elfMachine: number;

@@ -6,7 +6,7 @@ import { type Clock, errorMessage, type Timer } from '@kubelab/component-base';
 import { RuntimeError } from '../types.ts';
 
 const CONNECT_TIMEOUT_MS = 10_000;
-/** How long an idle connector is kept, because another connection often follows. */
+/** How long an idle `Connector` process keeps running. It does not exit at once, because another connection often follows. */
 const IDLE_MS = 30_000;
 
 /** The network namespace of a pod. */
@@ -79,7 +79,7 @@ interface Answer {
   readonly error?: string;
 }
 
-/** One process inside a pod's network namespace. */
+/** A helper process that opens connections from inside a pod's network namespace. */
 class Connector {
   readonly #child: ChildProcess;
   readonly #clock: Clock;

@@ -7,7 +7,7 @@ import { boundingSet, CAPABILITIES as ALL_CAPABILITIES } from '../../core/capabi
 /** Docker versions older than `LIMITING_VERSION` reject these capability names. */
 const NEWER_CAPABILITIES = ['PERFMON', 'BPF', 'CHECKPOINT_RESTORE'];
 const CAPABILITIES = ALL_CAPABILITIES.filter((name) => !NEWER_CAPABILITIES.includes(name));
-/** From this version on, Docker only grants the capabilities that it has itself. */
+/** From this version on, Docker only grants a container the capabilities that the Docker daemon itself has. */
 const LIMITING_VERSION = 23;
 /** Folders in `/dev` that are private to each container. */
 const OWN_DEVICES = new Set(['pts', 'shm', 'fd', 'mqueue', 'console', 'ptmx']);
@@ -25,7 +25,7 @@ export function limitedCapabilities(status: string, lastNumber: number): readonl
 }
 
 /**
- * Returns container settings to use instead of `Privileged`, or undefined if `Privileged` works. It does not work if Docker would request
+ * Returns container settings to use instead of `Privileged`, or undefined if `Privileged` works. `Privileged` fails if Docker requests
  * capabilities that the node lacks, because the kernel rejects that request.
  */
 export async function privilegedReplacement(engineVersion: string): Promise<HostConfig | undefined> {

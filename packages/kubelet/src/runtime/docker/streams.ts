@@ -51,8 +51,8 @@ export async function attach(engine: Engine, id: string, io: StreamIo): Promise<
 
 /** Copies in both directions until the engine ends its side or the client disconnects. */
 async function pipeSession(connection: Duplex, tty: boolean, io: StreamIo): Promise<void> {
-  // Only the container engine ends the session. When stdin ends, the connection is only half-closed. An error means that the client has
-  // disconnected.
+  // The end of stdin does not end the session. It only half-closes the connection, and the container engine decides when to close it fully.
+  // A connection error means that the client has disconnected.
   io.stdin?.pipe(connection);
   connection.on('error', () => undefined);
   try {
@@ -81,7 +81,10 @@ function passThrough(stdout: Writable | undefined): Writable {
   return sinkOf((chunk) => stdout && write(stdout, chunk));
 }
 
-/** Reports whether an error only means that the connection has closed. It is reset if a process exits before it has read all of stdin. */
+/**
+ * Reports whether an error only means that the connection has closed. This includes a connection reset, which happens if a process exits
+ * before it has read all of stdin.
+ */
 function isConnectionEnd(error: unknown): boolean {
   const code = error instanceof Error && 'code' in error ? error.code : undefined;
   return code === 'ECONNRESET' || code === 'EPIPE' || code === 'ERR_STREAM_PREMATURE_CLOSE';

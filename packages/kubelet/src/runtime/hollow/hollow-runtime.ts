@@ -267,7 +267,7 @@ export class HollowRuntime implements Runtime {
     for (const listener of this.#listeners) queueMicrotask(() => listener(event));
   }
 
-  /** Finds an address at the same offset in the node's pod CIDR of each family. */
+  /** Finds a free pod IP for each IP family. All of them are at the same offset within the node's pod CIDRs. */
   #freeIps(): Pick<PodSandbox, 'ip' | 'moreIps'> {
     const networks = splitList(this.#options.podCidr() ?? '').flatMap((cidr) => parseNetwork(cidr) ?? []);
     const [primary, ...others] = networks;

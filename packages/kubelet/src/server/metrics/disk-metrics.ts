@@ -4,7 +4,7 @@ import type { KubeletContext } from '../../context.ts';
 import type { PodFigures } from './figures.ts';
 import { containerGauges } from './prometheus.ts';
 
-/** Reading a container's files takes longer than reading its counters, so the results are cached for this time, as in cAdvisor. */
+/** How long disk usage is cached, as in cAdvisor. Measuring a container's files takes longer than reading its other statistics. */
 const FRESH_MS = 60_000;
 
 type DiskDeps = Pick<KubeletContext, 'runtime' | 'clock'> & { readonly rootDir: string };

@@ -159,8 +159,8 @@ const INTERFACE = [
 ] as const;
 
 /**
- * Builds the metrics for `/metrics/cadvisor`. The `container` label holds the name for a container's series, and is empty for a pod's
- * series. The node's series have the id `/`.
+ * Builds the metrics for `/metrics/cadvisor`. The `container` label is the container's name, or empty if the series describes a whole pod.
+ * Series that describe the node have the `id` label `/`.
  */
 export function cadvisorMetrics(
   node: Sample | undefined,

@@ -11,13 +11,13 @@ export interface Sample extends ContainerStats {
 }
 
 const PERIOD_MS = 10_000;
-/** The maximum age of a measurement that is returned to a request. */
+/** Requests are only answered with measurements that are at most this old. */
 const FRESH_MS = 2_000;
 /** The minimum window for a CPU rate. A shorter one would be imprecise. */
 const WINDOW_MS_MIN = 5_000;
 
 interface Series {
-  /** The measurement from which the rate is calculated. */
+  /** The earlier measurement that is the starting point for calculating the CPU rate. */
   base: ContainerStats;
   last: Sample;
 }
@@ -26,7 +26,7 @@ const NODE = '';
 
 type SamplerDeps = Pick<KubeletContext, 'runtime' | 'clock' | 'log'>;
 
-/** Measures running containers every ten seconds, so that the CPU usage is known as a rate at any time. */
+/** Samples running containers every ten seconds, so that a CPU usage rate is always available. */
 export class StatsSampler {
   readonly #deps: SamplerDeps;
   #series = new Map<string, Series>();

@@ -8,9 +8,9 @@ export interface NodeFigures {
   readonly name: string;
   readonly startedAtMs: number;
   readonly sample: Sample | undefined;
-  /** The declared resources of the node. */
+  /** The node's declared memory capacity. */
   readonly memoryBytes: number;
-  /** A folder on the disk that pods use. */
+  /** A folder on the pods' disk. It is used to measure that disk. */
   readonly rootDir: string;
   /** Each container's disk usage in bytes, excluding volumes, keyed by container ID. */
   readonly fileBytes: ReadonlyMap<string, number>;

@@ -34,7 +34,7 @@ test("if runc's error does not name a capability, a node starts with the common 
   assert.deepEqual(await granted(t, 'SYS_RESOURCE', NO_NAME), POD_CAPABILITIES);
 });
 
-test('if the engine rejects even a common capability, a node starts without extra capabilities for pods', async (t) => {
+test('if the engine rejects one of POD_CAPABILITIES, the node starts without any extra capabilities for pods', async (t) => {
   assert.deepEqual(await granted(t, 'IPC_LOCK', NO_NAME), []);
 });
 

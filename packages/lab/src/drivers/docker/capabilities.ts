@@ -1,7 +1,7 @@
 /** The capabilities that a node's container needs for its pods. docs/reference/nodes.md lists them. */
 import { docker, EngineError, tryDocker } from './engine.ts';
 
-/** Nearly every engine has these capabilities, so the Compose file lists them too. */
+/** Capabilities that nearly every container engine can grant. It is therefore safe for the Compose file to request them too. */
 export const POD_CAPABILITIES: readonly string[] = [
   'DAC_READ_SEARCH',
   'IPC_LOCK',
@@ -19,7 +19,10 @@ export const POD_CAPABILITIES: readonly string[] = [
  */
 const WHERE_AVAILABLE = ['SYS_RESOURCE', 'PERFMON', 'BPF', 'CHECKPOINT_RESTORE'];
 
-/** Starts a node's container with as many of these capabilities as the engine grants. There is no way to query which ones it supports. */
+/**
+ * Starts a node's container with as many of the `wanted` capabilities as the engine grants. The engine cannot be asked which ones it
+ * supports, so this retries without the ones that it rejects.
+ */
 export async function runNode(
   name: string,
   words: readonly string[],

@@ -29,7 +29,10 @@ const NODE_MANIFESTS = '/etc/kubernetes';
 
 /** The command of a node's container: a shell that reaps orphaned processes of the engine and runs the entry point. */
 export const NODE_ENTRY = ['sh', REAPER, 'sh', MEMBER] as const;
-/** The command of a node's container with systemd. The script prepares the node with the entry point, and then execs systemd. */
+/**
+ * The command of a node container that runs systemd. `boot.sh` first runs the `MEMBER` entry point to prepare the node, and then execs
+ * systemd.
+ */
 const SYSTEMD_ENTRY = ['bash', '/kubelab/packages/node/src/systemd/boot.sh', 'sh', MEMBER] as const;
 /**
  * systemd manages every cgroup that it can see, so the container gets a private cgroup namespace. The stop signal is the one that makes
@@ -63,8 +66,8 @@ export function joinsKindNetwork({ isOnKindNetwork }: LabPlan, { kind }: MemberP
 }
 
 /**
- * Reports whether the member must be told the lab's subnet. It uses the subnet to distinguish the lab's network from its other networks.
- * For example, sshd must not listen on another network that the user connects the node to.
+ * Reports whether this node or component needs to know the lab's subnet, so that it can distinguish the lab's network from other networks.
+ * For example, if the user connects a node to a second network, sshd must not listen there.
  */
 export function needsSubnet(plan: LabPlan, member: MemberPlan): boolean {
   return joinsKindNetwork(plan, member) || (member.kind === 'node' && describeLab(plan).hasSystemd);
@@ -90,28 +93,30 @@ export function networkName(plan: LabPlan): string {
 }
 
 /**
- * The privileges that a node's nested engine needs. They do not allow setting the clock. See `capabilities.ts` for the capabilities that
- * pods need.
+ * The privileges that the container engine inside a node needs. They do not include permission to set the system clock. See
+ * `capabilities.ts` for the capabilities that pods need.
  */
 export const NODE_PRIVILEGES = {
   // runc needs SYS_PTRACE to enter the namespaces of a container that does not run as root.
   capabilities: ['SYS_ADMIN', 'NET_ADMIN', 'SYS_PTRACE'],
-  // The inner engine calls mount and unshare. Read-only mounts of the container are made writable by its entry point.
+  // The container engine inside the node needs to call mount and unshare. The node's entry point also remounts read-only mounts as
+  // writable.
   securityOptions: ['seccomp=unconfined', 'apparmor=unconfined'],
 } as const;
 
 function deviceWords({ isPodman = false, isRootless = false }: ContainerContext): string[] {
-  // Use `--privileged` and lift the PID limit with podman. Its Docker API ignores the device rules that pods need to start, and limits a
-  // container to 2,048 processes.
+  // On podman, use `--privileged`, because podman's Docker API ignores the device rules that pods need in order to start. Also lift
+  // podman's limit of 2,048 processes per container.
   if (isPodman) return ['--privileged', '--pids-limit=-1'];
-  // In a user namespace, privileged pods cannot remount a read-only /sys, so the node needs `--privileged`. With a rootless engine, that
-  // flag grants no more than the user's own permissions.
+  // A rootless engine needs `--privileged` for the node, because in a user namespace, privileged pods cannot remount a read-only /sys. With
+  // such an engine, the flag grants nothing beyond the user's own permissions.
   return isRootless ? ['--privileged'] : ['--device-cgroup-rule', 'a *:* rwm'];
 }
 
 /**
- * The security option that disables SELinux labeling, which denies containers access to host folders and the engine's socket. Relabeling
- * instead would change the user's files, and would not help with the socket. Engines without SELinux ignore this option.
+ * The security option that disables SELinux labeling for a container. With labeling on, the container cannot access host folders or the
+ * engine's socket. Relabeling the folders is no alternative: it would change the user's files and would not help with the socket. Engines
+ * without SELinux ignore this option.
  */
 export const WITHOUT_SELINUX_LABEL = 'label=disable';
 
@@ -131,8 +136,8 @@ function containerWords(plan: LabPlan, member: MemberPlan, context: ContainerCon
   const sharing = sharingWith(plan, member);
   const labels = [...context.labels, `${LABELS.member}=${name}`];
   const joinsKind = joinsKindNetwork(plan, member);
-  // On the shared `kind` network, use the unique container name as the host name. The engine's DNS resolves host names too, so
-  // `apiserver-1` would also resolve to other clusters' API servers.
+  // On the shared `kind` network, use the unique container name as the host name. The engine's DNS also resolves host names, so a generic
+  // one such as `apiserver-1` could resolve to another cluster's API server.
   const hostname = joinsKind && member.kind !== 'node' ? containerName(plan, member) : name;
   const words = [
     ['--name', containerName(plan, member), '--hostname', hostname],
@@ -208,8 +213,8 @@ function publishedPorts({ published, ports }: MemberPlan): string[] {
 }
 
 /**
- * Returns the `docker run` arguments for a node that runs static pods. Network aliases make the hosted members reachable by name, as if
- * they had their own containers.
+ * Returns the `docker run` arguments for a node that runs members as static pods. Each of those members gets a network alias, so that it is
+ * reachable by name as if it had its own container.
  */
 function hostedWords(plan: LabPlan, node: MemberPlan, context: ContainerContext): string[] {
   const members = hostedBy(plan, node.name);
@@ -229,8 +234,8 @@ function hostedWords(plan: LabPlan, node: MemberPlan, context: ContainerContext)
 }
 
 /**
- * Returns the arguments that mount a member's data volume. A node's engine needs a volume, because overlayfs cannot be stacked on the
- * container's own overlay. Without overlayfs, the engine would copy every image layer.
+ * Returns the arguments that mount the data volume of a node or component. The container engine inside a node needs this volume to use
+ * overlayfs, which cannot run on top of the node container's own overlayfs. Without overlayfs, the engine would copy every image layer.
  */
 function dataVolume(plan: LabPlan, member: MemberPlan, context: ContainerContext): string[] {
   return volumeMount(dataVolumeName(plan, member), CONTAINER_PATHS.data, context.labels);
@@ -242,7 +247,10 @@ export function volumeMount(source: string, target: string, labels: readonly str
   return ['--mount', [...options, ...labels.map((label) => `volume-label=${label}`)].join(',')];
 }
 
-/** Limits a node to its declared capacity. The CPU limit is a quota, because `--cpus` rejects more CPUs than the machine has. */
+/**
+ * Returns the container limits for a node's declared capacity. The CPU limit is a CFS quota instead of `--cpus`, because `--cpus` rejects a
+ * value above the machine's CPU count.
+ */
 export function nodeLimits(plan: LabPlan, member?: MemberPlan) {
   return {
     cpuPeriodUs: CPU_PERIOD_US,
@@ -260,7 +268,8 @@ export function sharedVolumeName(plan: LabPlan): string {
 
 /** Returns the arguments for the extra host mounts and published ports in the node's configuration. */
 function extras({ node }: MemberPlan, context: ContainerContext): string[] {
-  // Move mounts below /var/log into the node's data folder, because the node mounts a part of that folder over /var/log.
+  // The node mounts part of its data folder over /var/log, which would hide any mount inside /var/log. Redirect such mounts to the matching
+  // path in the data folder.
   const placed = (node?.mounts ?? []).map((mount) => ({
     ...mount,
     containerPath: holdsPodLogs(mount.containerPath)

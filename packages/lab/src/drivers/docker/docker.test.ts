@@ -143,7 +143,7 @@ suite('containers of a lab', () => {
     );
   });
 
-  test('a control-plane node has the names of its static pods as network aliases, also after a restore', () => {
+  test('a control-plane node has a network alias for each of its static pods, even after a restore', () => {
     const hosted = planLab({ ...request, controlPlanePods: true }, allocator);
     for (const lab of [hosted, relocatePlan(hosted, 'copy', allocator)]) {
       const text = spec('node-1', {}, lab).words.join(' ');
@@ -195,7 +195,7 @@ suite('errors from the engine', () => {
     ['Error response from daemon: No such container: x', /^docker rm: No such container: x$/, false],
   ] as const;
   for (const [stderr, sentence, hasNoAnswer] of cases) {
-    test(`explains "${stderr.slice(0, 50)}…" and suggests a fix`, () => {
+    test(`the Docker error "${stderr.slice(0, 50)}…" is turned into a helpful message`, () => {
       const error = explain(['rm', 'x'], new CommandError(['docker', 'rm', 'x'], 1, stderr));
       assert.match(error.message, sentence);
       assert.equal(error.hasNoAnswer, hasNoAnswer);

@@ -200,7 +200,7 @@ export class DockerDriver implements Driver {
     const up = [...(await containersOf(plan)).values()].filter(({ state }) => state !== 'down');
     const paused = up.filter(({ state }) => state === 'paused');
     if (paused.length > 0) await docker('unpause', ...new Set(paused.map(({ id }) => id)));
-    // etcd stops last, because members that write to it would otherwise hang during their shutdown.
+    // Stop etcd last, because the components that write to it would otherwise hang while they shut down.
     const stores = new Set(
       membersOf(plan, 'etcd').flatMap(
         (store) => store.host ?? sharingWith(plan, store).map(({ name }) => name),
@@ -296,7 +296,7 @@ export class DockerDriver implements Driver {
   }
 
   async hold(lab: DriverLab, members: readonly MemberPlan[]): Promise<() => Promise<void>> {
-    // Call `holdContainers` directly. Restarting through `start` would first check whether the members' image has to be rebuilt.
+    // Prefer `holdContainers` to `kill` followed by `start`, because `start` first checks whether the image has to be rebuilt.
     if (!members.some(isHosted))
       return holdContainers(
         members.map((member) => containerName(lab.plan, member)),
@@ -307,7 +307,8 @@ export class DockerDriver implements Driver {
   }
 
   async resolves({ plan }: DriverLab, node: MemberPlan, name: string): Promise<boolean> {
-    // The script finds the node's IP by resolving its host name, because the node has a second address on the pod bridge.
+    // The script gets the node's IP address by resolving the node's host name. The network interfaces would be ambiguous, because the node
+    // has a second address on the pod bridge.
     const family = plan.ipFamily === 'ipv6' ? 6 : 4;
     const script = `const {Resolver,lookup}=require('dns').promises;const r=new Resolver({timeout:500,tries:1});
       lookup('${node.name}',4).then((own)=>{r.setServers([own.address]);return r.resolve${family}('${name}')})

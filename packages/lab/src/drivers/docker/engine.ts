@@ -84,7 +84,7 @@ const KNOWN: readonly (readonly [pattern: RegExp, sentence: string, hasNoAnswer?
 const PORT_IN_USE = [
   /Bind for \S+?:(\d+) failed/,
   /listen (?:tcp|udp)4? \S+?:(\d+): bind/,
-  // Docker 28 adds the container's address and port, and Docker 29 only the protocol.
+  // In this message, Docker 28 follows the host port with the container's address and port. Docker 29 follows it with only the protocol.
   /failed to bind host port (?:for )?(?:[\d.]+|\[\S*?\]):(\d+)\S* address already in use/,
 ];
 

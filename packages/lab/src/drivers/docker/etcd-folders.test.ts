@@ -19,7 +19,10 @@ A /opt/my backup/etcd
 A /opt/my backup/etcd/member`;
 const COPIED = 'new:/opt old:/opt/my backup\nnew:/var/lib old:/var/lib/etcd-restored\n';
 
-/** A fake `docker` command. It reports a container's name as its state, and `docker cp` prints the source path instead of an archive. */
+/**
+ * Installs a fake `docker` command. `docker inspect` prints the container's name in place of its state, and `docker cp` prints the source
+ * path in place of an archive.
+ */
 async function engine(t: TestContext) {
   const docker = `case "$1 $2" in
     inspect*) echo "$4" ;;
@@ -43,7 +46,7 @@ test('when a node container is recreated, only the folders with restored etcd da
   assert.ok(!existsSync(aside));
 });
 
-test('etcd data copied out of an old node container survives a later failed copy or a replacement that never starts', async (t) => {
+test("the copy of a node's etcd data is kept if a later copy fails or the new container never starts", async (t) => {
   const { aside, copied } = await engine(t);
   await setEtcdFoldersAside('old', aside);
   await assert.rejects(setEtcdFoldersAside('full', aside), /no space left/);

@@ -1,7 +1,8 @@
 /**
- * Preserves etcd data folders when a node's container is replaced. Folders that a user has restored from a snapshot are not on a volume, so
- * etcd would otherwise start empty. During the replacement, they are stored as archives in the host folder `aside`. They are never unpacked
- * on the host.
+ * Preserves etcd data folders when a node's container is replaced. A folder that the user has restored from a snapshot is not on a volume,
+ * so it would be lost and etcd would start empty.
+ *
+ * During the replacement, the folders are kept as archives in the host folder `aside`. The archives are never unpacked on the host.
  */
 import { mkdir, readdir, rename, rm } from 'node:fs/promises';
 import { join, posix } from 'node:path';
@@ -11,12 +12,14 @@ import { docker } from './engine.ts';
 
 /** Copies the etcd folders out of a stopped container. If this throws, the caller must not remove the container. */
 export async function setEtcdFoldersAside(container: string, aside: string): Promise<void> {
-  // A container that has never run is left over from a failed replacement. Return early to keep the archives from that attempt.
+  // If the container has never run, an earlier attempt to recreate it failed. Return early to keep the archives that were saved in that
+  // attempt.
   if ((await docker('inspect', '--format', '{{.State.Status}}', container)).trim() === 'created') return;
   // This calls `run` directly, because on a busy machine `docker diff` can exceed the timeout of the `docker()` helper.
   const added: string[] = (await run(['docker', 'diff', container])).match(/(?<=^A ).+/gm) ?? [];
   const members = added.filter((path) => path.endsWith('/member'));
-  // Copy the topmost folder that is not in the image, so that its parent folder is sure to exist in the new container.
+  // Copy each data folder from its topmost ancestor that the container added. The parent of that ancestor is in the image, so it also
+  // exists in the new container.
   const folders = added.filter(
     (path) => members.some((member) => isWithin(member, path)) && !added.includes(posix.dirname(path)),
   );

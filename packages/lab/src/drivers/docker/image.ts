@@ -26,7 +26,7 @@ export const SYSTEMD_SUFFIX = '-systemd';
 const NAME_FORMAT = '{{.Repository}}:{{.Tag}}';
 const LINES_SHOWN = 30;
 
-/** kubelab's folder in the image, including its dependencies, and the path of the start script. */
+/** Two paths inside the image: the folder that holds kubelab and its dependencies, and the start script. */
 export const IMAGE_PROGRAM = IS_CHECKOUT
   ? { folder: '/kubelab', start: '/kubelab/images/member.sh' }
   : { folder: '/opt/kubelab', start: '/opt/kubelab/node_modules/kubelab/images/member.sh' };
@@ -34,7 +34,10 @@ export const IMAGE_PROGRAM = IS_CHECKOUT
 /** Caches the build of each image variant. One build per process is enough, because all its labs run from the same sources. */
 const ensured = new Map<boolean, Promise<string>>();
 
-/** Builds the members' image from this checkout if the engine does not have it yet, and returns its name with the tag. */
+/**
+ * Returns the name and tag of the image that the lab's containers run. Builds the image from this checkout if the Docker engine does not
+ * have it yet.
+ */
 export function ensureImage(tell: (line: string) => void, { hasSystemd = false } = {}): Promise<string> {
   const image =
     ensured.get(hasSystemd) ??
@@ -56,8 +59,8 @@ async function build(tell: (line: string) => void, hasSystemd: boolean): Promise
   if ((await tryDocker('image', 'inspect', image)) !== undefined) return image;
   tell(`building the image ${image}`);
   await buildImage(image, tell);
-  // Removes outdated images. The engine keeps those that a container uses. Images from the last hour are kept too, because another checkout
-  // may be about to use them.
+  // Remove outdated images. Docker does not remove an image that a container uses. Images built in the last hour are also kept, because
+  // another checkout may be about to use them.
   const older = (await listImages(REPOSITORY, `${NAME_FORMAT}\t{{.CreatedSince}}`))
     .map((line) => line.split('\t'))
     .flatMap(([name = '', age = '']) =>
@@ -79,7 +82,7 @@ async function buildImage(image: string, tell: (line: string) => void): Promise<
 
 /** Removes the images that `images/build.ts` made, except those that containers of another lab use. */
 export async function removeImages(): Promise<void> {
-  // The base image comes last, as the others are built on it.
+  // Remove the base image last, because the other images are built on it.
   const own = [...(await listImages(REPOSITORY)), ...(await listImages(`${REPOSITORY}-base`))];
   if (own.length > 0) await tryDocker('rmi', ...own);
   await docker('image', 'prune', '--force', '--filter', 'label=kubelab.image');

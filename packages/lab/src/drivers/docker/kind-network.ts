@@ -17,7 +17,8 @@ export async function kindNetworkObstacle(nodes: readonly string[]): Promise<str
 }
 
 /**
- * Creates the `kind` network, with IPv6 if possible, because kind itself would use the same network. Like kind, kubelab never removes it.
+ * Creates the Docker network named `kind`. It gets IPv6 if possible, because the kind tool would use this network too. Like kind, kubelab
+ * never removes the network.
  */
 export async function ensureKindNetwork(labNetwork: string): Promise<void> {
   const exists = async () => (await networkMtu(KIND_NETWORK)) !== undefined;

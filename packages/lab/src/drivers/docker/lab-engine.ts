@@ -27,8 +27,8 @@ export async function prepareEngine(lab: DriverLab, { isPodman, isRootless }: En
 }
 
 /**
- * Throws if the engine cannot access the lab's folder. The engine would then mount an empty folder instead, and members would wait for
- * their certificates forever.
+ * Throws if the Docker engine cannot access the lab's folder. Without this check, the engine would mount an empty folder, and the lab's
+ * components would wait forever for their certificates.
  */
 export async function requireSharedFolder({ path }: LabFolder, image: string): Promise<void> {
   const options = ['--rm', '--pull=never', '--network=none', `--security-opt=${WITHOUT_SELINUX_LABEL}`];

@@ -8,7 +8,7 @@ import { onlyPrograms } from '../../testing/programs.ts';
 import { ensureNetwork } from './network.ts';
 
 /**
- * Columns: title, the MTUs of the default route, the engine and the existing lab network, whether members are running, and the expected MTU
+ * Columns: title; the default route's MTU; the engine's MTU; the existing lab network's MTU; whether the lab is running; the expected MTU
  * option of the new network.
  */
 const cases = [

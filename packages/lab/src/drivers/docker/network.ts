@@ -23,13 +23,14 @@ export async function ensureNetwork(lab: DriverLab): Promise<void> {
   const smallest = Math.min(USUAL_MTU, ofEngine ?? USUAL_MTU, wayOut?.mtu ?? USUAL_MTU);
   const mtu = hasIpv6(lab.plan) ? Math.max(IPV6_MTU_MIN, smallest) : smallest;
   if (present !== undefined) {
-    // Remove the network if its MTU is too large. That only succeeds if no member is running. Members join the new network when they start.
+    // If the network's MTU is too large, remove the network and recreate it. The removal fails if any of the lab's containers is running.
+    // Stopped containers join the new network when they start.
     if (present <= mtu || (await tryDocker('network', 'rm', network)) === undefined) return;
   }
   await docker(
     'network',
     'create',
-    // The engine chooses the IPv4 subnet, but only recent engines can choose an IPv6 one.
+    // Let the engine choose the IPv4 subnet. Specify the IPv6 subnet explicitly, because older engines cannot choose one.
     ...(hasIpv6(lab.plan) ? ['--ipv6', '--subnet', memberCidrIpv6(lab.plan)] : []),
     ...(mtu < USUAL_MTU ? ['--opt', `${MTU_OPTION}=${mtu}`] : []),
     ...(await labLabels(lab)).flatMap((label) => ['--label', label]),

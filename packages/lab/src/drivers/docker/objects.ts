@@ -10,14 +10,14 @@ import { docker, tryDocker } from './engine.ts';
 import { ensureImage } from './image.ts';
 
 /**
- * Labels of every object of a lab: the lab's name on this machine, its folder there, and an id that distinguishes it from earlier labs of
- * the same name.
+ * The labels set on every Docker object of a lab. They hold the lab's name and folder on this machine, and an id that distinguishes the lab
+ * from earlier labs with the same name.
  */
 export const LABELS = {
   lab: 'kubelab.lab',
   folder: 'kubelab.folder',
   id: 'kubelab.id',
-  /** Labels of containers only: the member's name, and a hash of the container's arguments. */
+  /** These two labels are set only on containers: the member's name, and a hash of the container's arguments. */
   member: 'kubelab.member',
   spec: 'kubelab.spec',
   /** On control-plane nodes: the members that run there as static pods. */
@@ -31,7 +31,7 @@ export const COMPOSE_LABELS = {
   project: 'com.docker.compose.project',
   service: 'com.docker.compose.service',
   folder: 'com.docker.compose.project.working_dir',
-  /** `True` for a container of `docker compose run`, and `False` for that of a service. */
+  /** The value is `True` if `docker compose run` created the container, and `False` if it is a regular service container. */
   oneOff: 'com.docker.compose.oneoff',
 } as const;
 
@@ -44,7 +44,10 @@ export interface LabObject {
   readonly labId: string;
 }
 
-/** Returns the lab's id, which is a hash of its CA certificate. A later lab with the same name and folder therefore has a different id. */
+/**
+ * Returns the lab's ID, which is a hash of its CA certificate. A lab that is recreated with the same name and folder has a new certificate,
+ * and therefore a different ID.
+ */
 export async function labId(folder: LabFolder): Promise<string> {
   const authority = await readFile(join(folder.path, 'pki/ca.crt'));
   return createHash('sha256').update(authority).digest('hex').slice(0, 12);

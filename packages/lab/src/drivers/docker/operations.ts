@@ -23,7 +23,7 @@ export async function operateContainer(
   if (operation === 'pause' && state === 'running') await docker('pause', id);
   if (operation === 'stop') await docker('stop', id);
   if (operation === 'kill' && isRunning) await docker('kill', id);
-  // The engine only kills running containers. Stopping a container that is restarting also ends its restarts.
+  // `docker kill` only works on running containers. Use `docker stop` for a restarting container, which also prevents further restarts.
   if (operation === 'kill' && state === 'restarting') await docker('stop', '--time', '0', id);
 }
 
@@ -80,7 +80,8 @@ async function changeRules(container: string, rules: string): Promise<void> {
   const [state, image = ''] = found.trim().split(' ');
   if (state === 'running') await docker('exec', container, 'nft', rules);
   if (state !== 'paused') return;
-  // `docker exec` does not work in a paused container, so a second container joins its network namespace.
+  // `docker exec` does not work in a paused container, so run `nft` in a temporary container that shares the paused container's network
+  // namespace.
   const beside = ['--network', `container:${container}`, '--cap-add', 'NET_ADMIN', '--entrypoint', 'nft'];
   await docker('run', '--rm', ...beside, image, rules);
 }
@@ -111,7 +112,7 @@ export class CutMarks {
   }
 
   async list(): Promise<ReadonlySet<string>> {
-    // The folder does not exist until a member was cut off.
+    // The folder is only created when a member is first cut off from the network.
     return new Set(await readdir(this.#folder).catch(() => []));
   }
 

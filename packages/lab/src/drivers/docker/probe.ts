@@ -20,7 +20,10 @@ import { missingTools } from '../../tools.ts';
 import type { Probe } from '../driver.ts';
 
 const ANSWER_MS = 15_000;
-/** Docker Desktop wakes from its Resource Saver mode within ten seconds. Starting its virtual machine takes longer. */
+/**
+ * How long to wait for an engine that is starting. Docker Desktop wakes from Resource Saver mode within ten seconds, but needs longer if it
+ * has to start its virtual machine.
+ */
 export const WAKING_MS = 60_000;
 const RETRY_MS = 500;
 const AS_JSON = ['--format', '{{json .}}'];
@@ -65,7 +68,8 @@ export async function discoverEngine(waitMs = ANSWER_MS, tell?: (line: string) =
     process.env.DOCKER_HOST = `unix://${socket}`;
     const other = await findEngine(waitMs, tell);
     if (obstacleOf(other) === undefined) return other;
-    // The user started this engine on purpose, so report its problem instead of the default engine's.
+    // If a rootless engine is running, the user started it on purpose. Report why it cannot be used, rather than why the default engine
+    // cannot.
     if (other.state === 'running' && other.mode === 'rootless') rejected ??= other;
   }
   delete process.env.DOCKER_HOST;
@@ -117,7 +121,9 @@ export async function engineEndpoint(): Promise<string | undefined> {
   return process.env.DOCKER_HOST || (await context())?.trim() || undefined;
 }
 
-/** Returns why this engine is unsupported, unless the user has turned the check off. */
+/**
+ * Returns the reason why this container engine is unsupported. Returns undefined if it is supported, or if the user has disabled the check.
+ */
 export function refusal(engine: Engine): Obstacle | undefined {
   return process.env[ANY_ENGINE] === '1' ? undefined : refusalOf(engine);
 }

@@ -7,7 +7,10 @@ import { CONTAINER_PATHS, SHARED_VOLUMES, WITHOUT_SELINUX_LABEL } from './contai
 import { docker, tryDocker } from './engine.ts';
 import { CONTROLLER_SIGNALS } from './shared-container.ts';
 
-/** Returns a command prefix that gives a command access to the container's volumes, even if the container is stopped. */
+/**
+ * Returns a `docker` command prefix for running a program with access to the container's volumes. It works even if the container is
+ * stopped.
+ */
 async function viaContainer(container: string, isRunning: boolean): Promise<string[]> {
   if (isRunning) return ['docker', 'exec', '--interactive', container];
   const image = (await docker('inspect', '--type', 'container', '--format', '{{.Image}}', container)).trim();

@@ -1,4 +1,4 @@
-/** In a light lab of containers, one container holds the members that share a process. Pure. */
+/** In a light lab with the docker driver, the members that share a process run in a single container. Pure. */
 import { UsageError } from '@kubelab/component-base';
 import { describeMember } from '../../core/description.ts';
 import type { LabPlan, MemberPlan } from '../../core/plan.ts';
@@ -28,8 +28,8 @@ export function sharingWith(plan: LabPlan, member: MemberPlan): MemberPlan[] {
 }
 
 /**
- * Rejects an operation on a single member of a shared container. The engine can only act on the whole container, and there is no supervisor
- * inside it.
+ * Rejects an operation on one of several components that share a container. The engine can only act on the whole container, and the
+ * container has no supervisor that could act on one component.
  */
 export function refuseAlone(member: string): never {
   throw new UsageError(
@@ -42,7 +42,10 @@ export function requireOwnContainers(plan: LabPlan, members: readonly MemberPlan
   for (const member of members) if (!describeMember(plan, member).canStopAlone) refuseAlone(member.name);
 }
 
-/** Wraps the log command `words` so that it prints only this component's lines. A shared container has one member of each kind. */
+/**
+ * Wraps the log command `words` so that it prints only this component's lines. The component name is enough to select them, because a
+ * shared container runs only one instance of each component.
+ */
 export function onlyLinesOf([component]: readonly string[], words: readonly string[]): string[] {
   return ['sh', '-c', '"$@" 2>&1 | grep --line-buffered -F "$0"', `"component":"${component}"`, ...words];
 }

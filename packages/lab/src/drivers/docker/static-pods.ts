@@ -1,4 +1,4 @@
-/** Members that run as static pods in a node's container: their manifests and their processes. */
+/** Manages the manifests and processes of components that run as static pods inside a node's container. */
 import { componentOf } from '../../core/control-plane-pods.ts';
 import type { MemberKind, MemberPlan } from '../../core/plan.ts';
 import type { DriverLab, StartOptions } from '../driver.ts';
@@ -51,7 +51,10 @@ export async function signalHosted(node: string, member: string, signal: string)
   await docker('exec', node, 'kill', `-${signal}`, String(found.pid));
 }
 
-/** Kills the process of a pod whose manifest was moved away. The kubelet may have stopped it already, which is not an error. */
+/**
+ * Kills the process of a static pod whose manifest was moved out of the kubelet's folder. It is not an error if the kubelet has already
+ * stopped the process.
+ */
 export async function killHosted(node: string, member: string): Promise<void> {
   try {
     await signalHosted(node, member, 'KILL');
@@ -66,7 +69,8 @@ export async function moveManifest(
   kind: MemberKind,
   direction: 'away' | 'back',
 ): Promise<void> {
-  // The plan is not available here, so both manifest formats are tried. The manifest may already have been moved.
+  // Try both the `.yaml` and the `.json` file name, because the lab's plan is not available here. A manifest that has already been moved is
+  // not an error.
   const move =
     direction === 'away'
       ? '[ ! -e "manifests/$f" ] || mv "manifests/$f" .'

@@ -1,12 +1,13 @@
 #!/bin/sh
-# Part of own-files.sh. In a lab for lessons, it hides everything on the host from the node except programs. It builds the overlay lower
-# layers for the node's / and /etc in the folders "base" and "base-etc", and sets $file_systems to the allowed paths to mount on top.
+# Sourced by own-files.sh in a lab that runs lessons. It hides all of the host's files from the node, except programs. It builds the lower
+# overlay layers for the node's / and /etc in the folders "base" and "base-etc". It also sets $file_systems to the allowed paths, which
+# own-files.sh mounts on top.
 # $KUBELAB_ALLOWED lists more allowed paths, one per line: Node.js and kubelab's own code.
 
 program_folders='/bin /sbin /lib /lib32 /lib64 /libx32 /nix/store
   /usr/bin /usr/sbin /usr/lib /usr/lib32 /usr/lib64 /usr/libx32 /usr/libexec /usr/share /usr/include
   /usr/local/bin /usr/local/sbin /usr/local/lib /usr/local/lib64 /usr/local/libexec /usr/local/share'
-# These programs may be installed elsewhere. In that case only their files are exposed, not the folders that contain them.
+# These programs may be installed outside the folders above. In that case, the node sees only the program file, not its whole folder.
 programs='containerd containerd-shim-runc-v2 crictl ctr docker docker-init docker-proxy dockerd kubectl runc'
 etc_files='alternatives apparmor apparmor.d ca-certificates/extracted crypto-policies debian_version ethertypes gai.conf host.conf hosts
   inputrc iproute2 ld.so.cache ld.so.conf ld.so.conf.d ld-musl-*.path localtime mime.types nsswitch.conf os-release pki/ca-trust/extracted
@@ -23,7 +24,7 @@ must cd ..
 # Files that are not world-readable are left out, such as a private key in ssl/certs.
 (cd /etc && find $etc_files ! -type l ! -perm -o=r -prune -o -print0 2>/dev/null | tar -cf - --null --no-recursion -T -) |
   tar -xf - -C base-etc || must false "copying files of /etc"
-# System accounts only, without password hashes or group members.
+# Copy only the system accounts, without password hashes or group members.
 awk -F: -v OFS=: '$3 < 1000 || $3 == 65534 { $2 = "x"; print }' /etc/passwd >base-etc/passwd
 awk -F: -v OFS=: '$3 < 1000 || $3 == 65534 { print $1, "x", $3, "" }' /etc/group >base-etc/group
 printf '%s\n' "$servers" >base-etc/resolv.conf
@@ -40,7 +41,7 @@ $allowed
 END
   return 1
 }
-# Creates the mount point of a path, or copies it if it is a link such as /bin -> usr/bin.
+# Makes a host path visible to the node by creating a mount point for it. A link such as /bin -> usr/bin is recreated instead.
 allow() {
   [ -e "$1" ] && ! is_allowed "$1" || return 0
   allowed="$allowed
@@ -70,7 +71,7 @@ for program in $programs; do
 done
 [ ! -d "$KUBELAB_BUNDLES" ] || must mkdir -p "base$(readlink -f "$KUBELAB_BUNDLES")"
 
-# File systems that are mounted inside an allowed folder are shown too.
+# The node also sees file systems that are mounted inside an allowed folder.
 while read -r type escaped; do
   path=$(printf '%b' "$escaped")
   [ -z "$path" ] || [ -e "base$path" ] || ! is_allowed "$path" || mounts="$mounts

@@ -4,8 +4,8 @@
 root=/sys/fs/cgroup
 lab_cgroup=${cgroup%/*}
 
-# In the root cgroup, each process or session gets the same CPU share as the whole cgroup of the lab's nodes. Without a higher weight, the
-# nodes would starve on a busy machine and become NotReady.
+# Raises the CPU weight of the lab's cgroup. By default, all of the lab's nodes together get the same CPU share as a single process or
+# session in the root cgroup. On a busy machine, the nodes would then starve and become NotReady.
 share_cpu() { # file, weight of one node, maximum weight
   [ -f "$1" ] || return 0
   weight=0

@@ -58,7 +58,7 @@ export class NetnsDriver extends ProcessDriver {
   override async stop(lab: DriverLab, member: MemberPlan): Promise<void> {
     if (member.host === undefined) return super.stop(lab, member);
     await moveManifestAway(lab, member, await this.#onHost(lab, member));
-    // Waits until the pod has stopped, which takes until the kubelet's next sync plus the pod's grace period.
+    // Wait for the pod to stop. The kubelet notices the missing manifest at its next sync, and the pod then has its grace period to exit.
     for (let tries = 0; tries < 100 && (await this.#pidOf(lab, member)) !== undefined; tries++)
       await delay(200);
   }
@@ -138,7 +138,7 @@ export class NetnsDriver extends ProcessDriver {
   override async reconnect(lab: DriverLab, member: MemberPlan): Promise<void> {
     if (member.kind !== 'node') return super.reconnect(lab, member);
     const link = lab.plan.joined?.link;
-    // A remote node needs its link to the lab set up again, because an interface loses its routes when it goes down.
+    // For a remote node, set up the link to the lab again, because the interface lost its routes when it went down.
     if (link === undefined) await run(portCommand(lab.plan, member, true));
     else await prepareRemoteNode(lab.plan, member, link);
     await rm(lab.folder.cutFile(member.name), { force: true });
@@ -218,8 +218,8 @@ async function requireOwnUplink(plan: LabPlan): Promise<void> {
 }
 
 /**
- * Reports whether this lab's network namespaces belong to another lab with the same name. They do if the bridge in them is not connected to
- * this lab's host interface.
+ * Reports whether the network namespaces named after this lab actually belong to another lab with the same name. That is the case if their
+ * bridge is not connected to this lab's interface on the host.
  */
 async function isOfOtherLab(plan: LabPlan): Promise<boolean> {
   if (plan.joined !== undefined) return false;
@@ -245,8 +245,10 @@ async function linkOf(ip: readonly string[], name: string): Promise<Link | undef
 }
 
 /**
- * Handles network namespaces that belong to another lab with the same name, which earlier versions allowed in different home folders.
- * Throws if the other lab is running. Otherwise deletes the namespaces, which the other lab recreates when it starts.
+ * Checks whether the network namespaces belong to another lab with the same name. Earlier versions of kubelab allowed such labs in
+ * different home folders.
+ *
+ * Throws if the other lab is running. If it is stopped, deletes the namespaces; that lab recreates them when it starts.
  */
 async function requireOwnNamespaces({ folder, plan }: DriverLab): Promise<void> {
   if (!(await isOfOtherLab(plan))) return;
@@ -287,7 +289,8 @@ async function detachLoopDevices(lab: DriverLab, node: MemberPlan): Promise<void
   const own = (await readdir(join(data, 'files')).catch(() => [])).map((name) => join(data, 'files', name));
   const listed = await tryRun(['losetup', '--list', '--noheadings', '--output', 'NAME,BACK-INO,BACK-FILE']);
   for (const [, device = '', inode, file = ''] of listed?.matchAll(/^(\S+) +(\d+) +(.+?) *$/gm) ?? []) {
-    // Try each mounted folder as a prefix. Once the node has exited, the kernel reports the backing file's path relative to its mount.
+    // After the node has exited, the kernel reports the backing file's path relative to the folder that was mounted. So look for the file
+    // in each folder that the node mounted.
     const paths = [data, join(data, 'plugins'), ...own].map((folder) => join(folder, file));
     const found = await Promise.all(paths.map((path) => stat(path, { bigint: true }).catch(() => undefined)));
     if (file.startsWith(`${data}/`) || found.some((each) => String(each?.ino) === inode))
@@ -295,13 +298,13 @@ async function detachLoopDevices(lab: DriverLab, node: MemberPlan): Promise<void
   }
 }
 
-/** Removes the mount points that nodes created on the host in earlier kubelab versions. Folders that are in use or not empty are kept. */
+/** Removes the mount points that the nodes of earlier kubelab versions left on the host. Folders that are in use or not empty are kept. */
 async function removeMadeFolders(lab: DriverLab, node: MemberPlan): Promise<void> {
   const list = await readFile(join(lab.folder.data(node.name), 'made-folders'), 'utf8').catch(() => '');
   for (const line of list.split('\n').filter(Boolean)) {
     const [top = '', lowest = ''] = line.split('\t');
     for (let path = lowest; path.length >= top.length; path = dirname(path)) {
-      // Removing the folder would break another node's mount.
+      // Keep a folder that another node has mounted, because removing it would break that mount.
       if (await isMounted(path)) break;
       const isKept = await rmdir(path).catch(() => true);
       if (isKept === true) break;

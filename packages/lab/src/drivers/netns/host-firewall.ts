@@ -41,7 +41,7 @@ export async function addHostRules(plan: LabPlan): Promise<void> {
 export async function removeHostRules(plan: LabPlan): Promise<void> {
   for (const family of ['ip', 'ip6'])
     await tryRun(['nft', 'delete', 'table', family, networkNames(plan).table]);
-  // Both iptables variants, default and legacy, may have added rules.
+  // The rules may have been added with either the default or the legacy iptables, so delete them from both.
   for (const tool of iptablesVariants('iptables')) {
     for (const rule of forwardRules(plan)) {
       if ((await tryRun([tool, '--wait', '-D', ...rule])) === undefined)

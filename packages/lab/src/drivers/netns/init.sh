@@ -1,12 +1,12 @@
 #!/bin/sh
-# The first process of a node in namespaces. It sets up the node's environment, and then becomes its init process.
+# The first process of a node with the netns driver. It sets up the node's environment, and then execs the node's init process.
 # Usage: init.sh NAME CGROUP DATA HIDDEN COMMAND...
 name=$1; cgroup=$2; data=$3; hidden=$4; shift 4
 
 hostname "$name"
 mount --make-rprivate /
 
-# Uses the host's name servers. The stub address of systemd-resolved only works on the host, so its upstream servers are used instead.
+# Use the host's name servers. systemd-resolved's stub address only works on the host, so use its upstream servers instead.
 names=/etc/resolv.conf
 if grep -q '^nameserver *127\.' "$names" && [ -f /run/systemd/resolve/resolv.conf ]; then
   names=/run/systemd/resolve/resolv.conf

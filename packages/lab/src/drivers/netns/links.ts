@@ -7,7 +7,7 @@ import type { LabPlan } from '../../core/plan.ts';
 import { CommandError, run, tryRun } from '../../run.ts';
 import { networkNames } from './network.ts';
 
-/** The port that Linux and flannel use. Firewalls between the machines have to let it through. */
+/** The VXLAN port that Linux and flannel use by default. Firewalls between the machines must allow traffic on this port. */
 const VXLAN_PORT = '8472';
 /** The same MTU as the lab's other nodes. Packets that become too large when encapsulated are fragmented. */
 const MTU = '1500';
@@ -44,7 +44,10 @@ export async function ensureLink({ vni, remote }: LinkEnd, namespace: string, na
   if (name !== device) await run(['ip', '-n', namespace, 'link', 'set', device, 'name', name]);
 }
 
-/** Creates the lab's end of each link as a port of its bridge, and deletes all other links. */
+/**
+ * Creates a VXLAN device for each of `links` and attaches it to the lab's bridge. Deletes all other VXLAN devices in the bridge's network
+ * namespace.
+ */
 export async function applyLinks(plan: LabPlan, links: readonly NodeLink[]): Promise<void> {
   const { switch: bridge } = networkNames(plan);
   const shown = await run(['ip', '-n', bridge, '-j', 'link', 'show', 'type', 'vxlan']);

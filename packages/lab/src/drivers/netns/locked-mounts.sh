@@ -1,6 +1,7 @@
 #!/bin/sh
-# Part of own-files.sh for user namespaces. Inherited mounts are locked there, and a folder that contains one cannot be the lower layer of an
-# overlay. This script recreates such folders in "base", and replaces $file_systems with their entries, which get an overlay each.
+# Sourced by own-files.sh in a user namespace. Inherited mounts are locked there, and a folder that contains a locked mount cannot be the
+# lower layer of an overlay. This script recreates such folders in "base", and sets $file_systems to the entries of those folders. Each
+# entry then gets its own overlay.
 
 can_be_layer() { mount --bind "$1" lower 2>/dev/null && umount lower; }
 
@@ -14,8 +15,8 @@ split_folder() {
     case $entry in
       /proc | /sys | /dev | /run | /etc | /var/lib/docker | /var/lib/containerd | /var/lib/containers | /var/lib/kubelet) continue ;;
     esac
-    # /var is always split, because a node writes to /var/lib. If that folder's owner is not mapped into the namespace, it is only writable
-    # as the top-level folder of its own overlay.
+    # /var is always split, because a node writes to /var/lib. If the owner of /var/lib is not mapped into the namespace, the node can write
+    # there only if /var/lib is the root of its own overlay.
     if [ -d "$entry" ] && { [ "$entry" = /var ] || ! can_be_layer "$entry"; }; then
       split_folder "$entry"
     else

@@ -17,7 +17,7 @@ const allocate: Allocator = {
 const size = { nodes: 1, etcd: 1, apiservers: 1, nodeCpu: '4', nodeMemory: '4Gi' };
 const plan = planLab({ name: 'lab', driver: 'netns', timings: 'lab', ...size }, allocate);
 
-test("the host's firewall lets nodes reach the API servers and the internet, with rules labelled as the lab's", () => {
+test("host firewall rules let nodes reach the API servers and the internet, and carry the lab's name", () => {
   const rules = forwardRules(plan);
   assert.deepEqual(
     rules.map(([chain, direction]) => [chain, direction]),

@@ -12,9 +12,9 @@ import { hostAddress, type LabPlan, machineName, type MemberPlan, membersOf } fr
 export interface NetworkNames {
   /** The namespace that holds the bridge. */
   readonly switch: string;
-  /** The interface on the host, with at most 15 characters. */
+  /** The name of the lab's network interface on the host. The name is limited to 15 characters. */
   readonly uplink: string;
-  /** The name of the nftables table and the comment of iptables rules on the host. */
+  /** The name of the lab's nftables table on the host. It is also used as the comment on the lab's iptables rules there. */
   readonly table: string;
 }
 
@@ -86,7 +86,7 @@ export function nodeCommands(plan: LabPlan, node: MemberPlan): string[][] {
 export function addressCommands(plan: LabPlan, node: MemberPlan): string[][] {
   const inNode = ['-n', nodeNamespace(plan, node)];
   const gateway = hostAddress(plan, 1);
-  // Also add the addresses of the members that run as static pods on this node, because each has its own.
+  // Each component that runs as a static pod on this node has its own IP address, so add those addresses too.
   const members = [node, ...hostedBy(plan, node.name)];
   const commands = [
     ...members.map(({ address }) => ['ip', ...inNode, 'address', 'replace', `${address}/24`, 'dev', 'eth0']),
@@ -112,11 +112,12 @@ export function portCommand(plan: LabPlan, node: MemberPlan, isJoined: boolean):
 const LOCAL_INTERFACES = ['lo', 'kubelab*', 'docker0', 'br-*'];
 
 /**
- * Returns the host's nftables rules. They let nodes reach external networks through the host, and stop other machines from connecting to
- * the lab's addresses. They do not affect `--listen`, published ports or the links of joined nodes, which all use the host's addresses.
+ * Returns the host's nftables rules. The rules let nodes reach external networks through the host, and stop other machines from connecting
+ * to the lab's addresses. They do not affect `--listen`, published ports or connections from joined nodes, because those use the host's
+ * addresses.
  *
- * The rules have their own table, so that they can be removed completely. This also makes a drop final, even if the host's firewall accepts
- * the packet.
+ * The rules are in their own table, so that they can be removed completely. A packet that this table drops stays dropped, even if the
+ * host's firewall accepts it.
  */
 export function hostRules(plan: LabPlan): string {
   const { table, uplink } = networkNames(plan);
@@ -162,8 +163,8 @@ export const NFT_TRIAL =
   'add rule ip kubelab out ct status dnat masquerade';
 
 /**
- * Returns the iptables equivalent of the firewall and masquerading in `hostRules`: a script for the lab's chain, and rules for built-in
- * chains.
+ * Returns the firewall and masquerading rules of `hostRules` in iptables form. The result has a script that sets up the lab's own chain,
+ * and the rules to add to the built-in chains.
  */
 export function iptablesHostRules(plan: LabPlan) {
   const { table, uplink } = networkNames(plan);

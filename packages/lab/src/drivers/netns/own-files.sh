@@ -1,15 +1,15 @@
 #!/bin/sh
 # Sourced by init.sh in the node's mount namespace. It gives the node its own root file system: an overlay of the host's files, whose
-# changes are stored with the node's data. Needs $name and $data. $hidden is empty if the node may see its lab's whole folder.
+# changes are stored in the node's data folder. $name and $data must be set. $hidden is empty if the node may see its lab's whole folder.
 # $KUBELAB_MOUNTS lists the host paths that the node may write to, one per line. They are staged in /run/kubelab/mounts.
-# $KUBELAB_BUNDLES is a folder that the host changes while the node runs. An overlay would not show those changes.
+# $KUBELAB_BUNDLES is a folder that the host changes while the node runs. It is bind-mounted, because an overlay would not show the changes.
 # If $KUBELAB_ALLOWED is set, the node sees only the host's programs: see allowlist.sh.
 
 must() { "$@" || { echo "error: cannot set up the node's own file system: $* failed" >&2; exit 1; }; }
 
 must mkdir -p "$data/stage" "$data/files" "$data/etc/kubernetes"
 lab=$(readlink -f "$data/../..")
-# The host's file systems as "type path", parents first. Kernel file systems and the mounts of containers are skipped.
+# List the host's file systems as "type path" lines, parents first. Kernel file systems and container mounts are skipped.
 file_systems=$(
   sed -E 's/^([^ ]+ ){4}([^ ]+) .* - ([^ ]+) .*/\3 \2/; s/\\/\\0/g' /proc/self/mountinfo |
     grep -Ev '^(autofs|nsfs) | /(etc)?$| /(proc|sys|dev|run|var/lib/(docker|containerd|containers|kubelet))(/|$)' |
@@ -51,7 +51,8 @@ overlay() { # host folder (lower layer), folder for changes (upper layer), mount
 }
 bind_read_only() { mount --bind "$1" "root$1" && mount -o remount,bind,ro "root$1"; }
 
-# Some file systems cannot be the upper layer of an overlay, such as NFS or a container's own overlay.
+# Some file systems, such as NFS or a container's own overlay, cannot be the upper layer of an overlay. In that case, changes are kept in
+# memory.
 in_memory=
 if overlay $lower_root files/root root && mkdir root/.kubelab-probe 2>/dev/null; then
   rmdir root/.kubelab-probe
@@ -68,13 +69,13 @@ must overlay $lower_etc etc root/etc
 
 while read -r type escaped; do
   path=$(printf '%b' "$escaped")
-  # The mount may be hidden by another one, or the node may have removed its mount point.
+  # Skip missing paths. The mount may be hidden by another mount, or the node may have removed its mount point.
   [ -n "$path" ] && [ -e "root$path" ] && [ -e "$path" ] || continue
   if [ -d "$path" ] && [ "$type" != squashfs ]; then
     key=$(printf %s "$path" | sha256sum | cut -c 1-12)
     overlay "$path" "files/$key" "root$path" 2>/dev/null && continue
   fi
-  # A single file, or a file system that does not support overlays, such as vfat.
+  # Use a read-only bind mount for a single file, or for a file system that does not support overlays, such as vfat.
   bind_read_only "$path" || umount "root$path" 2>/dev/null
 done <<END
 $file_systems
@@ -98,7 +99,8 @@ done <<END
 $KUBELAB_MOUNTS
 END
 
-# The lab's folder has the keys of all members, which a pod could read through a hostPath. So a node only sees its own part of the folder.
+# A node sees only its own part of the lab's folder. That folder holds the private keys of all nodes and components, which a pod could
+# otherwise read through a hostPath volume.
 if [ -n "$hidden" ]; then
   must mkdir -p "root$lab"
   must mount -t tmpfs -o mode=700,size=1m tmpfs "root$lab"
@@ -116,7 +118,7 @@ must env PATH="$PATH:/usr/sbin:/sbin" pivot_root . run/machine
 must cd /
 must umount --lazy /run/machine
 rmdir /run/machine
-# Lessons wait for this file. It shows that the host's files, which the node could see until now, are hidden.
+# Lessons wait for this marker file. It signals that the node can no longer see the host's files.
 [ -z "${KUBELAB_ALLOWED:-}" ] || : >/run/kubelab/allowlist
 cd "$started_in" 2>/dev/null || true
 unset KUBELAB_ALLOWED KUBELAB_MOUNTS KUBELAB_BUNDLES

@@ -7,7 +7,10 @@ import { suite, test } from 'node:test';
 
 const skip = spawnSync('unshare', ['--mount', 'true']).status !== 0 && 'mount namespaces need root';
 
-/** Sets up a host with a separate file system at "my, home". `node NAME SCRIPT` starts a node and runs the script on it. */
+/**
+ * A shell script that sets up a test host, with a separate file system mounted on a folder named "my, home". It defines the function
+ * `node NAME SCRIPT`, which starts a node and runs SCRIPT on it.
+ */
 const MACHINE = `
 set -e
 mkdir "my, home" given && mount -t tmpfs -o mode=1777 tmpfs "my, home"

@@ -5,7 +5,7 @@
 cd "$1" || exit
 PATH=$PATH:/usr/sbin:/sbin
 
-# Sets $said to the first line of a failed command's output.
+# Runs a command. If it fails, sets $said to the first line of its output.
 works() { said=$("$@" 2>&1) || { said=$(printf '%s\n' "$said" | head -n 1); false; }; }
 need() { what=$1; shift; works "$@" || { echo "error: $what: $said" >&2; exit 1; }; }
 
@@ -30,7 +30,8 @@ mkdir layer upper work merged
 works mount -t overlay -o lowerdir=layer,upperdir=upper,workdir=work overlay merged && works mkdir merged/written ||
   echo "lacks overlay kubelab's folder is on a file system of type $(stat -f -c %T .), which does not support overlay mounts"
 
-# Ordinary machines can run containers, so this slow check only runs on restricted ones.
+# Check that runc can start a container. The check is slow, so it runs only on restricted machines, where cgroups are not writable or the
+# node is in a user namespace.
 [ -w /sys/fs/cgroup/cgroup.procs ] || [ -w /sys/fs/cgroup/devices ] || [ ! -f /sys/fs/cgroup/cgroup.procs ] || rootless=true
 [ ! -e /proc/self/uid_map ] || grep -q 4294967295 /proc/self/uid_map || rootless=true
 [ -n "${rootless:-}" ] || exit 0

@@ -11,7 +11,7 @@ test('isRestriction is true for "Operation not permitted", but not for a timeout
   assert.equal(isRestriction(undefined), false);
 });
 
-test('a temporary node that tests netns support counts as abandoned only if the process that created it has exited', () => {
+test('a temporary netns probe node counts as abandoned only after the process that created it has exited', () => {
   const nameOf = (pid: number) => `kubelab.probe-${pid}-0123abcd`;
   const ended = nameOf(spawnSync('true').pid);
   assert.deepEqual([...abandonedTrials([ended, `.${ended}`, nameOf(process.pid), 'kubelab-lab'])], [ended]);

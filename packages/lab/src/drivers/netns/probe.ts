@@ -26,7 +26,7 @@ const TRIAL_MS = 120_000;
 export type NetnsProbe = Probe & {
   /** The missing tools, which the user can install. */
   readonly missing?: readonly string[] | undefined;
-  /** True if the user is root, but a container or a sandbox does not allow what nodes need. */
+  /** True if kubelab runs as root, but inside a container or sandbox that denies the privileges that nodes need. */
   readonly isRestricted?: boolean | undefined;
   readonly gaps?: readonly Gap[] | undefined;
 };
@@ -45,7 +45,7 @@ export async function probeNetns(): Promise<NetnsProbe> {
     : { ok: true };
 }
 
-/** Like `probeNetns`, but also starts a temporary node in the way that a lab would, and tries each feature there. */
+/** Like `probeNetns`, but also starts a temporary node, just as a lab would, and tests each feature on that node. */
 export async function tryNode(): Promise<NetnsProbe> {
   const probe = await probeNetns();
   if (!probe.ok) return probe;
@@ -61,7 +61,7 @@ export async function tryNode(): Promise<NetnsProbe> {
       throw new Error(`${what}: ${why}`, { cause: error });
     });
   try {
-    // This changes nothing, but needs the same privilege as adding the lab's interface.
+    // Test for permission with a command that changes nothing, but needs the same privilege as adding the lab's interface.
     await step("cannot configure this machine's network", ['ip', 'link', 'set', 'dev', 'lo']);
     await step('cannot create a network namespace', ['ip', 'netns', 'add', name]);
     cleanup.defer(() => removeTrial(name, home));

@@ -37,7 +37,7 @@ const written = (found: ReturnType<typeof compare>) =>
     .flat()
     .map(({ key, value }) => [key, value === undefined ? 'deleted' : (objectOf({ value }) ?? atob(value))]);
 
-test('RESET-1 deletes an object with the same name but another uid first, and creates a namespace before its contents', () => {
+test('RESET-1 a reset first deletes an object whose uid has changed, and creates a namespace before its contents', () => {
   const namespace = { metadata: { name: 'a', uid: '3' } };
   const found = compare(
     { [MAP]: { metadata }, '/registry/namespaces/a': namespace },
@@ -86,7 +86,7 @@ test('recreates a pod whose containers differ from the save, as if it had just b
   }
 });
 
-test('a pod that the reset has already recreated is not recreated again after it completes or finishes terminating', () => {
+test('a reset does not recreate a pod a second time when the pod completes or finishes terminating', () => {
   const created = new Set([POD]);
   assert.deepEqual(
     keysOf(compare({ [POD]: pod }, { [POD]: { ...pod, status: { phase: 'Succeeded' } } }, { created })),
@@ -124,7 +124,7 @@ test('RESET-2 does not restore node conditions, Lease holders, mirror pods or th
   );
 });
 
-test('restores an encrypted value byte for byte, but cannot save encrypted pods', () => {
+test('an encrypted value is restored byte for byte, but saving fails if pods are encrypted', () => {
   assert.deepEqual(written(compare({ [MAP]: 'k8s:enc:one' }, { [MAP]: 'k8s:enc:two' })), [
     [MAP, 'k8s:enc:one'],
   ]);
@@ -134,7 +134,7 @@ test('restores an encrypted value byte for byte, but cannot save encrypted pods'
   );
 });
 
-test("a reset needs an undo save if anything has changed, except built-in kinds' status, Events and Lease renewals", () => {
+test('a reset needs an undo save after any change other than Events, Lease renewals or the status of built-in kinds', () => {
   const loses = (key: string, then: object | string | undefined, now: object | string | undefined) =>
     losesWork(
       objects(then === undefined ? {} : { [key]: then }),

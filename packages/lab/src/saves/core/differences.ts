@@ -1,9 +1,9 @@
 /**
- * Computes the writes that restore the saved objects in etcd. Pure.
+ * Computes the writes that restore the saved objects in etcd. This module is pure.
  *
  * RESET-1: no write changes the uid stored under a key. If the live object has a different uid, it is deleted first, as watchers expect.
  *
- * RESET-2: an unchanged pod keeps running, and the status that members report about themselves is never rolled back.
+ * RESET-2: an unchanged pod keeps running, and the status that nodes and components report about themselves is never rolled back.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { EndpointSlice, KubeObject, Lease, Node, PersistentVolume, Pod } from '@kubelab/api';
@@ -45,7 +45,7 @@ export interface Comparison {
 }
 
 export interface Differences {
-  /** The writes in steps, which run in order. The writes within a step can run in any order. */
+  /** The writes, grouped into steps. The steps run in order, but the writes within a step can run in any order. */
   readonly writes: readonly (readonly Change[])[];
   /** The keys of pods that have to be terminated. */
   readonly ending: readonly string[];
@@ -100,8 +100,10 @@ export function keysOf({ writes, ending, starting }: Differences): string[] {
 const HAS_DERIVED_STATUS = /^\/registry\/(?!minions\/)([^./]+|[^/]+\.k8s\.io)\//;
 
 /**
- * Reports whether a reset would discard changes, so that the current state should be saved for an undo. Statuses and Leases are ignored,
- * because they change right after a reset. Otherwise, a second reset would overwrite the state that the first one saved.
+ * Reports whether a reset would discard changes. If so, the current state should be saved for an undo.
+ *
+ * Statuses and Leases are ignored, because they change right after a reset. If they counted as changes, a second reset would overwrite the
+ * undo state that the first reset saved.
  */
 export function losesWork(saved: Objects, live: Objects, nodes: ReadonlySet<string>): boolean {
   const found = differences({ saved, live, nodes, restart: new Set(), created: new Set() });
@@ -120,8 +122,8 @@ export function losesWork(saved: Objects, live: Objects, nodes: ReadonlySet<stri
 }
 
 /**
- * Returns the write that sets a deletion timestamp on an object with finalizers, as the API would before removing it. Operators only stop
- * reconciling the object when they see that timestamp.
+ * Returns the write that sets `deletionTimestamp` on an object with finalizers, as the API server does on a delete request. Operators keep
+ * reconciling an object until they see that timestamp.
  */
 export function deletionMark(key: string, stored: Stored, deletionTimestamp: string): Change[] {
   const object = objectOf(stored);
@@ -154,8 +156,8 @@ function hasSameUid(then: Stored, now: Stored): boolean {
 }
 
 /**
- * Reports whether this reset has already recreated the pod. A pod that was terminating in the save is restored only once, and may then
- * disappear.
+ * Reports whether this reset has already recreated the pod. A pod that was terminating in the save counts as recreated even if it has
+ * disappeared since, so that it is restored only once.
  */
 function isAlreadyRecreated(key: string, { saved, live, created }: Comparison): boolean {
   const [then, now] = [podOf(saved.get(key))?.metadata, podOf(live.get(key))?.metadata];
@@ -196,8 +198,8 @@ function amendment(key: string, then: Stored, now: Stored, nodes: ReadonlySet<st
 }
 
 /**
- * Returns the saved object with the live values of the fields that running components report, such as a pod's status. Returns undefined if
- * the object has no such fields (RESET-2).
+ * RESET-2: returns a copy of the saved object in which fields reported by running components, such as a pod's status, have their live
+ * values. Returns undefined if the object has no such fields.
  */
 function withReports(
   key: string,
@@ -205,7 +207,7 @@ function withReports(
   live: KubeObject,
   nodes: ReadonlySet<string>,
 ): object | undefined {
-  // The live spec is kept, because a leader exits if it finds another holder in its Lease.
+  // Keep the Lease's live spec, because the current leader would exit if it saw a different holder there.
   if (key.startsWith(LEASES)) return { ...saved, spec: (live as Lease).spec };
   // Endpoints have to match the current pod IPs.
   if (followsPods(saved) && followsPods(live)) return live;
@@ -255,7 +257,7 @@ function recreated(key: string, stored: Stored, nodes: ReadonlySet<string>): str
   if (pod === undefined || isPodTerminal(pod) || pod.status?.containerStatuses === undefined)
     return stored.value;
   const { qosClass, resourceClaimStatuses, extendedResourceClaimStatus } = pod.status;
-  // Readiness gate conditions are preserved, because their controllers may not set them again.
+  // Keep the conditions of readiness gates, because their controllers might not set them again.
   const kept = new Set([
     'PodScheduled',
     ...(pod.spec.readinessGates ?? []).map((gate) => gate.conditionType),

@@ -3,12 +3,17 @@ import type { Lease } from '@kubelab/api';
 import type { Change } from './differences.ts';
 import { isLeftAlone, LEASES, objectOf, type Objects, PODS, under, valueOf } from './objects.ts';
 
-/** Leader election libraries identify a process by its pod's name, usually followed by a random part. */
+/**
+ * Matches the random suffix of a Lease holder's identity. Leader election libraries use the pod's name as the identity, and usually append
+ * such a suffix.
+ */
 const RANDOM_PART = /(_.*|-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12})$/s;
 
 /**
- * Returns the writes that release the Leases held by pods that are gone, so that the next leader does not have to wait for them to expire.
- * `ended` has the keys of the pods that the reset has removed, and `starting` those of the pods that it is about to create.
+ * Returns the writes that release the Leases of pods that no longer exist, so that the next leader does not have to wait for those Leases
+ * to expire.
+ *
+ * `ended` holds the keys of the pods that the reset has removed. `starting` holds the keys of the pods that the reset is about to create.
  */
 export function releasedLeases(
   live: Objects,

@@ -5,7 +5,7 @@ import { attempt } from '@kubelab/component-base';
 export interface Stored {
   /** The base64-encoded value, as etcd's JSON gateway sends it. An encrypted value stays encrypted. */
   readonly value: string;
-  /** The revision at which the key was last modified. Absent in a save. */
+  /** The etcd revision at which the key was last modified. Absent if the object was read from a save. */
   readonly revision?: number;
 }
 
@@ -31,7 +31,8 @@ const MEMBER_HEARTBEATS = new RegExp(
 );
 
 /**
- * Reports whether the object is excluded from saves and resets. Mirror pods are excluded because they represent members and manifest files.
+ * Reports whether the object is excluded from saves and resets. Mirror pods are excluded because they only reflect the lab's own processes
+ * and static pod manifests.
  */
 export function isLeftAlone(key: string, stored: Stored): boolean {
   if (!key.startsWith(PODS)) return MEMBER_HEARTBEATS.test(key);

@@ -25,7 +25,7 @@ export const services = {
 
 export interface EchoServer {
   readonly server: GrpcServer;
-  /** The outcome of the calls, in order. */
+  /** A log of what happened in the server's handlers, in order, such as `put aborted`. */
   readonly events: string[];
 }
 

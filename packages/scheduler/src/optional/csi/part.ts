@@ -1,7 +1,9 @@
 /**
- * CSI volumes. `node-volume-limits.ts` enforces the attach limit of each node; the free space that drivers report is passed on to
- * `filters/volume-binding.ts`.
- * Its other parts are `optional/csi/` in `apiserver`, `controller-manager` and `kubelet`; its kinds are in `api/src/kinds/storage/`.
+ * Adds CSI volume support to the scheduler. `node-volume-limits.ts` enforces each node's limit on attached volumes. The free space that
+ * drivers report is passed to `filters/volume-binding.ts`.
+ *
+ * The rest of CSI support is in the `optional/csi/` folders of `apiserver`, `controller-manager` and `kubelet`. The CSI API kinds are in
+ * `api/src/kinds/storage/`.
  */
 import { CSIDriver, CSINode, CSIStorageCapacity } from '@kubelab/api';
 import { anyChange } from '../../shell/events.ts';

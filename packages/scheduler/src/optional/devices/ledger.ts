@@ -153,7 +153,7 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
       if (resourceClaimName === undefined && made === undefined)
         return `pod "${namespace}/${podName}": ResourceClaim not created yet`;
       const claimName = resourceClaimName ?? made?.resourceClaimName;
-      // The controller has processed the pod and found that it needs no claim.
+      // A status entry without a claim name means that the ResourceClaim controller has decided that no claim is needed.
       if (claimName === undefined) continue;
       const claim = this.#claims.get(`${namespace}/${claimName}`);
       if (claim === undefined) return `resourceclaim "${claimName}" not found`;
@@ -319,7 +319,7 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
       ),
     );
     if (idle === undefined) return 'still not schedulable';
-    // The resulting claim update requeues the pod. If the deallocation fails, the next scheduling attempt retries it.
+    // Deallocating updates the claim, and that update requeues the pod. If the deallocation fails, the next scheduling attempt retries it.
     void this.#writer.deallocate(idle).catch(() => undefined);
     return 'deallocation of ResourceClaim completed';
   }

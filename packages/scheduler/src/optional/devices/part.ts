@@ -1,7 +1,9 @@
 /**
- * Devices (dynamic resource allocation). `ledger.ts` tracks which are free, `pod-plan.ts` allocates them with `core/allocate.ts`,
- * `filter.ts` and `score.ts` filter and score nodes, and `claim-writer.ts` writes the choice into the claims. Its other parts are
- * `optional/devices/` in `apiserver`, `controller-manager` and `kubelet`; its kinds are in `api/src/kinds/resource/`.
+ * The scheduler's part of dynamic resource allocation (DRA). `ledger.ts` tracks which devices are free. `pod-plan.ts` allocates them, using
+ * `core/allocate.ts`. `filter.ts` and `score.ts` filter and score nodes. `claim-writer.ts` writes the allocation to the ResourceClaims.
+ *
+ * The rest of DRA is in `optional/devices/` of `apiserver`, `controller-manager` and `kubelet`. The API kinds are in
+ * `api/src/kinds/resource/`.
  */
 import { DeviceClass, ResourceClaim, ResourceSlice } from '@kubelab/api';
 import { anyChange } from '../../shell/events.ts';

@@ -12,7 +12,10 @@ import type { AnyClaim, AnyDeviceClass, DeviceWorld } from './core/types.ts';
 export interface NodePlan {
   /** The new allocation for each claim that is not allocated yet. */
   readonly allocations: ReadonlyMap<AnyClaim, AllocationResult>;
-  /** The claim for extended resources that DRA drivers, not device plugins, provide on this node. */
+  /**
+   * The ResourceClaim for the pod's extended resources. It only covers those that this node provides through DRA drivers rather than device
+   * plugins.
+   */
   readonly extended?:
     | { readonly claim: AnyClaim; readonly mappings: ExtendedRequests['mappings'] }
     | undefined;
@@ -55,7 +58,10 @@ export class PodPlan implements DevicePlan {
     return plan;
   }
 
-  /** Returns a score that is higher if the node satisfies earlier alternatives in the claims' `firstAvailable` lists. */
+  /**
+   * Returns a score for the node. The earlier the alternatives that it satisfies in the claims' `firstAvailable` lists, the higher the
+   * score.
+   */
   preference(node: AnyNode): number {
     const plan = this.on(node);
     if (typeof plan === 'string') return 0;

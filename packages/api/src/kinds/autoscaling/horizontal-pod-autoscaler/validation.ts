@@ -135,7 +135,7 @@ function* validateTarget(target: MetricTarget, path: string): Errors {
     yield invalid(`${path}.averageUtilization`, utilization, 'must be greater than 0');
 }
 
-/** Checks that the target sets the values that its metric type allows. */
+/** Checks that the target has the value fields that its metric type requires. */
 function* validateChoice(
   { value, averageValue, averageUtilization }: MetricTarget,
   kind: keyof typeof SOURCES,

@@ -30,8 +30,8 @@ export function generateJobSelector(job: Job): void {
     'batch.kubernetes.io/controller-uid': job.metadata.uid,
     ...job.spec.selector.matchLabels,
   };
-  // Copy the template's labels to a Job that has none of its own. Defaulting already does this, but it ran before the generated labels were
-  // added.
+  // If the Job has no labels of its own, copy the template's labels to it again. The copy that defaulting made does not include the
+  // generated labels.
   if (sharesLabels || Object.keys(job.metadata.labels ?? {}).length === 0)
     job.metadata.labels = { ...template.metadata.labels };
 }

@@ -8,7 +8,7 @@ import { validateCertificateSigningRequest } from './validation.ts';
 
 export const certificateSigningRequestRules: KindRules<CertificateSigningRequest> = {
   needsSpec: true,
-  // Restore the stored spec on update, because the request may already have been approved.
+  // Ignore changes to the spec on update, because the request may already have been approved.
   prepareForUpdate: (csr, old) => {
     csr.spec = old.spec;
   },
@@ -34,8 +34,8 @@ export const certificateSigningRequestRules: KindRules<CertificateSigningRequest
 };
 
 /**
- * Undoes a signer's edits to Approved and Denied conditions by restoring the stored ones. An added or removed condition is not undone, so
- * that validation reports it.
+ * If a signer has modified an Approved or Denied condition, restores the stored version. If the signer has added or removed such a
+ * condition, the change is kept so that validation reports it.
  */
 function keepDecisions<T extends { type: string }>(conditions: readonly T[], before: readonly T[]): T[] {
   const kept = [...conditions];
@@ -49,8 +49,8 @@ function keepDecisions<T extends { type: string }>(conditions: readonly T[], bef
 }
 
 /**
- * Discards all changes in a write to the `approval` subresource except those to metadata and conditions of any type. The stored certificate
- * is kept. Validation separately rejects reversing an approval or denial.
+ * Limits a write to the `approval` subresource to `metadata` and `status.conditions`, whatever the conditions' types. All other fields,
+ * including the certificate, keep their stored values. An attempt to reverse an approval or denial is rejected by validation.
  */
 function keepToApproval(csr: CertificateSigningRequest, old: CertificateSigningRequest): void {
   const conditions = csr.status?.conditions;

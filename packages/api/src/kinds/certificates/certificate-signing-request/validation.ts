@@ -114,8 +114,8 @@ function* validateConditions(csr: CertificateSigningRequest, old: CertificateSig
 }
 
 /**
- * Checks that only approvers approve or deny a request. Also checks that only signers set the certificate, and that it never changes
- * afterwards.
+ * Checks that a request is approved or denied only through the `approval` subresource. Also checks that the certificate is set only through
+ * the `status` subresource, and never changes once it is set.
  */
 function* validateCertificate(
   csr: CertificateSigningRequest,

@@ -56,7 +56,7 @@ function* validateSpec(spec: PodCertificateRequestSpec): Errors {
   yield* validateKey(spec);
 }
 
-/** Validates the annotations for the signer. Their keys must have a domain prefix. */
+/** Validates the user annotations that are passed to the signer. Each key must have a domain prefix. */
 function* validateUserAnnotations(annotations: Record<string, string> | undefined, field: string): Errors {
   const wrong = [...validateAnnotations(annotations, field)];
   yield* wrong;

@@ -15,7 +15,10 @@ export const eventFields: FieldRules<Event> = {
   type: (e) => e.type,
 };
 
-/** The event field selectors under their `events.k8s.io` names. Their values are read from the stored event, which is in the core group. */
+/**
+ * The selectable fields of an Event, under the names that they have in the `events.k8s.io` group. Their values are read from the stored
+ * Event, which belongs to the core group.
+ */
 export const newEventFields: FieldRules<Event> = Object.fromEntries(
   Object.entries(eventFields)
     .filter(([field]) => field !== 'source')

@@ -38,8 +38,8 @@ function requestWhatIsLimited(resources: ResourceRequirements | undefined): void
 }
 
 /**
- * Defaults the pod-level requests of a pod that has pod-level limits. Each defaults to the containers' total request, or to the limit if
- * they request none.
+ * Sets default pod-level requests for a pod that has pod-level limits. For each resource, the default is the sum of the containers'
+ * requests. If no container requests the resource, the default is the pod-level limit.
  */
 function defaultPodLevelRequests(spec: PodSpec): void {
   const { resources, initContainers } = spec;

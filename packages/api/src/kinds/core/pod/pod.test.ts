@@ -185,7 +185,7 @@ const GOOD_PODS: [name: string, object][] = [
 for (const [name, fields] of GOOD_PODS)
   test(`a pod may have ${name}`, () => assert.deepEqual(problems(PODS, fields), []));
 
-test("a gated pod's node selection can be narrowed, but its pod affinity cannot change", () => {
+test('a pod with scheduling gates may narrow its node selection, but may not change its pod affinity', () => {
   const term = { matchExpressions: [{ key: 'zone', operator: 'In', values: ['a'] }] };
   const required = (...nodeSelectorTerms: object[]) => ({
     requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms },
@@ -298,7 +298,7 @@ test('a stored pod with a now-invalid spec can be relabelled, but new spec error
   assert.match(found.join('\n'), /^spec\.hostname: Invalid value: "Nor This"/);
 });
 
-test('pod-level requests default to the sum of the container requests, or else to the limits', () => {
+test("pod-level requests default to the sum of the container requests, or to the pod's limits if there are none", () => {
   const limits = { cpu: '1', memory: '1Gi' };
   const requestsWith = (...all: object[]) => {
     const containers = all.map((resources, index) => ({ ...container, name: `c${index}`, resources }));
@@ -334,7 +334,7 @@ test('a resize may change the CPU and memory of any container, but not the list 
   );
 });
 
-test('a pod that version 0.2.0 stored without pod-level requests can be updated', () => {
+test('a pod without pod-level requests, as stored by kubelab 0.2.0, can be updated', () => {
   const containers = [{ ...container, resources: { requests: { cpu: '100m' } } }];
   const stored = created(PODS, pod({ containers, resources: { limits: { cpu: '1' } } })) as Pod;
   delete stored.spec.resources?.requests;

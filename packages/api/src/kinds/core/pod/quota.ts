@@ -49,8 +49,9 @@ function isPastGrace({ metadata }: SeenPod, nowMs: number): boolean {
 }
 
 /**
- * Returns the pod's total requests or limits. The total is the peak of two phases. While running, the pod uses all containers plus
- * sidecars. While starting, it uses one init container plus the sidecars before it. Pod-level resources override the result.
+ * Returns the pod's total requests or limits, which is the larger of its usage during startup and its usage while running. During startup,
+ * the pod uses one init container at a time, plus the sidecars started before it. While running, it uses all regular containers and
+ * sidecars. Pod-level resources override the result.
  */
 function podTotal({ spec, status }: SeenPod, side: Side): MutableResourceList {
   const statuses = [...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? [])];

@@ -1,6 +1,6 @@
 /**
- * Validates updates to a pod with scheduling gates. It has no node yet, so its node selector and node affinity may still be narrowed. Its
- * pod affinity cannot change, because `matchLabelKeys` may have merged label values into the selectors.
+ * Validates updates to a pod that has scheduling gates. Such a pod has no node yet, so its node selector and node affinity may still be
+ * narrowed. Its pod affinity cannot change, because `matchLabelKeys` may already have merged label values into the affinity's selectors.
  */
 import { invalid } from '../../../field-errors.ts';
 import type { NodeAffinity, NodeSelectorTerm, PodSpec } from '../../../generated/types.ts';
@@ -39,8 +39,8 @@ function* validateNodeAffinityUpdate(now: NodeAffinity | undefined, old: NodeAff
 }
 
 /**
- * Whether `term` only adds requirements to `old`. If `old` is empty, `term` must be empty too. An empty term matches no node, so adding a
- * requirement would allow more nodes.
+ * Reports whether `term` only adds requirements to `old`, and so cannot match more nodes. An empty `old` is a special case: it matches no
+ * node, so any added requirement would widen it. `term` must then be empty too.
  */
 function isNarrowed(term: NodeSelectorTerm, old: NodeSelectorTerm): boolean {
   const wasEmpty = (old.matchExpressions ?? []).length + (old.matchFields ?? []).length === 0;

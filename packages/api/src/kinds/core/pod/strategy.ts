@@ -34,7 +34,7 @@ function mergeInto(
   term: Partial<PodAffinityTerm> | undefined,
   labels: Readonly<Record<string, string>>,
 ): void {
-  // A term without a `labelSelector` matches no pods, so there is nothing to merge the keys into.
+  // A term without a `labelSelector` matches no pods, so there is no selector to merge `matchLabelKeys` and `mismatchLabelKeys` into.
   if (term?.labelSelector === undefined) return;
   const { matchLabelKeys = [], mismatchLabelKeys = [] } = term;
   const added = [

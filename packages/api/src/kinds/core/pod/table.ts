@@ -114,7 +114,7 @@ function summarizeRunning(pod: Pod, sidecars: ReadonlySet<string>, summary: Summ
       summary.readyCount += 1;
     }
   }
-  // A completed container does not determine the status if others are still running or have failed.
+  // Do not show the pod as Completed if another of its containers is still running or has failed.
   if (summary.reason === 'Completed') {
     if (isAnyRunning && isPodReady(pod)) summary.reason = 'Running';
     else if (failure !== '') summary.reason = failure;

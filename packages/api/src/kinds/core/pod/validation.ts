@@ -156,7 +156,7 @@ function* validateEphemeralUpdate(pod: Pod, old: Pod): Errors {
 
 const SHOWN_MAX = 10;
 
-/** Returns the paths of up to ten innermost fields that differ. */
+/** Returns the paths of up to ten fields that differ. Each path points to the most deeply nested field that changed. */
 function changedFields(value: unknown, old: unknown, path: string): string[] {
   return [...differences(value, old, path)].slice(0, SHOWN_MAX);
 }

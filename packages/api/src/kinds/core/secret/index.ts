@@ -46,7 +46,10 @@ function* validateSecret(secret: Secret, old?: Secret): Errors {
 
 const ACCOUNT_NAME = 'kubernetes.io/service-account.name';
 
-/** The keys that each built-in Secret type requires. It is a Map so that a type such as `constructor` finds no inherited property. */
+/**
+ * The keys that each built-in Secret type requires. This is a Map, because in a plain object a Secret type named `constructor` would match
+ * an inherited property.
+ */
 const REQUIRED_KEYS: ReadonlyMap<string, readonly string[]> = new Map([
   ['kubernetes.io/dockercfg', ['.dockercfg']],
   ['kubernetes.io/dockerconfigjson', ['.dockerconfigjson']],
@@ -87,7 +90,7 @@ function pairProblem(certificatePem: string, keyPem: string): string | undefined
   if (!keyPem.includes('-----BEGIN ')) return 'failed to find any PEM data in key input';
   const certificate = attempt(() => new X509Certificate(certificatePem));
   if (certificate === undefined) return 'failed to parse certificate';
-  // Without a passphrase, OpenSSL would ask for one at the terminal.
+  // Pass an empty passphrase, because OpenSSL would otherwise prompt for one at the terminal.
   const key = attempt(() => createPrivateKey({ key: keyPem, passphrase: '' }));
   if (key === undefined) return 'failed to parse private key';
   return certificate.checkPrivateKey(key) ? undefined : 'private key does not match public key';

@@ -23,7 +23,10 @@ const servicePrinter: TablePrinter<Service> = withNameAndAge(
   ],
 );
 
-/** The rules for ports are in `ports.ts`. Free addresses and node ports are chosen by the API server's `services/allocator.ts`. */
+/**
+ * The rules for Services. Port rules are in `ports.ts`. Cluster IPs and node ports are allocated by the API server, in
+ * `services/allocator.ts`.
+ */
 export const serviceRules: KindRules<Service> = {
   allowsCreateOnUpdate: true,
   nameErrors: (name, { strictServiceNames }) =>

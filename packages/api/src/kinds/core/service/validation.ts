@@ -213,7 +213,7 @@ function addressesOf({ clusterIP, clusterIPs }: ServiceSpec): readonly string[] 
   return clusterIPs ?? (clusterIP ? [clusterIP] : []);
 }
 
-/** Returns the indexes whose values changed. If the length changed, only the first element is compared. */
+/** Returns the indexes at which the two lists differ. If the lists have different lengths, only their first elements are compared. */
 function changedIndexes(before: readonly string[], after: readonly string[]): number[] {
   const compared = before.length === after.length ? before.length : Math.min(before.length, after.length, 1);
   return before.slice(0, compared).flatMap((value, index) => (after[index] === value ? [] : [index]));
@@ -224,7 +224,7 @@ function* validateChangedFamilies(spec: ServiceSpec, old: ServiceSpec): Errors {
   const path = 'spec.ipFamilies[0]';
   if (before.length > after.length && addressesOf(spec).length === 0)
     yield invalid(path, after, 'primary ipFamily can not be unset');
-  // If the number of families has changed too, upstream's error shows the cluster IPs instead of the families.
+  // If the number of IP families has also changed, the error shows the cluster IPs instead of the families, as in upstream.
   const shown = before.length === after.length ? after : addressesOf(spec);
   for (const _ of changedIndexes(before, after)) yield invalid(path, shown, 'may not change once set');
   if (before.length > 1 && after.length === 1 && spec.ipFamilyPolicy !== 'SingleStack') {

@@ -21,7 +21,7 @@ test('a claim is charged for the maximum number of devices that it can get from 
   });
 });
 
-test("a claim is charged to its DeviceClass's extended resource quota, minus what its pod was charged", () => {
+test('a claim counts against the extended resource quota, except for the amount already counted for its pod', () => {
   const meta = (name: string) => ({
     name,
     uid: name,

@@ -53,8 +53,8 @@ function deviceCounts({ spec }: Claim): Map<string, number> {
 }
 
 /**
- * Returns the pod whose extended resource requests this claim was created for. Only one claim per pod gets a result, so that extra claims
- * cannot bypass a quota.
+ * If this claim was created for a pod's extended resource requests, returns that pod. If the pod has several such claims, it is returned
+ * for only one of them, so that extra claims cannot bypass a quota.
  */
 function requestingPod(claim: Claim, related: RelatedObjects) {
   const owner = extendedClaimOwner(claim);

@@ -139,7 +139,7 @@ function* validateNetworkData(data: NetworkDeviceData, path: string): Errors {
   });
 }
 
-/** Requires an address with a prefix length in canonical form, such as `10.9.8.7/24`. */
+/** Requires an IP address with a prefix length, such as `10.9.8.7/24`. The text must be in canonical form. */
 function* interfaceAddress(path: string, text: string): Errors {
   const [address = '', bits = '', more] = text.split('/');
   const ip = parseIp(address);

@@ -1,4 +1,4 @@
-/** Pod annotations that Kubernetes itself reads. Some have since been replaced by fields. */
+/** Validates the pod annotations that have a meaning to Kubernetes itself. Some of them have been superseded by API fields. */
 import { forbidden, invalid } from '../../../field-errors.ts';
 import type {
   AppArmorProfile,

@@ -124,6 +124,6 @@ function defaultProjection(source: VolumeProjection): void {
 
 function defaultDownwardRef({ fieldRef, resourceFieldRef }: EnvVarSource | DownwardAPIVolumeFile): void {
   if (fieldRef !== undefined) fieldRef.apiVersion ||= 'v1';
-  // A divisor of zero is treated as one.
+  // The default divisor is "0", which has the same effect as a divisor of 1.
   if (resourceFieldRef !== undefined) resourceFieldRef.divisor ??= '0';
 }

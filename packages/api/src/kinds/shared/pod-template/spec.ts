@@ -85,7 +85,7 @@ function* validateAllContainers(
   { isPod, claims = [] }: PodSpecRules,
   volumes: Map<string, Volume>,
 ): Errors {
-  // A claim replaces a volume of the same name, as it will in the StatefulSet's pods.
+  // A StatefulSet's volume claim template overrides a volume with the same name, just as it does in the StatefulSet's pods.
   for (const name of claims) volumes.set(name, { name, persistentVolumeClaim: { claimName: name } });
   const context: PodContext = {
     volumes,

@@ -3,7 +3,7 @@ import type { Volume, VolumeProjection } from '../../../generated/types.ts';
 
 interface PlacedFile {
   readonly path: string;
-  /** The source of the file. It is empty if the whole volume has one source. */
+  /** Names the source that provides the file in a projected volume. Empty for other volumes, which have only one source. */
   readonly source: string;
 }
 
@@ -50,7 +50,7 @@ function filesOf(projection: VolumeProjection): PlacedFile[] {
   ].filter(({ path }) => path !== '');
 }
 
-/** Each file is compared with all earlier ones, so volumes with more files than this are not examined. */
+/** The overlap check compares every pair of files, so it is skipped for volumes with more files than this. */
 const FILES_MAX = 200;
 const WARNINGS_MAX = 20;
 

@@ -15,7 +15,7 @@ const POD_ANNOTATION = 'seccomp.security.alpha.kubernetes.io/pod';
 const CONTAINER_ANNOTATION = 'container.seccomp.security.alpha.kubernetes.io/';
 const reason = 'seccompProfile';
 
-/** System calls must be filtered. Up to 1.18, the profile was set by annotations. */
+/** The seccomp profile must not turn off system call filtering. Up to policy version 1.18, the profile is read from annotations. */
 export const seccompProfileBaseline: Check = {
   id: 'seccompProfile_baseline',
   level: 'baseline',

@@ -93,7 +93,7 @@ export function attachDetachController({ client, informers, events, clock }: Con
     // The claim cache may lag behind the pod cache, so retry if a pod's volumes are not all known yet.
     if (onNode.some((pod) => volumesOf(pod).length < claimNamesOf(pod).length))
       return { requeueAfterMs: RETRY_MS };
-    // Requeue while a pod is terminating, because the volumes of an unreachable node are detached after a timeout.
+    // While a pod is terminating, check again later. If its node is unreachable, the volumes must be detached after a timeout.
     const isLeaving = onNode.some(({ metadata }) => metadata.deletionTimestamp !== undefined);
     return isLeaving ? { requeueAfterMs: SILENT_NODE_MS } : done;
   }

@@ -71,7 +71,7 @@ test("a pod's deleted ResourceClaim is recreated, and long pod and claim names a
   assert.match(baseName('w'.repeat(100), 'g'.repeat(50)), /^w{37}-g{18}$/);
 });
 
-test('RCL-2 a reserved claim is deallocated and loses its finalizer when its pod is gone; a never-reserved claim is kept', async (t) => {
+test('RCL-2 a claim is deallocated and loses its finalizer when its pod is gone, unless it was never reserved', async (t) => {
   const claim = (name: string, uid?: string) => ({
     metadata: { name, namespace: 'default', finalizers: [FINALIZER] },
     spec: { devices },

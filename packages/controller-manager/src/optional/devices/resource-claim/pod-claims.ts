@@ -20,7 +20,7 @@ const LONGEST_BASE = 57;
 /** The maximum number of pods that can share one claim. */
 const MOST_CONSUMERS = 256;
 
-/** Creates and reserves the claims of pods. */
+/** Returns functions that create a pod's ResourceClaims and reserve them for the pod. */
 export function podClaims({ client, informers, events }: ControllerDeps) {
   const claims = informers.of(ResourceClaim);
   const templates = informers.of(ResourceClaimTemplate);

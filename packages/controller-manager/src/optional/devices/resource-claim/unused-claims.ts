@@ -9,7 +9,7 @@ type Consumer = NonNullable<NonNullable<CachedClaim['status']>['reservedFor']>[n
 
 const FINALIZER = 'resource.kubernetes.io/delete-protection';
 
-/** Whether it is certain that no container of the pod runs or will run. */
+/** Reports whether the pod is certain to have no running containers, now or later. */
 export function isPodDone(pod: CachedPod): boolean {
   return isPodTerminal(pod) || (isTerminating(pod) && !pod.spec.nodeName);
 }

@@ -14,7 +14,7 @@ import { deviceTaintEvictionController } from './controller.ts';
 const DRIVER = 'gpu.example.com';
 const broken = (timeAdded: string): DeviceTaint => ({ key: 'broken', effect: 'NoExecute', timeAdded });
 
-/** Starts the pods `user` and `other`. The device of `user` is tainted later. */
+/** Starts the controller with two pods, named `user` and `other`. The tests then taint the device of the `user` pod. */
 async function start(tolerations: DeviceToleration[] = []) {
   const harness = await startHarness((deps) => [deviceTaintEvictionController(deps, { withRules: true })], {
     prepare(client) {

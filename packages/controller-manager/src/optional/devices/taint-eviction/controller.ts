@@ -36,7 +36,7 @@ export function deviceTaintEvictionController(
   const claims = informers.of(ResourceClaim);
   const slices = informers.of(ResourceSlice);
   const rules = withRules ? informers.of(DeviceTaintRule) : undefined;
-  /** Pods that tolerate a taint for some time. */
+  /** Pods that tolerate a taint for a limited time. */
   const tolerating = new Set<ObjectKey>();
 
   return {

@@ -24,7 +24,7 @@ interface JudgedPolicy {
   readonly conditions: readonly Condition[];
 }
 
-/** The API objects, plus the BackendTLSPolicies to look up for each backend Service. */
+/** Extends `GatewaySources` with a lookup of the BackendTLSPolicy that applies to a backend Service. */
 export interface BackendSources extends GatewaySources {
   readonly policies: BackendTlsPolicies;
 }

@@ -51,7 +51,7 @@ export interface ServedListener {
 
 export interface StreamListener {
   readonly protocol: 'tls' | 'tcp' | 'udp';
-  /** False if the backend decrypts the connection. */
+  /** True if the Gateway terminates TLS. False if the connection is passed through to the backend unchanged. */
   readonly isTerminated: boolean;
   /** Oldest route first. A route without a host name matches all connections. */
   readonly routes: readonly { readonly hostname: string; readonly backends: readonly WeightedBackend[] }[];
@@ -60,7 +60,7 @@ export interface StreamListener {
 export interface GatewayPlan {
   /** Listeners with more specific host names come first. */
   readonly listeners: readonly ServedListener[];
-  /** The status of each Gateway and route of this controller, by `namespace/name`. */
+  /** The status of each Gateway that this controller manages, by `namespace/name`. */
   readonly gatewayStatus: ReadonlyMap<string, GatewayStatus>;
   /** The status of each ListenerSet of these Gateways, by `namespace/name`. */
   readonly listenerSetStatus: ReadonlyMap<string, NonNullable<ListenerSet['status']>>;
@@ -249,7 +249,8 @@ function serve(
   const routes = new Map<string, Route[]>();
   for (const { hostnames, routes: own } of attachments)
     for (const host of hostnames) routes.set(host, [...(routes.get(host) ?? []), ...own]);
-  // Sorting is stable, so the older route stays first, and within a route the earlier rule.
+  // The sort is stable, so if two matches have the same precedence, the older route comes first. Within one route, the earlier rule comes
+  // first.
   for (const [host, list] of routes)
     routes.set(
       host,

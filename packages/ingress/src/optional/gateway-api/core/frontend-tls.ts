@@ -16,7 +16,7 @@ const INSECURE_MODE = 'AllowInsecureFallback';
 export interface ClientCheck {
   /** A client's certificate must be issued by one of these CAs. If undefined, no client certificate is required. */
   readonly authorities?: string | undefined;
-  /** The listener's `Accepted` condition, if the listener must not serve. */
+  /** If set, the listener must not serve traffic, and this is its `Accepted` condition. */
   readonly refusal?: Condition | undefined;
   /** The listener's `ResolvedRefs` condition, if a reference is invalid. */
   readonly failure?: Condition | undefined;

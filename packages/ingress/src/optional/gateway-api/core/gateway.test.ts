@@ -389,7 +389,7 @@ test('requests for a route with an unknown filter get an error instead of fallin
   assert.equal(plan.gatewayStatus.get('default/gw')?.listeners?.[0]?.attachedRoutes, 1);
 });
 
-test("GATEWAY-3 a listener verifies clients against its Gateway's CAs, and rejects all if they are invalid", async () => {
+test("GATEWAY-3 a listener verifies clients with its Gateway's CAs, and rejects all clients if the CAs are invalid", async () => {
   const { cert, key } = await createAuthority('clients', Date.now());
   const data = { 'tls.crt': btoa(cert), 'tls.key': btoa(key) };
   const judge = (

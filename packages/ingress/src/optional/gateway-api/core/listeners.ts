@@ -42,7 +42,7 @@ const KINDS: Readonly<Record<string, readonly RouteKind[]>> = {
   TCP: ['TCPRoute'],
   UDP: ['UDPRoute'],
 };
-/** Ingresses are served on these ports too. */
+/** Gateway listeners share these ports with Ingresses. */
 const HTTP_PORT = 80;
 const HTTPS_PORT = 443;
 
@@ -52,7 +52,7 @@ export function ownerKind({ spec }: ListenerOwner): 'Gateway' | 'ListenerSet' {
   return 'gatewayClassName' in spec ? 'Gateway' : 'ListenerSet';
 }
 
-/** Validates the listeners of a Gateway and of its ListenerSets, which are given in order of precedence. */
+/** Validates the listeners of a Gateway and of its ListenerSets. `sets` must be in order of precedence. */
 export function judgeListeners(
   gateway: DeepReadonly<Gateway>,
   sets: readonly DeepReadonly<ListenerSet>[],
@@ -118,7 +118,8 @@ function judgeProtocol({ protocol, port, tls }: DeepReadonly<Listener>, sources:
 
 /**
  * Returns a listener's `Conflicted` condition. Two listeners of a Gateway can share a port if they have the same protocol and different
- * host names. If conflicting listeners are in the same object, both are marked; otherwise only the later one is.
+ * host names. If two conflicting listeners are defined in the same Gateway or ListenerSet, both are marked as conflicted. Otherwise only
+ * the one with lower precedence is marked.
  */
 function conflictOf(
   listener: DeepReadonly<Listener>,

@@ -18,7 +18,7 @@ export function chooseStream(
   protocol: StreamListener['protocol'],
   host = '',
 ): ChosenStream | undefined {
-  // As with requests, the listener with the most specific host name wins.
+  // As for HTTP requests, the listener with the most specific host name wins.
   for (const { port: own, hostname, stream } of listeners) {
     if (stream?.protocol !== protocol || own !== port || !hostMatches(hostname, host)) continue;
     const route = stream.routes

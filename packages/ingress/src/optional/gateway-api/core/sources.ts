@@ -21,7 +21,7 @@ import {
 /** The `spec.controllerName` value of the GatewayClasses that this controller serves. */
 export const GATEWAY_CONTROLLER = 'kubelab.io/gateway';
 
-/** The current objects of the API. */
+/** The current state of the Kubernetes objects that the Gateway controller reads. */
 export interface GatewaySources extends ServiceSources {
   readonly classes: readonly DeepReadonly<GatewayClass>[];
   readonly gateways: readonly DeepReadonly<Gateway>[];

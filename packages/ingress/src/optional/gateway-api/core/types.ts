@@ -17,7 +17,7 @@ export interface GatewayClass extends KubeObject {
   status?: { conditions?: Condition[]; supportedFeatures?: { name: string }[] };
 }
 
-/** The namespaces from which objects may attach. */
+/** The namespaces whose objects, such as routes, may attach to a Gateway. */
 export interface AllowedNamespaces {
   readonly from?: string;
   readonly selector?: DeepReadonly<LabelSelector>;

@@ -1,4 +1,7 @@
-/** Recognizes data that cannot be searched. Nothing is ever decompressed, so a small input cannot expand. */
+/**
+ * Recognizes binary data, such as compressed archives, that cannot be searched for secrets. Nothing is decompressed, so a small input
+ * cannot expand into a huge one.
+ */
 import type { Span } from './bytes.ts';
 
 /** The magic numbers of gzip, zip, Zstandard, xz, bzip2, LZ4, 7z and Snappy. */
@@ -16,11 +19,17 @@ const SIGNATURES = [
 const ZLIB_HEADERS = ['x\x01', 'x\x5e', 'x\x9c', 'x\xda'];
 const ZLIB_BYTES_MIN = 9;
 
-/** Group 1 is a valid UTF-8 sequence other than U+FFFD or a control character. Any other match is a byte that does not occur in text. */
+/**
+ * Matches everything except ASCII text. If group 1 is set, the match is a valid UTF-8 character that counts as text. Otherwise it is a
+ * control character, U+FFFD or an invalid byte.
+ */
 const NOT_ASCII_TEXT =
   // oxlint-disable-next-line no-control-regex
   /\xef\xbf\xbd|\xc2[\x80-\x9f]|([\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3})|[^\x07-\r\x1b -~]/g;
-/** The minimum number of non-text bytes in a binary line. A line with fewer is treated as text in another character set. */
+/**
+ * A line counts as binary if it has at least this many non-text bytes. A line with fewer is treated as text in an encoding other than
+ * UTF-8.
+ */
 const BINARY_BYTES_MIN = 3;
 
 export function hasSignature(bytes: string): boolean {
@@ -49,8 +58,8 @@ export function isCertificate(bytes: string): boolean {
 }
 
 /**
- * Returns a span for each line that contains binary data. The span runs from the first binary byte to the last, extended to the surrounding
- * spaces.
+ * Returns one span for each line that contains binary data. The span covers the first to the last binary byte, and is widened on both sides
+ * up to the nearest space.
  */
 export function binarySpans(bytes: string): Span[] {
   if (isText(bytes)) return [];

@@ -1,4 +1,4 @@
-/** The search works on strings with one character for each byte, because Secrets and decoded base64 need not be valid UTF-8. */
+/** Redaction searches strings in which each character is one byte, because Secrets and decoded base64 may not be valid UTF-8. */
 
 /** A part of a text. The end is exclusive. */
 export type Span = readonly [start: number, end: number];

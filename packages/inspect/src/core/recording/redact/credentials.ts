@@ -17,23 +17,24 @@ const MYSQL = String.raw`\b(?:mysql|mariadb)[\w-]{0,10}`;
 /** Returns patterns that match an assignment to any key that ends in `name`. */
 function assignments(name: string, flags: string): RegExp[] {
   return [
-    // `name=x`, `name = x` and `"name": x`.
+    // Assignments such as `name=x`, `name = x` or `"name": x`.
     String.raw`(?:${name})(?:=|[ \t]{1,80}=[ \t]{0,80}|${AFTER_QUOTED_KEY})(?<value>${QUOTED}|[^\s&]+)`,
-    // A line of YAML, or of an INI or properties file. A block of YAML continues in the lines that are indented further.
+    // A line in a YAML, INI or properties file. For a YAML block scalar (`|` or `>`), the value includes the following lines that are
+    // indented further.
     String.raw`^([ \t]{0,80})(?:- )?[\w.-]{0,80}(?:${name})(?:[ \t]{0,80}:|[ \t]{1,80}=)(?!//)[ \t]*` +
       String.raw`(?<value>[|>].*(?:\r?\n\1[ \t].*){0,4096}|\S.*)`,
-    // Flow YAML.
+    // YAML in flow style, such as `{name: x}`.
     String.raw`[{,] {0,8}[\w.-]{0,80}(?:${name}): {1,80}(?![{[ ])(?<value>${QUOTED}|[^\s,}]+)`,
     // An XML element.
     String.raw`<[\w:.-]{0,80}(?:${name})(?: [^<>]{0,200})?>(?<value><!\[CDATA\[[^\]]{0,4096}|[^<]+(?=</))`,
-    // A pair of a name and a value in YAML, JSON or XML.
+    // A name that is followed by a separate `value` field, in YAML, JSON or XML.
     String.raw`(?:${name})(?:["',\s]{1,80}value["']? ?[:=] {0,80}|</name>\s{0,80}<value>)(?<value>${QUOTED}|[^\s<,}]+)`,
   ].map((source) => new RegExp(source, `dgm${flags}`));
 }
 
 /**
- * Patterns that match credentials. They must run in linear time. Every repetition that can fail therefore either has a length limit, or
- * cannot start again inside the text that it has already matched.
+ * Patterns that match credentials. They must run in linear time. Each quantifier that can cause backtracking therefore needs either a
+ * length limit, or a guarantee that no new match attempt starts inside the text that it has already scanned.
  */
 const PATTERNS = [
   /(?<value>-----BEGIN [A-Z ]{0,20}PRIVATE KEY[A-Z ]{0,10}-{0,5}(?:[^-]|-(?!----)){0,16384}(?:-----END [A-Z ]{0,40}-----)?)/dg,
@@ -41,15 +42,15 @@ const PATTERNS = [
   /(?<![\w-])(?<value>eyJ[\w-]{8,}\.[\w-]*\.[\w-]{8,})/dg,
   // The password in a URL. The lookaheads exclude two similar forms: a port number, and an image tag followed by a digest.
   /:\/\/[^\s:/@]{0,256}:(?!\d+[/?])(?<value>[^\s"]{1,256})@(?!sha256:)/dg,
-  // A token in place of a URL's user.
+  // A token in the user name part of a URL, as in `https://TOKEN@host`.
   /\bhttps?:\/\/(?<value>[^\s:/@"]{1,256})@/dg,
   // The connection string of Go's MySQL driver.
   /\w:(?<value>[^\s"]{1,256})@(?:tcp|unix)\(/dg,
-  // A struct as Go prints it.
+  // A password field in a struct that a Go program has printed.
   /pass(?:word|wd|phrase):(?<value>[^\s/"'][^\s"}]*)/dgi,
   /\bBearer (?<value>[\w.~+/=-]{8,})/dg,
   /authorization["']?[:=] {0,8}\[?["']?(?:Basic|Token) (?<value>[\w.~+/=-]+)/dgi,
-  // A Docker configuration or an .npmrc.
+  // The `auth` value in a Docker configuration or an .npmrc file.
   /(?:"auth" {0,8}: {0,8}"|\b_auth ?= ?|^ {0,80}auth: )(?<value>[\w+/]{8,}={0,2})/dgm,
   new RegExp(
     String.raw`(?:--[\w-]{0,40}(?:${WORDS})|\b(?:requirepass|masterauth))[ \t]{1,80}(?!-)(?<value>${QUOTED}|\S+)`,

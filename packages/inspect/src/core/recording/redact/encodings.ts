@@ -4,14 +4,17 @@ import { fromBase64, type Span } from './bytes.ts';
 export interface Encoding {
   /** Matches a run of encoded data that is long enough to hold at least four bytes. */
   readonly pattern: RegExp;
-  /** Matches the next line of a wrapped run. Group 1 is its data. */
+  /** Matches the next line of encoded data that is wrapped over several lines. Group 1 captures the data on that line. */
   readonly continuation?: RegExp;
   /**
    * Decodes a run of encoded characters once for each possible start offset. The real start is unknown, because unrelated characters from
    * the same alphabet may directly precede the data.
    */
   readonly decode: (run: string) => readonly string[];
-  /** Whether a run that does not decode to text is binary data, rather than a name, a path or a digest. */
+  /**
+   * Called for a run of encoded characters that does not decode to text. Returns true if the run is encoded binary data, and false if it is
+   * a name, a path or a digest.
+   */
   readonly isBlob: (run: string) => boolean;
 }
 
@@ -21,7 +24,10 @@ const DIGEST_CHARACTERS_MAX = 128;
 
 const fromNumbers = (numbers: readonly number[]) => [Buffer.from(numbers).toString('latin1')];
 
-/** An offset and its bytes, as `xxd` prints them (group 1), or `hexdump` and `od` (group 2). A column of text may follow. */
+/**
+ * Matches a line of a hex dump: an offset followed by bytes. Group 1 captures the bytes in `xxd` format, and group 2 in `hexdump` or `od`
+ * format. A column of text may follow.
+ */
 const DUMP_LINE = /\b0[\da-f]{5,7}(?::((?: [\da-f]{2,8}\b){1,64})|((?: {1,2}[\da-f]{2,4}\b){1,64}))/gi;
 
 function fromDump(run: string): string[] {
@@ -29,7 +35,7 @@ function fromDump(run: string): string[] {
     const [match] = line.matchAll(DUMP_LINE);
     return match?.[1] ?? match?.[2] ?? [];
   });
-  // Without options, `hexdump` prints little-endian words.
+  // Also try the bytes swapped in pairs, because `hexdump` prints little-endian 16-bit words by default.
   return [digits.join(''), digits.join('').replace(/ (\w\w)(\w\w)/g, '$2$1')].map((hex) =>
     Buffer.from(hex.replaceAll(' ', ''), 'hex').toString('latin1'),
   );
@@ -38,7 +44,7 @@ function fromDump(run: string): string[] {
 export const ENCODINGS: readonly Encoding[] = [
   {
     pattern: /[\w+/-]{6,}={0,2}/g,
-    // Neither a PEM boundary nor the next key or item of YAML continues a run.
+    // Matches the next line of wrapped base64 text. PEM boundaries, YAML keys and YAML list items do not match.
     continuation: /(?<!=)\r?\n[ \t]*(?!-----|- )([\w+/-]+={0,2})(?![\w+/-]|:\s)/y,
     decode: (run) => [0, 1, 2, 3].map((skip) => fromBase64(run.slice(skip))),
     isBlob: looksRandom,
@@ -49,13 +55,14 @@ export const ENCODINGS: readonly Encoding[] = [
     decode: (run) => [0, 1].map((skip) => Buffer.from(run.slice(skip), 'hex').toString('latin1')),
     isBlob: (run) => run.length > DIGEST_CHARACTERS_MAX,
   },
-  // `68:75:6e:74` and `0x68, 0x75, 0x6e, 0x74`.
+  // Hex bytes with separators, such as `68:75:6e:74` or `0x68, 0x75, 0x6e, 0x74`.
   {
     pattern: /\b(?:0x[\da-f]{1,2}|[\da-f]{2})(?:[ :,+]{1,2}(?:0x[\da-f]{1,2}|[\da-f]{2})\b){3,}/gi,
     decode: (run) => fromNumbers(run.split(/[ :,+]+/).map((digits) => Number.parseInt(digits, 16))),
     isBlob: () => false,
   },
-  // Consecutive lines of a hex dump are matched as one run, including their text columns and any prefix that a logger has added.
+  // This pattern matches consecutive lines of a hex dump as a single match. The match includes each line's ASCII column, and any prefix
+  // that a logger has added.
   {
     pattern: new RegExp(
       String.raw`${DUMP_LINE.source}.*(?:\r?\n.{0,200}?${DUMP_LINE.source}.*){0,65536}`,
@@ -64,7 +71,7 @@ export const ENCODINGS: readonly Encoding[] = [
     decode: fromDump,
     isBlob: () => false,
   },
-  // `[104 117 110 116]`, which is how Go prints the data of a Secret.
+  // Decimal bytes, such as `[104 117 110 116]`. Go prints the data of a Secret in this format.
   {
     pattern: /\b\d{1,3}(?:[ ,+]{1,2}\d{1,3}\b){3,}/g,
     decode: (run) => fromNumbers(run.split(/[ ,+]+/).map(Number)),

@@ -24,7 +24,7 @@ const characterOf = (code: number) => (code > 0x10ffff ? '' : bytesOf(String.fro
 
 /** Each escape format is decoded separately, because a value may itself contain something that looks like an escape of another format. */
 export const ESCAPINGS: readonly Escaping[] = [
-  // JSON, and string literals of Go, C, Python and shells.
+  // Backslash escapes, as used in JSON and in Go, C, Python and shell strings.
   {
     pattern:
       /\\(?:u[dD][89abAB][\da-fA-F]{2}\\u[\da-fA-F]{4}|u[\da-fA-F]{4}|U[\da-fA-F]{8}|x[\da-fA-F]{2}|[0-3][0-7]{2}|[abfnrtv -/:-@[-`{-~])/g,
@@ -44,16 +44,16 @@ export const ESCAPINGS: readonly Escaping[] = [
     requires: '%',
     decode: (escape) => (escape === '+' ? ' ' : byteOf(escape.slice(1), 16)),
   },
-  // XML and HTML.
+  // Character entities in XML and HTML.
   {
     pattern: /&(?:amp|lt|gt|quot|apos|#\d{1,7}|#x[\da-fA-F]{1,6});/g,
     decode: (escape) => ENTITIES[escape.slice(1, -1)] ?? characterOf(Number(`0${escape.slice(2, -1)}`)),
   },
-  // A quote inside single quotes, in YAML, SQL and shells.
+  // An escaped single quote inside a single-quoted string, as written in YAML, SQL and shell scripts.
   { pattern: /'\\''|'"'"'|''/g, decode: () => "'" },
   // ASCII text encoded as UTF-16.
   { pattern: /\0/g, decode: () => '' },
-  // Colours, links and other terminal sequences, which grep and highlighters put in the middle of a word.
+  // Terminal escape sequences, such as colours and links. grep and syntax highlighters can insert them in the middle of a word.
   {
     // oxlint-disable-next-line no-control-regex
     pattern: /(?:\x1b\[|\xc2\x9b)[0-?]*[ -/]*[@-~]|\x1b\][^\x07\x1b]*(?:\x07|\x1b\\)|\x1b[ -/]+[0-~]/g,
@@ -61,7 +61,10 @@ export const ESCAPINGS: readonly Escaping[] = [
   },
 ];
 
-/** YAML wraps a long value at a space, or anywhere after a backslash. Unlike the escapes above, this spans lines. */
+/**
+ * Undoes YAML's line folding. YAML can wrap a long value at a space, or at any position if it ends the line with a backslash. Unlike the
+ * escapes above, this pattern spans lines.
+ */
 export const FOLDING: Escaping = {
   pattern: /\\\r?\n[ \t]*(?:\\(?= ))?|\r?\n[ \t]+/g,
   requires: '\n',

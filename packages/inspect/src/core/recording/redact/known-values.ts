@@ -1,21 +1,26 @@
 /**
- * Finds the values of Secrets in a text. The running time depends on the length of the text, not on the number of values. The values are
- * split into pieces and stored in a set. At each position in the text, two hash tables determine which piece lengths are worth looking up.
+ * Finds the values of Secrets in a text. The running time depends on the length of the text, not on the number of values.
+ *
+ * The values are split into pieces, which are stored in a set. At each position in the text, two hash tables indicate which lengths a piece
+ * that starts there could have. Only substrings of those lengths are looked up in the set.
  */
 import type { Span } from './bytes.ts';
 
 /** Shorter values are not searched for, because they would match all over the recording by chance. */
 export const VALUE_BYTES_MIN = 4;
-/** A longer value is stored in pieces of this size, so a copy that was truncated or wrapped is mostly found too. */
+/** A value longer than this is stored in pieces of this size, so that most of a truncated or line-wrapped copy is still found. */
 const PIECE_BYTES = 32;
-/** Short words and numbers often occur inside unrelated ones, so in plain text they only match as a whole word. */
+/** Short words and numbers often occur by chance inside longer ones. In plain text, such a value therefore only matches as a whole word. */
 const SHORT_WORD = /^(?:[A-Za-z]{1,7}|\d{1,7})$/;
 const ALPHANUMERIC = /[A-Za-z\d]/;
 const TABLE_BITS = 21;
 
 export class KnownValues {
   readonly #pieces = new Set<string>();
-  /** For each hash of four bytes, a bit mask of the lengths of the pieces that start with those bytes. */
+  /**
+   * A table that is indexed by a hash of four bytes. Each entry is a bit mask of the lengths of the stored pieces that start with those
+   * bytes.
+   */
   readonly #lengths = new Int32Array(2 ** TABLE_BITS);
   /**
    * A filter that rules out most candidate matches without a set lookup. It is indexed by a hash of the first and last four bytes of each
@@ -38,7 +43,7 @@ export class KnownValues {
     }
   }
 
-  /** Stops looking for the values that occur in this text. */
+  /** Removes every known value that occurs in `bytes` from the set, so that `find` no longer reports it. */
   forgetThoseIn(bytes: string): void {
     this.#search(bytes, false, (piece) => this.#pieces.delete(piece));
   }

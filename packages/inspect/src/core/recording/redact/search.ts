@@ -1,4 +1,4 @@
-/** Finds the parts of a text that have to be removed, by decoding it in every known way and searching each result. */
+/** Finds the parts of a text that must be redacted. It decodes the text with every known encoding and searches each result. */
 import { binarySpans, hasSignature, isCertificate, isText, isZlib } from './binary.ts';
 import { merged, type Span, TextCache } from './bytes.ts';
 import { credentialSpans, isSecretManifest } from './credentials.ts';
@@ -7,8 +7,8 @@ import { beforeUnescaping, ESCAPINGS, FOLDING, MAYBE_ESCAPED, unescaped } from '
 import type { KnownValues } from './known-values.ts';
 
 /**
- * Limits the decoding work for one line or run of encoded data. If all its decodings together exceed this multiple of its size, it is
- * redacted.
+ * Limits the work spent on decoding one line or one stretch of encoded data. The input is redacted if the total size of its decoded forms
+ * exceeds this multiple of its own size.
  */
 const EFFORT_MAX = 100;
 
@@ -19,7 +19,7 @@ interface Context {
   readonly isText: boolean;
   /** Whether to search for credential patterns. False for JSON whose fields were already checked by name. */
   readonly findsCredentials: boolean;
-  /** Shared by all nested decodings of one run or line. */
+  /** Limits how many more bytes may be decoded. All nested decodings of the same line or encoded string share this limit. */
   readonly budget?: Budget;
 }
 
@@ -57,8 +57,8 @@ export class Search {
   }
 
   /**
-   * Removes the escape formats in every possible order, and searches each result. `seen` holds the texts that were already searched,
-   * because most orders produce the same text.
+   * Decodes each kind of escaping, in every possible order, and searches each result. Most orders produce the same text, so `seen` holds
+   * the texts that were already searched.
    */
   #unescaping(bytes: string, context: Context & { readonly budget: Budget }, seen: Set<string>): Span[] {
     return ESCAPINGS.flatMap((escaping) => {
@@ -86,8 +86,8 @@ export class Search {
         if (isUnsafe === undefined) {
           const budget = context.budget ?? budgetFor(run);
           isUnsafe = this.#isUnsafe(run, encoding, budget);
-          // Cache the verdict only if the decoding budget did not run out. With a new budget, the same encoded data may turn out to be
-          // harmless.
+          // Cache the result only if the decoding budget did not run out. Otherwise, a later check with a fresh budget may find that the
+          // same data is harmless.
           if (budget.bytesLeft >= 0) verdicts.set(run, isUnsafe);
         }
         if (isUnsafe) spans.push(span);

@@ -48,7 +48,7 @@ test('ordinary words in a log line are not redacted just because they also occur
   assert.equal(knowing(value).clean(text), text);
 });
 
-test('a certificate is not redacted, although its private key contains the same public key', () => {
+test('a certificate is not redacted, even if part of it (the public key) also appears in a secret private key', () => {
   const [certificate = ''] = rootCertificates;
   const key = `-----BEGIN PRIVATE KEY-----\n${certificate.split('\n')[6]}\n-----END PRIVATE KEY-----\n`;
   assert.notEqual(knowing(key).clean(certificate), certificate);

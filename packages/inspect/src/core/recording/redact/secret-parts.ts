@@ -9,12 +9,18 @@ const CERTIFICATE = /-----BEGIN CERTIFICATE-----\s+MI[A-Za-z\d+/=\s]+-----END CE
 const BASE64 = /^[\w+/-]{8,}={0,2}$/;
 const BASE64_DEPTH_MAX = 3;
 
-/** A long word between the separators of URLs, JSON, YAML and the like. */
+/**
+ * Matches a token of 10 or more characters. Tokens are delimited by whitespace and by the punctuation used in URLs, JSON, YAML and similar
+ * formats.
+ */
 const LONG_WORD = /[^\t-\r "'=:;,@/&?<>{}[\]()\\._|-]{10,}/g;
 /** Random-looking words are searched for in fragments of this size, so that a truncated copy is found too. */
 const FRAGMENT = /.{10,12}/g;
 const FRAGMENT_BYTES = 12;
-/** Larger values are not split into fragments. They are archives, such as Helm releases, whose fragments would only waste memory. */
+/**
+ * Values larger than this are not split into fragments. Such values are archives, such as Helm releases, and their fragments would only
+ * waste memory.
+ */
 const FRAGMENTED_BYTES_MAX = 20_000;
 
 /** Returns the certificates in a value. They are public, so they are not treated as secret parts. */
@@ -46,8 +52,8 @@ function* partsOfText(text: string, depth: number): Generator<string> {
 }
 
 /**
- * Returns the UTF-8 texts that a program might print after reading these bytes. The bytes may have a byte order mark or use another
- * character set.
+ * Returns the ways in which a program might decode these bytes and print them, each as UTF-8 text. The bytes may start with a byte order
+ * mark, or be in an encoding other than UTF-8.
  */
 function readingsOf(bytes: string): string[] {
   const units = Buffer.from(bytes.slice(0, bytes.length - (bytes.length % 2)), 'latin1');
@@ -56,7 +62,7 @@ function readingsOf(bytes: string): string[] {
   else if (bytes.startsWith('\xfe\xff') || /^\0[ -~]\0[ -~]/.test(bytes))
     texts = [units.swap16().toString('utf16le')];
   else if (isText(bytes)) texts = [textOf(bytes)];
-  // Latin-1, and UTF-8 with a replacement character for each invalid byte.
+  // The bytes are not valid UTF-8. If they look like Latin-1 text, try two decodings: Latin-1, and UTF-8 with the invalid bytes replaced.
   else texts = /^[\t-\r -~\xa0-\xff]*\0?$/.test(bytes) ? [bytes, textOf(bytes)] : [];
   return texts.map((text) => bytesOf(text.replace(/^\ufeff|\0$/g, '')));
 }
@@ -72,7 +78,7 @@ function linesOf(text: string): string[] {
 function credentialsIn(text: string): string[] {
   const written = credentialSpans(text).flatMap(([start, end]) => {
     const credential = text.slice(start, end);
-    // The match may include a comment, or the rest of a connection string.
+    // The match may run past the credential into a comment or the rest of a connection string, so also use its first part alone.
     const [first = ''] = credential.split(/[;,@]|[ \t]#/, 1);
     return [credential, trimmed(first).replace(/^["']|["']$/g, '')];
   });
@@ -81,7 +87,7 @@ function credentialsIn(text: string): string[] {
 }
 
 /**
- * Splits the random-looking words of a text into fragments. Private keys are not split, because their fragments also occur in unrelated
+ * Splits the random-looking tokens in a text into fragments. Skips PEM blocks, because fragments of a private key also occur in unrelated
  * certificates.
  */
 function fragmentsOf(text: string): string[] {

@@ -1,4 +1,4 @@
-/** Defines which parts of a Secret a recording retains, and which of the Secret's values are searched for in other data. */
+/** Defines which parts of a Secret are kept in a recording, and which of its values must also be redacted wherever else they appear. */
 import { fieldOf, type Fields, isFields } from '../delta.ts';
 
 export const LEFT_OUT = '(left out)';
@@ -29,8 +29,8 @@ const HARMLESS = new Set([
 ]);
 
 /**
- * Reports whether a value is a Secret. Checking `kind` is not enough, because a reference to a Secret or a custom resource can also have
- * the kind `Secret`.
+ * Reports whether a value is a Secret. Checking `kind` is not enough, because custom resources and object references can also have
+ * `kind: Secret`.
  */
 export function isSecret(value: object): boolean {
   const isCustom = String(fieldOf(value, 'apiVersion')).includes('/');

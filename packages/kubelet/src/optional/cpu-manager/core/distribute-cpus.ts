@@ -7,7 +7,7 @@ import type { CpuTopology } from '../../topology-manager/core/cpu-topology.ts';
 import { type CpuOrder, NotEnoughCpusError, takeCpus } from './take-cpus.ts';
 
 export interface Distribution {
-  /** CPUs are only taken in groups of this size: the threads of a core, or 1. */
+  /** CPUs are only allocated in groups of this size, which is either the number of threads per core or 1. */
   readonly groupSize: number;
   readonly order: CpuOrder;
 }

@@ -1,11 +1,11 @@
 /**
- * Chooses CPUs that are close together: whole sockets and NUMA nodes if that many are needed, then whole cores, then single threads. The
- * most used socket or core is filled first, to keep the others free. Upstream: `cpumanager/cpu_assignment.go`.
+ * Chooses CPUs that are close together. It takes whole sockets and NUMA nodes if the request is large enough, then whole cores, then single
+ * threads. The socket or core with the fewest free CPUs is filled first, to keep the others free. Upstream: `cpumanager/cpu_assignment.go`.
  */
 import type { CpuSet } from '../../../core/cpu-set.ts';
 import { countOf, type Cpu, type CpuTopology, type Level } from '../../topology-manager/core/cpu-topology.ts';
 
-/** `packed` fills one core after the other, `spread` uses a thread of each core first. */
+/** `packed` uses all threads of a core before moving to the next core. `spread` takes one thread from each core first. */
 export type CpuOrder = 'packed' | 'spread';
 
 export class NotEnoughCpusError extends Error {

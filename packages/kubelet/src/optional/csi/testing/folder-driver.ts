@@ -19,7 +19,7 @@ export interface FolderDriverOptions {
   /** The folder that contains a folder for each volume. */
   readonly dataDir: string;
   readonly nodeId: string;
-  /** Whether volumes are mounted as by real drivers, or only linked, which needs no privileges. */
+  /** If true, volumes are mounted, as real drivers do. If false, they are only linked, which needs no privileges. */
   readonly mounts: boolean;
 }
 
@@ -32,7 +32,7 @@ interface NodeRequest {
   readonly targetPath: string;
 }
 
-/** The calls that the driver received, in order, and the kubelet's answer to its registration. */
+/** A running test CSI driver. It records the calls that it receives, in order, and the kubelet's responses to its registration. */
 export interface FolderDriver {
   readonly calls: readonly {
     readonly rpc: string;
@@ -44,12 +44,12 @@ export interface FolderDriver {
 
 const BLOCK_BYTES = 16 * 1024 * 1024;
 
-/** A CSI driver for tests whose volumes are folders. */
+/** Starts a test CSI driver that stores each volume as a folder. */
 export async function startFolderDriver(options: FolderDriverOptions): Promise<FolderDriver> {
   const { name, kubeletDir, dataDir, nodeId, mounts } = options;
   const calls: FolderDriver['calls'][number][] = [];
   const registrations: FolderDriver['registrations'][number][] = [];
-  /** Sizes that volumes were given while they were mounted. */
+  /** The new sizes of volumes that were expanded while mounted. */
   const sizes = new Map<string, number>();
   const note =
     (rpc: string, act: (request: NodeRequest) => Promise<unknown>) => async (request: NodeRequest) => {

@@ -6,7 +6,7 @@ export interface DeviceDemand {
   readonly container: string;
   readonly resource: string;
   readonly count: number;
-  /** True if the container exits before later containers of the pod start, so that they can reuse its devices. */
+  /** True for a regular init container. It exits before the next containers start, so they can reuse its devices. */
   readonly isReusable: boolean;
 }
 

@@ -1,7 +1,7 @@
 /** A CPU in the node's topology: a thread of a core, which belongs to a socket and a NUMA node. */
 export interface Cpu {
   readonly id: number;
-  /** The lowest id of its core's threads. */
+  /** Identifies this CPU's core, by the lowest id among the core's threads. */
   readonly core: number;
   readonly socket: number;
   readonly numaNode: number;

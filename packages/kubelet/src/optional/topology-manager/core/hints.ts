@@ -6,7 +6,7 @@ export type NodeMask = number;
 export interface TopologyHint {
   /** Undefined if there is no NUMA preference. */
   readonly nodes: NodeMask | undefined;
-  /** True if no smaller set of nodes would suffice. */
+  /** True if no smaller set of NUMA nodes could satisfy the request. */
   readonly isPreferred: boolean;
 }
 

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { TopologyHint } from './hints.ts';
 import { mergeHints, type TopologyPolicy } from './merge-hints.ts';
 
-test('each topology policy merges NUMA hints and admits or rejects the result', () => {
+test('each topology policy merges the NUMA hints and decides whether to admit the pod', () => {
   const at = (nodes: number | undefined, isPreferred = true): TopologyHint => ({ nodes, isPreferred });
   type Result = TopologyHint | 'refused';
   const cases: [title: string, hints: TopologyHint[][], results: Partial<Record<TopologyPolicy, Result>>][] =

@@ -19,7 +19,7 @@ export function mergeHints(
   );
   const best = bestHint(allNodes, policy === 'single-numa-node' ? possible.map(onOneNode) : possible);
   if (policy !== 'best-effort' && !best.isPreferred) return undefined;
-  // A hint for all nodes is the same as no preference.
+  // A hint that includes every NUMA node is equivalent to no preference.
   return policy === 'single-numa-node' && best.nodes === allNodes ? { ...best, nodes: undefined } : best;
 }
 
@@ -68,7 +68,7 @@ function isBetter(hint: MergedHint, than: MergedHint, wanted: number): boolean {
   const [count, otherCount] = [nodeCount(hint.nodes), nodeCount(than.nodes)];
   const isNarrower = count < otherCount || (count === otherCount && hint.nodes < than.nodes);
   if (hint.isPreferred || otherCount > wanted) return isNarrower;
-  // Prefer the larger set, as long as it has at most `wanted` NUMA nodes. A set with fewer than `wanted` is too small.
+  // Prefer the hint whose number of NUMA nodes is closest to `wanted` without exceeding it.
   if (count > wanted) return false;
   return count > otherCount || (count === otherCount && isNarrower);
 }

@@ -26,7 +26,7 @@ export function registriesOfEngine(info: EngineRegistryInfo): RegistrySettings {
   const hosts = Object.entries(IndexConfigs ?? {}).flatMap(([host, { Secure }]) =>
     Secure === false && !OF_DESKTOP.test(host) ? [host] : [],
   );
-  // Every engine includes its own loopback network in this list.
+  // Drop the loopback networks, which every engine lists as insecure by default.
   const networks = (InsecureRegistryCIDRs ?? []).filter((cidr) => !/^(127\.|::1\/)/.test(cidr));
   return {
     mirrors: Mirrors ?? [],
@@ -44,7 +44,7 @@ export function mergeRegistries(sources: readonly RegistrySettings[]): RegistryS
   return { mirrors: all('mirrors'), insecure: all('insecure'), httpProxy, httpsProxy, noProxy };
 }
 
-/** The proxies that are set in files. */
+/** Proxy settings from configuration files. */
 export interface ProxyFiles {
   /** `registries` in the lab's file. */
   readonly lab?: RegistrySettings | undefined;

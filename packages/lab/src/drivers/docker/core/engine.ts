@@ -8,7 +8,7 @@ export const USUAL_MTU = 1500;
 export interface EngineAnswers {
   /** `docker --version` */
   readonly client?: string | undefined;
-  /** The address of the current context. */
+  /** The engine's address in the current Docker context. */
   readonly endpoint?: string | undefined;
   /** `docker version` as JSON. */
   readonly version?: string | undefined;
@@ -130,7 +130,7 @@ export function readEngine(answers: EngineAnswers, host: Host): Engine {
   const isRemote = !/^(unix|npipe):|^\w+:\/\/([^/]*@)?(localhost|127\.[\d.]+|\[::1\])(:\d+)?\/?$/.test(
     endpoint,
   );
-  // Under WSL, Docker Desktop shares the kernel but not the network.
+  // Docker Desktop does not count as local. Under WSL it shares this machine's kernel, but not its network.
   const isHere =
     !isRemote &&
     host.platform === 'linux' &&

@@ -1,4 +1,4 @@
-/** What nodes need from an engine that runs without root. Pure. */
+/** Pure functions for the requirements that a rootless container engine must meet to run nodes. */
 
 interface RootlessEngine {
   readonly info: { readonly CgroupVersion?: string; readonly CgroupDriver?: string };

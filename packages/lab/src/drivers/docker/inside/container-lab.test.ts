@@ -28,7 +28,7 @@ function fakeLab(t: TestContext, states: Readonly<Record<string, string>>) {
   return { lab, calls: () => readFileSync(join(folder, 'calls'), 'utf8').trim().split('\n') };
 }
 
-test('reports state and resource usage only for containers that run a component or a node', async (t) => {
+test('ContainerLab reports state and resource usage only for containers that run a component or a node', async (t) => {
   const { lab } = fakeLab(t, { 'etcd-1': 'running', init: 'exited', 'apiserver-1': 'exited' });
   const { members } = await lab.status();
   assert.deepEqual(
@@ -40,7 +40,7 @@ test('reports state and resource usage only for containers that run a component 
   ]);
 });
 
-test("chooses the docker commands for kill, pause, resume and start based on the container's state", async (t) => {
+test("ContainerLab chooses the docker commands for kill, pause, resume and start from the container's state", async (t) => {
   const { lab, calls } = fakeLab(t, {
     'etcd-1': 'running',
     'etcd-2': 'paused',

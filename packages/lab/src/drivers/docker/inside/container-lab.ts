@@ -42,7 +42,10 @@ export class ContainerLab implements RunningLab {
     return listContainers(await this.own());
   }
 
-  /** Reports whether the lab was started by `kubelab up`, which labels the nodes and creates the first save. Compose does neither. */
+  /**
+   * Reports whether the lab was started by `kubelab up` rather than by Docker Compose. Only `kubelab up` labels the nodes and creates the
+   * first save.
+   */
   async isSetUpByCommand(): Promise<boolean> {
     return (await this.own()).memberLabel === LABELS.member;
   }
@@ -97,7 +100,10 @@ export class ContainerLab implements RunningLab {
       await cutContainer(id, { kind }, network);
   }
 
-  /** Uses the certificate of an etcd member. Anyone with access to the engine's socket can read it anyway, so no copy is needed. */
+  /**
+   * Returns the settings for connecting to etcd, with the certificate of a running etcd member. The certificate is read from that member's
+   * container. No separate copy is needed, because anyone with access to the engine's socket can read it there.
+   */
   async etcdAccess(): Promise<StoreAccess> {
     const stores = (await this.containers()).flatMap(({ id, state, member, hosted, isShared }) =>
       [member, ...hosted]

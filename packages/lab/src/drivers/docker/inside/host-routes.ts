@@ -3,8 +3,8 @@ import { docker } from '../engine.ts';
 import { type Container, kindOf } from './list.ts';
 
 /**
- * The base metric for this lab's routes. It is high, so that the host's other routes take precedence. Labs of the `netns` driver add a
- * smaller offset to the same base, so their routes also take precedence over these.
+ * The base of the route metric for this lab's routes. It is high, so that the host's other routes take precedence. `netns` labs use the
+ * same base but add a smaller offset than container-based labs, so their routes take precedence too.
  */
 const ROUTE_METRIC = 10_000;
 
@@ -51,7 +51,7 @@ export class ContainerRoutes {
   }
 }
 
-/** Keeps the current node as long as it runs, and otherwise chooses the first running one. */
+/** Chooses the node to route through: the current one (`via`) if it is still running, and otherwise the first running node by name. */
 export function chooseNode<T extends RouteNode>(containers: readonly T[], via: string): T | undefined {
   const running = containers.filter(
     ({ member, state, address }) => kindOf(member) === 'node' && state === 'running' && address !== '',

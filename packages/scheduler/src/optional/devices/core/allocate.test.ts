@@ -295,7 +295,7 @@ test('pools are tried in name order, regardless of the order of their slices', (
   assert.deepEqual(choose({ slices: slices.toReversed(), claims }), [['r=d0']]);
 });
 
-test("a claim's allocation has a nodeSelector that fits all its devices, and the DeviceClass and claim config", () => {
+test('an allocation includes a nodeSelector for all its devices and the config from the DeviceClass and the claim', () => {
   const opaque = (parameters: Record<string, unknown>) => ({ opaque: { driver: DRIVER, parameters } });
   const [found] = allocate({
     slices: [{ allNodes: true, devices: plain('d0') }, { devices: plain('d1') }],

@@ -43,7 +43,7 @@ export interface Choice {
 
 /** A device request, or one of its `firstAvailable` alternatives. */
 export interface Option {
-  /** `gpu`, or `gpu/large` for an alternative. */
+  /** The name of the request, such as `gpu`. For an alternative, it is `request/alternative`, such as `gpu/large`. */
   readonly name: string;
   readonly wanted: AnyRequest;
   readonly deviceClass: AnyDeviceClass;
@@ -79,9 +79,9 @@ class Search {
   readonly #candidates: readonly Candidate[];
   readonly #counters: Counters;
   readonly #claims: readonly OpenClaim[];
-  /** Exclusively chosen devices, each with the claims that get it. With admin access, several claims can get the same device. */
+  /** The devices chosen for exclusive use, each mapped to its claims. A device can have several claims only if admin access is used. */
   readonly #taken = new Map<string, OpenClaim[]>();
-  /** The chosen shares of each device. */
+  /** For each shared device, the capacity of each share that has been chosen so far. */
   readonly #shares = new Map<string, Capacity[]>();
   #steps = 0;
 
@@ -146,7 +146,8 @@ class Search {
     const options = open.requests[requestIndex];
     if (options === undefined) {
       const outcome = this.#nextRequest(claimIndex + 1, 0);
-      // Do not pass on `too-many` from the next claim. Choosing other devices for this claim cannot change how many that one needs.
+      // Turn the next claim's `too-many` outcome into `none`. Choosing other devices for the current claim cannot change how many devices
+      // the next claim needs.
       return outcome === 'too-many' ? 'none' : outcome;
     }
     let result: Outcome = 'too-many';
@@ -160,7 +161,7 @@ class Search {
     return result;
   }
 
-  /** Tries every combination of devices once, ignoring their order. */
+  /** Tries each combination of devices once. The same devices in a different order count as the same combination. */
   #some(open: OpenClaim, option: Option, goOn: () => Outcome, taken = 0, firstIndex = 0): Outcome {
     if (taken === option.count) return goOn();
     if (open.chosen.length + option.count - taken > DEVICES_PER_CLAIM_MAX) return 'too-many';

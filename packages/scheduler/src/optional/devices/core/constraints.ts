@@ -6,7 +6,7 @@ export class Constraint {
   readonly #requests: readonly string[];
   readonly #attribute: string;
   readonly #isDistinct: boolean;
-  /** The values of the devices that were chosen so far. */
+  /** The value of `#attribute` for each device that has been chosen so far. */
   readonly #values: string[] = [];
 
   constructor(constraint: DeepReadonly<DeviceConstraint>) {

@@ -1,4 +1,7 @@
-/** Extended resources such as `example.com/gpu` that a DRA driver provides. The scheduler creates a claim for the pod's requests. Pure. */
+/**
+ * Pure functions for extended resources, such as `example.com/gpu`, that are provided by a DRA driver. When a pod requests such resources,
+ * the scheduler creates a ResourceClaim for them.
+ */
 import type { DeepReadonly, DeviceRequest, PodExtendedResourceClaimStatus } from '@kubelab/api';
 import type { AnyPod } from '../../../core/pod-info.ts';
 import type { AnyDeviceClass } from './types.ts';
@@ -63,7 +66,7 @@ export function extendedRequests(
 
 const countOf = ({ exactly }: DeviceRequest): number => exactly?.count ?? 0;
 
-/** Computes how many more devices a container needs after it has reused the devices of the requests in `others`. */
+/** Computes how many additional devices a container needs. It first reuses the devices that the requests in `others` ask for. */
 function needOf(
   container: Container | undefined,
   index: number,
