@@ -49,7 +49,7 @@ suite('the base image', () => {
   });
 });
 
-suite("the machine's settings in the build", () => {
+suite("the host's settings in the image build", () => {
   const build = { dockerfile: 'Dockerfile', image: 'kubelab:1', base: PUBLIC_BASE };
 
   test('the image build gets both HTTP_PROXY and http_proxy, and the proxy password is not on the command line', () => {

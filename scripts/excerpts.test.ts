@@ -6,7 +6,7 @@ import { documentPaths, excerptsOfSources, namesIn, read, ROOT, woven } from './
 
 const excerpts = excerptsOfSources();
 
-/** A lesson names a region in a link, `[text](../../packages/…/file.ts#region)`, and the player shows its lines. */
+/** A lesson names a region in a link, `[text](../../packages/…/file.ts#region)`, and the lesson player shows that region. */
 const lessonLinks = globSync('lessons/**/*.md', { cwd: ROOT }).flatMap((page) =>
   [...read(page).matchAll(/\]\((\.[^)#]+)(?:#([^)]+))?\)/g)].map(([, link = '', region]) => ({
     page,
@@ -60,5 +60,5 @@ test('an outdated code excerpt in a document is regenerated, and an unknown exce
     '<!-- /excerpt -->',
     'After.',
   ]);
-  assert.throws(() => woven('docs/page.md', document, new Map()), /no source has such a region/);
+  assert.throws(() => woven('docs/page.md', document, new Map()), /no source file has such a region/);
 });

@@ -1,5 +1,5 @@
 /**
- * Weaves excerpts of the sources into documents. A source marks an excerpt with the lines `// #region NAME` and `// #endregion`. A
+ * Inserts source code excerpts into documents. A source file marks an excerpt with the lines `// #region NAME` and `// #endregion`. A
  * document shows it between `<!-- excerpt: NAME -->` and `<!-- /excerpt -->`.
  */
 import { globSync, readFileSync } from 'node:fs';
@@ -43,7 +43,8 @@ export function namesIn(document: string): string[] {
 export function woven(path: string, document: string, excerpts: ReadonlyMap<string, Excerpt>): string {
   return document.replaceAll(PLACE, (_, name: string) => {
     const excerpt = excerpts.get(name);
-    if (excerpt === undefined) throw new Error(`${path} shows "${name}", but no source has such a region`);
+    if (excerpt === undefined)
+      throw new Error(`${path} shows "${name}", but no source file has such a region`);
     const link = `<sub>[${excerpt.path}](${relative(dirname(path), excerpt.path)})</sub>`;
     return [`<!-- excerpt: ${name} -->`, '```ts', excerpt.code, '```', link, '<!-- /excerpt -->'].join('\n');
   });

@@ -1,6 +1,6 @@
 import { type LabSize, starvedLabs } from './support/starved-lab.ts';
 
-/** The default is 17 times the grace period of a lab's nodes. */
+/** The default is 17 times a lab's node monitor grace period. */
 const BUSY_SECONDS = Number(process.env.BUSY_SECONDS ?? 60);
 const canUseNamespaces = process.platform === 'linux' && process.getuid?.() === 0;
 const withContainers: LabSize[] = canUseNamespaces ? [{ driver: 'netns', nodes: 3 }] : [];

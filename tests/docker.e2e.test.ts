@@ -23,7 +23,7 @@ async function unavailable(): Promise<string | false> {
   return reserveEngine();
 }
 
-suite('a lab of containers', { skip: await unavailable(), timeout: 1_200_000 }, () => {
+suite('a lab with the docker driver', { skip: await unavailable(), timeout: 1_200_000 }, () => {
   const lab = new TestLab('dockertest');
   lab.kubectlPath = kubectl ?? '';
   let stopEngine = () => Promise.resolve();

@@ -369,7 +369,7 @@ suite(isThorough ? 'a light lab with several nodes' : 'a hollow lab', { timeout:
         (await Promise.all(logs.map((log) => readFile(log, 'utf8')))).some((log) => log.includes(text));
       await eventually(
         'its old id is gone',
-        () => said('a member has lost its data: it gets a new id'),
+        () => said('assigning a new ID to a member that has lost its data'),
         20_000,
       );
       await eventually('it is promoted', () => said('promoting a learner that has caught up'), 20_000);

@@ -33,7 +33,8 @@ async function checkAddons(caller: KindCaller, control: string, lab: string): Pr
 
   await system(`k get pod kube-apiserver-${control}`);
   for (const workload of ['deploy/coredns', 'ds/kube-proxy', 'ds/kindnet']) {
-    const starts = async () => Number(await system(`k logs ${workload} | grep -c 'starting for a new pod'`));
+    const starts = async () =>
+      Number(await system(`k logs ${workload} | grep -c 'starting the helper for a new pod'`));
     const before = await starts();
     await system(`k rollout restart ${workload}; k rollout status --timeout 2m ${workload}`);
     assert.ok((await starts()) > before, workload);

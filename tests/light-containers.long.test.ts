@@ -9,7 +9,7 @@ import { TestUser, userUnavailable } from './support/user.ts';
 /** Tests `--light` labs, run by a non-root user who has access to the machine's Docker engine. */
 const noEngine = await reserveEngine();
 
-suite('a user who is not root, at a terminal', {
+suite('a non-root user at a terminal', {
   skip: noEngine || (await userUnavailable()),
   timeout: 900_000,
 }, () => {

@@ -33,7 +33,7 @@ const RUNTIMES = [
 ] as const;
 
 for (const { runtime, engineWords } of RUNTIMES) {
-  suite(`killing processes of a node with ${runtime}`, {
+  suite(`killing processes on a node that runs ${runtime}`, {
     skip: unavailable(),
     timeout: 1_200_000,
   }, () => {

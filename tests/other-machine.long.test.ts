@@ -33,7 +33,7 @@ const webOn = (name: string, nodeName: string) => ({
   spec: { nodeName, containers: [{ name: 'web', image: TEST_IMAGE }] },
 });
 
-suite('a node with containers on another machine', { skip: unavailable(), timeout: 900_000 }, () => {
+suite('a node on another machine that runs containers', { skip: unavailable(), timeout: 900_000 }, () => {
   const lab = new TestLab('wide');
   lab.kubectlPath = kubectl ?? '';
   const home = mkdtempSync(join(tmpdir(), 'kubelab-test-'));

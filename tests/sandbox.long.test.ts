@@ -54,7 +54,7 @@ const ALL_ROWS = ['cgroups', 'userns', 'overlay', 'modules', 'netfilter'];
 
 /**
  * Each case lists the sandbox conditions, the command, the `doctor` rows that show a warning, and the expected startup messages. Conditions
- * that affect different rows share a lab.
+ * that affect different rows are tested together in one lab.
  */
 const REAL: readonly (readonly [string, 'up' | 'kind', readonly string[], readonly RegExp[]])[] = [
   ['no-memory-v1', 'up', ['cgroups'], [/memory limits are not enforced.*memory cgroup controller/]],
@@ -96,7 +96,7 @@ interface Diagnosis {
   readonly rows: readonly { readonly name: string; readonly level: string; readonly problem?: string }[];
 }
 
-suite('a pod with limits answers through its Service', { skip, concurrency: 2 }, () => {
+suite('a pod with limits is reachable through its Service', { skip, concurrency: 2 }, () => {
   for (const [conditions, command, rows, notices] of REAL) {
     const skip = conditions === 'no-memory-v1' && !existsSync('/sys/fs/cgroup/memory') && 'needs cgroup v1';
     test(`"${command}" runs a reachable pod in a sandbox with these restrictions: ${conditions}`, {

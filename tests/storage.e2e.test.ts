@@ -38,7 +38,7 @@ spec:
 `;
 const FILE = '/usr/share/nginx/html/index.html';
 
-suite('claims of the default class', { skip: !isPossible, timeout: 300_000 }, () => {
+suite('claims that use the default StorageClass', { skip: !isPossible, timeout: 300_000 }, () => {
   const lab = new TestLab('storage');
   after(() => lab.remove());
   const read = (pod: string) => lab.kubectlOk(['exec', pod, '--', 'cat', FILE]);

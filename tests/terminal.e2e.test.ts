@@ -206,7 +206,7 @@ test('this test file covers every kubelab command', () => {
   assert.deepEqual(Object.keys(STEPS).toSorted(), Object.keys(COMMANDS).toSorted());
 });
 
-suite('commands on the terminal of a non-root user', { skip, timeout: 900_000 }, () => {
+suite('commands run in a terminal by a non-root user', { skip, timeout: 900_000 }, () => {
   let stopEngine = () => Promise.resolve();
 
   before(async () => {

@@ -59,7 +59,7 @@ const CLAIM = JSON.stringify({
   },
 });
 
-suite("a hollow lab with upstream's programs", { skip: withoutUpstream }, () => {
+suite('a hollow lab with upstream Kubernetes binaries', { skip: withoutUpstream }, () => {
   const lab = newLab('upstream-hollow');
 
   test("with --upstream=all, the components apply the user's flags, run a Deployment and listen only on loopback", async () => {
@@ -154,7 +154,7 @@ suite('a lab on an existing etcd cluster', { skip: withoutUpstream }, () => {
 
 const withoutRoot = process.getuid?.() !== 0 && 'nodes in namespaces need root';
 
-suite("netns nodes with upstream's programs", { skip: withoutUpstream || withoutRoot }, () => {
+suite('netns nodes with upstream Kubernetes binaries', { skip: withoutUpstream || withoutRoot }, () => {
   const lab = newLab('upstream-netns');
 
   test('with --upstream=all and three etcd members, the demo app runs, and the API server can proxy to the kubelet', async () => {

@@ -1,6 +1,6 @@
 /**
- * Turns the published Kubernetes API description into `packages/api/src/generated`. The output is committed,
- * the description is not.
+ * Generates `packages/api/src/generated` from the published Kubernetes OpenAPI spec. The output is committed, but
+ * the spec is not.
  *
  *   node scripts/generate-api/main.ts [folder with swagger-v1.35.json] [folder with upstream's generated.proto files]
  *
@@ -23,7 +23,7 @@ const ROOT = path.resolve(import.meta.dirname, '../..');
 const OUTPUT = path.join(ROOT, 'packages/api/src/generated');
 
 async function main(argv: readonly string[]): Promise<void> {
-  // 1. Read the published description.
+  // 1. Read the published OpenAPI specification.
   const folder = argv[0] ?? process.env['KUBELAB_API_DATA'] ?? path.join(ROOT, '../shared/data');
   const swagger = JSON.parse(await readFile(path.join(folder, 'swagger-v1.35.json'), 'utf8')) as Swagger;
   const protoFolder = argv[1] ?? process.env['KUBELAB_API_PROTO'];
@@ -39,7 +39,7 @@ async function main(argv: readonly string[]): Promise<void> {
   const roots = [...kindIds, ...bodyIds.filter((id) => id !== undefined), ...EXTRA_ROOTS];
   const names = shortNames(reachable(swagger, roots), new Set(kindIds));
 
-  // 3. Enter the short names of definitions into the resource table.
+  // 3. Record the short name of each resource's schema definition in the resource table.
   for (const resource of resources) {
     resource.schema = names.get(mustHave(idOf, resource)) ?? '';
     for (const subresource of resource.subresources) {

@@ -56,7 +56,7 @@ export function reachable(swagger: Swagger, roots: Iterable<string>): string[] {
   for (let name = queue.pop(); name !== undefined; name = queue.pop()) {
     if (seen.has(name)) continue;
     const definition = swagger.definitions[name];
-    if (definition === undefined) throw new Error(`the description has no definition ${name}`);
+    if (definition === undefined) throw new Error(`the OpenAPI document has no definition ${name}`);
     seen.add(name);
     for (const property of Object.values(definition.properties ?? {})) queue.push(...targetsOf(property));
   }

@@ -65,7 +65,7 @@ export async function bundle(target: string, options: BundleOptions): Promise<vo
       COMPONENTS.some((name) => name === file.name) &&
       !file.code.includes('import.meta.main')
     )
-      throw new Error(`${file.fileName} would not start its process`);
+      throw new Error(`${file.fileName} would not start its process: it does not contain import.meta.main`);
   }
 }
 

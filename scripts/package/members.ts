@@ -18,7 +18,7 @@ await bundle(own, { command: './kubelab', siblings: '../current', withPackages: 
 // The bundle's name is a hash of the sources, so fail if they changed during bundling.
 if (sourcesHash() !== name) {
   await rm(own, { recursive: true });
-  throw new Error('the sources were changed while they were bundled');
+  throw new Error('the sources were changed while they were being bundled');
 }
 // If the rename fails, another lab has bundled the same sources concurrently, so discard this copy.
 await rename(own, target).catch(() => rm(own, { recursive: true }));

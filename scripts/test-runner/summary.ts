@@ -28,7 +28,7 @@ export class Summary {
 
   skip(file: string, name: string, reason: string): void {
     if (this.#failsOnSkips && !EXPECTED_SKIP.test(reason) && !WITHOUT_PROGRAM.test(reason))
-      return this.fail(file, `${name}: with CI=true, it may not be skipped (${reason})`);
+      return this.fail(file, `${name}: must not be skipped when CI=true (${reason})`);
     this.#skips.push(`${file}: ${name}: ${reason}`);
   }
 

@@ -34,5 +34,5 @@ export function pathOf(target: string, namespace: string): string {
     const scope = names.split(';').findIndex((part) => part.split(' ').includes(resource));
     if (scope >= 0) return `${group}${scope === 0 ? `/namespaces/${namespace}` : ''}/${target}`;
   }
-  throw new Error(`the group of ${resource} is not known`);
+  throw new Error(`the API group of ${resource} is not known`);
 }

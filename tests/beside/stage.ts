@@ -149,7 +149,7 @@ export class Stage {
         async () => {
           const { code, body } = await this.#ask(cluster, { method: 'GET', path: target });
           const found = factsOf({ ...body, code, count: body.items?.length }).get(path);
-          if (found !== value?.toString()) throw new Error(`it is ${found}`);
+          if (found !== value?.toString()) throw new Error(`the actual value is ${found}`);
           return true;
         },
         REACH_MS,

@@ -9,7 +9,7 @@ import { playsUnavailable, scriptOf, titleOf, Workspace } from './workspace.ts';
 // These tests do not reserve the machine's Docker engine. The netns driver needs Docker's binaries, but no running engine.
 const skip = playsUnavailable() || (await engineUnavailable());
 
-suite('manual pages that create their own labs', { skip }, () => {
+suite('documentation pages that create their own labs', { skip }, () => {
   for (const play of PLAYS.filter(({ lab }) => lab !== 'usual' && lab !== 'engine')) {
     const needsUpstream = play.page === 'docs/upstream.md' && !existsSync(join(ROOT, '.cache/upstream/bin'));
     test(titleOf(play), { skip: needsUpstream && 'Kubernetes is not installed' }, async (t) => {

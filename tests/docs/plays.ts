@@ -9,7 +9,7 @@ export interface Play {
    * network namespace.
    */
   readonly lab: 'usual' | 'engine' | { readonly own: 'netns' | 'hollow' } | 'none';
-  /** Whether `up` defaults to one node, one etcd member and one API server, because the page does not depend on the lab's size. */
+  /** Whether `up` defaults to one node, one etcd member and one API server, for doc pages that do not depend on the lab's size. */
   readonly isSmall?: true;
   /** The script starts at the command that matches `from`, and stops before the command that matches `until`. */
   readonly from?: RegExp;

@@ -36,7 +36,7 @@ export class Workspace {
   async prepare(driver: string, isSmall = false): Promise<void> {
     for (const name of ['package.json', 'packages', 'scripts', 'node_modules', '.cache'])
       await symlink(join(ROOT, name), join(this.folder, name));
-    // The page's own flags come later, so they override these.
+    // Flags given in the manual page come later, so they override these.
     const size = isSmall ? '--nodes 1 --etcd 1 --apiservers 1' : '';
     const launcher = `#!/bin/sh
 if [ "$1" = up ]; then shift; set -- up ${size} "$@"; fi

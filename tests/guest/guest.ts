@@ -70,7 +70,7 @@ export class Guest {
     this.#qemu = qemu;
     const isUp = async () => qemu.exitCode !== null || (await this.#ssh(['root', 'true'])).code === 0;
     await eventually('the guest answers', isUp, PATIENCE_MS, 3000);
-    if (qemu.exitCode !== null) throw new Error(`QEMU has ended; see ${this.#at('console.log')}`);
+    if (qemu.exitCode !== null) throw new Error(`QEMU has exited; see ${this.#at('console.log')}`);
     await this.run('root', 'systemctl is-system-running --wait');
   }
 

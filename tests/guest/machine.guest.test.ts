@@ -68,7 +68,7 @@ for (const [name, part] of chosen) {
 }
 
 if (named.includes(ARM64)) {
-  suite('in an arm64 guest', () => {
+  suite('in an arm64 guest VM', () => {
     const arm64 = new Guest({ architecture: 'arm64' });
     before(async () => {
       steps.hasFailed = false;

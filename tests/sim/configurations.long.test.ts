@@ -66,7 +66,7 @@ function refusalOf(error: unknown): string {
   throw error;
 }
 
-describe('independence from the configuration', () => {
+describe('responses do not depend on the configuration', () => {
   test(`${STREAMS} random request sequences get the same responses in ${CONFIGURATIONS.length} etcd configurations`, async () => {
     for (let seed = 1; seed <= STREAMS; seed++) {
       let expected: string[] | undefined;

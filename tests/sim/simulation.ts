@@ -226,7 +226,7 @@ class Simulation {
     const behind = this.#watches.filter((watch) => !watch.isCurrent()).map(({ name }) => name);
     throw new Violation(
       'liveness',
-      `${states.join(', ')}; ${waiting} unanswered; watches behind: ${behind.join(' ')}`,
+      `${states.join(', ')}; ${waiting} unanswered requests; lagging watches: ${behind.join(' ')}`,
     );
   }
 

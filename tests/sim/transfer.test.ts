@@ -4,7 +4,7 @@ import { must } from '@kubelab/component-base';
 import { Lab } from './testing/lab.ts';
 
 describe('a leadership transfer', () => {
-  test('to an unreachable member delays a write by only two election timeouts', () =>
+  test('delays a write by only two election timeouts if the target is unreachable', () =>
     Lab.run(
       async (lab) => {
         const { leader } = lab;
@@ -37,7 +37,7 @@ describe('a leadership transfer', () => {
       assert.equal(lab.leader.name, 'n4');
     }));
 
-  test('delays a membership change, which fails cleanly when the member stops', () =>
+  test('delays a membership change, and that change fails cleanly when the leader stops', () =>
     Lab.run(async (lab) => {
       const { leader } = lab;
       const transferee = must(lab.followers[0]);

@@ -18,7 +18,7 @@ export async function writeFreshClone(folder: string, lineEnd: '\n' | '\r\n' = '
   const files = must('git ls-files', await execute('git', words)).split('\0');
   for (const file of files.filter((name) => name !== '' && existsSync(join(ROOT, name)))) {
     const target = join(folder, file);
-    // The synchronous calls take a fraction of the CPU time for thousands of small files.
+    // For thousands of small files, synchronous calls use much less CPU time than asynchronous ones.
     mkdirSync(dirname(target), { recursive: true });
     copyFileSync(join(ROOT, file), target);
     if (lineEnd !== '\n' && !file.endsWith('.png'))

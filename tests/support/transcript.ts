@@ -12,12 +12,12 @@ import { execute, ROOT, type TestLab } from './lab.ts';
  * Terminal sessions in a text format that tests replay:
  *
  *     == Objects are counted            a session, which has a namespace and a folder of its own ($NS is the namespace);
- *                                       `(since 1.28)` at the end: only for this kubectl and newer ones
+ *                                       `(since 1.28)` at the end limits it to that kubectl version and newer
  *     $ kubectl get configmaps \        a command for the shell; `> ` continues it
  *     > -o name | wc -l
  *     1                                 its output, without regard to the width of columns
- *     until $ kubectl get pods          a command that is repeated until its output is this one
- *     web-… Running …                   `…` stands for any text, and alone on its line for any number of lines
+ *     until $ kubectl get pods          a command that is repeated until its output matches the lines below
+ *     web-… Running …                   `…` matches any text; on a line of its own, it matches any number of lines
  *     exit 1                            its exit code, if that is not 0
  */
 export interface Session {

@@ -58,7 +58,7 @@ export async function checkArguments(lab: TestLab): Promise<void> {
     [['why', 'node-1'], 1, /Pod default\/node-1 not found\. For another kind, write <kind>\/node-1/],
     [['why', 'deplyment/web'], 1, /doesn't have a resource type "deplyment"; did you mean "deployment"/],
     [['why', 'deploy/web', '-o', 'yaml'], 2, /one of text, json/],
-    [['trace', 'deploy/a', 'deploy/b'], 2, /does not name one object/],
+    [['trace', 'deploy/a', 'deploy/b'], 2, /does not identify a single object/],
     [['status', '-o', 'json'], 2, /unknown flag: -o\n/],
   ] as const;
   for (const [words, code, message] of errors) {

@@ -1,7 +1,7 @@
 /**
  * Quantities (`500m`, `1.5Gi`, `12e6`), exact to a nano-unit like `k8s.io/apimachinery/pkg/api/resource`.
  * Invariants
- *   QTY-1  canonical text parses back to the same amount, and is its own canonical text
+ *   QTY-1  canonical text parses back to the same amount, and formatting it again gives the same text
  *   QTY-2  arithmetic is exact: amounts are whole nano-units in a bigint, never floating point
  */
 

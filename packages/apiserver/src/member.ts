@@ -50,7 +50,7 @@ export async function startApiServer(context: ComponentContext<typeof FLAGS>, gu
   const server = await ApiServer.create(flags, { store, clock, random, log, signal });
   onStop(() => server.stop());
 
-  // 2. The listeners. They answer health checks at once, and other requests when the cache is loaded.
+  // 2. Start the listeners. They answer health checks immediately, and other requests once the cache is loaded.
   const tls = { cert: readFileSync(files.cert), key: readFileSync(files.key), ...server.authorities };
   const serving = { pipeline: server.pipeline, upgrade: upgradeHandler(server), tls, clock, log };
   const grpc = new GrpcListener({ ...serving, tls: guests?.tls ?? tls });
@@ -69,7 +69,7 @@ export async function startApiServer(context: ComponentContext<typeof FLAGS>, gu
   onStop(() => server.beginStop());
   log.info('serving', { port, grpcPort, address: server.address });
 
-  // 3. The cache, and then the objects that every cluster has.
+  // 3. Load the cache, and then create the objects that every cluster has.
   await server.load();
   await server.bootstrap(() => guests?.start(`grpcs://127.0.0.1:${grpcPort}`));
 }

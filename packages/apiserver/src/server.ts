@@ -105,7 +105,7 @@ function createParts(flags: ApiServerFlags, deps: Required<ApiServerDeps>, relea
   const gaps = new GapWarnings(features);
   const registry: Registry = { objects, gated, gaps, admission, guards, allocators: [allocator] };
 
-  // 5. The handlers of resource verbs, and custom resources.
+  // 5. Handlers for resource verbs, and support for custom resources.
   const handlers = {
     ...reviewHandlers({ authenticator, authorizer }),
     ...componentStatusHandlers(base),
@@ -251,7 +251,9 @@ export class ApiServer {
   readonly useAuthentication = ({ jwtIssuers, anonymous }: ReleasedAuthentication): void => {
     const { released, authenticator } = this.#parts;
     if (released === undefined)
-      throw new Error('a server created from flags reloads --authentication-config itself');
+      throw new Error(
+        'useAuthentication is not supported: a server created from flags reloads --authentication-config itself',
+      );
     released.useIssuers?.(jwtIssuers);
     released.jwtIssuers = jwtIssuers;
     authenticator.anonymous = anonymous;

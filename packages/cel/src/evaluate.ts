@@ -264,7 +264,7 @@ function makeStruct({ fields, type }: StructNode, places: Places): Step {
       if (value !== undefined) values.set(name, value);
     }
     run.spend(COST.struct);
-    if (type === undefined) throw new Error('a struct was evaluated before it was checked');
+    if (type === undefined) throw new Error('a struct was evaluated before it was type-checked');
     return new LiteralStruct(type, values);
   };
 }

@@ -16,7 +16,7 @@ export async function withArchiveFile<T>(path: string, use: (file: string) => Pr
   if (!found.isFIFO() && !found.isSocket())
     throw new UsageError(
       `${path} is a device, not an archive`,
-      'name a file, or send the archive through a pipe',
+      'specify a file, or send the archive through a pipe',
     );
   await using scratch = await mkdtempDisposable(join(tmpdir(), 'kubelab-pipe-'));
   const copy = join(scratch.path, 'archive');

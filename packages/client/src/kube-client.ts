@@ -169,7 +169,10 @@ export function createClient(config: ClientConfig, deps: RuntimeDeps): KubeClien
       throw error;
     }
     if (lost.aborted && lost.reason !== MOVED && !isAborted(options.signal)) {
-      throw new TransportError(server.url, 'server lost', { maybeSent: false, cause: lost.reason });
+      throw new TransportError(server.url, 'lost contact with the server', {
+        maybeSent: false,
+        cause: lost.reason,
+      });
     }
   }
 

@@ -1,8 +1,8 @@
 /**
- * Propagates the causes of a request: the reflector provides the revision of the event that it delivers, a controller keeps it with the
- * queued key, and the client puts it into a header of the writes of that pass (docs/trace.md).
+ * Tracks which watch events caused a request. The reflector provides the revision of each event, the controller stores that revision
+ * with the queued key, and the client sends it in a header with each write made while that key is reconciled (docs/trace.md).
  * Invariants
- *   CAUSE-1  the writes of a pass name the events that queued its key, and no events of another key
+ *   CAUSE-1  writes made while a key is reconciled refer to the events that queued that key, and never to events of another key
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { type Cause, TRACE_LIMITS, type TraceNote, type Work } from '@kubelab/api/trace';

@@ -186,8 +186,8 @@ export interface ControllerSpec {
   /** Called once before the informers start, to register handlers. `enqueue` adds a key to the queue. */
   watch(enqueue: (key: ObjectKey, afterMs?: number) => void): void;
   /**
-   * Brings the cluster one step closer to the state that the object under `key` describes. A pass only gets the key: not what has changed,
-   * nor how often. So each pass decides by the current state alone, and repeating a pass does no harm:
+   * Brings the cluster one step closer to the state that the object under `key` describes. Each call (a "pass") gets only the key, not
+   * what changed or how often. So each pass decides from the current state alone, and repeating a pass does no harm:
    *
    *     async reconcile(key) {
    *       const job = jobs.get(key); // from the cache, read-only; it may lag behind
@@ -198,9 +198,9 @@ export interface ControllerSpec {
    *       return done; // until a watched object changes
    *     }
    *
-   * If a pass throws, the key gets another pass after a delay that grows. Passes of one key never overlap; a change during a pass leads to
-   * one more. After a restart every key is reconciled, so nothing that matters may be kept in memory alone. Writes contain the `uid` or
-   * `resourceVersion` on which they were decided, because the cache may be outdated.
+   * If a pass throws, the key is retried with backoff. Passes for the same key never overlap; a change during a pass triggers another
+   * pass. After a restart every key is reconciled, so nothing that matters may be kept in memory alone. Writes include the `uid` or
+   * `resourceVersion` that the decision was based on, because the cache may be outdated.
    */
   reconcile(key: ObjectKey, context: ReconcileContext): Promise<Result>;
 }

@@ -30,8 +30,8 @@ const REFUSE_ALL: SocketGuard = { mayConnect: () => false, accept: (socket) => v
 export function tellCut(log: Logger, isCut: boolean): void {
   log.warn(
     isCut
-      ? 'simulating a network partition: disconnected from the other members'
-      : 'reconnected to the other members',
+      ? 'simulating a network partition: disconnected from the other components'
+      : 'reconnected to the other components',
   );
 }
 
@@ -58,7 +58,7 @@ export function guardSockets(guardNow: () => SocketGuard | undefined): void {
   const connect = Reflect.get(Socket.prototype, 'connect') as (...args: unknown[]) => Socket;
   const guarded = function (this: Socket, ...args: unknown[]): Socket {
     if (isPath(args) || guardNow()?.mayConnect(this) !== false) return Reflect.apply(connect, this, args);
-    const error = Object.assign(new Error('connect EHOSTUNREACH (cut off by request)'), {
+    const error = Object.assign(new Error('connect EHOSTUNREACH (simulated network partition)'), {
       code: 'EHOSTUNREACH',
     });
     process.nextTick(() => this.destroy(error));

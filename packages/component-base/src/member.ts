@@ -94,7 +94,7 @@ export async function startMember<const S extends FlagSpecs>(
   const prepared = await prepareMember(member, argv, surroundings);
   if (typeof prepared === 'string')
     throw new UsageError(
-      'cannot start a component with arguments that only print its help or version',
+      'cannot start the component: its arguments only print its help or version',
       prepared,
     );
   const { context, stop, stopParts } = prepared;

@@ -81,7 +81,7 @@ async function start(context: Context): Promise<void> {
   });
   onStop(stopServing);
 
-  // 4. Create a client for each controller, if they use their own service accounts.
+  // 4. Create a client for each controller, if the controllers use their own service accounts.
   const accounts = flags['use-service-account-credentials']
     ? new ServiceAccountClients({ client, config, ...runtime })
     : undefined;

@@ -323,7 +323,10 @@ test('parseReplay accepts format 1, and explains why it rejects any other file',
   );
   assert.deepEqual(parseReplay(text).fault, crash('Secret a'));
   assert.throws(() => parseReplay(text.replace('"format": 1', '"format": 2')), /it has format 2/);
-  assert.throws(() => parseReplay(text.replace('"crash"', '"flood"')), /its fault is missing or invalid/);
+  assert.throws(
+    () => parseReplay(text.replace('"crash"', '"flood"')),
+    /its "fault" field is missing or invalid/,
+  );
   assert.throws(() => parseReplay(text.replace('"true"', '1')), /its commands or options/);
   for (const other of ['', 'null', '[]', '{}']) assert.throws(() => parseReplay(other), /not a replay.json/);
 });

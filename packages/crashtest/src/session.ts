@@ -182,7 +182,7 @@ export class Session implements Disposable {
   }
 
   get #learned(): Baseline {
-    if (this.#baseline === undefined) throw new Error('the undisturbed runs have not finished');
+    if (this.#baseline === undefined) throw new Error('the baseline runs have not finished');
     return this.#baseline;
   }
 

@@ -29,7 +29,7 @@ export const envtestApiserver: ComponentOptions<typeof flagSpecs> = {
     const credentials = await createCredentials(folder, nodes, clock.now());
     const { caFile, certFile, keyFile, tls } = credentials;
 
-    // 3. Start the API server, which starts the others before it reports that it is healthy.
+    // 3. Start the API server, which starts the other components before it reports that it is healthy.
     const toKubelets = {
       'kubelet-certificate-authority': caFile,
       'kubelet-client-certificate': certFile,

@@ -33,7 +33,7 @@ export const etcdLite: ComponentOptions<typeof etcdFlags> = {
   readArguments: readEtcdArguments,
   logger: loggerOf,
   async start({ flags, log, clock, random, signal, onStop, stop, fatal, hasOwnProcess }) {
-    // 1. This member and its cluster, according to the flags.
+    // 1. Determine this member and its cluster from the flags.
     const cluster = parseInitialCluster(flags['initial-cluster'], flags.name, flags['initial-cluster-token']);
     const dataDir = flags['data-dir'] ?? `${flags.name}.etcd`;
     onStop(await takeDataFolder(dataDir));
@@ -50,7 +50,7 @@ export const etcdLite: ComponentOptions<typeof etcdFlags> = {
     // `peerServer`.
     onStop(() => peerServer.stop(0));
     for (const url of flags['listen-peer-urls']) await peerServer.listen(hostPort(url), peerSecurity.at(url));
-    // 3. The data on disk, and Raft on top of it.
+    // 3. Open the data on disk, and start Raft on it.
     const leave = (): void => void setImmediate(stop);
     const isNew = flags['initial-cluster-state'] !== 'existing';
     const join = makeJoin({
@@ -83,7 +83,7 @@ export const etcdLite: ComponentOptions<typeof etcdFlags> = {
     });
     onStop(() => member.stop());
     onStop(startAutoCompaction(member, flags));
-    // 4. The services: for the other members, then for clients, by gRPC and by HTTP.
+    // 4. Start serving the other members, then clients (over gRPC and HTTP).
     const { hashKv } = snapshotService(member);
     const rpcs = new RpcTable({ clock, isTimed: flags.metrics === 'extensive' });
     const lease = bindServices(rpcs, member, {

@@ -22,7 +22,7 @@ export const ingress: ComponentOptions<typeof flags> = {
     const { client, createInformers } = await connectFromNode(context, 'ingress');
     await ensureClass(client, flags['ingress-class']);
 
-    // 2. Compile routes from Ingresses, with Services and their endpoints.
+    // 2. Compile routes from Ingresses, Services and their endpoints.
     const backends = new Backends(createInformers);
     onStop(() => backends.stop());
     const certificates = new Certificates(log);

@@ -32,11 +32,14 @@ export async function chooseMode(
   const { 'proxy-mode': requested, 'ipvs-scheduler': scheduler } = flags;
   const { family = 'IPv4' } = settings;
   if (requested !== '' && !PROXY_MODES.includes(requested))
-    throw new UsageError(`--proxy-mode=${requested} is not supported`, `one of ${PROXY_MODES.join(', ')}`);
+    throw new UsageError(
+      `--proxy-mode=${requested} is not supported`,
+      `use one of ${PROXY_MODES.join(', ')}`,
+    );
   if (requested === 'ipvs' && !IPVS_SCHEDULERS.includes(scheduler))
     throw new UsageError(
       `--ipvs-scheduler=${scheduler} is not known`,
-      `one of ${IPVS_SCHEDULERS.join(', ')}`,
+      `use one of ${IPVS_SCHEDULERS.join(', ')}`,
     );
   if (requested === 'iptables') return iptablesMode(settings);
   if (requested === 'userspace') return userspaceMode({ ...deps, settings });

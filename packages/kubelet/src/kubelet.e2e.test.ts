@@ -17,7 +17,7 @@ import { NODE_NAME, startTestKubelet, type TestKubelet, testPod } from './testin
 const skip = engineSkipReason();
 const log = createLogger('kubelet', process.env['KUBELET_TEST_LOG'] === undefined ? 'error' : 'debug');
 
-describe('the kubelet on a real engine', { skip: skip ?? false }, () => {
+describe('the kubelet with a real container engine', { skip: skip ?? false }, () => {
   let own: OwnEngine;
   let runtime: Runtime;
   let client: FakeKubeClient;
@@ -167,7 +167,7 @@ describe('the kubelet on a real engine', { skip: skip ?? false }, () => {
     const { status } = await isPhase('full', 'Running');
     const text = await logLine('full', /\n1000\n/);
     assert.match(text, new RegExp(`^blue s3cret full ${status?.podIP} hello-blue 4\n`));
-    assert.match(text, /\nfilefull-r--r-----.*2000/); // mode 0400, readable for the pod's group
+    assert.match(text, /\nfilefull-r--r-----.*2000/); // mode 0400, plus read access for the pod's group
     assert.match(text, /word\nfilex\n1000\n/);
     await remove('full');
     assert.deepEqual(
@@ -296,7 +296,7 @@ describe('the kubelet on a real engine', { skip: skip ?? false }, () => {
       ),
     );
     await eventually('the refusal', () =>
-      events('FailedMount').some(({ message }) => message?.includes('is refused')),
+      events('FailedMount').some(({ message }) => message?.includes('is not allowed')),
     );
     await remove('thief');
   });

@@ -126,7 +126,7 @@ export function createKubelet(options: KubeletOptions | ReleasedOptions): Kubele
   async function takePodCidr(node: NodeObject): Promise<void> {
     const { podCIDR, podCIDRs = [podCIDR] } = node.spec ?? {};
     if (podCIDR === undefined || !(await context.podCidr.set(podCIDRs.join(',')))) return;
-    log.info('pod CIDR is known', { cidr: context.podCidr.cidr });
+    log.info("received the node's pod CIDR", { cidr: context.podCidr.cidr });
     reporter.report();
     network.kick();
     workers.kickAll();

@@ -71,7 +71,7 @@ async function start(
 ) {
   const { flags, clock, log, random, signal, onStop, beforeStop, fatal } = context;
 
-  // 1. The machine and its container runtime, which may become available later.
+  // 1. Machine information and the container runtime. The runtime may become available later.
   const machine = await readMachine(flags);
   const podCidr = new PodCidrFile(flags['pod-cidr-file']);
   if (flags['pod-cidr'] !== undefined) await podCidr.set(flags['pod-cidr']);
@@ -89,7 +89,7 @@ async function start(
     });
   const facts = nodeFacts(flags, machine, runtime);
 
-  // 2. The API server, which may also become available later.
+  // 2. The client for the API server, which need not be available yet.
   const client = await connectAsNode(context, facts);
   onStop(() => client.close({ isFinal: true }));
 
@@ -99,7 +99,7 @@ async function start(
   const agent = await createKubelet(options);
   await servePort({ ...context, ...options }, agent);
 
-  // 4. The main loop. Pods outlive their kubelet, unless the node shuts down with it.
+  // 4. The main loop. Pods keep running when the kubelet stops, unless the whole node shuts down.
   let isNodeShutdown = false;
   beforeStop(async () => {
     const periods = shutdownPeriods(flags, isNodeShutdown);

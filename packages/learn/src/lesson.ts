@@ -151,7 +151,7 @@ export function readTextFile(path: string): string {
  * a script could upload them anywhere.
  */
 function ownFile({ folder }: Lesson, path: string): string {
-  if (!isFile(path)) throw new Error(`${join(folder, 'index.json')} names ${path}, which is not a file`);
+  if (!isFile(path)) throw new Error(`${join(folder, 'index.json')} refers to ${path}, which is not a file`);
   const above = [dirname(folder), dirname(dirname(folder))];
   const courses = above.filter((each) => existsSync(join(each, 'structure.json')));
   if (![folder, ...courses].some((each) => isWithin(each, path)))

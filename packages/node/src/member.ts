@@ -76,14 +76,14 @@ export const node: ComponentOptions<typeof nodeFlags> = {
       });
       return stop();
     }
-    // 2. Start the kubelet, which registers the Node. On a first start it provides the pod CIDR.
+    // 2. Start the kubelet, which registers the Node. On the first start, the kubelet also provides the pod CIDR.
     // The kubelet imports images with ctr, which does not read containerd's configuration.
     keep({
       ...kubeletCommand(flags, own, cgroups.missing),
       env: snapshotter && { CONTAINERD_SNAPSHOTTER: snapshotter },
     });
     const podCidr = await waitForFile(podCidrFile(flags), clock, signal);
-    // 3. Start the engine, whose bridge uses the pod CIDR, and the process for Services, DNS and Ingresses.
+    // 3. Start the container engine (its bridge uses the pod CIDR), then the process that serves Services, DNS and Ingresses.
     const withMachine = async () => withMachineSettings(await readMachineConfig(), engine);
     if (isContainerd)
       keep(await prepareContainerd(flags, podCidr, await withMachine(), { cgroups, snapshotter }));

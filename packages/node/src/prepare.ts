@@ -156,7 +156,7 @@ async function makeWritable(ownsCgroups: boolean, log: Logger): Promise<void> {
     : folders.filter((entry) => entry.isDirectory()).map(({ name }) => join(CGROUPS, name));
   for (const path of ['/proc/sys', '/sys', ...hierarchies]) {
     await run('mount', ['-o', 'remount,bind,rw', path]).catch((error: unknown) => {
-      log.debug('could not change a mount', { path, err: errorMessage(error) });
+      log.debug('could not remount a path as writable', { path, err: errorMessage(error) });
     });
   }
 }

@@ -94,7 +94,7 @@ export function raftConfig(options: RaftOptions): RaftConfig {
   }
   if (config.readOnly === 'lease' && !config.checkQuorum) {
     throw new RangeError(
-      'readOnly lease needs checkQuorum: without it a leader does not know when its lease ends',
+      'readOnly "lease" needs checkQuorum: without it a leader does not know when its lease ends',
     );
   }
   return config;

@@ -3,8 +3,9 @@
  *
  *   snapshotIndex ≤ applied ≤ applying ≤ commit ≤ lastIndex          stable ≤ offered ≤ lastIndex
  *
- * `applying` and `offered` are what Readies have handed to the driver to apply and to write. `applied` and `stable` are what the driver has
- * acknowledged. Right after a snapshot is restored, `applied` is behind `snapshotIndex` until the Ready is advanced.
+ * `applying` and `offered` are the last indexes that a Ready has handed to the driver, to apply and to write respectively. `applied` and
+ * `stable` are the last indexes that the driver has acknowledged.
+ * Right after a snapshot is restored, `applied` is behind `snapshotIndex` until the Ready is advanced.
  */
 import { assert } from './assert.ts';
 import type { Entry, InitialState, Snapshot } from './types.ts';

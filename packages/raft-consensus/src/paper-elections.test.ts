@@ -148,7 +148,7 @@ test('§5.2 election timeouts are spread over [electionTicks, 2 × electionTicks
 test('§5.2 a leader sends heartbeats to all members every heartbeatTicks', () => {
   const lone = new SingleMember({ ...bare, heartbeatTicks: 2, electionTicks: 10 }).elected();
   lone.settle();
-  lone.ticks(2); // its first append replaces the first heartbeat
+  lone.ticks(2); // the leader's first append is sent instead of the first heartbeat
   assert.equal(lone.sent('heartbeat').length, 0);
   lone.ticks(4);
   assert.deepEqual(

@@ -83,7 +83,7 @@ export interface ReadState {
  * - `transferring`: the leader is transferring leadership and accepts no proposals
  * - `too-large`: beyond `entryBytesMax`
  * - `too-many-uncommitted`: beyond `uncommittedBytesMax`; try again when something has been committed
- * - `conf-change-pending`: an earlier configuration change (or a new leader's inherited tail) is not applied yet
+ * - `conf-change-pending`: an earlier configuration change (or an entry that a new leader inherited) is not applied yet
  * - `conf-change-refused`: the change is invalid for the configuration, see `nextConf`
  */
 export type ProposalOutcome =

@@ -35,7 +35,7 @@ export const scheduler: ComponentOptions<typeof flagSpecs> = {
 
 async function start(context: Context): Promise<void> {
   const { flags, log, clock, random, signal, onStop, fatal } = context;
-  // 1. The configuration: one profile from the flags, or those of a KubeSchedulerConfiguration.
+  // 1. The configuration: one profile from the flags, or the profiles of a KubeSchedulerConfiguration.
   const config: SchedulerConfiguration =
     flags.config === undefined ? {} : await readConfiguration(flags.config);
   const ignored = ignoredFields(config);
@@ -50,7 +50,7 @@ async function start(context: Context): Promise<void> {
   const extenders = (config.extenders ?? []).map((extender) => new Extender(extender, log));
   const features = new FeatureGates(flags['feature-gates']);
 
-  // 2. The client of the API server.
+  // 2. The Kubernetes API client.
   const runtime = { clock, random, log };
   const userAgent = 'kube-scheduler/kubelab';
   const client = createClient(
@@ -67,7 +67,7 @@ async function start(context: Context): Promise<void> {
   let isSynced = false;
   const metrics = await serveMetrics(context, client, features, () => isSynced);
 
-  // 4. The caches and the queue, which are also kept up to date while another instance leads.
+  // 4. The caches and the queue, which are also kept up to date while another instance is the leader.
   const informers = createInformerFactory(client, runtime, { optionalGroups: true });
   const loop = new Scheduler(
     { client, informers, events, ...runtime },
@@ -87,7 +87,7 @@ async function start(context: Context): Promise<void> {
   if (isTuned && context.hasOwnProcess) keepHeapSmall();
   log.info('caches synced', { profiles: profiles.map(({ schedulerName }) => schedulerName) });
 
-  // 5. The leader schedules, and answers questions about its decisions. Losing the lease is fatal.
+  // 5. The leader schedules pods and explains its decisions on request. Losing the lease is fatal.
   const name = flags['leader-elect-resource-name'];
   const onStoppedLeading = () => fatal('leaderelection lost');
   const explain = (key: string) => loop.explain(key);

@@ -112,11 +112,11 @@ export function configuredPlugins({ pluginConfig = [] }: ProfileConfig): Map<str
   const configured = new Map<string, ConfiguredPlugin>();
   for (const { name, args = {} } of pluginConfig) {
     const kind = KINDS[name];
-    if (kind === undefined) throw new Error(`pluginConfig: "${name}" has no arguments`);
+    if (kind === undefined) throw new Error(`pluginConfig: "${name}" takes no arguments`);
     if (configured.has(name)) throw new Error(`pluginConfig: repeated config for plugin ${name}`);
     const { apiVersion: _, kind: __, ...own } = args as Readonly<Record<string, unknown>>;
     const [unknown] = unknownFields(own, kind.shape, '');
-    if (unknown !== undefined) throw new Error(`pluginConfig: unknown field "${unknown}" of ${name}`);
+    if (unknown !== undefined) throw new Error(`pluginConfig: unknown field "${unknown}" for plugin ${name}`);
     try {
       configured.set(name, kind.make?.(own) ?? {});
     } catch (error) {

@@ -1,7 +1,8 @@
 /**
- * The scheduler: takes the most important waiting pod, chooses a node, assumes the pod there, and binds it. The choice is synchronous,
- * while bindings run in the background.
- * Reads: pods, nodes and what the rules name (caches). Writes: pods/binding, pods/status (PodScheduled, nominatedNodeName), events.
+ * The scheduler: takes the highest-priority pending pod, chooses a node, "assumes" the pod (reserves its resources on that node), and
+ * binds it. The choice is synchronous, while bindings run in the background.
+ * Reads: pods, nodes and the other objects that the scheduling rules need (from caches).
+ * Writes: pods/binding, pods/status (PodScheduled, nominatedNodeName), events.
  * Invariants
  *   SCHED-1  an assumed pod fits its node, which is checked again when it is assumed (K5: never
  *            over-committed)
@@ -352,7 +353,7 @@ export class Scheduler {
     const node = pickBest(nodes, scores, this.#deps.random);
     const filters = prepareFilters(info, profile, this.#cluster());
     if (!node.isKnown || !Array.isArray(filters) || runFilters(node, filters) !== undefined)
-      throw new Error(`node ${node.name} changed while the extenders were asked`);
+      throw new Error(`node ${node.name} changed while the extenders were being called`);
     this.#remember(info, node, {
       refused: verdicts,
       nodes,

@@ -47,7 +47,7 @@ export async function spdySession(
     return undefined;
   }
   const gone = new AbortController();
-  void spdy.closed.then(() => gone.abort(new Error('the client is gone')));
+  void spdy.closed.then(() => gone.abort(new Error('the client has disconnected')));
   const [stdout, stderr, error] = ['stdout', 'stderr', 'error'].map((type) => streams.get(type));
   // No data arrives on these streams, but they must be read to detect when they end.
   for (const stream of [stdout, stderr, error]) stream?.resume();

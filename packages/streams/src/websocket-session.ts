@@ -51,7 +51,7 @@ export function webSocketSession(
     stdin?.push(null);
     stdout?.destroy();
     stderr?.destroy();
-    gone.abort(new Error('the client is gone'));
+    gone.abort(new Error('the client has disconnected'));
   };
   socket.on('close', end);
   socket.on('error', end);

@@ -108,7 +108,7 @@ export class KeptMembers {
 
   async #readState(): Promise<LabState> {
     const state = await this.folder.read();
-    if (state === undefined) throw new Error(`no lab "${this.folder.name}"`);
+    if (state === undefined) throw new Error(`there is no lab "${this.folder.name}"`);
     return state;
   }
 }

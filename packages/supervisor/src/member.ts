@@ -21,7 +21,7 @@ export const supervisor: ComponentOptions<typeof supervisorFlags> = {
   flags: supervisorFlags,
   async start({ flags, env, log, clock, onStop, stop, fatal }) {
     const folder = new LabFolder(flags.name, labHome(env));
-    // 1. Kill the members of a supervisor that has died, because they still hold their ports.
+    // 1. Kill the processes left behind by a supervisor that has died, because they still hold their ports.
     await endLeftovers(folder.path, log);
 
     // 2. Start the members.

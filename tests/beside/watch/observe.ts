@@ -109,7 +109,7 @@ async function watch(
       if (event.object.metadata.name === last.metadata.name) return events;
       events.push({ ...event, receivedMs: Date.now() });
     }
-    throw new Error(`${path} ended early`);
+    throw new Error(`the watch on ${path} ended early`);
   };
   const events = read().finally(() => response.destroy());
   // Avoid an unhandled rejection, because the caller only awaits this promise after the cases have run.

@@ -86,7 +86,7 @@ const cases: readonly [string, readonly Operation[], RegExp | undefined, boolean
   ['every effect has a cause', [wroteA], /no-cause/, true],
 ];
 
-describe('the history checks', () => {
+describe('checking operation histories', () => {
   for (const [name, operations, wrong, isExplained] of cases) {
     test(name, () => {
       if (wrong === undefined) checkByRevision(operations, revisions());

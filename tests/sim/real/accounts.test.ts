@@ -125,7 +125,7 @@ const cases: readonly [string, Telling, RegExp | undefined][] = [
   ['a lease that vanishes before it is revoked', expiry(1500, [lease('revoke', 1600)]), /lease-early/],
 ];
 
-describe('the history checks for real processes', () => {
+describe('checking the histories of real processes', () => {
   for (const [name, telling, wrong] of cases) {
     test(name, () => {
       if (wrong === undefined) accountsOf(story(telling));

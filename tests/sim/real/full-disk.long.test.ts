@@ -57,7 +57,7 @@ test('with a full disk, etcd rejects writes and says why, still serves reads, an
   }
 });
 
-describe('three processes whose disks fill up', { skip }, () => {
+describe('three etcd processes whose disks fill up', { skip }, () => {
   const disks = new Map<string, SmallDisk>();
   let trial: Trial;
   before(async () => {

@@ -114,7 +114,9 @@ function connection(client: EtcdClient, clock: Clock): Store {
 }
 
 function within<T>(clock: Clock, promise: Promise<T>): Promise<T> {
-  const patience = clock.sleep(TIMEOUT_MS).then(() => Promise.reject(new Error('no answer in time')));
+  const patience = clock
+    .sleep(TIMEOUT_MS)
+    .then(() => Promise.reject(new Error('timed out waiting for a response')));
   return Promise.race([promise, patience]);
 }
 

@@ -131,7 +131,7 @@ export class Trial {
   /** Returns the client that connects only to the named member. */
   client(name: string): EtcdClient {
     const client = this.#clients[this.names.indexOf(name)];
-    if (client === undefined) throw new Error(`no member ${name}`);
+    if (client === undefined) throw new Error(`no member named ${name}`);
     return client;
   }
 
@@ -163,7 +163,7 @@ export class Trial {
     this.#shared.leases.length = 0;
     const everything = { key: bytesOf('\0'), rangeEnd: FROM_KEY };
     const [client] = this.#clients;
-    if (client === undefined) throw new Error('a cluster without members');
+    if (client === undefined) throw new Error('the etcd cluster has no members');
     return await eventually(
       'an empty store',
       async () => {

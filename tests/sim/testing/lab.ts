@@ -108,7 +108,8 @@ export class Lab {
   async until(what: string, check: () => boolean): Promise<void> {
     const untilMs = this.timeline.nowMs + TIMEOUT_MS;
     while (!check()) {
-      if (this.timeline.nowMs > untilMs) throw new Error(`not within ${TIMEOUT_MS} simulated ms: ${what}`);
+      if (this.timeline.nowMs > untilMs)
+        throw new Error(`timed out after ${TIMEOUT_MS} simulated ms: ${what}`);
       await this.timeline.next();
       if (this.#failures.length > 0) throw this.#failures[0];
     }
@@ -205,7 +206,7 @@ export class Lab {
       return this.nodes.some(isLeader) && others.every((applied) => applied === first);
     });
     const hashes = this.nodes.map(({ running }) => stateHash(must(running)));
-    if (new Set(hashes).size !== 1) throw new Error(`states differ: ${hashes.join(', ')}`);
+    if (new Set(hashes).size !== 1) throw new Error(`the etcd members' states differ: ${hashes.join(', ')}`);
   }
 
   /** Returns this member's current store revision. */

@@ -101,7 +101,8 @@ export class SourceCopy {
       [main, '--seeds', `${seedMin}-${seedMax}`, '--events', '6000'],
       { encoding: 'utf8', timeout: timeoutMs },
     );
-    if (signal !== null) throw new Error(`no answer within ${timeoutMs} ms: ${stdout.slice(-300)}`);
+    if (signal !== null)
+      throw new Error(`the simulation did not finish within ${timeoutMs} ms: ${stdout.slice(-300)}`);
     const found =
       /^seed (\d+): (?:Violation: ([\w-]+)|\w+: invariant ([\w-]+) broken|\w+: ([A-Z]+-\d+))(.*)$/m.exec(
         stdout,

@@ -240,7 +240,7 @@ describe('server-side apply', () => {
   });
 });
 
-describe('updates that are not applies', () => {
+describe('updates that do not use server-side apply', () => {
   test('a non-apply update takes ownership of the fields that it changes, and removed fields lose their owner', () => {
     assert.ok(deployments);
     const live = apply(undefined, web({ replicas: 2, paused: true }, { a: 'b' }), 'me');
@@ -307,7 +307,7 @@ describe('field sets', () => {
   });
 });
 
-describe('ownership on create', () => {
+describe('field ownership on create', () => {
   const pod = {
     apiVersion: 'v1',
     kind: 'Pod',

@@ -88,7 +88,7 @@ test('every field of every definition has a protobuf field number', () => {
       name === '' ? nameOfFields(type) : [name],
     );
   for (const name of definitionNames()) {
-    if (name === 'Info') continue; // The server's version only exists as JSON.
+    if (name === 'Info') continue; // The /version response only exists as JSON.
     const missing = [...definitionOf(name).fields.keys()].filter(
       (field) => field !== 'kind' && field !== 'apiVersion' && !nameOfFields(name).includes(field),
     );

@@ -1,8 +1,8 @@
 /**
  * The resource requests of a pod, as the scheduler and the node count them, and its QoS class.
  * Invariants
- *   RES-1  a pod's request covers its peak: all containers with all sidecars, or one init container with the
- *          sidecars before it
+ *   RES-1  a pod's request covers the most that runs at once: all containers plus all sidecars, or one init container plus the
+ *          sidecars that start before it
  */
 import type { PodSpec, ResourceRequirements } from '../generated/types.ts';
 import {

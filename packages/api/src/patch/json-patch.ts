@@ -31,7 +31,8 @@ export function jsonPatch<T>(object: T, operations: unknown): T {
   const document = { root: structuredClone(object) };
   let copiedBytes = 0;
   for (const given of operations) {
-    if (!isOperation(given)) throw unprocessablePatch(`not an operation: ${JSON.stringify(given)}`);
+    if (!isOperation(given))
+      throw unprocessablePatch(`not a valid JSON Patch operation: ${JSON.stringify(given)}`);
     const operation = withValue(document.root, given);
     if (operation.op === 'copy') {
       copiedBytes += sizeOf(rfc6902().Pointer.fromJSON(operation.from).get(document.root));

@@ -1,10 +1,10 @@
 /**
  * Strategic merge: a merge patch that also merges lists whose elements have an identity. The directives are
  *
- *   $patch: replace | delete in an object, or in an element of a list
- *   $deleteFromPrimitiveList/<field> values to take out of a list of scalars
- *   $setElementOrder/<field> the order of a merged list
- *   $retainKeys the only fields an object may keep (a union's members)
+ *   $patch: replace | delete           in an object, or in an element of a list
+ *   $deleteFromPrimitiveList/<field>   values to remove from a list of scalars
+ *   $setElementOrder/<field>           the order of a merged list
+ *   $retainKeys                        the only fields an object may keep (a union's members)
  *
  * The schema table determines which lists are merged, and by which key. Upstream: `k8s.io/apimachinery/pkg/util/strategicpatch`.
  */

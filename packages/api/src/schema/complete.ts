@@ -1,5 +1,5 @@
 /**
- * Makes sure that all fields which the TypeScript types require exist, with an empty value if necessary, like the fields of a Go struct.
+ * Gives an empty value to each missing field that the TypeScript types require, like the zero values of a Go struct.
  * Code that reads objects then need not check for them. Whether an empty value is allowed is decided by validation (`spec.containers:
  * Required value`).
  *

@@ -1,6 +1,7 @@
 /**
  * Converts a parsed body to the canonical form of its definition: unknown fields are removed and reported, values of the wrong type are
- * rejected, nulls and meaningless zeros are removed, quantities and times become canonical. The result shares no parts with the input.
+ * rejected, nulls and zero values that mean "unset" are removed, and quantities and times become canonical. The result shares no objects
+ * with the input.
  *
  * Invariants
  *   API-1  a key `__proto__` never gets past decoding

@@ -1,5 +1,6 @@
 /**
- * Decides what a DELETE does: the object is removed at once, or marked until its grace period is over and its finalizers are gone.
+ * Decides what a DELETE does: the object is removed at once, or it is marked for deletion and kept until its grace period is over and
+ * its finalizers are gone.
  * Invariants
  *   DEL-1  a second delete never extends the grace period
  *   DEL-2  an object with finalizers is never removed

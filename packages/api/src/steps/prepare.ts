@@ -1,6 +1,6 @@
 /**
- * What the server itself changes in an object that is written: defaults before admission, and the strategy between mutating admission and
- * validation. (Upstream: `defaults.go`, `strategy.go` and `registry/rest`.)
+ * The changes that the API server itself makes to an object on a write: it applies defaults before admission, and the resource's
+ * strategy between mutating admission and validation. (Upstream: `defaults.go`, `strategy.go` and `registry/rest`.)
  * Invariants
  *   DEF-1  defaulting is idempotent
  *   STR-1  the main endpoint never changes status, and /status never changes spec

@@ -1,5 +1,5 @@
 /**
- * Finds the errors of an object and the warnings about it, with upstream's field paths and messages (`pkg/apis/<group>/validation`). Runs
+ * Returns an object's validation errors and warnings, with upstream's field paths and messages (`pkg/apis/<group>/validation`). Runs
  * after defaulting and the strategy.
  * Invariants
  *   VAL-1  validation never changes the object

@@ -42,7 +42,8 @@ export function readAdmissionConfiguration(file: string | undefined): AdmissionC
     throw new Error('expected kind AdmissionConfiguration of apiserver.config.k8s.io/v1');
   const read = (config.plugins ?? []).map(({ name = '', path, configuration }) => {
     const reader = Object.hasOwn(READERS, name) ? READERS[name] : undefined;
-    if (reader === undefined) throw new Error(`plugins: ${JSON.stringify(name)} takes no configuration here`);
+    if (reader === undefined)
+      throw new Error(`plugins: ${JSON.stringify(name)} takes no configuration in kubelab`);
     return reader(path === undefined ? configuration : parse(readFile(path).toString()), readFile);
   });
   return Object.assign({}, ...read) as AdmissionConfiguration;

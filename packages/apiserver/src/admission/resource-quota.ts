@@ -32,7 +32,7 @@ const STATUS_POLL_MS = 20;
 /**
  * Enforces the quotas of a namespace.
  * Invariants
- *   QUOTA-1  the usage of an object is added to `status.used` in the transaction that stores the object: API servers that
+ *   QUOTA-1  the usage of an object is added to `status.used` in the transaction that stores the object, so API servers that
  *            create objects at the same time never exceed the quota
  */
 export function resourceQuotaAdmission(deps: {

@@ -40,9 +40,9 @@ const DELETION_LEEWAY_MS = 60_000;
 /**
  * Tokens of service accounts, signed by the API server and bound to existing objects.
  * Invariants
- *   S1 the key determines the algorithm, never the token
- *   S3 a token becomes invalid with its service account and with the pod to which it is bound, even if there are new ones with the same
- *   name
+ *   S1 the algorithm is determined by the key, never by the token
+ *   S3 a token becomes invalid when its service account or the pod to which it is bound is deleted, even if that object is recreated
+ *      with the same name
  */
 export class ServiceAccountTokens implements TokenAuthenticator {
   readonly #options: ServiceAccountTokensOptions;

@@ -19,7 +19,7 @@ import { ruleAllows } from './rules.ts';
  * the kubelet's node.
  * Invariants
  *   S4 a kubelet reads a secret, config map, claim or token only when a pod bound to its node refers to it,
- *       and only its own node's pods
+ *       and it reads only its own node's pods
  */
 export class NodeAuthorizer implements Authorizer {
   readonly #lookup: Lookup;

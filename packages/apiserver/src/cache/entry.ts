@@ -11,7 +11,7 @@ export type WatchEventType = 'ADDED' | 'MODIFIED' | 'DELETED';
  *   {"type":"MODIFIED","object":{"kind":"Pod","apiVersion":"v1","metadata":{"resourceVersion":"7","name":"web",…}}\n
  *                               └──────────────────────────── bytes ────────────────────────────────────────┘
  *
- * Managed fields are stored separately: only `whole` and `wholeFrame` include them, but not the frame, the parsed object and its copies.
+ * Managed fields are stored separately: only `whole` and `wholeFrame` include them. The frame, the parsed object and its copies do not.
  * The parsed object is shared and therefore read-only; code that changes it needs a `copy`.
  */
 export class CacheEntry {

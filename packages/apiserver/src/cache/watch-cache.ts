@@ -23,10 +23,10 @@ interface RevisionWaiter {
 }
 
 /**
- * The content of the store's `/registry/` in memory, updated by a single watch.
+ * An in-memory copy of the store's `/registry/`, updated by a single watch.
  * Invariants
  *   CACHE-1  `revision` never decreases while the cache is synced
- *   CACHE-2  at `revision` R every cache has exactly the store's objects of R
+ *   CACHE-2  when `revision` is R, every cache has exactly the objects that the store had at revision R
  */
 export class WatchCache {
   readonly #store: Store;

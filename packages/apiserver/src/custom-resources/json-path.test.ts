@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
 import { parseJsonPath } from './json-path.ts';
 
-suite('JSONPath of columns', () => {
+suite('JSONPath in printer columns', () => {
   const object = {
     spec: {
       http: [{ match: { hosts: ['a.example.com'] } }, { match: { hosts: ['b.example.com'] } }],

@@ -50,7 +50,8 @@ export function validateStructure(schema: Schema, path: string): FieldError[] {
 
 function* structureErrors(schema: Schema, place: SchemaPlace): Errors {
   const { path, level } = place;
-  if (place.depth > DEPTH_MAX) return yield invalid(path, '', `must not nest more than ${DEPTH_MAX} deep`);
+  if (place.depth > DEPTH_MAX)
+    return yield invalid(path, '', `must not nest more than ${DEPTH_MAX} levels deep`);
   yield* keywordErrors(schema, path);
   yield* typeErrors(schema, path, level);
   yield* resourceErrors(schema, place);

@@ -42,10 +42,10 @@ const WAIT_MAX_MS = 15_000;
 const NO_SEAT: Seat = { headers: {}, leave: () => undefined };
 
 /**
- * Priority and fairness: FlowSchemas assign requests to priority levels, and PriorityLevelConfigurations limit how many of them run at the
+ * Priority and fairness: FlowSchemas assign requests to priority levels, and PriorityLevelConfigurations limit how many requests run at the
  * same time.
  * Invariants
- *   A4 a client with too many requests only delays its own, and gets a 429; leases and probes have their own seats
+ *   A4 a client that sends too many requests delays only its own requests, and gets a 429; leases and probes have their own seats
  */
 export class FlowController {
   readonly #options: FlowControlOptions;

@@ -92,7 +92,7 @@ export class GrpcListener {
       Pick<CallRequest, 'contentType' | 'body' | 'trace'>,
   ): ApiRequest {
     const peer = this.#listener.peerAt(call.peer);
-    if (peer === undefined) throw new RpcError(StatusCode.UNAVAILABLE, 'the connection is gone');
+    if (peer === undefined) throw new RpcError(StatusCode.UNAVAILABLE, 'the connection is closed');
     const headers: Record<string, string | undefined> = {
       'content-type': what.contentType === '' ? undefined : what.contentType,
       authorization: call.header('authorization'),

@@ -30,14 +30,16 @@ export class WatchStreamServer {
   async serve(): Promise<void> {
     this.#deps.stream.onMessage((request) => this.#take(request));
     await this.#deps.stream.ended;
-    for (const watch of this.#open.values()) watch.abort(new Error('the client is gone'));
+    for (const watch of this.#open.values()) watch.abort(new Error('the client has disconnected'));
   }
 
   #take({ start, cancel }: WatchRequest): void {
     if (start !== undefined && start !== null) {
       if (this.#open.has(start.id) || this.#open.size >= WATCHES_PER_STREAM_MAX) {
         const refusal = errorBody(
-          errors.badRequest(`watch ${start.id} cannot be opened: its id is in use, or there are too many`),
+          errors.badRequest(
+            `watch ${start.id} cannot be opened: its id is in use, or there are too many watches on this stream`,
+          ),
         );
         this.#deps.stream.write({ id: start.id, type: 'CLOSED', object: refusal.body });
         return;

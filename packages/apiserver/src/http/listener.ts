@@ -37,7 +37,7 @@ export interface RestListenerOptions {
 type AnyRequest = IncomingMessage | Http2ServerRequest;
 
 /** Shared by all requests, because creating a new error each time would capture a stack trace. */
-const GONE = new Error('the client is gone');
+const GONE = new Error('the client has disconnected');
 
 const REQUEST_TIMEOUT_MS = 60_000;
 const CONCURRENT_STREAMS_MAX = 250;
@@ -222,7 +222,7 @@ function flatHeaders(headers: IncomingMessage['headers']): Record<string, string
 function withTimeout(body: Promise<Uint8Array>, clock: Clock): Promise<Uint8Array> {
   return new Promise((resolve, reject) => {
     const timer = clock.setTimer(REQUEST_TIMEOUT_MS, () =>
-      reject(errors.timeout('the body did not arrive in time')),
+      reject(errors.timeout('the request body did not arrive in time')),
     );
     body.then(resolve, reject).finally(() => timer.cancel());
   });

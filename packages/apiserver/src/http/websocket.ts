@@ -60,7 +60,7 @@ export async function watchOverWebSocket(
   if (response.kind !== 'watch') throw errorOf(response);
   const client = await acceptWebSocket(connection);
   const gone = new AbortController();
-  client.once('close', () => gone.abort(new Error('the client is gone')));
+  client.once('close', () => gone.abort(new Error('the client has disconnected')));
   client.on('error', () => client.terminate());
   await pumpWatch(response, { clock, signal: gone.signal }, async (batch) => {
     for (const event of batch) client.send(response.encoder.frame(event), { binary: false });

@@ -65,9 +65,9 @@ export async function storeNew(
   await admission.admit(attributes); // Plugins and webhooks may change the object.
   complete(call, registry, object); // Sets uid and creationTimestamp, and clears the status.
   return withClaims(registry, resource, object, async (claims) => {
-    refuseInvalid(registry, attributes, object); // or 422 Unprocessable Entity
+    refuseInvalid(registry, attributes, object); // An invalid object gets 422 Unprocessable Entity.
     addWarnings(call, registry, object, undefined);
-    await admission.validate(attributes); // They may now reject the object, but not change it.
+    await admission.validate(attributes); // Plugins and webhooks may now reject the object, but not change it.
     for (const guard of registry.guards) await guard.validate?.(attributes);
     dropVersion(object, attributes.isDryRun);
     return store(registry, attributes, withManagedFields(object, managers), claims);

@@ -80,9 +80,9 @@ export interface ObjectsDeps {
 }
 
 /**
- * The objects of every stored resource: reads from the watch cache, conditional writes to the store.
+ * Accesses the objects of all stored resources. Reads come from the watch cache, and writes to the store are conditional.
  * Invariants
- *   A1 a write names the version that it replaces, so no update is lost
+ *   A1 a write specifies the version that it replaces, so no update is lost
  *   REG-1  a request is never rejected because of an outdated cache: the state is read again from the store
  *          first
  */

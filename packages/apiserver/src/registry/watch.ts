@@ -16,7 +16,8 @@ const WATCH_TIMEOUT_MAX_SECONDS = 24 * 3600;
  */
 export async function watchObjects(call: Call, objects: Objects): Promise<Outcome> {
   const options = listOptions(call.query, 'watch');
-  if (options.version.type === 'exact') throw errors.badRequest('watches do not support exact matching');
+  if (options.version.type === 'exact')
+    throw errors.badRequest('watches do not support exact matching of the resource version');
   // A watch on the path of a single object (`/watch/…/name`) is treated like a field selector on `metadata.name`.
   const selection = selectionOf(call.resource, call.info.namespace, withName(call, options));
   const watcher = await open(call, objects, options, selection);
@@ -63,7 +64,8 @@ async function open(
   await reach(objects, version);
   if (options.sendInitialEvents !== false) return fromNow();
   const watcher = cache.watchFrom(objects.cache.revision, selection, { wantsBookmarks });
-  if (watcher === undefined) throw errors.internalError('the newest version is not in the history');
+  if (watcher === undefined)
+    throw errors.internalError('the latest resource version is not in the watch cache');
   return watcher;
 }
 

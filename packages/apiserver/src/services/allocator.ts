@@ -33,7 +33,7 @@ interface AllocatorDeps {
 }
 
 /**
- * Cluster IPs and node ports.
+ * Allocates cluster IPs and node ports.
  * Invariants
  *   SVC-1  an address or port belongs to one Service: its key in the store is created and removed in the
  *          Service's own transaction

@@ -28,7 +28,7 @@ export class IpRange {
     const hostBits = network === undefined ? 0 : (network.family === 'IPv4' ? 32 : 128) - network.prefixBits;
     if (network === undefined || hostBits < SMALLEST_BITS || hostBits > LARGEST_BITS[network.family])
       throw new UsageError(
-        `the Service IP range must be an IPv4 CIDR of /8 to /29 or an IPv6 CIDR of /64 to /125: ${cidr}`,
+        `the Service IP range must be an IPv4 CIDR from /8 to /29 or an IPv6 CIDR from /64 to /125: ${cidr}`,
       );
     this.family = network.family;
     this.#network = network;

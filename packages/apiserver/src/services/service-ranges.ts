@@ -17,7 +17,7 @@ export class ServiceRanges {
   constructor(text: string, lookup: Lookup) {
     this.own = splitList(text).map((cidr) => new IpRange(cidr));
     if (this.own.length === 0 || this.own.length > 2 || this.own[0]?.family === this.own[1]?.family)
-      throw new Error(`--service-cluster-ip-range takes one range, or one of each family: ${text}`);
+      throw new Error(`--service-cluster-ip-range takes one range, or one of each IP family: ${text}`);
     this.#lookup = lookup;
   }
 

@@ -24,7 +24,7 @@ export function traceRoute(ring: TraceRing, authorizer: Authorizer, clock: Clock
       const text = Buffer.from(await request.body()).toString();
       const posted = attempt<unknown>(() => JSON.parse(text));
       if (!Array.isArray(posted) || posted.length > TRACE_LIMITS.notes)
-        throw errors.badRequest(`a list of at most ${TRACE_LIMITS.notes} notes is expected`);
+        throw errors.badRequest(`the request body must be a list of at most ${TRACE_LIMITS.notes} notes`);
       for (const note of posted.map(noteOf)) {
         if (note?.service === undefined) continue;
         const { service, ...rest } = note;

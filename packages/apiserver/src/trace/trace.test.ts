@@ -16,7 +16,7 @@ const MERGE = 'application/merge-patch+json';
 const NOTE = { by: 'mine', causes: [{ revision: 3, seenMs: 5 }] };
 const withNote = (text = JSON.stringify(NOTE)) => ({ headers: { [TRACE_HEADER]: text } });
 
-suite("the API server's trace ring", () => {
+suite("the API server's ring buffer of traces", () => {
   let api: Harness;
   before(async () => {
     api = await Harness.start();

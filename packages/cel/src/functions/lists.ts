@@ -56,7 +56,7 @@ function flatten(list: List, depth = 1n): List {
 
 function range(count: bigint): List {
   if (count > BigInt(ITEMS_MAX))
-    throw new EvaluationError(`lists.range(${count}) is longer than ${ITEMS_MAX}`);
+    throw new EvaluationError(`lists.range(${count}) is longer than ${ITEMS_MAX} items`);
   return Array.from({ length: Math.max(0, Number(count)) }, (_, i) => BigInt(i));
 }
 

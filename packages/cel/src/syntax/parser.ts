@@ -45,7 +45,7 @@ class Parser {
 
   #peek(): Token {
     const token = this.#tokens[this.#next];
-    if (token === undefined) throw new Error('the parser read beyond the end');
+    if (token === undefined) throw new Error('the parser read beyond the end of the input');
     return token;
   }
 

@@ -112,6 +112,6 @@ suite('untrusted archives', () => {
   test('oversized entries and excessive padding are rejected early', async () => {
     await assert.rejects(restore(await huge(2 ** 50)), /unpacked size exceeds/);
     await assert.rejects(load(gzipSync(await huge(65 * 2 ** 30))), /unpacked size exceeds/);
-    await assert.rejects(load(gzipSync(Buffer.alloc(16 << 20))), /data that belongs to no entry/);
+    await assert.rejects(load(gzipSync(Buffer.alloc(16 << 20))), /data outside its tar entries/);
   });
 });

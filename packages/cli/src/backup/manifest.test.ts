@@ -13,7 +13,7 @@ function manifest(kind: string, fields: Partial<Manifest> = {}, apiVersion = 'v1
   return { apiVersion, kind, metadata: { name: 'web', namespace: 'shop', ...metadata }, ...rest };
 }
 
-suite('objects as manifests for another cluster', () => {
+suite('exporting objects as manifests for another cluster', () => {
   test('exporting a Service removes the fields that the cluster assigned, but not those that its author set', () => {
     const spec = {
       clusterIP: '10.96.0.7',

@@ -33,7 +33,7 @@ test('the namespace flag is accepted in the same forms as in kubectl, before or 
   await assert.rejects(parse('--json why po/a'), /flags must come after the command/);
   await assert.rejects(parse('-n shop'), /a command is missing/);
   for (const words of ['po', 'po/', '/a', 'po/a/b', 'po/a po/b', 'po/..'])
-    await assert.rejects(parse(`why ${words}`), /does not name one object/);
+    await assert.rejects(parse(`why ${words}`), /does not identify a single object/);
 });
 
 test('a kind is found by each of its names, in any version of its group', async () => {

@@ -28,7 +28,7 @@ export function parseObject(words: readonly string[]): ObjectWords {
   const [, kind, name] = /^([^/]+)\/([^/]+)$/.exec(words.join('/')) ?? [];
   if (kind === undefined || name === undefined || /^\.\.?$/.test(name))
     throw new UsageError(
-      `"${words.join(' ')}" does not name one object`,
+      `"${words.join(' ')}" does not identify a single object`,
       'write <kind>/<name> or <kind> <name>, such as deployment/web',
     );
   return { kind, name };

@@ -198,7 +198,7 @@ function suggestNextStep({ findings, intermittent }: Report): void {
   warn(
     first.folder === undefined
       ? 'Add --report DIR to get diffs, logs, recordings and replay files.'
-      : `To run a finding again: "kubelab crashtest --replay ${shellQuote(`${first.folder}/replay.json`)}"`,
+      : `To reproduce a finding: "kubelab crashtest --replay ${shellQuote(`${first.folder}/replay.json`)}"`,
   );
 }
 
@@ -207,7 +207,7 @@ function exitCodeOf({ findings, trials, plan }: Report): number {
   // If the plan has few trials, a shard may get none of them, which is not an error.
   const isEmptyShard = trials.length === 0 && (plan?.size ?? 0) > 0;
   if (isEmptyShard || trials.some(({ result }) => result === 'passed' || result === 'accepted')) return 0;
-  throw new Error('nothing was tested, because no trial had a verdict');
+  throw new Error('nothing was tested, because no trial reached a verdict');
 }
 
 function shardOf(text: string | undefined): Shard | undefined {
@@ -216,7 +216,7 @@ function shardOf(text: string | undefined): Shard | undefined {
   if (index >= 1 && index <= count) return { index, count };
   throw new UsageError(
     `invalid argument "${text}" for "--shard" flag`,
-    'a part and the number of parts, from 1/4 to 4/4 for example',
+    'use INDEX/COUNT, from 1/4 to 4/4 for example',
   );
 }
 
@@ -297,14 +297,14 @@ async function requireUsable(
     if (!((given[name] ?? 1) >= 1 && (given[name] ?? 1) <= DURATION_MS_MAX))
       throw new UsageError(
         `invalid argument for "--${name}" flag`,
-        'a duration from 1ms to 168h, such as 10m',
+        'use a duration from 1ms to 168h, such as 10m',
       );
   for (const name of ['jobs', 'attempts'] as const) {
     const count = given[name] ?? 1;
     if (!Number.isInteger(count) || count < 1 || count > COUNTS_MAX[name])
       throw new UsageError(
         `invalid argument for "--${name}" flag`,
-        `a whole number from 1 to ${COUNTS_MAX[name]}`,
+        `use a whole number from 1 to ${COUNTS_MAX[name]}`,
       );
   }
   const isReplay = given.replay !== undefined;

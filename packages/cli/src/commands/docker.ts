@@ -13,7 +13,7 @@ export const docker = defineNodeCommand({
   hint: () => 'only nodes have a container engine',
   async run(lab, node, { rest }) {
     if (lab.plan.runtime === 'crio')
-      throw new UsageError(`${node.name} runs CRI-O`, `use "kubelab crictl ${node.name} -- ps"`);
+      throw new UsageError(`${node.name} runs CRI-O, not Docker`, `use "kubelab crictl ${node.name} -- ps"`);
     const args = rest.length === 0 ? ['ps'] : rest;
     if (lab.plan.runtime === 'containerd') return runOnContainerd(lab, node, args);
     return runHere(await lab.driver.dockerCommand(lab, node, args, { isHere: true }));

@@ -188,7 +188,7 @@ async function askCheck({ lab }: Turn): Promise<number> {
   else if (requireCurrent(lab).page.verify === undefined) print(`This page has no check. ${onward}`);
   else
     throw new Error(
-      `the nodes of this lab are hollow, and a lesson's scripts never run on your machine. ${onward}`,
+      `cannot run the check: the nodes of this lab are hollow, and a lesson's scripts never run on your machine. ${onward}`,
     );
   return verdict?.isDone === false ? 1 : 0;
 }

@@ -21,7 +21,7 @@ export const logs = defineCommand({
   async run({ flags, words: [name] }) {
     const lab = await openLab(flags.name);
     if (flags.all) {
-      if (name !== undefined) throw new UsageError('specify either a member or --all, not both');
+      if (name !== undefined) throw new UsageError('specify a node or component, or --all, but not both');
       const { printAllLogs } = await import('./all-logs.ts');
       const { selector, namespace, since, follow } = flags;
       const sinceMs = since === undefined ? undefined : Date.now() - since;
@@ -30,7 +30,7 @@ export const logs = defineCommand({
       return 0;
     }
     if (name === undefined)
-      throw new UsageError('an argument is missing', 'specify a member, or --all for all pods');
+      throw new UsageError('an argument is missing', 'specify a node or component, or --all for all pods');
     const member = requireMember(lab.plan, name);
     return runHere(await lab.driver.logCommand(lab, member, flags.follow));
   },

@@ -55,8 +55,8 @@ function faultCommand(verb: Operation, summary: string, done: string): Command {
       const [member, ...others] = requireMembers(lab.plan, words);
       if (member === undefined || others.length > 0)
         throw new UsageError(
-          '--watch can follow only one member',
-          'use "kubelab status --watch" to follow all members',
+          '--watch can follow only one node or component',
+          'use "kubelab status --watch" to follow all of them',
         );
       const { watchFault } = await import('./watch-fault.ts');
       return watchFault(lab, member, done, () => operate(lab, [member], verb));

@@ -57,7 +57,7 @@ suite('removing a node with local volumes', () => {
 
   test('removing a node deletes the PVCs of its local volumes only after the drain has succeeded', async () => {
     const [held, free] = [await cluster('Bound', ON_NODE, true), await cluster('Bound', ON_NODE)];
-    await assert.rejects(vacate(held, 'node-2', DELETE), /still on node-2.*no claim was deleted/);
+    await assert.rejects(vacate(held, 'node-2', DELETE), /still on node-2.*no PVC was deleted/);
     await vacate(free, 'node-2', DELETE);
     assert.deepEqual([await claimCount(held), await claimCount(free)], [1, 0]);
   });

@@ -42,12 +42,12 @@ export const remove = defineCommand({
     if (node.kind !== 'node')
       throw new UsageError(
         `${node.name} is not a node`,
-        'only nodes can be removed; use "kubelab stop" for other members',
+        'only nodes can be removed; use "kubelab stop" for other components',
       );
     const hosted = hostedBy(lab.plan, node.name);
     if (hosted.length > 0)
       throw new UsageError(
-        `${node.name} runs ${hosted.map(({ name }) => name).join(', ')}`,
+        `cannot remove the node: ${node.name} runs ${hosted.map(({ name }) => name).join(', ')}`,
         'use "kubelab stop" to stop it instead',
       );
     if (membersOf(lab.plan, 'node').length === 1)
@@ -86,7 +86,7 @@ export async function vacate(
   const volumes = await volumesOnlyOn(client, node);
   if (volumes.length > 0 && !flags['delete-data'])
     throw new UsageError(
-      `the data of ${volumes.map(claimNameOf).join(', ')} is only on ${node}`,
+      `the data of ${volumes.map(claimNameOf).join(', ')} is stored only on ${node}`,
       'use "--delete-data" to delete these claims and volumes along with the node',
     );
   if (!flags.force) await drain(client, node, flags.timeout);
@@ -121,7 +121,7 @@ async function drain(client: KubeClient, node: string, timeoutMs: number): Promi
     if (performance.now() > endMs)
       throw new Error(
         `${pods.length} pods are still on ${node}: ${pods.map((pod) => pod.metadata.name).join(', ')} ` +
-          `("--force" removes it anyway; no claim was deleted, and "kubectl uncordon ${node}" makes it schedulable again)`,
+          `("--force" removes the node anyway; no PVC was deleted, and "kubectl uncordon ${node}" makes it schedulable again)`,
       );
     for (const { metadata } of pods) {
       if (metadata.deletionTimestamp !== undefined) continue;

@@ -32,7 +32,7 @@ export const cp = defineCommand({
     const [source, target] = [parsePlace(lab, from), parsePlace(lab, to)];
     if ((source.member === undefined) === (target.member === undefined))
       throw new UsageError(
-        'either the source or the destination must be a path on a member',
+        'either the source or the destination must be a path on a node or component',
         'for example node-1:/tmp/file',
       );
     if (source.member === undefined && !existsSync(source.path))

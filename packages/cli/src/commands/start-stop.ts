@@ -25,7 +25,7 @@ export const start = defineCommand({
     // A lab that an earlier version created may lack certificates that this version needs.
     if (await renewCertificates(lab, terminalReporter()))
       warn(
-        `Running members keep their old certificates until you run "kubelab stop${flag}" and "kubelab start${flag}".`,
+        `Running nodes and components keep their old certificates until you run "kubelab stop${flag}" and "kubelab start${flag}".`,
       );
     await startMembers(lab, members);
     tell(`${listNames(members.map(({ name }) => name))} started`);

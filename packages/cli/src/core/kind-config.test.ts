@@ -205,16 +205,16 @@ suite('kubeadm patches', () => {
   });
 
   const rejected: [patch: string, message: RegExp][] = [
-    [apiArgs('{allow-privileged: false}'), /more open/],
-    [apiArgs('{oidc-signing-algs: RS256}'), /more open/],
-    [apiArgs('{tls-min-version: VersionTLS13}'), /more open/],
-    [apiArgs('{egress-selector-config-file: /etc/egress.yaml}'), /more open/],
-    [apiArgs('{authorization-moed: RBAC}'), /more open/],
-    ['{kind: KubeletConfiguration, authentication: {webhook: {enabled: false}}}', /more open/],
+    [apiArgs('{allow-privileged: false}'), /less restricted/],
+    [apiArgs('{oidc-signing-algs: RS256}'), /less restricted/],
+    [apiArgs('{tls-min-version: VersionTLS13}'), /less restricted/],
+    [apiArgs('{egress-selector-config-file: /etc/egress.yaml}'), /less restricted/],
+    [apiArgs('{authorization-moed: RBAC}'), /less restricted/],
+    ['{kind: KubeletConfiguration, authentication: {webhook: {enabled: false}}}', /less restricted/],
     [apiArgs('{audit-policy-file: /etc/policy.yaml}'), /policy.yaml is not mounted/],
     ['{kind: KubeletConfiguration, containerLogMaxFiles: 1}', /greater than 1/],
     ['{kind: KubeletConfiguration, containerLogMaxSize: big}', /expected a size/],
-    [cluster('controllerManager: {extraArgs: {cloud-provider: aws}}'), /expected external/],
+    [cluster('controllerManager: {extraArgs: {cloud-provider: aws}}'), /expected "external"/],
     [apiArgs('{event-ttl: soon}'), /must be a duration/],
     ['{kind: InitConfiguration, nodeRegistration: {taints: [{key: a}]}}', /invalid taint/],
   ];
@@ -238,7 +238,7 @@ suite('kubeadm patches', () => {
   });
 });
 
-suite('other settings of kind files', () => {
+suite('other settings in kind configuration files', () => {
   test('containerd patches configure registries', async () => {
     const toml = `
       [plugins."io.containerd.grpc.v1.cri"] # The CRI plugin

@@ -8,7 +8,7 @@ import { readLabConfig } from './lab-config.ts';
 const parse = (yaml: string) => yamlValue(yaml, 'lab.yaml');
 const read = (yaml: string) => readLabConfig(parse(yaml), 'lab.yaml', (text) => yamlValues(text, 'a patch'));
 
-suite('a lab from a file', () => {
+suite('lab configuration files', () => {
   test('nodes can be a number or a list of settings', () => {
     assert.equal(read('nodes: 4').nodes?.length, 4);
     const { nodes, registries } = read(`

@@ -50,7 +50,7 @@ export function kubeletExtraArgs(fields: Fields): KubeletArgs | undefined {
 function quantity(fields: Fields, name: string, least: string): string | undefined {
   const text = fields.text(name);
   if (text === undefined || (quantityValue(text) ?? 0) >= (quantityValue(least) ?? 0)) return text;
-  return fields.fail(name, `expected a quantity such as 2, 500m or 4Gi, at least ${least}`);
+  return fields.fail(name, `expected a quantity such as 2, 500m or 4Gi (minimum: ${least})`);
 }
 
 export function readMount(value: unknown, path: string): NodeMount {

@@ -56,7 +56,7 @@ function ask(server: string): Promise<{ readonly text: string } & Omit<Discovere
           ? resolve({ text, ...addresses })
           : reject(
               new UsageError(
-                `the cluster at ${server} does not accept nodes yet`,
+                `the cluster at ${server} does not accept new nodes yet`,
                 'run "kubelab token create" in that lab first',
               ),
             ),

@@ -121,7 +121,7 @@ async function lock(path: string): Promise<Disposable> {
     }
     await delay(LOCK_POLL_MS);
   }
-  throw new Error(`${path} is locked: remove ${file} if no kubectl is writing it`);
+  throw new Error(`${path} is locked: remove ${file} if kubectl is not writing to the kubeconfig`);
 }
 
 /**

@@ -149,7 +149,9 @@ function startSteps(
       async run() {
         await start(first);
         if (lost !== undefined)
-          throw new Error(`the nodes have started, but the API is down until ${lost.name} has a manifest`);
+          throw new Error(
+            `the nodes have started, but the API is down until ${lost.name} has a static pod manifest`,
+          );
       },
     },
     // Skip this step in a light lab (all components in one process), because loading the etcd client takes about as long as starting the

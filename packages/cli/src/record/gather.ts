@@ -48,7 +48,7 @@ export async function gatherRecording(
       return otherwise;
     });
 
-  // 1. The members. Stopped ones are not queried, to avoid waiting for timeouts.
+  // 1. The nodes and components. Stopped ones are not queried, to avoid waiting for timeouts.
   const states = await attempt<ReadonlyMap<string, MemberStatus>>("The members' states", new Map(), () =>
     lab.driver.status(lab),
   );
@@ -62,7 +62,7 @@ export async function gatherRecording(
     noApi === undefined ? task() : Promise.reject(new Error(noApi));
   const options = { tell, read: (path: string) => withApi(() => readApiText(lab, path)) };
 
-  // 2. The objects. They are read first, because querying the scheduler writes to the cluster.
+  // 2. The objects. They are read before the scheduler is queried, because that query writes to the cluster.
   const secrets: (object | undefined)[] = [];
   const history = await attempt('All objects', NO_HISTORY, async () => {
     using store = await openStore(lab, isUp);
@@ -76,7 +76,7 @@ export async function gatherRecording(
     return [...new Map(own.map((version) => [idOf(version), version])).values()];
   };
 
-  // 3. Data that only running members have. API servers keep their traces in memory, so etcd is not needed.
+  // 3. Data that only running components have. API servers keep their traces in memory, so etcd is not needed.
   const traces = await attempt('The traces', NO_TRACES, async () => {
     if (countUp('apiserver') === 0) throw new Error('no API server can be reached');
     return await inTime(readTraces(lab));
@@ -103,7 +103,7 @@ export async function gatherRecording(
     : [];
   if (!hasLogs) tell('All logs were left out on request.');
 
-  // 4. Redaction. The logs are newer than the history, so they may contain Secrets that were written since.
+  // 4. Redaction. The logs are newer than the history, so they may contain Secrets that are not in the history.
   const latest = noApi === undefined ? await presentSecrets(lab).catch(() => [undefined]) : [];
   if (history === NO_HISTORY) secrets.push(undefined);
   const raw: Recording = {

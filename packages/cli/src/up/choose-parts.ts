@@ -116,7 +116,7 @@ export async function chooseParts(
     differs(argsOf(flags, config, current.extraArgs));
   if (keepsArgs)
     warn(
-      `warning: the extraArgs of the file are ignored: the control plane of lab "${current.name}" keeps the flags that it was created with`,
+      `warning: extraArgs in the file are ignored: the control plane of lab "${current.name}" keeps the flags that it was created with`,
     );
   const extraArgs = argsOf(flags, keepsArgs ? { notices: [] } : config, current?.extraArgs);
   if (store !== undefined && extraArgs.etcd !== undefined)
@@ -194,7 +194,7 @@ function requireSameStore(current: LabPlan, isEtcd: boolean, store: OutsideStore
   const hint = 'another --name; "kubelab export" writes the objects as manifests that you can apply there';
   if (isUpstream(current, 'etcd') !== isEtcd)
     throw new UsageError(
-      `the etcd of lab "${current.name}" is ${isEtcd ? "kubelab's" : 'etcd'}, and the other implementation cannot read its files`,
+      `the datastore of lab "${current.name}" is ${isEtcd ? "kubelab's" : 'etcd'}, and the other implementation cannot read its files`,
       `${isEtcd ? 'remove "etcd" from' : 'include "etcd" in'} the --upstream list, or use ${hint}`,
     );
   if (store !== undefined && current.store === undefined)
@@ -217,7 +217,7 @@ export async function programFor(
   if (found !== undefined) return found;
   throw new UsageError(
     `${name} not found in ${folder ?? 'PATH'}`,
-    'set "--upstream-dir" to its folder; see docs/upstream.md for where to get it',
+    'set "--upstream-dir" to the folder that contains it; see docs/upstream.md for where to get it',
   );
 }
 

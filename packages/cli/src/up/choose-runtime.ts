@@ -30,7 +30,7 @@ export async function requireCrio(
 ): Promise<void> {
   if (!describeDriver(driver).usesHostPrograms)
     throw new WrongDriverError(
-      `CRI-O runs only on nodes that use this machine's programs, and those of the ${driver} driver do not`,
+      `CRI-O runs only on nodes that use this machine's programs; the ${driver} driver's nodes do not`,
       'use "--driver netns"',
       ['netns'],
     );

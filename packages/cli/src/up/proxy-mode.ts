@@ -65,7 +65,7 @@ export async function requireProxyMode(
       ? 'use "kubelab up --proxy-mode nftables" instead'
       : 'set the kube-proxy mode to nftables instead';
   if (engine?.state === 'running' && engine.mode === 'rootless')
-    throw new Error(`ipvs mode needs root, but the engine is rootless; ${workaround}`);
+    throw new Error(`ipvs mode needs root, but the container engine is rootless; ${workaround}`);
   if (!(await hasIpvs())) throw new Error(`this machine's kernel has no IPVS (module ip_vs); ${workaround}`);
   const lacksTool = async () => usesHostPrograms && (await missingTools(['ipvsadm'])).length > 0;
   if (await lacksTool()) await offerPackages(choice, ['ipvsadm'], ['ipvsadm']);

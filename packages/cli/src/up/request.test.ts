@@ -43,7 +43,11 @@ test('a light lab defaults to one hollow node, and cannot be converted to a regu
     [{ light: true }, { ...plan, light: undefined }, /lab "lab" is not a light lab/],
     [{ apiservers: 2 }, plan, /API servers cannot be added/],
     [{ light: true, 'control-plane': 'pods' }, undefined, /one process, so it cannot run as pods/],
-    [{ light: true, driver: 'docker', etcd: 3 }, undefined, /has one etcd member and one API server/],
+    [
+      { light: true, driver: 'docker', etcd: 3 },
+      undefined,
+      /can have only one etcd member and one API server/,
+    ],
   ];
   for (const [flags, current, message] of refused)
     assert.throws(() => requestOf('lab', flags, none, current), message);

@@ -196,12 +196,12 @@ function isLight(name: string, flags: UpFlags, config: LabConfig, current: LabPl
   if (light && flags['control-plane'] === 'pods')
     throw new UsageError(
       'the control plane of a light lab is one process, so it cannot run as pods',
-      'choose one of them',
+      'use either a light lab or "--control-plane pods"',
     );
   const copies = Math.max(flags.etcd ?? config.etcd ?? 1, flags.apiservers ?? config.apiservers ?? 1);
   if (light && copies > 1 && (flags.driver ?? config.driver) === 'docker')
     throw new UsageError(
-      'a light lab with the docker driver has one etcd member and one API server',
+      'a light lab with the docker driver can have only one etcd member and one API server',
       'use "--driver netns" or "--driver hollow" for more',
     );
   if (current === undefined) return light;
@@ -250,7 +250,7 @@ function count(flag: string, value: number | undefined, most: number): number | 
 
 function quantity(flag: string, text: string | undefined, least: string): string | undefined {
   if (text === undefined || (quantityValue(text) ?? 0) >= (quantityValue(least) ?? 0)) return text;
-  throw invalidValue(flag, text, `use a quantity such as 2, 500m or 4Gi, at least ${least}`);
+  throw invalidValue(flag, text, `use a quantity such as 2, 500m or 4Gi; the minimum is ${least}`);
 }
 
 /** Throws a usage error if the control plane should run as pods, but this driver's nodes cannot run it. */

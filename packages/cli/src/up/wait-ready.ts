@@ -26,7 +26,7 @@ export const READY_MS = 180_000;
 const NODES_PATH = '/api/v1/nodes';
 const NODE_LEASES_PATH = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases';
 
-/** The interval between checks for crash-looping members also grows, because with Docker each check runs several commands. */
+/** The interval between checks for crash-looping components also grows, because with Docker each check runs several commands. */
 const FAILING_POLL = { share: 1 / 5, minMs: 1000, maxMs: 5000 };
 
 function intervalMs({ share, minMs, maxMs }: typeof POLL, startMs: number): number {

@@ -15,11 +15,11 @@ interface Expected {
 const EXPIRE_MS = 5 * 60_000;
 
 /**
- * Creations and deletions that a controller has requested and its cache does not show yet. Until it does, a decision based on the cache
- * would repeat them.
+ * Creations and deletions that a controller has requested but that its cache does not show yet. Until the cache shows them, a decision
+ * based on it would repeat them.
  * Invariant
- *   EXP-1  areMet(key) is false from the request until every creation and deletion of it was observed (or 5
- *          minutes passed)
+ *   EXP-1  areMet(key) is false from the request until every creation and deletion for that key has been observed (or 5
+ *          minutes have passed)
  */
 export class Expectations {
   readonly #clock: Pick<Clock, 'monotonic'>;

@@ -1,9 +1,9 @@
 /**
- * WorkQueue — keys waiting for a pass; upstream's `util/workqueue` with rate limiting and delayed adds in one class.
+ * WorkQueue — keys waiting to be reconciled; upstream's `util/workqueue` with rate limiting and delayed adds in one class.
  * Invariants
  *   WQ-1  a key is in the queue at most once, however often it is added
  *   WQ-2  a key is never processed twice at the same time; if it is added meanwhile, it is queued again after `done`
- *   WQ-3  of several delayed adds of a key the earliest counts; an immediate add replaces them
+ *   WQ-3  if a key is added with a delay several times, the earliest due time applies; an immediate add cancels the delayed ones
  */
 import { assert, type Clock, type Timer } from '@kubelab/component-base';
 import type { ObjectKey } from '../types.ts';

@@ -3,10 +3,10 @@
  * EventCorrelator.
  * Invariants
  *   EVT-1  a repeated event (equal except for the time) increases the count of one object
- *   EVT-2  more than SIMILAR_MAX events of one object and reason with different messages within the interval
- *          become one "combined" event
- *   EVT-3  one object may raise BURST_MAX events, then one each REFILL_MS
- *   EVT-4  the memory is limited; the least recently used entry is dropped first
+ *   EVT-2  if more than SIMILAR_MAX events within the interval have the same object and reason but different messages,
+ *          they become one "combined" event
+ *   EVT-3  one object may raise BURST_MAX events, then one every REFILL_MS
+ *   EVT-4  memory use is limited; the least recently used entry is dropped first
  */
 export interface EventInput {
   readonly about: InvolvedObject;

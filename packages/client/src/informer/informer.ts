@@ -1,9 +1,8 @@
 /**
- * Informer — a cache of one collection, updated by a reflector, that reports changes to handlers.
+ * Informer — a cache of one collection. A reflector updates it, and it reports the changes to handlers.
  * Invariants
- *   INF-1  a handler gets every object once as added, then its changes in order, then its removal,
- *          however often the
- *          watch breaks; the cache is updated before the handler is called
+ *   INF-1  for every object, a handler gets one add, then the updates in order, then the removal,
+ *          no matter how often the watch breaks; the cache is updated before the handler is called
  *   INF-2  hasSynced is true only when every handler has received the whole first list
  */
 import { Indexer, type KubeObject, objectKey, type ResourceType } from '@kubelab/api';

@@ -5,7 +5,8 @@
  *         clock
  *   LE-2  every write requires the resourceVersion that was read, so if two instances try to take the lease, one fails
  *   LE-3  a leader that could not renew within the renew deadline gives up before others may take its lease
- *   LE-4  on a slow machine the lease and its deadline are longer, by the same factor; the lease itself tells the others its duration
+ *   LE-4  on a slow machine the lease duration and the renew deadline grow by the same factor; other instances read the duration
+ *         from the Lease
  * This does not prevent late writes: a process that was paused (SIGSTOP) beyond its lease may still send one. Therefore all writes of
  * controllers are conditional.
  */

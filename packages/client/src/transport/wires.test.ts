@@ -320,7 +320,7 @@ for (const [name, open] of [
       const watching = (async () => {
         for await (const _ of pair.watch(ConfigMap)) assert.fail();
       })();
-      const ended = assert.rejects(watching, /server lost/);
+      const ended = assert.rejects(watching, /lost contact with the server/);
       await eventually('the watch is open', () => first.watchCount() === 1);
       first.hang();
       await pair.get(ConfigMap, { name: 'a', namespace: 'ns' }, { timeoutMs: 3000 });

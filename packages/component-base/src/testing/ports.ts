@@ -26,7 +26,7 @@ export async function ownNumber(): Promise<number> {
     const block = (first + step) % BLOCKS;
     if ((await tryListen(FIRST_BLOCK_PORT + block * PORTS_PER_BLOCK)) !== undefined) return block;
   }
-  throw new Error(`other tests hold all ${BLOCKS} blocks of ports from ${FIRST_BLOCK_PORT}`);
+  throw new Error(`other tests hold all ${BLOCKS} blocks of ports starting at ${FIRST_BLOCK_PORT}`);
 }
 
 async function* ownPorts(): AsyncGenerator<number, never> {

@@ -1,7 +1,7 @@
 /**
- * Cluster DNS controller — keeps the Service kube-system/kube-dns and its endpoints. In kubelab DNS runs on every node (upstream runs it as
- * a Deployment), so the endpoints are nodes.
- * Reads: nodes, kube-system's services, endpoints and endpointslices of that name (cache). Writes: those.
+ * Cluster DNS controller — maintains the Service kube-system/kube-dns and its endpoints. In kubelab, DNS runs on every node (upstream runs
+ * it as a Deployment), so the endpoints are nodes.
+ * Reads: nodes, and the kube-dns Service, Endpoints and EndpointSlices (cache). Writes: those kube-dns objects.
  * Invariants
  *   DNS-1  endpoints are exactly the InternalIPs of the Ready nodes
  */

@@ -1,11 +1,11 @@
 /**
- * CronJob controller — starts a Job at each time of a schedule.
+ * CronJob controller — starts a Job at each scheduled time.
  * Reads: cronjobs, jobs (cache). Writes: jobs, cronjobs/status.
  * Invariants
  *   CRJ-1  each scheduled time starts at most one Job, because the Job's name is derived from that time. A finished Job is only
  *          deleted once the CronJob's cached status records the Job's scheduled time
- *   CRJ-2  with Forbid at most one Job runs
- *   CRJ-3  if several times were missed, only the latest one starts a Job
+ *   CRJ-2  with concurrencyPolicy Forbid, at most one Job runs
+ *   CRJ-3  if several scheduled times were missed, only the latest one starts a Job
  */
 import { CronJob, type CronJobStatus, isStatus, Job, semanticEqual } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done, type ObjectKey, type Result } from '@kubelab/client';

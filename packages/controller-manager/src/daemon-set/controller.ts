@@ -3,10 +3,10 @@
  * Reads: daemonsets, nodes, pods, controllerrevisions (cache).
  * Writes: pods, controllerrevisions, daemonsets/status.
  * Invariants
- *   DS-1  at most one live daemon of a set on a node; none on a node that does not match
+ *   DS-1  at most one live pod of a DaemonSet on a node; none on a node that does not match
  *   DS-2  an update deletes no more available daemon pods than maxUnavailable allows
- *   DS-3  at most BURST_PODS_MAX creates and as many deletes per pass
- *   DS-4  with maxSurge a working daemon is only deleted after its successor on the node has become available
+ *   DS-3  at most BURST_PODS_MAX creates and as many deletes per reconcile
+ *   DS-4  with maxSurge, a working daemon pod is only deleted after its replacement on the node has become available
  */
 import { DaemonSet, labelSelectorMatcher, Node, objectKey, semanticEqual } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done, type ObjectKey, type Result } from '@kubelab/client';

@@ -102,7 +102,7 @@ function planRollingUpdate(
   const oldSets = old.map((draft) => draft.set);
   if (fresh === undefined)
     return newReplicaSet(deployment, oldSets, newSetReplicas(deployment, 0, totalReplicas(old)));
-  planRolling(deployment, fresh, old); // Scales the new set up by one step, or the old sets down.
+  planRolling(deployment, fresh, old); // Scales the new ReplicaSet up by one step, or scales the old ones down.
   return undefined;
 }
 

@@ -4,7 +4,7 @@
  * Writes: poddisruptionbudgets/status.
  * Invariants
  *   PDB-1  disruptionsAllowed is never more than currentHealthy - desiredHealthy; if the state is unclear, it is 0
- *   PDB-2  for a controller of any kind, the expected number of pods is that of its `scale` subresource
+ *   PDB-2  for a controller of any kind, the expected number of pods comes from its `scale` subresource
  */
 import {
   controllerOf,

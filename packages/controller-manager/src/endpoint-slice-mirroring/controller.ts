@@ -3,7 +3,7 @@
  * only use slices.
  * Reads: endpoints, services, endpointslices (cache). Writes: endpointslices.
  * Invariants
- *   EPM-1  only Endpoints of a Service without a selector are mirrored, and never those whose writer manages its own slices
+ *   EPM-1  only Endpoints of a Service without a selector are mirrored, and never those whose author manages the EndpointSlices itself
  */
 import {
   type Endpoint,

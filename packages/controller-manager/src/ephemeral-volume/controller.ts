@@ -2,7 +2,7 @@
  * Ephemeral volume controller — creates the claims of pods' `ephemeral` volumes, which are deleted together with the pod.
  * Reads: pods, persistentvolumeclaims (cache). Writes: persistentvolumeclaims.
  * Invariants
- *   EPH-1  a claim of the same name that is not the pod's own is left alone
+ *   EPH-1  an existing claim with the same name is left alone if the pod does not own it
  */
 import {
   isPodTerminal,

@@ -36,7 +36,7 @@ function stateOf(metadata: Cached<ObjectMeta>): NodeState {
 /**
  * The graph of owners and dependents by uid. Every change returns the uids that have to be checked again.
  * Invariant
- *   GC-1  the dependents of a uid are exactly the nodes that name it as an owner, whether or not that owner
+ *   GC-1  the dependents of a uid are exactly the graph nodes that name it as an owner, whether or not that owner
  *         was ever seen
  */
 export class OwnerGraph {

@@ -149,7 +149,11 @@ export class Monitors {
       notServed: onApiChange,
     };
     void new Reflector(this.#deps.client, type, store, this.#deps).run(signal);
-    return { type, hasSynced: () => hasSynced, stop: () => stop.abort(new Error('no longer served')) };
+    return {
+      type,
+      hasSynced: () => hasSynced,
+      stop: () => stop.abort(new Error('resource no longer served')),
+    };
   }
 }
 

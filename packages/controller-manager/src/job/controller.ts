@@ -5,9 +5,10 @@
  *   JOB-1  every finished pod is counted exactly once: its finalizer is removed only after a status that lists it
  *          was written, and it
  *          moves from the list into the counters only after the finalizer is gone
- *   JOB-2  no create or delete while an earlier one of this key is unobserved (expectations)
+ *   JOB-2  no pod is created or deleted until the cache shows the job's earlier creates and deletes (expectations)
  *   JOB-3  a job is Complete or Failed only when none of its pods runs any more
- *   JOB-4  a job is not reconciled until the cache has its last written status, the only record of pods without a finalizer
+ *   JOB-4  a job is not reconciled until its last written status is in the cache, because that status is the only record of
+ *          pods without a finalizer
  */
 import {
   controllerOf,
@@ -103,7 +104,7 @@ export function jobController(deps: ControllerDeps): ControllerSpec {
     const plan = planJob(job, owned, clock.now(), rfc3339(clock.now()));
     const error = mayWrite ? await writePods(job, plan) : undefined;
     const status = mayWrite && error === undefined ? statusAfterWrites(plan) : plan.status;
-    await writeStatus(job, { ...plan, status }); // JOB-1: before finalizers are removed
+    await writeStatus(job, { ...plan, status }); // JOB-1: write the status before removing finalizers
     await allOrThrow(plan.release.map(release));
     if (error !== undefined) throw error;
     return restAfter(owned.length, plan.requeueAfterMs);

@@ -3,9 +3,9 @@
  * Reads: namespaces, pods (cache), discovery, whatever the namespace holds (live).
  * Writes: deletions, namespaces/finalize and /status.
  * Invariants
- *   NS-1  the finalizer `kubernetes` is removed only after every resource was found to be empty
+ *   NS-1  the finalizer `kubernetes` is removed only after no objects of any resource type were found
  *   NS-2  if a resource cannot be checked (its group fails discovery), the namespace stays
- *   NS-3  nothing but pods is deleted while a pod is left
+ *   NS-3  other objects are deleted only after all pods are gone
  */
 import { isTerminating, Namespace, Pod, qualifiedResource, semanticEqual } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done } from '@kubelab/client';

@@ -23,7 +23,7 @@ export class CidrSet {
     const { family, prefixBits, first } = cluster;
     if (nodeMaskSize < prefixBits || nodeMaskSize > (family === 'IPv4' ? 30 : 126)) {
       throw new Error(
-        `--node-cidr-mask-size ${nodeMaskSize} does not fit into --cluster-cidr ${clusterCidr}`,
+        `--node-cidr-mask-size ${nodeMaskSize} is out of range for --cluster-cidr ${clusterCidr}`,
       );
     }
     this.#cluster = cluster;

@@ -1,9 +1,9 @@
 /**
- * Node IPAM controller — assigns a pod network from the cluster CIDR of each family to every node.
+ * Node IPAM controller — assigns every node one pod CIDR per IP family, taken from the cluster CIDR.
  * Reads: nodes (cache). Writes: nodes (spec.podCIDR, spec.podCIDRs).
  * Invariants
- *   IPAM-1  a network is only assigned if no other node has it, in the cache or by a recent write
- *   IPAM-2  a node's network never changes
+ *   IPAM-1  a pod CIDR is only assigned if no other node has it, according to the cache and to recent writes
+ *   IPAM-2  a node's pod CIDR never changes
  */
 import { Node } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done } from '@kubelab/client';

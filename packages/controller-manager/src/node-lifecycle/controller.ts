@@ -4,11 +4,11 @@
  *
  * Reads: nodes, leases, pods (cache). Writes: nodes/status, nodes (taints), pods/status.
  * Invariants
- *   NL-1  a node has the startup grace period until its first heartbeat since this process started
+ *   NL-1  after this process starts, the startup grace period applies to each node until its first heartbeat
  *   NL-2  if this process saw no heartbeats at all for some time, every node's deadline is extended by that time
  *   NL-3  a node is only marked Unknown if the API server has answered a recent request
  *   NL-4  the grace period is at least several times the longest recent heartbeat interval or request latency
- *   NL-5  no pod is evicted for silence while all nodes are silent, or within one grace period after such an outage
+ *   NL-5  no pod is evicted for missed heartbeats while all nodes are silent, or within one grace period after such an outage
  */
 import { getCondition, isMemberPod, isPodReady, Lease, Node, Pod, semanticEqual } from '@kubelab/api';
 import {

@@ -4,8 +4,8 @@
  * any node. On a slow machine every node gets more time.
  *
  * Invariants
- *   NL-1  a node has the startup grace period until its first heartbeat since this process started, so that no pods are evicted while a
- *         stopped lab restarts slowly
+ *   NL-1  the startup grace period applies to a node until this process has seen a heartbeat from it, so that no pods are evicted
+ *         while a stopped lab restarts slowly
  *   NL-2  if this process saw no heartbeats at all for some time, every node's deadline is extended by that time
  *   NL-4  the grace period is at least several times the longest recent heartbeat interval or request latency
  */

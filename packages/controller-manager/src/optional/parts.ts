@@ -7,7 +7,7 @@ import { kindAddons } from './kind-addons/part.ts';
 /** The optional parts of the controller manager. They are loaded at startup, because they must watch for their objects. */
 export const PARTS: readonly (readonly Registration[])[] = [
   csi, // attaches volumes to nodes
-  devices, // claims for devices, and eviction from tainted ones
-  gatewayApi, // installs the kinds of the Gateway API
+  devices, // manages claims for devices, and evicts pods that use tainted devices
+  gatewayApi, // installs the Gateway API resource types
   kindAddons, // warns about edits of a kind cluster's add-ons
 ];

@@ -1,6 +1,6 @@
 /**
- * Persistent volume binder — binds claims to volumes, provisions volumes of the lab's own classes, and reclaims volumes whose claim is
- * gone.
+ * Persistent volume binder — binds claims to volumes, provisions volumes for the lab's own storage classes, and reclaims volumes whose
+ * claim is gone.
  * Reads: persistentvolumeclaims, persistentvolumes, storageclasses, nodes, pods (cache).
  * Writes: persistentvolumeclaims, persistentvolumes (and their status), nodes (folders to remove), pods (recyclers).
  * Invariants

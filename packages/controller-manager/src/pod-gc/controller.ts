@@ -1,7 +1,8 @@
 /**
- * Pod garbage collector — deletes pods whose node is gone, that were deleted before they had a node, or that ended long ago.
+ * Pod garbage collector — deletes pods whose node no longer exists, terminating pods that were never scheduled, and pods that finished
+ * long ago.
  * Reads: pods, nodes (cache; a missing node is confirmed with the API server).
- * Writes: pods/status, pod deletions without grace.
+ * Writes: pods/status, pod deletions with no grace period.
  * Invariants
  *   PGC-1  a pod only counts as orphaned if the API server itself has confirmed that its node does not exist
  */

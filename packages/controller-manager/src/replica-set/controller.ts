@@ -3,9 +3,9 @@
  * and `shared/owned-pods.ts` does it.
  * Reads: replicasets, pods (cache). Writes: pods, replicasets/status.
  * Invariants
- *   RS-1  the set's pods = controllerRef.uid is the set's and the selector matches; matching orphans are adopted, others
- *         released
- *   RS-2  no create or delete while an earlier one of this key is unobserved (expectations)
+ *   RS-1  a pod belongs to the set if its controllerRef has the set's uid and the selector matches; matching orphans are adopted, and
+ *         owned pods that no longer match are released
+ *   RS-2  no pod is created or deleted until the cache shows the set's earlier creates and deletes (expectations)
  *   RS-3  at most BURST_PODS_MAX writes per pass
  */
 import {

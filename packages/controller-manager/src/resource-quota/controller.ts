@@ -1,7 +1,7 @@
 /**
  * ResourceQuota controller — updates the limits and the usage in each quota's status. The API servers increase `used` when they create
- * objects; this controller reduces it after objects were deleted, have shrunk or have left a scope.
- * Reads: resourcequotas, pods (cache); what a quota counts (live). Writes: resourcequotas/status.
+ * objects; this controller reduces it when objects are deleted, use less, or no longer match the quota's scopes.
+ * Reads: resourcequotas, pods (cache); the objects that a quota counts (live). Writes: resourcequotas/status.
  * Invariants
  *   RQ-1  objects are listed and counted after the quota is read, so that the status update loses no usage that was added meanwhile
  */

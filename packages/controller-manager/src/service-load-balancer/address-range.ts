@@ -19,8 +19,8 @@ export class AddressRange {
     const [from = '', to = from] = text.split('-').map((part) => part.trim());
     const [first, last] = [parseIp(from), parseIp(to)];
     if (first === undefined || last === undefined || first.family !== last.family)
-      throw new Error(`"${text}" is not a valid address range, such as 10.0.0.10-10.0.0.20`);
-    if (last.value < first.value) throw new Error(`"${text}" ends before it begins`);
+      throw new Error(`"${text}" is not a valid address range; expected a range such as 10.0.0.10-10.0.0.20`);
+    if (last.value < first.value) throw new Error(`the last address of "${text}" is lower than the first`);
     this.text = text;
     this.family = first.family;
     this.#first = first.value;

@@ -1,10 +1,10 @@
 /**
- * Service load balancer controller — assigns each Service of type LoadBalancer an address of the lab for each of its families, like a
- * cloud provider. The kube-proxies of the nodes forward its traffic.
+ * Service load balancer controller — assigns each Service of type LoadBalancer one address per IP family from the lab's network, like a
+ * cloud provider. The kube-proxy on each node forwards the Service's traffic.
  * Reads: services (cache). Writes: services/status.
  * Invariants
  *   LBA-1  an address belongs to one Service
- *   LBA-2  a Service keeps its address while it is of this type and the lab's network still has the address
+ *   LBA-2  a Service keeps its address as long as its type is LoadBalancer and the address is still in the lab's network
  */
 import { isStatus, objectKey, Service } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, type DeepReadonly, done } from '@kubelab/client';

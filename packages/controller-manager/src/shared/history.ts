@@ -1,7 +1,7 @@
 /**
  * Revisions of a pod template, stored as ControllerRevisions. StatefulSets and DaemonSets use them for rollouts and rollbacks.
  * Invariants
- *   HIST-1  a revision is found by its template, never by its hash, so that no pod is replaced while the template is the same
+ *   HIST-1  a revision is found by its template, never by its hash, so that pods are only replaced if the template changes
  */
 import {
   canonicalJson,

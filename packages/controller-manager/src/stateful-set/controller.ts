@@ -182,7 +182,7 @@ export function statefulSetController(deps: ControllerDeps): ControllerSpec {
     const what = `create Pod ${name} in StatefulSet ${set.metadata.name}`;
     try {
       const leaving = await createClaims(set, ordinal);
-      if (leaving !== undefined) throw new Error(`pvc ${leaving} is being deleted`); // The pass is retried later.
+      if (leaving !== undefined) throw new Error(`pvc ${leaving} is being deleted`); // The reconcile is retried later.
       const pod = statefulPod(set, ordinal, templateOf(revision), revision.metadata.name);
       const created = await ifFree(() => client.create(Pod, pod)); // SS-1
       if (created !== undefined) events.event(set, 'Normal', 'SuccessfulCreate', `${what} successful`);

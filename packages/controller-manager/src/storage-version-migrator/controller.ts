@@ -1,7 +1,8 @@
 /**
- * Storage version migrator — rewrites each object of a resource, so that etcd has it in the current version and encryption key.
+ * Storage version migrator — rewrites each object of a resource, so that etcd stores it in the current version and with the current
+ * encryption key.
  * Reads: storageversionmigrations, discovery, the resource (live).
- * Writes: patches without a change, storageversionmigrations/status.
+ * Writes: no-op patches, storageversionmigrations/status.
  * Invariants
  *   SVM-1  a migration only succeeds after every listed object has been rewritten or deleted
  */

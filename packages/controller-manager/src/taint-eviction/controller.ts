@@ -1,8 +1,8 @@
 /**
- * Taint eviction controller — deletes pods that do not tolerate (any longer) a NoExecute taint of their node.
+ * Taint eviction controller — deletes pods that do not tolerate, or no longer tolerate, a NoExecute taint of their node.
  * Reads: nodes, pods (cache). Writes: pods/status (DisruptionTarget), pod deletions.
  * Invariants
- *   TE-1  a pod is deleted only while its node, as last seen, has a taint that its tolerations do not cover
+ *   TE-1  a pod is deleted only while its node, as last seen, has a taint that the pod's tolerations do not cover
  *   TE-2  tolerationSeconds are counted by this process's own clock, from when it first saw both the pod and the taint;
  *         a restart resets the countdown
  */

@@ -65,7 +65,7 @@ export function parseReplay(text: string): Replay {
     typeof (settle ?? 0) !== 'number'
   )
     throw new Error('its commands or options are missing or invalid');
-  if (!isFault(fault)) throw new Error('its fault is missing or invalid');
+  if (!isFault(fault)) throw new Error('its "fault" field is missing or invalid');
   return {
     operator,
     ...(manifests && { manifests }),

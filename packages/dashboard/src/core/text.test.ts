@@ -61,7 +61,7 @@ suite('text formatting', () => {
   });
 });
 
-suite('viewing the past', () => {
+suite('viewing past cluster states', () => {
   /** Simulates an etcd whose revision grows by 4 per second, with one pause. */
   const timeAt = (revision: number) => (revision <= 2000 ? revision * 250 : revision * 250 + 600_000);
   const search = (timeMs: number, floor: number) => {

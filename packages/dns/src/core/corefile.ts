@@ -132,7 +132,7 @@ function domainOf(zone: string): string {
 }
 
 function serverOf(text: string, notices: string[]): string[] {
-  if (text.startsWith('/')) return []; // A path to a resolv.conf means the host's DNS servers.
+  if (text.startsWith('/')) return []; // A path to a resolv.conf file means "use the host's DNS servers".
   if (/^(tls|grpc|https):\/\//.test(text)) {
     notices.push(`${text} is ignored: only plain DNS is supported`);
     return [];

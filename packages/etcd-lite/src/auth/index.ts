@@ -34,7 +34,7 @@ export function tokenProvider(flag: string, settings: SimpleTokensOptions): Toke
   if (kind === 'simple') return new SimpleTokens(settings);
   if (kind === 'jwt') return new JwtTokens({ clock: settings.clock, ...jwtOptions(options) });
   if (kind === '') return noTokens;
-  throw new UsageError(`--auth-token=${flag}: want simple or jwt,…`);
+  throw new UsageError(`--auth-token=${flag}: expected "simple" or "jwt,<options>"`);
 }
 
 function optionsOf(pairs: readonly string[]): Map<string, string> {

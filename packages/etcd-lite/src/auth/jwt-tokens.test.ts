@@ -99,7 +99,7 @@ describe('signed tokens', () => {
 
 describe('--auth-token', () => {
   const wrong: readonly (readonly [string, RegExp])[] = [
-    ['magic', /want simple or jwt/],
+    ['magic', /expected "simple" or "jwt/],
     ['jwt', /unsupported sign-method ""/],
     ['jwt,sign-method=none,priv-key=@rsa.key', /unsupported sign-method "none"/],
     ['jwt,sign-method=RS256', /needs a pub-key or a priv-key/],

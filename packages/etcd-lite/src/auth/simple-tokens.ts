@@ -16,10 +16,11 @@ export interface SimpleTokensOptions {
 
 /**
  * Random tokens that members have to store: `<16 letters>.<index of the log entry that issued it>`. All members learn each token from the
- * log, so a client may continue at another member. Tokens are kept in memory only: after a restart or a snapshot, clients have to log in
+ * log, so a client can use it with any member. Tokens are kept in memory only: after a restart or a snapshot, clients have to log in
  * again.
  * Invariants
- *   AUTH-4  a token belongs to one user, and becomes invalid when the user is deleted, the password changes, or it is unused for its TTL
+ *   AUTH-4  a token belongs to one user, and becomes invalid when the user is deleted, the password changes, or the token is
+ *           unused for its TTL
  */
 export class SimpleTokens implements TokenProvider {
   readonly #options: SimpleTokensOptions;

@@ -163,7 +163,7 @@ describe('bbolt files', () => {
       [
         'a branch without children',
         (copy) => copy.writeUInt16LE(0, branch + 10),
-        /a branch without children/,
+        /a branch page without children/,
       ],
     ];
     for (const [name, damage, message] of cases) {

@@ -94,7 +94,7 @@ export class PageFile {
   async read(id: number, parent: number, seen: PageSet): Promise<PageRead> {
     const { pageBytes, pageCount } = this.meta;
     if (id < FIRST_TREE_PAGE || id >= pageCount)
-      throw this.damaged(parent, 0, `it refers to page ${id}, but there are ${pageCount}`);
+      throw this.damaged(parent, 0, `it refers to page ${id}, but there are ${pageCount} pages`);
     const first = await this.#bytes(id * pageBytes, pageBytes);
     const header = readPageHeader(first);
     if (header.id !== id) throw this.damaged(id, 0, `its header has the page id ${header.id}`);
@@ -145,6 +145,6 @@ async function newestMeta(file: DiskFile, path: string): Promise<Meta> {
   if (newest === undefined) throw new DatabaseDamagedError(path, at, `no valid meta page: ${why}`);
   const { pageBytes } = newest;
   if (pageBytes < PAGE_BYTES_MIN || pageBytes > PAGE_BYTES_MAX)
-    throw new DatabaseDamagedError(path, at, `pages of ${pageBytes} bytes`);
+    throw new DatabaseDamagedError(path, at, `invalid page size of ${pageBytes} bytes`);
   return newest;
 }

@@ -48,7 +48,7 @@ interface Bounds {
  * Reads a bbolt file bucket by bucket and validates everything that it reads: page numbers, lengths, key order, and that each page has only
  * one parent.
  * Invariants
- *   BOLT-1  every entry returned is one that bbolt would read too; anything else is a `DatabaseDamagedError`
+ *   BOLT-1  every entry returned is one that bbolt would read too; anything else throws a `DatabaseDamagedError`
  */
 export class DatabaseReader {
   readonly #pages: PageFile;
@@ -135,7 +135,7 @@ async function* leaves(
     yield { page: id, elements };
     return;
   }
-  if (elements.length === 0) throw pages.damaged(id, 10, 'a branch without children');
+  if (elements.length === 0) throw pages.damaged(id, 10, 'a branch page without children');
   if (depth === DEPTH_MAX) throw pages.damaged(id, 0, `more than ${DEPTH_MAX} levels of branches`);
   for (const [at, { key, child }] of elements.entries())
     yield* leaves(pages, child, id, {
@@ -186,7 +186,7 @@ function branchElement(bytes: Buffer, at: number): Element | undefined {
 }
 
 function bucketRoot(pages: PageFile, parent: number, value: Buffer): BucketRoot {
-  if (value.length < BUCKET_HEADER_BYTES) throw pages.damaged(parent, 0, 'a bucket without a root');
+  if (value.length < BUCKET_HEADER_BYTES) throw pages.damaged(parent, 0, 'a bucket without a root page');
   const page = Number(value.readBigUInt64LE(0));
   if (page !== 0) return { page };
   const inline = value.subarray(BUCKET_HEADER_BYTES);

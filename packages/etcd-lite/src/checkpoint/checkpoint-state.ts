@@ -19,7 +19,8 @@ const RECORD_BYTES = 256 * 1024;
 /**
  * Generates the records of a checkpoint of the current state. The state may keep changing while they are consumed.
  * Invariants
- *   CKPT-1  a checkpoint is the exact state at its index: later versions are omitted, and earlier ones are kept until it is written
+ *   CKPT-1  a checkpoint is the exact state at its index: later versions are omitted, and earlier ones are kept until the checkpoint
+ *           has been written
  */
 export function stateRecords(
   state: State,

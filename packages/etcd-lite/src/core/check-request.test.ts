@@ -27,10 +27,10 @@ const TAKEN: readonly [string, Init<RequestOp>[]][] = [
   ['deletes a key twice', [del, nested(del)]],
 ];
 
-describe('MVCC-1 a transaction', () => {
+describe('MVCC-1 duplicate keys in a transaction', () => {
   const check = (success: Init<RequestOp>[]) => checkTxn(codec.decode(codec.encode({ success })));
   for (const [what, ops] of REFUSED)
     test(`a transaction that ${what} is rejected`, () =>
       assert.throws(() => check(ops), /duplicate key given/));
-  for (const [what, ops] of TAKEN) test(`that ${what} is accepted`, () => check(ops));
+  for (const [what, ops] of TAKEN) test(`a transaction that ${what} is accepted`, () => check(ops));
 });

@@ -15,10 +15,10 @@ export interface Lease {
 }
 
 /**
- * The leases as determined by the log: which exist, and which keys are attached to each. The lessor does not know the time. The leader
+ * The leases as determined by the log: which exist, and which keys are attached to each. The lessor has no clock. The leader
  * notices that a lease has expired (`shell/lease-expiry.ts`) and proposes its revocation.
  * Invariants
- *   LEASE-1  a key is attached to at most one lease: the one that its newest version names
+ *   LEASE-1  a key is attached to at most one lease: the lease named in the key's latest version
  */
 export class Lessor {
   readonly #leases = new Map<LeaseId, Lease>();

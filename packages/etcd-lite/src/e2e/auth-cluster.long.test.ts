@@ -11,7 +11,7 @@ import { type Headers, RawClient } from '../testing/raw-client.ts';
 const b = bytesOf;
 const SNAPSHOT_COUNT = 100;
 
-describe('auth on three members', () => {
+describe('auth in a three-member cluster', () => {
   let cluster: ProcessCluster;
   let raw: RawClient[];
   let root: EtcdClient;

@@ -143,7 +143,7 @@ for (const [name, program] of [
   ['etcd', 'etcd'],
 ] as const) {
   const skip = program !== undefined && !isInstalled(program) && `no ${program} here`;
-  describe(`calls to ${name} that require a leader while there is none`, { skip }, () => {
+  describe(`${name} without a leader: requests that require one`, { skip }, () => {
     let cluster: ProcessCluster;
     let raw: RawClient;
     const hasleader = { hasleader: 'true' };

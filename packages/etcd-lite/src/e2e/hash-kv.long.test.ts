@@ -13,7 +13,7 @@ interface Store {
   readonly client: EtcdClient;
 }
 
-describe('HashKV of the same history on etcd and etcd-lite', {
+describe('HashKV on etcd and etcd-lite after the same writes', {
   skip: targets.map(({ skip }) => skip).find((skip) => skip !== false) ?? false,
 }, () => {
   const stores: Store[] = [];

@@ -34,7 +34,7 @@ function metric(all: string, name: string): number | undefined {
   return line === undefined ? undefined : Number(line.slice(name.length + 1));
 }
 
-suite('the process', { concurrency: false }, () => {
+suite('the etcd-lite process', { concurrency: false }, () => {
   let folder: string;
   const children: ChildProcess[] = [];
   before(async () => {

@@ -58,7 +58,7 @@ class Stream {
   }
 }
 
-describe('watches receive the same responses as from etcd', { skip }, () => {
+describe('watches receive the same responses from etcd-lite as from etcd', { skip }, () => {
   let both: BothStores;
   const streams: Stream[] = [];
   before(async () => {

@@ -30,7 +30,7 @@ describe('members that lost their data', { skip: !isInstalled('etcdctl') && 'no 
     const now = await cluster.idOf('m3', 'm1');
     assert.notEqual(now, before);
     assert.doesNotMatch(await cluster.etcdctl('m1', 'member', 'list'), new RegExp(before));
-    await cluster.says(['m1', 'm2'], /has lost its data: it gets a new id/);
+    await cluster.says(['m1', 'm2'], /assigning a new ID to a member that has lost its data/);
 
     // m3 keeps its new ID when it is restarted with its original flags.
     await cluster.end('m3', 'SIGTERM');

@@ -46,7 +46,7 @@ export async function readConfigFile(
     throw new ConfigError(`${path}: ${errorMessage(error)}`);
   }
   if (content === null || typeof content !== 'object' || Array.isArray(content))
-    throw new ConfigError(`${path}: expected keys and values`);
+    throw new ConfigError(`${path}: expected a mapping of keys to values`);
   const given: Given = new Map();
   const notices: Notice[] = [];
   for (const [key, value] of flatten(path, content)) {
@@ -86,7 +86,7 @@ function textOf(spec: FlagSpec, value: unknown): string {
     return value.map((each) => String(each)).join(',');
   }
   if (typeof value !== 'string' && typeof value !== 'number' && typeof value !== 'boolean')
-    throw new Error('must be a plain value');
+    throw new Error('must be a string, a number or a boolean');
   if (spec.type === 'duration' && typeof value === 'number') return `${value}ns`;
   if (spec.type === 'number' && typeof value !== 'number') throw new Error('must be a number');
   if (spec.type === 'boolean' && typeof value !== 'boolean') throw new Error('must be true or false');

@@ -40,7 +40,7 @@ type Entries = [key: Uint8Array, value: Uint8Array][];
  * Exports the state as the buckets of etcd's database. It captures the state when the generator starts, although the store may change
  * afterwards. Small buckets are copied immediately. Key versions are immutable, so only a sorted list of references to them is kept.
  * Invariants
- *   SNAP-1  a snapshot is the state after exactly one log entry: all of it, and nothing later
+ *   SNAP-1  a snapshot is the state at one log index: it includes that whole entry and no later one
  */
 export function* exportState(state: State, position: LogPosition): Generator<undefined, BucketSource[]> {
   const { store, lessor, alarms, auth, members } = state;

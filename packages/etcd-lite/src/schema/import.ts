@@ -44,7 +44,7 @@ export async function importState(database: DatabaseReader, bumpRevision = 0): P
     if (ID === 0 || lessor.get(ID) !== undefined)
       throw entry.damaged('a lease with a missing or duplicate id');
     if (![TTL, remainingTtl].every(isCount) || TTL > LEASE_TTL_MAX)
-      throw entry.damaged(`a lease with a TTL of ${TTL} s has ${remainingTtl} s remaining`);
+      throw entry.damaged(`a lease with an invalid TTL (${TTL} s granted, ${remainingTtl} s remaining)`);
     lessor.grant(ID, TTL, remainingTtl);
   }
   for (const { latest, text } of store.histories())
@@ -111,7 +111,7 @@ function versionRecord(
 ): VersionRecord | undefined {
   if (bytes.length === 0) return undefined;
   const kv = leaf.decode(at, () => keyValueCodec.decode(bytes));
-  if (kv.key.length === 0) throw leaf.damaged(at, 'a version without a key');
+  if (kv.key.length === 0) throw leaf.damaged(at, 'a key-value record without a key');
   if (isTombstone) {
     return { key: kv.key, createRevision: 0, modRevision: main, version: 0, value: EMPTY, lease: 0, sub };
   }

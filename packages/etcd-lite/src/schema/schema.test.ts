@@ -224,7 +224,12 @@ describe("etcd's database", () => {
         keyValueCodec.encode({ ...kv, modRevision: 9 }),
         /revision 2, but value has version 1, mod revision 9, create revision 2/,
       ],
-      [BUCKETS.key, at2, keyValueCodec.encode({ ...kv, key: Buffer.alloc(0) }), /a version without a key/],
+      [
+        BUCKETS.key,
+        at2,
+        keyValueCodec.encode({ ...kv, key: Buffer.alloc(0) }),
+        /a key-value record without a key/,
+      ],
       [BUCKETS.lease, uint64(1), Buffer.alloc(0), /a lease with a missing or duplicate id/],
       [
         BUCKETS.meta,

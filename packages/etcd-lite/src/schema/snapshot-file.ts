@@ -68,7 +68,7 @@ async function checkHash(file: DiskFile, path: string, databaseBytes: number, fo
   const expected = Buffer.from(await file.read(databaseBytes, HASH_BYTES)).toString('hex');
   if (found === expected) return;
   throw new SnapshotRefusedError(
-    `${path}: expected sha256 ${expected}, got ${found} of the ${databaseBytes} bytes before offset ${databaseBytes}: ` +
+    `${path}: expected sha256 ${expected}, got ${found} for the ${databaseBytes} bytes before offset ${databaseBytes}: ` +
       'the snapshot was changed after it was saved; use another copy, or save a new one',
   );
 }

@@ -88,7 +88,7 @@ export class AutoCompaction {
       const { mode } = this.#options.setting;
       try {
         await compact(revision).catch(unlessCompacted);
-        log.info('auto compaction', { mode, revision, tookMs: clock.monotonic() - startMs });
+        log.info('auto compaction completed', { mode, revision, tookMs: clock.monotonic() - startMs });
         this.#lastMs = clock.monotonic();
         this.#previous = revision;
       } catch (err) {

@@ -38,7 +38,7 @@ class World {
 
 const behind = new EtcdError('futureRevision');
 
-suite('comparing members', () => {
+suite('comparing the hashes of members', () => {
   const leaders: readonly (readonly [string, Record<string, MemberHash | Error>, number])[] = [
     ['equal hashes are fine', { b: SOUND, c: SOUND }, 0],
     ['a different hash raises an alarm', { b: SOUND, c: { ...SOUND, hash: 8 } }, 1],

@@ -79,7 +79,7 @@ export class CorruptionCheck {
     const { clock, log, isLeader } = this.#options;
     this.#timer = clock.setTimer(intervalMs, () => {
       void (isLeader() ? this.ofLeader() : Promise.resolve())
-        .catch((err: unknown) => log.warn('the members could not be compared', { err }))
+        .catch((err: unknown) => log.warn('corruption check: the members could not be compared', { err }))
         .finally(() => {
           if (!this.#isStopped) this.every(intervalMs);
         });
@@ -118,11 +118,14 @@ export class CorruptionCheck {
         (compactRevision === before.compactRevision && hash !== before.hash),
     );
     if (wrong === undefined) {
-      log.info('members hold the same history', { rev: before.revision, compared: others.size });
+      log.info('corruption check passed: members hold the same history', {
+        rev: before.revision,
+        compared: others.size,
+      });
       return;
     }
     const [peer, theirs] = wrong;
-    log.error('members hold different histories', { peer, mine: before, theirs });
+    log.error('corruption check failed: members hold different histories', { peer, mine: before, theirs });
     await alarm();
   }
 
@@ -134,7 +137,7 @@ export class CorruptionCheck {
         try {
           found.set(peer, await ask(peer, revision));
         } catch (err) {
-          log.warn('failed to get the hash of a member', { peer, rev: revision, err });
+          log.warn('failed to get the data hash from a member', { peer, rev: revision, err });
         }
       }),
     );

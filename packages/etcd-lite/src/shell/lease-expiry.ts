@@ -22,10 +22,10 @@ const RETRY_MS = 500;
 const REVOKES_AT_ONCE_MAX = 200;
 
 /**
- * The expiry times of leases, which only the leader has. A new leader resets each lease to its last stored remaining time, so keys may
+ * Tracks lease expiry times, on the leader only. A new leader resets each lease to its last stored remaining time, so keys may
  * expire late, but never early.
  * Invariants
- *   LEASE-2  only a leader that a majority has just confirmed proposes to revoke an expired lease
+ *   LEASE-2  a leader proposes revoking an expired lease only right after a majority has confirmed its leadership
  */
 export class LeaseExpiry {
   readonly #options: LeaseExpiryOptions;

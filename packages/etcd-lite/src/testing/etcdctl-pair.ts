@@ -160,7 +160,7 @@ export class EtcdctlPair {
   /** Returns the current revision. Throws if the two stores disagree. */
   async revision(): Promise<number> {
     const [theirs, ours] = await this.run('get x -w json');
-    if (ours.stdout !== theirs.stdout) throw new Error(`${ours.stdout} is not ${theirs.stdout}`);
+    if (ours.stdout !== theirs.stdout) throw new Error(`${ours.stdout} differs from ${theirs.stdout}`);
     return Number(/"revision":(\d+)/.exec(ours.stdout)?.[1]);
   }
 

@@ -70,7 +70,7 @@ export class GrowingCluster {
 
   member(name: string): GrownMember {
     const member = this.#members.get(name);
-    if (member === undefined) throw new Error(`no member ${name}`);
+    if (member === undefined) throw new Error(`no member named ${name}`);
     return member;
   }
 

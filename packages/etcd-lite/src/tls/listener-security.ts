@@ -103,7 +103,7 @@ function readable<T>(prefix: string, side: Side, read: () => T): T {
     return read();
   } catch (error) {
     const names = `--${prefix}cert-file, --${prefix}key-file, --${prefix}trusted-ca-file, --${side}-crl-file`;
-    throw new ConfigError(`${errorMessage(error)} (one of ${names})`);
+    throw new ConfigError(`${errorMessage(error)} (check ${names})`);
   }
 }
 

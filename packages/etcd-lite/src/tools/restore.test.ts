@@ -144,7 +144,7 @@ describe('restore', () => {
   });
 });
 
-describe('arguments of tools', () => {
+describe('command-line arguments of the etcd-lite tools', () => {
   const usage = {
     usage: 'x',
     summary: 'does x',

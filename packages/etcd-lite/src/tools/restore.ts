@@ -61,7 +61,10 @@ export async function restore(argv: readonly string[]): Promise<void> {
   if (flags['mark-compacted'] !== bumpRevision > 0)
     throw new UsageError('--mark-compacted required if --revision-bump > 0');
   if (flags['wal-dir'] !== undefined)
-    throw new UsageError('--wal-dir is not supported', 'the log is in the data directory');
+    throw new UsageError(
+      '--wal-dir is not supported',
+      'the write-ahead log is always kept in the data directory',
+    );
   const cluster = parseInitialCluster(flags['initial-cluster'], flags.name, flags['initial-cluster-token']);
   const problem = advertisingProblem(flags.name, cluster.self.peerUrls, flags['initial-advertise-peer-urls']);
   if (problem !== undefined) throw new UsageError(problem);

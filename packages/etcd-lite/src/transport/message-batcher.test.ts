@@ -149,7 +149,7 @@ describe('message batching', () => {
   });
 });
 
-describe('the followers needed for a quorum', () => {
+describe('choosing the followers needed for a quorum', () => {
   const five = { a: progress(9), b: progress(5), c: progress(8), d: progress(7, 'probe'), e: progress(6) };
   const cases: [string, What, string[]][] = [
     ['with three members, the follower with the longest log', STATUS, ['b']],

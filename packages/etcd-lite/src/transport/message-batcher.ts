@@ -13,7 +13,7 @@ const ASKED_MS = 1000;
 /**
  * Holds back messages that another member does not need immediately, until another message is sent to it or a few milliseconds have passed:
  * - the commit index, because the next append contains it too;
- * - the entry of a single write, if the other members already form a quorum. This member then gets several entries in one batch.
+ * - the entry of a single write, if the other members already form a quorum. The recipient then gets several entries in one batch.
  *
  * As a result, a client that writes keys sequentially causes fewer messages and disk writes. A member with its own clients, which forwards
  * proposals or requests read indexes, gets everything immediately. To Raft this looks like network delay: nothing is lost, and each

@@ -4,11 +4,11 @@ import { crc32c } from './crc32c.ts';
 /**
  * One record in a file: 16 bytes of header, the payload, and zeroes up to a multiple of 8.
  *
- *   magic u32 · payload length u32 · checksum of the record before u32 · checksum u32 (little endian)
+ *   magic u32 · payload length u32 · previous record's checksum u32 · checksum u32 (little endian)
  *
  * The checksum covers the previous one, the length and the payload. Records thus form a chain, and a record in the wrong place is detected
- * like a changed byte. It is CRC-32, which Node computes in native code, ten times faster than CRC-32C in JavaScript, which would take a
- * fifth of a restart. Both detect every burst of up to 32 wrong bits. Frames of the first format, with CRC-32C, can still be read.
+ * like a changed byte. The checksum is CRC-32, which Node computes in native code. CRC-32C in JavaScript is ten times slower and would take
+ * a fifth of the restart time. Both detect every burst of up to 32 wrong bits. Frames of the first format, with CRC-32C, can still be read.
  */
 export const FRAME_HEADER_BYTES = 16;
 const MAGIC = 0x32574c4b; // "KLW2"

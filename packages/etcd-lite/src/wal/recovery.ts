@@ -72,7 +72,7 @@ export async function readWal(
       }
       if (frame.type === 'damaged') throw new WalDamagedError(path, offset, frame.why);
       if (frame.type === 'torn' && !isLast)
-        throw new WalDamagedError(path, offset, 'a later segment follows');
+        throw new WalDamagedError(path, offset, 'the record is incomplete, but a later segment follows');
       // Non-zero bytes after the last record also indicate a torn write, because later sectors of a write may reach the disk without the
       // first one.
       isTorn = frame.type === 'torn' || !isZero(file, offset, file.length);
@@ -104,7 +104,7 @@ class Collector implements WalContents {
     for (const entry of record.entries) {
       const last = this.entries.at(-1)?.index ?? this.snapshot?.index;
       if (last !== undefined && entry.index > last + 1) {
-        throw new WalDamagedError(path, offset, `entry ${entry.index} follows entry ${last}`);
+        throw new WalDamagedError(path, offset, `gap in the log: entry ${entry.index} follows entry ${last}`);
       }
       const first = this.entries[0]?.index ?? entry.index;
       if (entry.index < first) this.entries = [];

@@ -33,9 +33,9 @@ export interface WalOptions {
  *   WAL-2  a record is started only when the one before it has been written
  *   WAL-3  a crash loses at most the record being written; anything else that is missing or changed is detected
  *
- * A segment has its full size from the start, and the next one is created when it is half full. If there is no room for the next one,
- * `isFull` becomes true while half a segment is still free. That is enough to reject clients' writes and continue with everything else. A
- * record for which there is no room waits (`isWaiting`), and is then written again from the beginning.
+ * Segments are preallocated at their full size. The next segment is created when the current one is half full. If the disk has no room
+ * for it, `isFull` becomes true while half a segment is still free, so the member can reject clients' writes and continue with
+ * everything else. A record that does not fit waits for space (`isWaiting`), and is then written again from the beginning.
  */
 export class Wal {
   readonly #options: WalOptions;

@@ -3,5 +3,5 @@ import type { OptionalPart } from './part.ts';
 
 /** The optional parts of the ingress controller. */
 export const PARTS: readonly OptionalPart[] = [
-  gatewayApi, // Gateways with their routes for HTTP, gRPC, TLS, TCP and UDP
+  gatewayApi, // Gateways and their HTTP, gRPC, TLS, TCP and UDP routes
 ];

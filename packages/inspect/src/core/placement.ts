@@ -70,7 +70,7 @@ export async function askPlacements(
   }
   await board.patch(entries('ask', () => null));
   throw new Error(
-    'no scheduler responded: none may be running or leading, or it is the upstream scheduler, which does not keep its scores',
+    'no scheduler responded: either none is running as leader, or the lab uses the upstream scheduler, which does not keep its scores',
   );
 }
 

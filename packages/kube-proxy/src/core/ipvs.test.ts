@@ -44,7 +44,7 @@ function script(listing: string, ports: readonly ServicePort[], own = settings):
   return ipvsScript(listed, virtualServers(ports, own), own.scheduler).split('\n').filter(Boolean);
 }
 
-suite('virtual servers', () => {
+suite('IPVS virtual servers', () => {
   test('a new Service is added with its endpoints, and a Service already in the kernel is not modified', () => {
     assert.deepEqual(script('', [port({}, [here])]), [
       '--add-service --tcp-service 10.96.0.7:80 --scheduler rr',

@@ -51,9 +51,9 @@ interface Endpoint {
 }
 
 /**
- * NetworkPolicies as rules for the pods of one node.
+ * Compiles NetworkPolicies into rules for the pods of one node.
  * Invariants
- *   POLICY-1  a pod that no policy selects for a direction has no rule for it
+ *   POLICY-1  if no policy selects a pod for a direction (ingress or egress), the pod has no rule for that direction
  *   POLICY-2  a connection is allowed if at least one policy allows it
  *   POLICY-3  replies on an allowed connection pass, and a pod can always reach itself
  */

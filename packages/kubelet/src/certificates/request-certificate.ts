@@ -46,7 +46,8 @@ export async function requestCertificate(
     const refusal = getCondition(status?.conditions, 'Denied') ?? getCondition(status?.conditions, 'Failed');
     if (refusal !== undefined)
       throw new Error(`certificate request ${metadata.name}: ${refusal.type}: ${refusal.message ?? ''}`);
-    if (clock.monotonic() > endMs) throw new Error(`certificate request ${metadata.name} is not approved`);
+    if (clock.monotonic() > endMs)
+      throw new Error(`certificate request ${metadata.name} was not approved and signed in time`);
     await clock.sleep(POLL_MS, signal);
   }
 }

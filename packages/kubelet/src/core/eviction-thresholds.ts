@@ -44,7 +44,7 @@ export function parseThresholds(flag: string, texts: readonly string[], graceMs 
     const [signal = '', value = ''] = text.split('<').map((part) => part.trim());
     if (!isSignal(signal) || value === '') {
       const known = SIGNALS.join(', ');
-      throw new Error(`--${flag}: "${text}" is not <signal><<value>; signals are ${known}`);
+      throw new Error(`--${flag}: "${text}" is not of the form SIGNAL<VALUE; signals are ${known}`);
     }
     const isShare = value.endsWith('%');
     const number = isShare ? Number(value.slice(0, -1)) / 100 : amountOf(flag, text, value);

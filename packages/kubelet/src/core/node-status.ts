@@ -232,7 +232,8 @@ function parseQuantities(flag: string, pairs: readonly string[]): Record<string,
   return Object.fromEntries(
     pairs.map((pair) => {
       const [name = '', value = ''] = pair.split('=');
-      if (name === '' || value === '') throw new Error(`--${flag}: "${pair}" is not name=quantity`);
+      if (name === '' || value === '')
+        throw new Error(`--${flag}: "${pair}" is not in the form name=quantity`);
       return [name, value];
     }),
   );

@@ -2,7 +2,7 @@
  * Plans the next actions for a pod, from its spec and the state of its containers. Upstream: `computePodActions` of kuberuntime.
  * Invariants
  *   POD-1  regular containers start only after all init containers have succeeded, in order
- *   POD-2  a container that runs according to its spec is never stopped, unless a rule restarts all containers
+ *   POD-2  a running container that matches its spec is never stopped, unless a restart rule restarts all containers
  *   POD-3  nothing starts in a pod that is being deleted or has ended
  */
 import { isSidecar } from '@kubelab/api';

@@ -1,7 +1,7 @@
 /**
  * Derives a pod's status from the state of its containers. Upstream: `generateAPIPodStatus`, `getPhase`, `status/generate.go`.
  * Invariants
- *   STATUS-1  a terminal phase is never left
+ *   STATUS-1  a pod never leaves a terminal phase
  *   STATUS-2  a condition's transition time changes only together with its status
  */
 import { isPodTerminal, podRequests, quantityOf } from '@kubelab/api';

@@ -124,7 +124,7 @@ describe('environment', () => {
     assert.equal(resource('limits.memory', '1Mi'), '64');
     assert.equal(resource('requests.cpu'), '1'); // rounded up
     assert.equal(resource('requests.cpu', '1m'), '250');
-    assert.equal(resource('limits.cpu'), '4'); // defaults to the node's
+    assert.equal(resource('limits.cpu'), '4'); // defaults to the node's CPU count
   });
 
   test('service variables follow enableServiceLinks, and the kubernetes Service is always included', () => {

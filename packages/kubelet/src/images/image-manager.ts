@@ -39,9 +39,10 @@ const BACK_OFF_SHOWS_AFTER_MS = 1_000;
 const RATE_LIMIT = /toomanyrequests|too many requests|rate limit/i;
 
 /**
- * Provides images for containers according to their pull policy: from the engine, from the sources in order, or from a registry.
+ * Provides images for containers according to their pull policy: from the container engine, from the image sources (tried in order),
+ * or from a registry.
  * Invariants
- *   IMAGE-1  an image is fetched only once at a time, even if several containers wait for it
+ *   IMAGE-1  only one fetch of an image runs at a time, even if several containers wait for it
  */
 export class ImageManager {
   readonly #options: ImageManagerOptions;

@@ -24,9 +24,9 @@ const SYNC_MS = 5_000;
 const FILE_NAME_BYTES_MAX = 255;
 
 /**
- * Provides the logs of containers as files, as log collectors expect them. A CRI runtime writes them itself. Those of a Docker engine are
- * only copied while a pod of this node mounts the folder. Those of static pods are always copied, because `kubectl logs` may not work
- * when one of them fails.
+ * Provides container logs as the files that log collectors expect. A CRI runtime writes these files itself. With a Docker engine, logs are
+ * only copied while a pod on this node mounts the log folder. The logs of static pods are always copied, because `kubectl logs` may not
+ * work when a static pod fails.
  * Invariants
  *   LOG-1  a pod's logs are kept as long as the pod exists, even if the kubelet does not know about the pod yet
  */

@@ -15,7 +15,7 @@ export function runCommand(program: string, args: readonly string[], input = '')
       errors = (errors + chunk.toString('utf8')).slice(-2000);
     });
     child.once('error', reject);
-    child.stdin.on('error', () => undefined); // if the program ends without reading its input, its exit code is reported
+    child.stdin.on('error', () => undefined); // if the program exits without reading its input, its exit code is reported
     child.once('close', (code) => {
       if (code === 0) resolve(output);
       else reject(new Error(`${program} ${args.join(' ')}: ${errors.trim() || `exit code ${code}`}`));

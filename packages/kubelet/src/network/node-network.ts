@@ -46,7 +46,7 @@ export interface NodeNetworkOptions extends Pick<KubeletContext, 'nodeName' | 'c
 /**
  * Sets up the node's part of the pod network, like flannel: routes to the other nodes' pods, masquerade to the outside, host ports.
  * Invariants
- *   NET-1  only routes with the kubelet's mark and its own nft table or iptables chains are ever changed
+ *   NET-1  the kubelet changes only the routes that it has marked as its own, and only its own nft table or iptables chains
  */
 export class NodeNetwork {
   readonly #options: NodeNetworkOptions;

@@ -1,9 +1,9 @@
 /**
- * The kubelet evicts a running pod (reason `Evicted`) for two kinds of causes:
+ * The kubelet evicts a running pod (reason `Evicted`) in two cases:
  * - The node is short of memory, disk, inodes or process ids. `core/eviction.ts` chooses the pod and builds the message.
  * - The pod has written more than its own limits allow: `core/eviction-for-storage.ts`.
- * A new pod that is refused during such a shortage has the same reason: `pods/admit-pod.ts`.
- * The causes in other processes, such as taints and preemption, are listed in `core/why/eviction.ts` of `inspect`.
+ * A new pod that is rejected while the node is short of these resources also gets the reason `Evicted`: `pods/admit-pod.ts`.
+ * Evictions by other components, such as for taints and preemption, are listed in `core/why/eviction.ts` of `inspect`.
  */
 import { errorMessage } from '@kubelab/component-base';
 import type { KubeletContext } from '../context.ts';

@@ -107,7 +107,8 @@ export function evictionThresholds(flags: KubeletFlags): Threshold[] {
   const graces = flags['eviction-soft-grace-period'].map((text) => {
     const [signal = '', duration = ''] = text.split('=');
     const ms = parseDuration(duration);
-    if (ms === undefined) throw new Error(`--eviction-soft-grace-period: "${text}" is not signal=duration`);
+    if (ms === undefined)
+      throw new Error(`--eviction-soft-grace-period: "${text}" does not have the form signal=duration`);
     return [signal, ms] as const;
   });
   return [

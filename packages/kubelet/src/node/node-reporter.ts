@@ -273,7 +273,7 @@ export function parseTaints(texts: readonly string[]): Taint[] {
   return texts.map((text) => {
     const [, key = '', value = '', effect = ''] = /^([^=:]+)(?:=([^:]*))?:(\w+)$/.exec(text) ?? [];
     if (key === '' || !EFFECTS.has(effect)) {
-      throw new Error(`--register-with-taints: "${text}" is not key=value:effect`);
+      throw new Error(`--register-with-taints: "${text}" is not in the form key=value:effect`);
     }
     return { key, effect, ...(value === '' ? {} : { value }) };
   });

@@ -42,7 +42,7 @@ export async function diskSignals(path: string): Promise<Disk | undefined> {
       inodes: { available: ffree, capacity: files },
     };
   } catch {
-    return undefined; // it was not created yet
+    return undefined; // the path does not exist yet
   }
 }
 

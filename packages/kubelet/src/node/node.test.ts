@@ -69,7 +69,7 @@ test('a hung API request delays one lease renewal, but the lease is not lost', a
   client.intercept(async ({ verb }) => {
     if (verb !== 'update' || !hangs) return undefined;
     hangs = false;
-    await clock.sleep(1_000); // the timeout of a call
+    await clock.sleep(1_000); // the request timeout
     return new Error('timed out');
   });
   await clock.advance(2_000); // the renewal hung from 1 s to 2 s, and was retried immediately

@@ -57,7 +57,7 @@ async function relistUntil(options: PlegOptions, ended: Promise<void>, signal: A
     }
   };
   const relisting = relist();
-  relisting.catch(() => undefined); // the error comes from the abort below, or `Promise.race` reports it
+  relisting.catch(() => undefined); // safe to ignore: either the abort below caused the error, or `Promise.race` reports it
   try {
     await Promise.race([ended, relisting]);
   } catch (error) {

@@ -19,7 +19,7 @@ const RELIST_MS = 10_000;
  * Runs one worker for each pod that is bound to this node or exists in its runtime.
  * Invariants
  *   MANAGER-1  no container is started or removed before both the API's pods and the runtime's containers are known
- *   MANAGER-2  a pod that a reset restores with its uid starts again, after its earlier containers are gone
+ *   MANAGER-2  if a reset restores a pod with the same UID, the pod starts again once its earlier containers have been removed
  */
 export class PodManager {
   readonly #deps: PodDeps;

@@ -111,7 +111,7 @@ export class PodWorker implements WorkerHandle {
   #hurry(graceSeconds: number): void {
     if (this.#stop !== undefined && graceSeconds < this.#stop.graceSeconds) this.#stop.hurry(graceSeconds);
     for (const id of this.#view.killing) {
-      this.#deps.runtime.stopContainer(id, graceSeconds).catch(() => undefined); // the first stop continues
+      this.#deps.runtime.stopContainer(id, graceSeconds).catch(() => undefined); // the original stop call continues
     }
   }
 

@@ -20,7 +20,7 @@ class ProbedRuntime extends HollowRuntime {
     this.asked.push(name);
     const ok = this.answers[name] ?? false;
     const result: ExecResult = { exitCode: ok ? 0 : 1, output: 'no', timedOut: false };
-    return result as never; // a hollow runtime never returns a result
+    return result as never; // cast because the hollow runtime's execSync is declared to never return
   }
 }
 

@@ -57,7 +57,8 @@ interface Change extends ResourceChange {
 }
 
 /**
- * Gives the pod and its running containers the allocated resources. Returns true after a change, which needs another pass.
+ * Applies the allocated resources to the pod and its running containers. Returns true if anything changed, in which case the pod must
+ * be synced again.
  * Invariants
  *   RESIZE-1  the status shows resources only once they are in effect
  *   RESIZE-2  a memory limit is not lowered below the current usage

@@ -32,8 +32,8 @@ const CLEARABLE = [
 /**
  * Writes the statuses of pods: only the newest one, and one write at a time for each pod. Callers need not wait.
  * Invariants
- *   STATUS-3  a status is only written to the right pod: the request has its uid as a precondition
- *   STATUS-4  if others have changed the status since, it is written again, for example after the node was considered dead
+ *   STATUS-3  a status is only written to the right pod: the request has the pod's uid as a precondition
+ *   STATUS-4  the status is written again if another component has changed it, for example because the node was considered dead
  *   STATUS-5  other components' conditions stay as they are in the API, including those that the kubelet has not seen yet
  */
 export class StatusWriter {
@@ -69,7 +69,7 @@ export class StatusWriter {
     entry.status = status;
     this.#pending.set(uid, entry);
     if (!entry.isWriting && isOverruled(pod, status, entry.accepted)) entry.written = undefined; // STATUS-4
-    if (entry.isWriting) return; // the write in progress checks again before it ends
+    if (entry.isWriting) return; // the write in progress checks for a newer status before it finishes
     entry.isWriting = true;
     entry.running = this.#write(uid, entry).finally(() => {
       entry.isWriting = false;
@@ -100,7 +100,7 @@ export class StatusWriter {
     while (this.#pending.get(uid) === entry && !this.#isStopped) {
       const text = JSON.stringify(entry.status);
       if (text === entry.written) {
-        entry.isWriting = false; // synchronously, so that the next status starts a new write
+        entry.isWriting = false; // reset synchronously, so that the next status starts a new write
         return;
       }
       const target = this.#target(entry.pod);

@@ -11,7 +11,7 @@ export const PAUSE_IMAGE = 'kubelab/pause:1';
 export async function pauseArchive(): Promise<Readable> {
   const { pack } = await import('tar-stream');
   const elf = pauseElf(ARCH);
-  if (elf === undefined) throw new RuntimeError('refused', `there is no pause program for ${ARCH}`);
+  if (elf === undefined) throw new RuntimeError('refused', `there is no pause binary for ${ARCH}`);
   const layer = pack();
   layer.entry({ name: 'pause', mode: 0o755, mtime: new Date(0) }, elf);
   layer.finalize();

@@ -9,9 +9,10 @@ const ALL_POWERFUL_GROUPS = ['system:masters', 'kubeadm:cluster-admins'];
 export type AuthorizerOptions = Pick<KubeletContext, 'client' | 'clock' | 'nodeName'>;
 
 /**
- * Authorizes requests to the kubelet's port. The API server is identified by its certificate; for other users the API server is asked.
+ * Authorizes requests to the kubelet's port. The kubelet identifies the API server by its certificate, and asks the API server about
+ * all other users.
  * Invariants
- *   AUTH-1  no request is allowed without a verified certificate or a token that the API has confirmed
+ *   AUTH-1  no request is allowed without a verified certificate or a token that the API server has confirmed
  */
 export class Authorizer {
   readonly #auth: DelegatedAuth;

@@ -102,7 +102,7 @@ export async function sendLog(
   response: ServerResponse,
 ): Promise<number> {
   const stop = new AbortController();
-  response.once('close', () => stop.abort(new Error('the reader is gone')));
+  response.once('close', () => stop.abort(new Error('the client has disconnected')));
   response.writeHead(200, { 'Content-Type': 'text/plain', 'Transfer-Encoding': 'chunked' });
   response.flushHeaders();
   let left = query.limitBytes ?? Number.POSITIVE_INFINITY;

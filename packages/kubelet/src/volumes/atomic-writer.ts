@@ -28,12 +28,12 @@ const DATA = '..data';
 
 /**
  * Writes a payload atomically, so that readers see either all old or all new files. The files are in a separate folder, to which the
- * symlink `..data` points. It is replaced by one rename. The names in the volume are symlinks through `..data`. Upstream:
+ * symlink `..data` points. A single rename replaces that symlink. The names in the volume are symlinks through `..data`. Upstream:
  * `volume/util/atomic_writer.go`.
- * The calls are synchronous: there are two dozen for each pod, and running one in a worker thread costs several times as much as the call
- * itself.
+ * The file system calls are synchronous: there are two dozen for each pod, and running one in a worker thread costs several times as
+ * much as the call itself.
  * Invariants
- *   VOL-1  no path of a payload leaves the volume
+ *   VOL-1  no path in a payload points outside the volume
  */
 export function writeAtomically(folder: string, payload: Payload, groupId?: number): boolean {
   for (const path of payload.keys()) checkPath(path);

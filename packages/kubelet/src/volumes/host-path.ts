@@ -15,7 +15,7 @@ const ENGINE_PATHS = [
 ];
 
 /**
- * Protects paths that no pod may access: engine sockets and kubelab's own folders.
+ * Protects paths that no pod may access: container engine sockets and kubelab's own folders.
  * Invariants
  *   HOSTPATH-1  only the real path is mounted, and never one inside a protected path; protected paths below it are hidden
  */
@@ -34,7 +34,9 @@ export function hostPathGuard(ownPaths: readonly string[]): HostPathGuard {
       for (const name of guarded) {
         const realGuarded = await realPathOfExisting(name);
         if ([resolve(path), real].some((candidate) => contains(realGuarded, candidate))) {
-          throw new VolumeError(`hostPath ${path} is refused: ${name} belongs to the node itself`);
+          throw new VolumeError(
+            `hostPath ${path} is not allowed: ${name} is reserved for the container engine or kubelab`,
+          );
         }
       }
       return real;

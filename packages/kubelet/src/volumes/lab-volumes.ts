@@ -48,8 +48,8 @@ export async function cleanFolders(
 }
 
 /**
- * The folders of volumes of the lab's own classes. They are created when a pod mounts them for the first time, and remain after the pod,
- * the kubelet and the node have ended.
+ * The folders that back volumes of the lab's own storage classes. They are created when a pod mounts them for the first time, and outlive
+ * the pod, the kubelet and the node.
  * Invariants
  *   LABVOL-1  a volume handle never resolves to a path outside its driver's folder
  */
@@ -68,7 +68,7 @@ export class LabVolumes {
     const { nodeDir, sharedDir } = this.#options;
     if (driver !== NODE_DRIVER && driver !== SHARED_DRIVER) return undefined;
     const parent = driver === NODE_DRIVER ? nodeDir : sharedDir;
-    if (parent === undefined) throw new VolumeError('this node has no shared folder');
+    if (parent === undefined) throw new VolumeError('this node has no shared folder for lab volumes');
     if (!HANDLE.test(volumeHandle))
       throw new VolumeError(`volume handle "${volumeHandle}" does not belong to a lab volume`); // LABVOL-1
     const folder = join(parent, volumeHandle);

@@ -27,7 +27,9 @@ export async function loopDevice(file: string): Promise<string> {
     }
   } catch (error) {
     if (await isInUserNamespace())
-      throw new VolumeError('block volumes need loop devices, which are not available on a rootless engine');
+      throw new VolumeError(
+        'block volumes need loop devices, which are not available on a rootless container engine',
+      );
     throw new VolumeError(`cannot create a loop device on this node: ${errorMessage(error)}`);
   }
 }

@@ -45,7 +45,9 @@ export async function mountShare(
     await runCommand('mount.nfs', [source, folder, ...flags]);
   } catch (error) {
     if (await isInUserNamespace())
-      throw new VolumeError(`cannot mount ${source}: NFS mounts are not available on a rootless engine`);
+      throw new VolumeError(
+        `cannot mount ${source}: NFS mounts are not available on a rootless container engine`,
+      );
     if ((error as NodeJS.ErrnoException).code === 'ENOENT')
       throw new VolumeError(
         `cannot mount ${source}: this node has no mount.nfs; install the package nfs-common (nfs-utils) on it`,

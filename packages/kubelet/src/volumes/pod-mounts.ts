@@ -5,7 +5,7 @@ import { promisify } from 'node:util';
 import { runCommand } from '../network/commands.ts';
 
 /**
- * Folders of pods on which the kubelet itself mounts something, for one kind of volume.
+ * Manages the mount points that the kubelet itself creates in pod folders, for one volume plugin.
  * Invariants
  *   MOUNT-1  nothing below a mount is ever removed: only empty folders are deleted
  */

@@ -61,7 +61,7 @@ export type VolumePaths = ReadonlyMap<string, string>;
 const IMAGE_MARK = 'image:';
 
 /**
- * Provides the volumes of pods as folders on the node. The setup is idempotent, and repeating it updates data from the API.
+ * Provides the volumes of pods as folders on the node. The setup is idempotent, and repeating it refreshes data that comes from the API.
  * Invariants
  *   VOL-2  a sub-path never resolves to a path outside its volume, even through symlinks
  */

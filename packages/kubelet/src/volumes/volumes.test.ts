@@ -68,7 +68,7 @@ describe('hostPath', () => {
       '/var/run/docker.sock',
       '/var/lib/docker/volumes',
     ];
-    for (const path of refused) await assert.rejects(guard.resolve(path), /is refused/, path);
+    for (const path of refused) await assert.rejects(guard.resolve(path), /is not allowed/, path);
     assert.equal(await guard.resolve(join(folder, 'free')), join(folder, 'free'));
     assert.equal(await guard.resolve(folder), folder);
     assert.deepEqual(await guard.hiddenBelow(folder), [own]);
@@ -187,7 +187,7 @@ describe('a pod’s volumes', () => {
     await clock.advance(10 * 60_000);
     await volumes.setUp(wanted);
     assert.equal((await read())['token'], 'token-1');
-    await clock.advance(45 * 60_000); // after four fifths of its lifetime
+    await clock.advance(45 * 60_000); // past 80% of the token's lifetime
     await volumes.setUp(wanted);
     assert.equal((await read())['token'], 'token-2');
   });

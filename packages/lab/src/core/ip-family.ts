@@ -30,7 +30,7 @@ export function labNetworks(family: LabIpFamily, network: LabNetwork | undefined
   const services = subnets('serviceSubnet', network?.serviceSubnet, family, DEFAULT_SERVICE_CIDRS);
   const six = pods.find((cidr) => ipFamilyOf(cidr) === 'IPv6');
   if (six !== undefined && (parseNetwork(six)?.prefixBits ?? 0) > IPV6_POD_BITS_MAX)
-    throw new UsageError(`podSubnet ${six} is too small`, 'each node needs a /64 of it');
+    throw new UsageError(`podSubnet ${six} is too small`, 'each node needs a /64 from this subnet');
   return { clusterCidr: pods.join(','), serviceCidr: services.join(',') };
 }
 

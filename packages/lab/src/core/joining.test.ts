@@ -20,7 +20,7 @@ const joined: JoinedLab = {
   images: 'https://10.89.7.32:5443',
 };
 
-suite('a node that joins', () => {
+suite('joining a node to a cluster', () => {
   test("tokens have kubeadm's format", () => {
     assert.deepEqual(parseToken('abcdef.0123456789abcdef'), { id: 'abcdef', secret: '0123456789abcdef' });
     for (const text of ['', 'abcdef', 'ABCDEF.0123456789abcdef', 'abcdef.0123456789abcdef '])

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
 import { lastError } from './last-error.ts';
 
-suite("finding the last error in a member's log", () => {
+suite("finding the last error in a component's log", () => {
   const cases: readonly (readonly [string, readonly string[], string])[] = [
     [
       'the last error, with its cause',

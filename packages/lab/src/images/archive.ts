@@ -75,7 +75,7 @@ export async function readArchive(path: string, scratch: string, name?: string):
     tags: RepoTags ?? [],
   }));
   if (images.every(({ tags }) => tags.length === 0))
-    throw new Error(`${path} has no image names: save it by name, not by ID, or name it with --as`);
+    throw new Error(`${path} has no image names: save the image by name, not by ID, or name it with --as`);
   const isPlain = manifest !== undefined && name === undefined && manifest[0] !== 0xef;
   if (isPlain) return { path: unpacked, images };
   const rewritten = `${scratch}/engine.tar`;

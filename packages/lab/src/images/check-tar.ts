@@ -62,9 +62,7 @@ export async function checkTar(parts: AsyncIterable<Uint8Array>, rules: TarRules
     for await (const part of parts) {
       bytesLeft -= part.length;
       if (bytesLeft < 0)
-        throw new TarRefusal(
-          `${rules.file} was rejected: it contains too much data that belongs to no entry`,
-        );
+        throw new TarRefusal(`${rules.file} was rejected: it contains too much data outside its tar entries`);
       yield part;
     }
   }

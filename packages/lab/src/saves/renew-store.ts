@@ -97,7 +97,7 @@ export async function renewStore(
   const members = membersOf(plan, 'etcd');
   if (!describeLab(plan).canRebuildEtcd)
     throw new Error(
-      `etcd is not working (${fault}), and a reset cannot rebuild etcd that runs in pods or is not kubelab's own`,
+      `etcd is not working (${fault}), and a reset cannot rebuild etcd if it runs in pods or is not kubelab's own`,
     );
   const last = await lastRenewal(lab);
   const remains = last?.isDone === false ? undefined : await remainsOf(store);

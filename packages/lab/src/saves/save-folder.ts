@@ -100,7 +100,7 @@ export class SaveFolder {
       const text = await promisify(gunzip)(packed, { maxOutputLength: OBJECTS_BYTES_MAX });
       const entries = JSON.parse(text.toString()) as [string, string][];
       if (entries.length !== save.objectCount || entries.flat().some((part) => typeof part !== 'string'))
-        throw new Error(`it does not contain ${save.objectCount} objects`);
+        throw new Error(`it does not contain the expected ${save.objectCount} objects`);
       return new Map(entries.map(([key, value]) => [key, { value }]));
     } catch (error) {
       throw damaged(save, `${OBJECTS}: ${errorMessage(error)}`);

@@ -45,7 +45,7 @@ export async function runAt(
   const lines = (await messages)?.split('\n').filter(Boolean) ?? [];
   const serious = lines.find((line) => !HARMLESS.test(line));
   if (code === 0 || (code === 1 && lines.length > 0 && serious === undefined)) return (await said) ?? '';
-  throw new Error(`volume data (${place.name}): ${serious ?? `exit ${code}`}`);
+  throw new Error(`volume data (${place.name}): ${serious ?? `exit code ${code}`}`);
 }
 
 const XATTRS = ['--xattrs', '--xattrs-include=*', '--xattrs-exclude=security.selinux'];

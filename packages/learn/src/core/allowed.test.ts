@@ -27,8 +27,8 @@ test("LEARN-2 a command is rejected if it reaches outside the lab, or stops the 
     ['learn some/folder', /cannot be used/],
     ['learn ..', /cannot be used/],
     ['learn shell -- id', /cannot be used/],
-    ['stop', /specify a member/],
-    ['stop -n node01', /specify a member/],
+    ['stop', /specify a node or component/],
+    ['stop -n node01', /specify a node or component/],
     ['kill node01 controlplane', /run on controlplane/],
   ] as const;
   for (const [line, refusal] of cases) assert.throws(() => allowed(line), refusal, line);

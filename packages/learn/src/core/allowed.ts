@@ -40,9 +40,11 @@ export function allowedCommand([verb = '', ...rest]: readonly string[], lab: str
     else throw new Error(`"${word}" cannot be used within a lesson`);
   }
   if (ON_MEMBERS.includes(verb) && words.length === 0 && !flags.includes('--help'))
-    throw new Error(`specify a member: kubelab ${verb} ${LESSON_NODES[1]}`);
+    throw new Error(`specify a node or component: kubelab ${verb} ${LESSON_NODES[1]}`);
   if (FAULTS.includes(verb) && words.includes(LESSON_NODES[0]))
-    throw new Error(`this terminal and the checks run on ${LESSON_NODES[0]}: try it with ${LESSON_NODES[1]}`);
+    throw new Error(
+      `this terminal and the checks run on ${LESSON_NODES[0]}: try the command on ${LESSON_NODES[1]} instead`,
+    );
   return [verb, `--name=${lab}`, ...flags, ...words];
 }
 

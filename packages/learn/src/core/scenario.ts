@@ -47,7 +47,7 @@ export function parseScenario(text: string, fallbackTitle: string): Scenario {
   const top = fieldsOf(JSON.parse(text), 'the file');
   const details = fieldsOf(top.details, 'details');
   const steps = listOf(details.steps, 'details.steps');
-  if (steps.length > STEPS_MAX) throw new Error(`a lesson has at most ${STEPS_MAX} steps`);
+  if (steps.length > STEPS_MAX) throw new Error(`a lesson can have at most ${STEPS_MAX} steps`);
   const hosts = fieldsOf(details.assets, 'details.assets');
   const image = lineOf(fieldsOf(top.backend, 'backend'), 'imageid', 'backend.') ?? '';
   return {
@@ -120,6 +120,6 @@ function listOf(value: unknown, place: string): readonly unknown[] {
 /** Reads a string field as a single line. Control characters are replaced with spaces, because titles are printed on terminals. */
 function lineOf(fields: Fields, name: string, prefix: string): string | undefined {
   const value = fields[name] ?? '';
-  if (typeof value !== 'string') throw new Error(`${prefix}${name} is not text`);
+  if (typeof value !== 'string') throw new Error(`${prefix}${name} is not a string`);
   return value.replaceAll(/\p{Cc}+/gu, ' ').trim() || undefined;
 }

@@ -195,7 +195,7 @@ export class Calls {
 function machineOf(lab: OpenLab, query: URLSearchParams): Machine {
   const node = query.get('node') ?? LESSON_NODES[0];
   if (!LESSON_NODES.some((name) => name === node))
-    throw new Error(`the machines of a lesson are ${LESSON_NODES.join(' and ')}`);
+    throw new Error(`unknown node: the machines of a lesson are ${LESSON_NODES.join(' and ')}`);
   return new Machine(lab, node);
 }
 

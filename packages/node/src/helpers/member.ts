@@ -91,7 +91,7 @@ async function runHelper<S extends FlagSpecs>(
 ): Promise<void> {
   const { signal } = context;
   const log = createLogger(helper.name);
-  log.info('starting for a new pod');
+  log.info('starting the helper for a new pod');
   let stop: (() => unknown) | undefined;
   try {
     await startHelper(helper, words, { ...context, onStop: (given) => void (stop = given) });

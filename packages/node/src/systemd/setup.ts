@@ -29,7 +29,7 @@ export async function setUpSystemd(
 ): Promise<void> {
   const data = flags['data-dir'];
   if (!['cgroup.controllers', 'systemd'].some((name) => existsSync(join('/sys/fs/cgroup', name))))
-    throw new Error('systemd needs cgroup v2, or the hierarchy name=systemd of cgroup v1 on the host');
+    throw new Error('systemd needs cgroup v2, or cgroup v1 with the name=systemd hierarchy, on the host');
   await keepOnVolume(data);
   await installSshKeys(flags['config-dir']);
   const { PATH, NODE_COMPILE_CACHE, MALLOC_ARENA_MAX } = process.env;

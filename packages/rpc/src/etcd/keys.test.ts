@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { prefixEnd } from './keys.ts';
 
-describe('the end of a prefix', () => {
+describe('the range end for a prefix', () => {
   const cases: readonly (readonly [string, number[], number[]])[] = [
     ['increments the last byte', [97, 98], [97, 99]],
     ['increments the previous byte if the last one is 0xff', [97, 255, 255], [98]],

@@ -54,7 +54,7 @@ suite('Go-compatible JSON parsing', () => {
   }
 });
 
-suite('messages as JSON', () => {
+suite('JSON encoding of gRPC messages', () => {
   test('the JSON parser accepts camelCase and snake_case names, and reads 64-bit integers without losing precision', () => {
     const text = '{"key":"Zm9v","rangeEnd":"","min_mod_revision":9007199254740993,"limit":"3","x":1}';
     const range = request('KV', 'Range', text) as Record<string, unknown>;

@@ -1,8 +1,8 @@
 /**
- * Cache — the nodes and their pods, as the scheduler assumes them to be: what the watch has shown, and decisions that it has not shown yet
- * (assumed pods). Scheduling a pod is synchronous, so the cache itself serves as upstream's snapshot.
+ * Cache — the nodes and their pods, as the scheduler assumes them to be: the state reported by the watch, plus scheduling decisions that
+ * the watch has not reported yet (assumed pods). Scheduling a pod is synchronous, so the cache itself serves as upstream's snapshot.
  * Invariants
- *   SCHED-2  a pod is on one node at most, and the node's sums include it exactly once
+ *   SCHED-2  a pod is on one node at most, and the node's resource totals include it exactly once
  *   SCHED-3  an assumed pod reserves its resources until the watch shows it bound or deleted, or the binding is
  *            known to have failed
  */

@@ -9,9 +9,9 @@ const NO_IMAGES: ReadonlyMap<string, number> = new Map();
 const NO_PODS: readonly PodInfo[] = [];
 
 /**
- * One node with the pods on it (bound, or assumed to be) and the sums over them.
+ * One node with the pods on it (bound, or assumed to be) and their resource totals.
  * Invariant
- *   SCHED-2  requested is always the sum over pods
+ *   SCHED-2  `requested` is always the sum of the pods' requests
  */
 export class NodeInfo {
   readonly name: string;

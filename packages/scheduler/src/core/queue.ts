@@ -5,10 +5,10 @@
  * - unschedulable: failed, and waits for an event that one of the rejecting plugins has registered for
  * - gated: has scheduling gates, or a resource claim that does not exist yet; waits for an update of the pod
  *
- * The queue takes the time as an argument and sets no timers; `nextDueMs` returns when it has to be checked again.
+ * The queue takes the time as an argument and sets no timers; `nextDueMs` returns the time at which it has to be checked again.
  * Invariants
  *   SCHQ-1  a pod is in only one place
- *   SCHQ-2  an event moves exactly the unschedulable pods that were rejected by a plugin that registered for it
+ *   SCHQ-2  an event moves exactly those unschedulable pods that were rejected by a plugin registered for that event
  *   SCHQ-3  a pod never starves: after five minutes it is tried again without an event
  */
 import { assert } from '@kubelab/component-base';

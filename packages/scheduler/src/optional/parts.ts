@@ -5,5 +5,5 @@ import type { OptionalPart } from './part.ts';
 /** The optional parts of the scheduler. They are loaded at startup, because they must watch for their objects. */
 export const PARTS: readonly OptionalPart[] = [
   devices, // allocates devices to ResourceClaims
-  csi, // the limits and the free space that storage drivers report
+  csi, // checks the limits and the free space that storage drivers report
 ];

@@ -41,8 +41,9 @@ export interface SpdyOptions {
 /**
  * One end of an SPDY/3.1 connection over any byte stream.
  * Invariants
- *   SPDY-1  everything written to a stream is sent in order, and before the end of the stream
- *   SPDY-2  a slow reader slows the writer down: by windows if the other end respects them, or else by pausing the connection
+ *   SPDY-1  everything written to a stream is sent in order, and the stream ends only after all of it has been sent
+ *   SPDY-2  a slow reader slows the writer down: through flow-control windows if the other end respects them, or else by pausing
+ *           the connection
  */
 export class SpdyConnection {
   readonly #transport: Duplex;

@@ -21,7 +21,7 @@ function planned(driver: DriverName, more: Partial<LabRequest> = {}) {
 
 const podsOf = (driver: DriverName) => memberPods(planned(driver), (member) => `/lab/${member}`);
 
-suite('pods that represent members', () => {
+suite('pods that represent cluster components', () => {
   test('each control plane component gets one mirror pod, and each non-hollow node gets a DNS pod and a kube-proxy pod', () => {
     const names = podsOf('netns').map(({ pod }) => pod.metadata.name);
     assert.deepEqual(names.toSorted(), [

@@ -56,7 +56,7 @@ async function ticksPass(own: { ticks: number }): Promise<void> {
   await eventually('five ticks', () => own.ticks > wanted);
 }
 
-suite('members that share a process', () => {
+suite('components that share a process', () => {
   test('SHARE-1 a partitioned component in a shared process loses its connections and refuses new ones', async (t) => {
     const { host, a, b } = await twoMembers(t);
     const [toA, toB] = [a.open(), b.open()];

@@ -125,10 +125,10 @@ class HostedMember implements RunningProcess {
     const { clock, fatal } = this.#scope;
     const prepared = await prepareMember(member, argv, { log: this.#log, clock, fatal });
     if (typeof prepared === 'string')
-      throw new UsageError('cannot start a component with arguments that only print its help or version');
+      throw new UsageError('cannot start the component: its arguments only print its help or version');
     if (this.#isEnding) return;
     this.#stop = () => void prepared.stop().then(() => this.#endAs('exit 0'));
-    this.#stopParts = () => prepared.stopParts(new Error('the member has exited'));
+    this.#stopParts = () => prepared.stopParts(new Error('the component has exited'));
     this.readCutFile();
     await member.start({ ...prepared.context, stop: this.#stop }).catch((error: unknown) => {
       if (!prepared.context.signal.aborted) throw error;

@@ -27,7 +27,7 @@ export function parseEncryptionConfig(text: string): EncryptionRule[] {
   const config = recordAt(parse(text.replace(/^\ufeff/, '')), 'the file');
   const { kind, apiVersion, resources, ...unknown } = config;
   if (kind !== 'EncryptionConfiguration' || apiVersion !== 'apiserver.config.k8s.io/v1')
-    throw new TypeError('want kind EncryptionConfiguration of apiserver.config.k8s.io/v1');
+    throw new TypeError('expected kind EncryptionConfiguration and apiVersion apiserver.config.k8s.io/v1');
   refuseUnknown(unknown, '');
   return listAt(resources, 'resources').map((rule, index) => ruleOf(rule, `resources[${index}]`));
 }
@@ -99,7 +99,7 @@ function kmsOf(value: unknown, path: string): KmsSettings {
 function secretOf(value: unknown, lengths: readonly number[], path: string): Uint8Array {
   const isBase64 = typeof value === 'string' && /^[A-Za-z0-9+/\s]+={0,2}\s*$/.test(value);
   const secret = isBase64 ? Buffer.from(value, 'base64') : undefined;
-  if (secret === undefined) throw new TypeError(`${path}: must be a key in base64`);
+  if (secret === undefined) throw new TypeError(`${path}: must be a base64-encoded key`);
   if (!lengths.includes(secret.length))
     throw new TypeError(`${path}: has ${secret.length} bytes; must have ${lengths.join(', ')}`);
   return secret;

@@ -130,7 +130,7 @@ test('the first matching rule applies, and wildcards match groups and resources'
 });
 
 const BAD: [text: string, message: RegExp][] = [
-  ['kind: Pod', /want kind EncryptionConfiguration/],
+  ['kind: Pod', /expected kind EncryptionConfiguration/],
   [configOf([]), /resources\[0\]\.providers: at least one is required/],
   [configOf([{ rot13: {} }]), /unknown provider "rot13"; supported providers are identity, kms, aescbc/],
   [

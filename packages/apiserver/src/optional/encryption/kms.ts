@@ -102,7 +102,7 @@ export class KmsProvider implements Cipher {
   decrypt(value: Uint8Array, context: string): Uint8Array {
     const stored = encryptedObject().decode(Buffer.from(value));
     const cipher = this.#sources.get(idOf(stored));
-    if (cipher === undefined) throw new Error('its key was not decrypted');
+    if (cipher === undefined) throw new Error("the value's encryption key has not been decrypted");
     return cipher.decrypt(stored.encryptedData, context);
   }
 

@@ -69,7 +69,7 @@ const RULES: Readonly<Record<Part, Readonly<Record<string, FlagRule>>>> = {
     'cluster-name': NO_EFFECT,
     // Accept both an empty value and `external`. Upstream's controller manager runs the same controllers for both values, because it has no
     // built-in cloud controllers.
-    'cloud-provider': always(['', 'external'], (setting) => setting.fail('expected external')),
+    'cloud-provider': always(['', 'external'], (setting) => setting.fail('expected "external"')),
   },
 };
 

@@ -44,7 +44,7 @@ export class Setting {
   /** Rejects a security restriction that kubelab cannot enforce. */
   refuse(why: string): never {
     return this.fail(
-      `${why}, so the cluster would be more open than the file describes`,
+      `${why}, so the cluster would be less restricted than the file describes`,
       'remove the setting to create the cluster without it',
     );
   }

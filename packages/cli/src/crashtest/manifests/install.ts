@@ -150,7 +150,9 @@ export class Installation {
             await client.patch(type, own.metadata, own, { type: 'merge', timeoutMs: WAIT_MS });
         });
       } catch (cause) {
-        throw new Error(`cannot apply ${nameOf(object)} of the manifests: ${errorMessage(cause)}`, { cause });
+        throw new Error(`cannot apply ${nameOf(object)} from the manifests: ${errorMessage(cause)}`, {
+          cause,
+        });
       }
     }
     return unknown;

@@ -83,7 +83,7 @@ export class LocalPod implements OperatorPod {
     const container = must(containers.find((one) => one.name === manifests.operator.container));
     for (const other of [...initContainers, ...containers])
       if (other !== container && other.name !== 'kube-rbac-proxy')
-        warn(`the container "${other.name}" of the operator's Pod does not run.`);
+        warn(`the container "${other.name}" of the operator's Pod will not be run.`);
     if (isShellScript([...(container.command ?? []), ...(container.args ?? [])]))
       warn('the container runs a shell script, so its arguments are ignored; pass them after "--".');
     // The token is not bound to the Pod, so that it stays valid if the workload deletes the Pod.
@@ -134,9 +134,12 @@ export class LocalPod implements OperatorPod {
       variables = containerEnv({ container, services, objects, fields: this.#fields() });
       await this.#writeVolumes();
     } catch (cause) {
-      throw new Error(`the operator's Pod cannot start: ${errorMessage(cause)}. Create it in --setup.`, {
-        cause,
-      });
+      throw new Error(
+        `the operator's Pod cannot start: ${errorMessage(cause)}. Create the missing object in --setup.`,
+        {
+          cause,
+        },
+      );
     }
     const mounts: Mount[] = [];
     for (const { name, mountPath, subPath = '', subPathExpr, readOnly } of container.volumeMounts ?? []) {
@@ -213,7 +216,7 @@ export class LocalPod implements OperatorPod {
     const action = verb === 'write' ? (VERBS[method] ?? method.toLowerCase()) : verb;
     const account = this.#installed?.pod.spec.serviceAccountName;
     this.#options.warn(
-      `the service account ${account} may not ${action} ${resource}${subresource === '' ? '' : `/${subresource}`} (RBAC).`,
+      `the service account ${account} is not allowed to ${action} ${resource}${subresource === '' ? '' : `/${subresource}`} (RBAC).`,
     );
   }
 

@@ -70,7 +70,7 @@ suite("kind's command line", () => {
   });
 });
 
-suite("kind's names", () => {
+suite('cluster and node names for kind', () => {
   test('nodes are numbered by role, in the order of the file', () => {
     assert.deepEqual(nodeNamesOf('v1.31', ['worker', 'control-plane', 'worker', 'control-plane']), [
       'v1.31-worker',
@@ -120,7 +120,7 @@ suite("kind's names", () => {
   });
 });
 
-suite('the lab of a cluster', () => {
+suite('translating a kind cluster configuration into a lab', () => {
   const labOf = (text: string, flags = {}, env = {}) =>
     clusterConfig(
       readKindConfig(parse(text), 'kind.yaml', (patch) => [parse(patch)]),

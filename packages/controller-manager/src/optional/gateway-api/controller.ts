@@ -1,6 +1,6 @@
 /**
- * Gateway API installer — installs the definitions of Gateways and routes and the class `kubelab` in a new cluster. This is done once, so
- * that they are not restored after a user has deleted or replaced them. Those that an earlier version installed are brought up to date.
+ * Gateway API installer — installs the Gateway and route CRDs, and the GatewayClass `kubelab`, in a new cluster. This is done once, so
+ * that they are not restored after a user has deleted or replaced them. CRDs that an earlier version installed are updated.
  * Reads: namespaces, nodes (cache). Writes: customresourcedefinitions, gatewayclasses, a marker annotation on kube-system.
  * Invariants
  *   GWAPI-1  the definitions are installed only once in each cluster

@@ -19,11 +19,11 @@ export interface User {
 export const ROOT = 'root';
 
 /**
- * Users, roles, and whether auth is on: etcd's `server/auth/store.go` without its tokens. The state is a function of the log. Passwords
+ * Users, roles, and whether auth is on: etcd's `server/auth/store.go` without its tokens. The Raft log determines the state. Passwords
  * arrive here as hashes only.
  * Invariants
  *   AUTH-1  every change of users, roles or permissions creates a new auth revision; a rejected change does not
- *   AUTH-2  while auth is on there is a user root with the role root
+ *   AUTH-2  while auth is on, the user `root` exists and has the role `root`
  */
 export class AuthStore {
   #enabled = false;

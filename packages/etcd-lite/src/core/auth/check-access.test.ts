@@ -51,7 +51,7 @@ const txn = (success: readonly Init<RequestOp>[], compare: string[] = []): Init<
   txn: { compare: compare.map((key) => ({ key: b(key) })), success },
 });
 
-describe('permissions, checked where requests are applied', () => {
+describe('permission checks when requests are applied', () => {
   const denied = 'permissionDenied';
   const cases: readonly (readonly [string, string, Init<InternalRequest>, string | undefined])[] = [
     ['a put of a writable key', 'r', put('r'), undefined],

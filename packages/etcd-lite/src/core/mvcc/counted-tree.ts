@@ -30,7 +30,7 @@ const newLeaf = <V>(): Leaf<V> => ({ isLeaf: true, keys: [], values: [], count: 
  * A B+tree in which each branch stores the number of counted entries below it, so that a range can be counted without visiting its entries.
  * This matters because a page of 500 keys also reports the number of keys in the whole range.
  *
- * The owner decides which entries are counted: `counts` decides for one entry, and `recount` must be called when that result changes.
+ * The caller decides which entries are counted: `counts` decides for one entry, and `recount` must be called when that result changes.
  * Invariants
  *   TREE-1  keys ascend, within and across leaves
  *   TREE-2  each node's count equals the number of counted entries below it

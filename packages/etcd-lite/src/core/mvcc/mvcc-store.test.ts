@@ -58,7 +58,7 @@ class Model {
   }
 }
 
-describe('the versioned store', () => {
+describe('the MVCC store', () => {
   for (let seed = 1; seed <= 20; seed++) {
     test(`MVCC-1 MVCC-2 MVCC-3 matches a naive model, including compaction (seed ${seed})`, () => {
       const random = seededRandom(seed);

@@ -27,12 +27,12 @@ export interface Page {
 }
 
 /**
- * The versioned keys. Every write has a revision; all changes of one transaction share one, numbered within
+ * The versioned keys. Every write has a revision; all changes in a transaction share one revision and are numbered within
  * it by `sub`.
  * Invariants
  *   MVCC-1  a key's versions have strictly ascending revisions
  *   MVCC-2  the revision grows by exactly one with each transaction that changes anything
- *   MVCC-3  the log holds every change of a revision >= the compacted one, in order, and nothing else
+ *   MVCC-3  the log holds every change at or after the compaction revision, in order, and nothing else
  */
 export class MvccStore {
   #revision = FIRST_REVISION;

@@ -30,11 +30,11 @@ const CATCH_UP_EVENTS_MAX = 500;
 
 /**
  * Delivers changes to watchers. A synced watcher gets each change when it is applied; a watcher that has fallen behind reads the history
- * from where it is. There is no queue for slow clients: the history serves as one.
+ * from its own position. There is no queue for slow clients: the history serves as one.
  * Invariants
  *   WATCH-1  a watcher gets each matching change exactly once, in revision order, and a revision is never split
  *   WATCH-2  a watcher that needs a compacted revision is cancelled, so it never sees a gap
- *   WATCH-3  nothing below a watcher's start revision is delivered, even if that is in the future
+ *   WATCH-3  nothing below a watcher's start revision is delivered, even if the start revision is in the future
  */
 export class WatchHub {
   readonly #store: () => MvccStore;

@@ -25,7 +25,7 @@ export function parseInitialCluster(
   const urls = new Map<string, string[]>();
   for (const part of initialCluster) {
     const equals = part.indexOf('=');
-    if (equals <= 0) throw new UsageError(`invalid --initial-cluster: "${part}" is not name=url`);
+    if (equals <= 0) throw new UsageError(`invalid --initial-cluster: "${part}" is not of the form name=url`);
     const member = part.slice(0, equals);
     urls.set(member, [...(urls.get(member) ?? []), part.slice(equals + 1)]);
   }

@@ -105,7 +105,7 @@ export class JoinRequests {
   async #replace({ raftId, peerUrls }: MemberRecord): Promise<string> {
     const { clock, changes, learnersMax, log } = this.#options;
     const newId = newMemberId(peerUrls, clock.now());
-    log.warn('a member has lost its data: it gets a new id', { was: raftId, member: newId });
+    log.warn('assigning a new ID to a member that has lost its data', { was: raftId, member: newId });
     const member = { raftId: newId, peerUrls, isLearner: true, autoPromote: true };
     await changes.change({ kind: 'replace', raftId, member, learnersMax });
     return newId;

@@ -57,7 +57,7 @@ export function makeJoin(
       return await (options.isNew ? joinAsNew(options) : joinExisting(options));
     } catch (error) {
       if (!(error instanceof RemovedError)) throw error;
-      options.log.error(error.message, { advice: 'to bring it back, add it as a new member' });
+      options.log.error(error.message, { advice: 'to bring the member back, add it as a new member' });
       options.onRemoved();
       return new Promise(() => undefined);
     }
@@ -187,7 +187,7 @@ async function tryJoin(
       return { ...foundingOf(cluster), term: joined.term, vote: joined.vote };
     } catch (err) {
       if (err instanceof RpcError && err.details === REMOVED_TEXT) throw new RemovedError();
-      log.info('the leader did not admit this member yet', { leader: url, err });
+      log.info('the leader has not admitted this member yet', { leader: url, err });
     }
   }
   return undefined;

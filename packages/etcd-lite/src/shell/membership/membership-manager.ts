@@ -150,8 +150,8 @@ export class MembershipManager {
   stopAfterDataLoss(): void {
     const { fatal, cluster } = this.#host.options;
     const advice = new Error(
-      'remove the data directory and start with --initial-cluster-state=existing and all members: ' +
-        `${cluster.self.name} gets a new id`,
+      'remove the data directory and start with --initial-cluster-state=existing and all members in --initial-cluster: ' +
+        `${cluster.self.name} then gets a new id`,
     );
     fatal('the other members know an earlier incarnation of this member, whose data has been lost', advice);
   }
@@ -208,7 +208,7 @@ export class MembershipManager {
     const { clock, log, onRemoved } = this.#host.options;
     log.error(REMOVED_TEXT, {
       member: this.clusterView.raftId,
-      advice: 'its data directory can be removed; to bring it back, add it as a new member',
+      advice: 'its data directory can be removed; to bring the member back, add it as a new member',
     });
     // The delay lets the other members learn of the removal before the connections close. Skip it if this member has only just started,
     // because it has no connections yet.

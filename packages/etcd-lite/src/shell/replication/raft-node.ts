@@ -63,7 +63,7 @@ interface Taken {
  * Invariants
  *   NODE-1  one write at a time; entries that arrive in the meantime are batched into the next
  *   NODE-2  Readies are persisted, applied and advanced in the order in which they came
- *   NODE-3  nothing is applied that is not in this member's own log on disk
+ *   NODE-3  an entry is applied only after it is in this member's own log on disk
  */
 export class RaftNode {
   readonly #options: RaftNodeOptions;

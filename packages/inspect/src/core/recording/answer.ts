@@ -47,7 +47,7 @@ function ofApi(replay: Replay, path: string, query: URLSearchParams, isTable: bo
   const revision =
     query.get('resourceVersionMatch') === 'Exact' ? Number(query.get('resourceVersion')) : last;
   if (!(revision >= first && revision <= last))
-    throw new RangeError(`The recording has the revisions ${first} to ${last}.`);
+    throw new RangeError(`The recording only covers revisions ${first} to ${last}.`);
   const index = replay.kindOf(place.group, place.resource);
   const found = replay.list(index, revision).filter(selectorOf(place, query));
   if (place.name !== undefined)

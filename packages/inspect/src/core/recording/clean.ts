@@ -1,8 +1,8 @@
 /**
- * Removes the values of Secrets, binary data and likely credentials from what a recording keeps.
+ * Removes Secret values, binary data and likely credentials from a recording.
  * docs/reference/recording.md states the rules exactly.
  * Invariants
- *   REC-1  a recording keeps only allowlisted fields of a Secret, and no copy of its values in any nesting of the known encodings
+ *   REC-1  a recording keeps only allowlisted fields of a Secret, and no copy of its values in any known encoding, nested or not
  */
 import { attempt } from '@kubelab/component-base/errors';
 import { fieldOf } from './delta.ts';

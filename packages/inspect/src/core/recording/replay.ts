@@ -1,7 +1,7 @@
 /**
  * Reads a recording at any of its revisions.
  * Invariants
- *   REC-2  at each revision a recording lists the objects that the API listed at exactly that revision
+ *   REC-2  for each revision, a recording contains exactly the objects that the API listed at that revision
  */
 import type { Member, Operation } from '../members.ts';
 import type { Step } from '../trace/data.ts';

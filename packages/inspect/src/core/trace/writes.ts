@@ -1,8 +1,8 @@
 /**
  * Orders the steps of all API servers: which write is the last change of an object, and which writes have caused a step.
  * Invariants
- *   TREE-1  a step is attached by the causes that it names, by what its object says, or by the revision that its writer was sent,
- *           and never by its time
+ *   TREE-1  a step's cause is the one that it reports, or is inferred from its object or from the revision last sent to its writer;
+ *           it is never inferred from timestamps
  *   TREE-2  a cause is older than the write that names it, so no header can create a cycle
  */
 import type { NewMeta } from '@kubelab/api';

@@ -27,7 +27,7 @@ import type { Facts } from './facts.ts';
 import { NODES, PODS } from './kinds.ts';
 
 /** These tests use pods and events from a real kubelet. Cases that need containers or controllers are in tests/why.long.test.ts. */
-suite('why a pod does not run', () => {
+suite('explaining why a pod is not running', () => {
   let node: TestKubelet;
   const runtime = new HollowRuntime({ clock: realClock, podCidr: () => '10.244.1.0/24' });
   const imageStatus = runtime.imageStatus.bind(runtime);

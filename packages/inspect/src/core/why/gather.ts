@@ -118,7 +118,8 @@ class Question {
       get: (kind, name) => read(kind, `${pathOf(kind, namespace)}/${encodeURIComponent(name)}`),
       async list<T>(kind: Kind, query: Record<string, string> = {}) {
         const list = await read<{ items: T[] | null }>(kind, listPath(kind, namespace, query));
-        if (list === undefined) throw new Error(`cannot read ${kind.resource}: the server has no such list`);
+        if (list === undefined)
+          throw new Error(`cannot read ${kind.resource}: the server has no such resource type`);
         return list.items ?? [];
       },
       optional,

@@ -75,7 +75,7 @@ const ATTACH_POLL_MS = 200;
 /**
  * Volumes of CSI drivers. They are attached by the driver's controller, staged once for the node, and published to each pod.
  * Invariants
- *   CSI-1  a record is written before a volume is published, so that no mount is left without one
+ *   CSI-1  a record is written before a volume is published, so that every mount has a record
  *   CSI-2  a volume is unstaged only when no pod of the node uses it any more
  */
 export class CsiVolumes {

@@ -24,7 +24,7 @@ interface PreparedClaim extends ClaimName {
  * Asks the drivers to prepare the devices that the scheduler has allocated to pods' claims.
  * Invariants
  *   DRA-1  a claim is recorded before a driver is asked to prepare it, so nothing stays prepared without a record
- *   DRA-2  a claim is unprepared only when no pod of the node has it any more
+ *   DRA-2  a claim is unprepared only when no pod on the node uses it any more
  */
 export class ClaimManager {
   readonly #options: ClaimManagerOptions;
@@ -125,7 +125,7 @@ export class ClaimManager {
     const { allocation, reservedFor = [] } = claim.status ?? {};
     if (!reservedFor.some(({ uid }) => uid === podUid))
       throw new Error(
-        `pod ${pod.metadata.name} is not allowed to use resource claim ${name}: it is not reserved for it`,
+        `pod ${pod.metadata.name} is not allowed to use resource claim ${name}: the claim is not reserved for this pod`,
       );
     const state = await this.#load();
     const { uid } = claim.metadata;

@@ -194,7 +194,7 @@ suite('claims for devices', () => {
   });
 
   test('a pod gets no devices from a claim that is not reserved for it', async () => {
-    await assert.rejects(newManager().prepare(podOf('stranger')), /it is not reserved for it/);
+    await assert.rejects(newManager().prepare(podOf('stranger')), /the claim is not reserved for this pod/);
   });
 
   test('CDI specs are read from JSON or YAML', async () => {

@@ -42,7 +42,7 @@ export interface DeviceCount {
 }
 
 /**
- * Serves device plugins, and knows which container has which device.
+ * Serves device plugins, and tracks which device is assigned to which container.
  * Invariants
  *   DEV-1  a device is given to one container at a time, even across a restart of the kubelet
  */
@@ -201,7 +201,7 @@ export class DeviceManager {
         [...preferred].every((id) => free.includes(id) || reused.includes(id));
       return isPossible ? [...preferred] : undefined;
     } catch (error) {
-      this.#options.log.warn('failed to get the preferred allocation of a device plugin', {
+      this.#options.log.warn('failed to get the preferred allocation from a device plugin', {
         err: errorMessage(error),
       });
       return undefined;

@@ -88,7 +88,7 @@ export class DevicePlugin {
   async allocate(devicesIds: readonly string[]): Promise<DeviceGrant> {
     const grant = await this.#ask<DeviceGrant>('Allocate', { devicesIds });
     if (grant === undefined)
-      throw new Error(`the plugin of ${this.#options.resource} returned an empty allocation`);
+      throw new Error(`the device plugin for ${this.#options.resource} returned an empty allocation`);
     return grant;
   }
 

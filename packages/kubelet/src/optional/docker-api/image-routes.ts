@@ -85,8 +85,7 @@ function tagged(name: string, tag: string | null): string {
 
 function nameOf(image: NodeImage): string {
   const name = image.names[0] ?? image.digests[0];
-  if (name === undefined)
-    throw new HttpError(409, `${image.id} has no name, which containerd needs to find it`);
+  if (name === undefined) throw new HttpError(409, `${image.id} has no name, so containerd cannot find it`);
   return name;
 }
 
@@ -109,7 +108,7 @@ async function pull({ engine, query, request, stream }: Exchange): Promise<void>
   if (from === null || from === '')
     throw new HttpError(
       501,
-      'containerd can only import images: use "docker load" with an archive from "docker save"',
+      '"docker import" is not supported with containerd: use "docker load" with an archive from "docker save"',
     );
   const name = tagged(from, query.get('tag'));
   await progress(stream('application/json'), async (send) => {

@@ -71,7 +71,7 @@ export class NodeEngine {
       this.cri.call<{ items: { id: string }[] }>('ListPodSandbox', {}),
     ]);
     const found = await Promise.all([
-      ...containers.map(({ id }) => this.#container(id).catch(() => undefined)), // removed meanwhile
+      ...containers.map(({ id }) => this.#container(id).catch(() => undefined)), // removed since it was listed
       ...items.map(({ id }) => this.#sandbox(id).catch(() => undefined)),
     ]);
     return found.flatMap((one) => one ?? []).toSorted(newestFirst);

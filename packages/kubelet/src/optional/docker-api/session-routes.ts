@@ -59,7 +59,7 @@ export function sessionRoutes(): readonly Route[] {
         if (request.Privileged === true)
           throw new HttpError(
             501,
-            'containerd runs a command with the privileges of its container: use "kubectl debug --profile=sysadmin" for more',
+            'containerd runs a command with the privileges of its container: use "kubectl debug --profile=sysadmin" for more privileges',
           );
         const id = `${container.id.slice(0, 32)}${String(sessions.size).padStart(32, '0')}`;
         sessions.set(id, { container, request, exitCode: undefined, size: undefined, onResize: undefined });
@@ -201,7 +201,7 @@ function momentOf(text: string | null): number | undefined {
 async function attach({ engine, parts, query, signal, hijack }: Exchange): Promise<void> {
   const container = await engine.findRunning(parts['id'] ?? '');
   if (container.isSandbox)
-    throw new HttpError(409, `${container.name} only holds its pod's network and has no output`);
+    throw new HttpError(409, `${container.name} is a pause container and has no output`);
   const isTerminal = container.config.tty === true;
   const socket = hijack(isTerminal ? RAW : MULTIPLEXED);
   const wants = (name: string) => isTrue(query.get(name));

@@ -42,7 +42,7 @@ test('MEM-1 memory is allocated from as few NUMA nodes as possible, and groups o
 });
 
 test('parseReservedMemory parses quantities per NUMA node, and rejects an entry without a node number', () => {
-  assert.throws(() => parseReservedMemory('memory=1Gi'), /is not node:type=quantity/);
+  assert.throws(() => parseReservedMemory('memory=1Gi'), /is not in the form node:type=quantity/);
   const reserved = parseReservedMemory('0:memory=1Gi,hugepages-2Mi=64Mi;1:memory=512Mi');
   assert.deepEqual(reserved.get(0), { memory: 2 ** 30, 'hugepages-2Mi': 2 ** 26 });
   assert.deepEqual(reserved.get(1), { memory: 2 ** 29 });

@@ -64,7 +64,8 @@ export function parseReservedMemory(text: string): ReadonlyMap<number, MemoryAmo
       .filter((part) => part.trim() !== '')
       .map((part) => {
         const [, node = '', amounts = ''] = /^\s*(\d{1,2}):(.+)$/.exec(part) ?? [];
-        if (node === '') throw new Error(`--reserved-memory: "${part}" is not node:type=quantity`);
+        if (node === '')
+          throw new Error(`--reserved-memory: "${part}" is not in the form node:type=quantity`);
         return [Number(node), parseReserved('reserved-memory', amounts.split(','))];
       }),
   );

@@ -53,7 +53,7 @@ export async function machineTopology(sys = '/sys/devices/system'): Promise<CpuT
 }
 
 async function numaNodeCpus(sys: string): Promise<readonly (readonly [number, CpuSet])[]> {
-  const names = await readdir(join(sys, 'node')).catch((): string[] => []); // kernels without NUMA
+  const names = await readdir(join(sys, 'node')).catch((): string[] => []); // missing on kernels without NUMA
   const ids = names.flatMap((name) => /^node(\d+)$/.exec(name)?.[1] ?? []).map(Number);
   return Promise.all(
     ids.map(

@@ -72,7 +72,7 @@ export async function serveArchive(
         .end(manifest);
     } else if (blob !== undefined) {
       response.writeHead(200, { 'content-length': blob.size });
-      pipeline(createReadStream(blob.path), response).catch(() => undefined); // the pull reports it
+      pipeline(createReadStream(blob.path), response).catch(() => undefined); // the image pull reports the error
     } else response.writeHead(url === '/v2/' ? 200 : 404).end();
   });
   await listenWhenFree(server, address, clock);
@@ -98,7 +98,7 @@ async function unpack(tar: Readable, folder: string) {
   const files = new Map<string, Blob>();
   const links = new Map<string, string>();
   const entries = extract();
-  pipeline(tar, entries).catch(() => undefined); // reported to the reader of the entries
+  pipeline(tar, entries).catch(() => undefined); // the loop below throws the same error
   let count = 0;
   for await (const entry of entries) {
     const { name, type, linkname } = entry.header;

@@ -112,7 +112,7 @@ export class Ctr {
     const tar = spawn('tar', ['-c', '-C', folder, '.'], { stdio: ['ignore', 'pipe', 'ignore'] });
     tar.once('close', () => {
       const unmounted = this.#run(['images', 'unmount', '--rm', folder]).then(() => rmdir(folder));
-      unmounted.catch(() => undefined); // removed at the next start of the node
+      unmounted.catch(() => undefined); // the mount is removed when the node next starts
     });
     return tar.stdout;
   }

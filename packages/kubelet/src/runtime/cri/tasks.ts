@@ -109,7 +109,7 @@ export class Tasks {
         return exitStatus;
       } finally {
         io.signal.removeEventListener('abort', stop);
-        await this.#call('DeleteProcess', place).catch(() => undefined); // it could not be started
+        await this.#call('DeleteProcess', place).catch(() => undefined); // fails if the process never started
       }
     } finally {
       io.stdin?.unpipe();

@@ -86,7 +86,7 @@ describe('the Docker runtime on a real engine', { skip: skip ?? false }, () => {
       const log = await readLog(runtime, id);
       return log.includes('oops') ? log : undefined;
     });
-    assert.match(text, /^web-0$/m); // the order of the two outputs is not defined
+    assert.match(text, /^web-0$/m); // stdout and stderr may appear in any order
     assert.match(text, /10\.0\.0\.9\s+db/);
     assert.match(text, new RegExp(`${sandbox.ip}\\s+web-0`));
     assert.match(text, /nameserver 10\.96\.0\.10/);

@@ -26,7 +26,7 @@ export async function watchEvents(
   const stream = await call(
     engine.getEvents({ filters: { type: ['container'], label: [ours], event: Object.keys(TYPES) } }),
   );
-  const stop = () => (stream as unknown as { destroy(): void }).destroy(); // the type declaration is that of an older interface
+  const stop = () => (stream as unknown as { destroy(): void }).destroy(); // the declared stream type is outdated
   signal.addEventListener('abort', stop, { once: true });
   try {
     for await (const line of linesOf(stream)) {

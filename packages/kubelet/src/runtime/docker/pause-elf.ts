@@ -48,8 +48,8 @@ export function pauseElf(arch: string): Buffer | undefined {
   elf.writeBigUInt64LE(BigInt(ELF_HEADER_BYTES), 32); // program headers
   elf.writeUInt16LE(ELF_HEADER_BYTES, 52);
   elf.writeUInt16LE(PROGRAM_HEADER_BYTES, 54);
-  elf.writeUInt16LE(2, 56); // their count
-  elf.writeUInt16LE(64, 58); // size of a section header, of which there are none
+  elf.writeUInt16LE(2, 56); // number of program headers
+  elf.writeUInt16LE(64, 58); // size of a section header (the file has none)
   programHeader(elf, ELF_HEADER_BYTES, PT_LOAD, READ_EXECUTE, BigInt(elf.length));
   programHeader(elf, ELF_HEADER_BYTES + PROGRAM_HEADER_BYTES, PT_GNU_STACK, READ_WRITE, 0n);
   elf.set(code, CODE_OFFSET);
@@ -64,5 +64,5 @@ function programHeader(elf: Buffer, at: number, type: number, flags: number, siz
   elf.writeBigUInt64LE(BASE_ADDRESS, at + 24);
   elf.writeBigUInt64LE(size, at + 32); // in the file
   elf.writeBigUInt64LE(size, at + 40); // in memory
-  elf.writeBigUInt64LE(0x10000n, at + 48); // alignment: fits every page size
+  elf.writeBigUInt64LE(0x10000n, at + 48); // alignment: 64 KiB works with every page size
 }

@@ -101,7 +101,7 @@ class Connector {
       this.#waiting.clear();
     };
     this.#child.once('error', end);
-    this.#child.once('exit', () => end(new Error('the connector exited')));
+    this.#child.once('exit', () => end(new Error('the port-forward helper process exited')));
     this.#child.on('message', (message, socket) =>
       this.#answer(message as Answer, socket as Socket | undefined),
     );

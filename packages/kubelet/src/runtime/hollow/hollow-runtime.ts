@@ -287,7 +287,7 @@ export class HollowRuntime implements Runtime {
 function refusal(what: string): RuntimeError {
   return new RuntimeError(
     'refused',
-    `${what} is not possible: this node is hollow, its containers have no processes`,
+    `${what} is not possible: this node is hollow, so its containers have no processes`,
   );
 }
 

@@ -162,7 +162,7 @@ suite('containers of a lab', () => {
   });
 });
 
-suite('errors from the engine', () => {
+suite('errors from the container engine', () => {
   const cases = [
     ['Cannot connect to the Docker daemon at unix:///x. Is the docker daemon running?', /start it/, true],
     ['failed to connect to the docker API at unix:///x; check if the path is correct', /start it/, true],

@@ -32,7 +32,7 @@ function onMachine(script: string): string {
   }
 }
 
-suite('the files of a node in namespaces', { skip }, () => {
+suite('the files of a netns node', { skip }, () => {
   test("a node's files start as a copy of the host's, and its changes are invisible to the host and other nodes", () => {
     const seen = onMachine(`
       node a 'echo a | tee -a old >> "my, home/old"; stat -c %a "my, home"'
@@ -56,7 +56,7 @@ suite('the files of a node in namespaces', { skip }, () => {
   });
 });
 
-suite('the files of a node in a lab for lessons', { skip }, () => {
+suite('a node's files in a lesson lab', { skip }, () => {
   /** Creates marker files on temporary mounts in the test's own mount namespace, so that the real host is not changed. */
   const MARKERS = `
     mkdir code code/inner && mount -t tmpfs tmpfs given && mkdir given/upper given/work

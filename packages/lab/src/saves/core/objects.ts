@@ -75,5 +75,5 @@ export function toSave(all: Objects): Objects {
   const objects = new Map([...all].filter(([key, stored]) => !isLeftAlone(key, stored)));
   const [key] = [...under(NODES, objects), ...under(PODS, objects)].find(([, one]) => !objectOf(one)) ?? [];
   if (key === undefined) return objects;
-  throw new Error(`a reset has to read pods and nodes, and etcd stores ${key} encrypted or as protobuf`);
+  throw new Error(`a reset has to read pods and nodes, but etcd stores ${key} encrypted or as protobuf`);
 }

@@ -1,5 +1,5 @@
 /**
- * Knows the devices of the cluster and their allocations, both from the status of claims and from decisions that are not written yet.
+ * Tracks the devices of the cluster and their allocations, both from the status of claims and from decisions that are not written yet.
  * Invariants
  *   DRA-1  a device belongs to one claim at a time, except for claims with adminAccess and for shares of a device
  */

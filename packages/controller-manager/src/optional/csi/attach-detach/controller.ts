@@ -3,7 +3,7 @@
  * afterwards.
  * Reads: pods, nodes, claims, volumes, csidrivers, volumeattachments (cache). Writes: volumeattachments, nodes/status (what is attached).
  * Invariants
- *   ATTACH-1  a volume that only one node may use is attached to the next node only after it was detached from the first
+ *   ATTACH-1  a volume that only one node at a time may use is attached to the next node only after it was detached from the first
  */
 import {
   claimNamesOf,

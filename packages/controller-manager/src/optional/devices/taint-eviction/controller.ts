@@ -1,9 +1,9 @@
 /**
- * Device taint eviction controller — deletes pods that do not tolerate (any longer) a NoExecute taint of a device that they use.
+ * Device taint eviction controller — deletes pods that do not tolerate, or no longer tolerate, a NoExecute taint of a device they use.
  * Reads: pods, resourceclaims, resourceslices, and devicetaintrules if their feature gate is on (cache).
  * Writes: pods/status (DisruptionTarget), pod deletions.
  * Invariants
- *   DTE-1  only a pod for which a claim with a tainted device is reserved is deleted
+ *   DTE-1  a pod is deleted only if a claim with a tainted device is reserved for it
  *   DTE-2  tolerationSeconds count from when the taint was added
  */
 import {

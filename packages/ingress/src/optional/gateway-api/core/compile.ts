@@ -101,7 +101,7 @@ function allRoutes(sources: BackendSources): AnyRoute[] {
 }
 
 /**
- * Compiles Gateways and their routes to one table, together with their status conditions. Pure.
+ * Compiles Gateways and their routes to one table, together with their status conditions. This is a pure function.
  * Invariants
  *   GATEWAY-1  the result does not depend on the order of the input
  *   GATEWAY-2  a request only uses routes of one listener per Gateway, the one with the most specific host name

@@ -62,7 +62,7 @@ export function clientCheckOf(
     )
       fail(
         'RefNotPermitted',
-        `No ReferenceGrant in "${namespace}" lets Gateways of "${own}" use ConfigMap "${name}"`,
+        `No ReferenceGrant in "${namespace}" lets Gateways in "${own}" use ConfigMap "${name}"`,
       );
     else if (text === undefined)
       fail(

@@ -48,7 +48,7 @@ export class SmtAlignmentError extends Error {
  * Tracks the exclusive CPUs of containers. All other containers share the remaining CPUs.
  * Invariants
  *   CPU-1  a CPU belongs to one pod at a time
- *   CPU-2  reserved CPUs are never given to one container alone
+ *   CPU-2  reserved CPUs are never assigned exclusively to a container
  */
 export class CpuAssignments {
   readonly #topology: CpuTopology;

@@ -41,7 +41,8 @@ export interface MemoryManagerState {
 /**
  * Tracks which NUMA nodes provide the memory of Guaranteed pods' containers.
  * Invariants
- *   MEM-1  a NUMA node belongs to one group of nodes at a time, so that a container's memory cannot be used up by those of another group
+ *   MEM-1  a NUMA node belongs to one group of nodes at a time, so that a container's memory cannot be used up by containers of
+ *          another group
  */
 export class MemoryAssignments {
   readonly #nodes: readonly NumaMemory[];

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
 import { mergeRegistries, registriesOfEngine } from './engine-registries.ts';
 
-suite("the registries of the machine's engine", () => {
+suite("registry settings of the host's container engine", () => {
   test("nodes inherit the engine's mirrors, insecure registries and proxy", () => {
     const info = {
       HttpProxy: '',

@@ -9,7 +9,7 @@ const member = (name: string, last: number, state = 'running') => ({
   gateway: '172.18.0.1',
 });
 
-suite('host routes to a lab of containers', () => {
+suite('host routes to a lab that runs in containers', () => {
   test('host routes keep their gateway node while it is running, and fail over to another node when it exits', () => {
     const nodes = [member('lb-1', 2), member('node-2', 4), member('node-1', 3)];
     assert.equal(chooseNode(nodes, '')?.member, 'node-1');
