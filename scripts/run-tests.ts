@@ -31,7 +31,7 @@ import { Summary } from './test-runner/summary.ts';
 const FILE_MINUTES_MAX: Readonly<Record<Lane, number>> = {
   unit: 5,
   smoke: 15,
-  e2e: 15,
+  e2e: 30,
   long: 60,
   beside: 60,
   guest: 300,

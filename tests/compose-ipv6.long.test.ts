@@ -10,7 +10,7 @@ import { folderForLogs } from './support/kept-logs.ts';
 import { execute, installedKubectls, must, ownName, ROOT } from './support/lab.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
 
-/** Tests Compose labs that use the override files for IPv6 on top of `docker-compose.yml`. */
+/** Tests Compose labs that use the override files for IPv6 or a smaller MTU on top of `docker-compose.yml`. */
 const kubectlPath = [...installedKubectls(['1.30', '1.31', '1.32', '1.33']).values()].at(-1);
 const busybox = findBusybox();
 const [program = '', ...words] = process.env.COMPOSE?.split(' ') ?? ['docker-compose'];
@@ -26,6 +26,7 @@ const BASE = 'docker-compose.yml';
 const CASES = [
   { overlay: 'docker-compose.dual.yml', policy: 'RequireDualStack', addresses: [/^10\./, /^fd00:/] },
   { overlay: 'docker-compose.ipv6.yml', policy: 'SingleStack', addresses: [/^fd00:/] },
+  { overlay: 'docker-compose.mtu.yml', policy: 'SingleStack', addresses: [/^10\./], mtu: '1380' },
 ];
 
 let isBuilt = false;
@@ -40,7 +41,7 @@ async function buildImage(env: Record<string, string>): Promise<void> {
   isBuilt = true;
 }
 
-for (const { overlay, policy, addresses } of CASES) {
+for (const { overlay, policy, addresses, mtu } of CASES) {
   suite(`docker-compose.yml with ${overlay}`, { skip, timeout: 1_800_000 }, () => {
     const folder = mkdtempSync(join(tmpdir(), 'kubelab-compose-'));
     let stopEngine = () => Promise.resolve();
@@ -56,7 +57,7 @@ for (const { overlay, policy, addresses } of CASES) {
     before(async () => {
       stopEngine = await startEngine();
       const ports = ['PORT', 'DASHBOARD_PORT', 'WEB_PORT', 'WEB_TLS_PORT', 'REGISTRY_PORT'];
-      env = { HOME: folder };
+      env = mtu === undefined ? { HOME: folder } : { HOME: folder, KUBELAB_MTU: mtu };
       for (const name of ports) env[`KUBELAB_${name}`] = String(await freePort());
       const socket = process.env.DOCKER_HOST?.replace('unix://', '');
       if (socket !== undefined) env.DOCKER_SOCKET = socket;
@@ -106,6 +107,8 @@ for (const { overlay, policy, addresses } of CASES) {
       ];
       await kubectl(['apply', '-f', '-'], JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
       await kubectl(['rollout', 'status', 'deployment/web', '--timeout=180s']);
+      const readMtu = ['exec', 'deployment/web', '--', 'cat', '/sys/class/net/eth0/mtu'];
+      if (mtu !== undefined) assert.equal((await kubectl(readMtu)).trim(), mtu);
       const found = await kubectl(['get', 'service', 'web', '-o', 'jsonpath={.spec.clusterIPs[*]}']);
       const clusterIps = found.trim().split(' ');
       assert.equal(clusterIps.length, addresses.length);

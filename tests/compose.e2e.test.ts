@@ -5,7 +5,7 @@ import { get } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, suite, type TestContext } from 'node:test';
-import { eventually, freePort, isThorough } from '@kubelab/component-base/testing';
+import { eventually, freePort } from '@kubelab/component-base/testing';
 import { DEMO_NAMESPACE } from '@kubelab/ui-common/demo';
 import { addCompanyFiles, writeFreshClone } from './support/clone.ts';
 import { failedVisit } from '../packages/cli/src/demo/visit.ts';
@@ -24,16 +24,11 @@ import {
 } from './support/lab.ts';
 import type { Node, Pod } from './support/objects.ts';
 import { checkReset } from './support/reset-steps.ts';
-import { longTest, prerequisite, test } from './support/story.ts';
+import { prerequisite, test } from './support/story.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
 
-/**
- * Runs `docker compose up` in a fresh clone with Windows line endings. In the quick tests, Compose builds the image there with BuildKit.
- * The long tests use the checkout's image instead, and add the override file for a smaller MTU.
- */
+/** Runs `docker compose up` in a fresh clone with Windows line endings. Compose builds the image there with BuildKit. */
 const PROJECT = ownName('kubelabtest');
-const FILES = ['docker-compose.yml', ...(isThorough ? ['docker-compose.mtu.yml'] : [])];
-const MTU = '1380';
 /** The etcd ports in the Compose file, which are fixed. */
 const STORE_PORTS = [12_379, 12_380, 12_381];
 const kubectlPath = [...installedKubectls(['1.30', '1.31', '1.32', '1.33']).values()].at(-1);
@@ -63,7 +58,7 @@ async function unavailable(): Promise<string | false> {
   return noEngine;
 }
 
-suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () => {
+suite('docker-compose.yml', { skip: await unavailable(), timeout: 1_500_000 }, () => {
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-compose-'));
   const kubeconfig = join(folder, 'lab/kubeconfig');
   let stopEngine = () => Promise.resolve();
@@ -77,7 +72,6 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
     const socket = (process.env.DOCKER_HOST ?? '').replace('unix://', '');
     const env = {
       HOME: folder,
-      KUBELAB_MTU: MTU,
       KUBELAB_PORT: String(apiPort),
       KUBELAB_DASHBOARD_PORT: String(pagePort),
       KUBELAB_WEB_PORT: String(webPort),
@@ -89,8 +83,7 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
   };
   const composed = (...words: string[]) => {
     const [command = '', ...args] = compose ?? [];
-    const files = FILES.flatMap((file) => ['-f', join(folder, file)]);
-    return run(command, [...args, '-p', PROJECT, ...files, ...words]);
+    return run(command, [...args, '-p', PROJECT, '-f', join(folder, 'docker-compose.yml'), ...words]);
   };
   /**
    * Runs `kubelab` in the Compose project's folder, with a KUBELAB_HOME that contains no lab. The environment variables that the test
@@ -143,8 +136,7 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
     registryPort = await freePort();
     await writeFreshClone(folder, '\r\n');
     await addCompanyFiles(folder);
-    if (isThorough) await run(process.execPath, [join(ROOT, 'images/build.ts')]);
-    else await execute('docker', ['rmi', 'kubelab:latest']);
+    await execute('docker', ['rmi', 'kubelab:latest']);
     await writeTestImage(join(folder, 'web.tar'), busybox ?? '');
     await run('docker', ['load', '--input', join(folder, 'web.tar')]);
   });
@@ -234,19 +226,6 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
     },
   );
 
-  longTest('with docker-compose.mtu.yml, pods get that MTU and reach a Service on all nodes', async () => {
-    const inPod = (script: string) => kubectl('exec', 'deployment/web', '--', 'sh', '-c', script);
-    assert.equal((await inPod('cat /sys/class/net/eth0/mtu')).trim(), MTU);
-    const clusterIp = await kubectl('get', 'service', 'web', '-o', 'jsonpath={.spec.clusterIPs[*]}');
-    assert.match(clusterIp, /^10\.[\d.]+$/);
-    const script = `for i in $(seq 20); do timeout 3 wget -qO- http://${clusterIp}/cgi-bin/who; done`;
-    await eventually(
-      'all pods answer',
-      async () => new Set((await inPod(script)).match(/^web-\S+/gm)).size === 3,
-      60_000,
-    );
-  });
-
   test('the dashboard container logs its URL, and can kill and start a component of its Compose project', async () => {
     const log = await composed('logs', '--no-color', 'dashboard-1');
     const url = /http:\/\/127\.0\.0\.1:\d+\/\?key=[\w.-]+/.exec(log)?.[0] ?? '';
@@ -271,12 +250,10 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
     assert.match(await kubelab('docker', 'node-1', '--', 'images'), /loaded/);
   });
 
-  longTest(
-    'the CLI and the dashboard restore a saved state with its volume data, and a full etcd is rebuilt',
-    () => checkReset({ kubelab, kubectl }, folder),
-  );
+  test('the CLI and the dashboard restore a saved state with its volume data, and a full etcd is rebuilt', () =>
+    checkReset({ kubelab, kubectl }, folder));
 
-  longTest('fault injection commands work on a Compose lab and can be undone', async () => {
+  test('fault injection commands work on a Compose lab and can be undone', async () => {
     await kubelab('pause', 'scheduler-2');
     assert.equal((await member('scheduler-2'))?.state, 'paused');
     await kubelab('resume', 'scheduler-2');
@@ -320,40 +297,37 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 900_000 }, () 
     await nodesReady(3);
   });
 
-  longTest(
-    'the demo app survives docker kill of the node that runs its counter pod, and the node becomes NotReady',
-    async (t) => {
-      const victim = /the counter on (node-\d)/.exec(await kubelab('demo'))?.[1] ?? '';
-      const demoPods = async () =>
-        (JSON.parse(await kubectl('get', 'pods', '-n', DEMO_NAMESPACE, '-o', 'json')) as { items: Pod[] })
-          .items;
-      const count = (await demoPods()).length;
-      const container = (await member(victim))?.container ?? '';
-      const startMs = performance.now();
-      await run('docker', ['kill', container]);
-      await eventually(
-        "the demo's pods are Ready on the other nodes",
-        async () =>
-          (await demoPods()).filter((pod) => pod.spec.nodeName !== victim && isTrue('Ready', pod)).length ===
-          count,
-        90_000,
-      );
-      await eventually(
-        "the demo's page answers",
-        async () => (await failedVisit(webPort)) === undefined,
-        30_000,
-      );
-      seconds(t, 'demo healed', startMs);
-      const nodes = await composed('run', '--rm', 'kubectl', 'get', 'nodes');
-      assert.match(nodes, new RegExp(`^${victim} +NotReady`, 'm'));
-      assert.equal(nodes.match(/^node-\d +Ready/gm)?.length, 2);
-      await kubelab('start', victim);
-      await kubelab('demo', '--remove');
-      await nodesReady(3);
-    },
-  );
+  test('the demo app survives docker kill of the node that runs its counter pod, and the node becomes NotReady', async (t) => {
+    const victim = /the counter on (node-\d)/.exec(await kubelab('demo'))?.[1] ?? '';
+    const demoPods = async () =>
+      (JSON.parse(await kubectl('get', 'pods', '-n', DEMO_NAMESPACE, '-o', 'json')) as { items: Pod[] })
+        .items;
+    const count = (await demoPods()).length;
+    const container = (await member(victim))?.container ?? '';
+    const startMs = performance.now();
+    await run('docker', ['kill', container]);
+    await eventually(
+      "the demo's pods are Ready on the other nodes",
+      async () =>
+        (await demoPods()).filter((pod) => pod.spec.nodeName !== victim && isTrue('Ready', pod)).length ===
+        count,
+      90_000,
+    );
+    await eventually(
+      "the demo's page answers",
+      async () => (await failedVisit(webPort)) === undefined,
+      30_000,
+    );
+    seconds(t, 'demo healed', startMs);
+    const nodes = await composed('run', '--rm', 'kubectl', 'get', 'nodes');
+    assert.match(nodes, new RegExp(`^${victim} +NotReady`, 'm'));
+    assert.equal(nodes.match(/^node-\d +Ready/gm)?.length, 2);
+    await kubelab('start', victim);
+    await kubelab('demo', '--remove');
+    await nodesReady(3);
+  });
 
-  longTest('a LoadBalancer Service keeps its IP address after docker compose restart', async (t) => {
+  test('a LoadBalancer Service keeps its IP address after docker compose restart', async (t) => {
     const startMs = performance.now();
     await composed('restart');
     await waysInAnswer('after the restart');

@@ -10,7 +10,7 @@ import { execute, installedKubectls, must, NOT_READY_MS_MAX, TestLab } from './s
 import type { Node, Pod } from './support/objects.ts';
 import { namesIn, recordLab } from './support/recording.ts';
 import { checkReset } from './support/reset-steps.ts';
-import { longTest, prerequisite, test } from './support/story.ts';
+import { prerequisite, test } from './support/story.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
 
 /** Tests a small lab with the `docker` driver: each component is a container, and each node runs its own engine. */
@@ -177,14 +177,11 @@ suite('a lab with the docker driver', { skip: await unavailable(), timeout: 1_20
       );
     assert.ok(recording.faults.some(({ members }) => members.includes('controller-manager-1')));
   });
-  longTest(
-    'the CLI and the dashboard restore a saved state with its volume data, and a full etcd is rebuilt',
-    () =>
-      checkReset(
-        { kubelab: (...words) => lab.ok(words), kubectl: (...words) => lab.kubectlOk(words) },
-        lab.home,
-      ),
-  );
+  test('the CLI and the dashboard restore a saved state with its volume data, and a full etcd is rebuilt', () =>
+    checkReset(
+      { kubelab: (...words) => lab.ok(words), kubectl: (...words) => lab.kubectlOk(words) },
+      lab.home,
+    ));
 
   test('a component can be paused and resumed', async () => {
     await lab.ok(['pause', 'scheduler-1']);
@@ -193,51 +190,45 @@ suite('a lab with the docker driver', { skip: await unavailable(), timeout: 1_20
     assert.equal(await stateOf('scheduler-1'), 'running');
   });
 
-  longTest(
-    'Docker restarts a crashed component, but not one that was stopped with "kubelab kill"',
-    async () => {
-      const crash = ['exec', `${lab.name}-node-1`, 'sh', '-c', 'kill -9 $(pidof node)'];
-      const startedAt = () => docker('inspect', '--format', '{{.State.StartedAt}}', `${lab.name}-node-1`);
-      const before = await startedAt();
-      await execute('docker', crash);
-      await eventually('node-1 runs again', async () => (await startedAt()) !== before, 20_000);
-      await lab.ok(['kill', 'scheduler-1']);
-      assert.equal(await stateOf('scheduler-1'), 'down');
-      await lab.ok(['start', 'scheduler-1']);
-      assert.equal(await stateOf('scheduler-1'), 'running');
-      await eventually('node-1 is Ready', () => nodeReady('node-1'), 30_000);
-      await readyPods(4);
-    },
-  );
+  test('Docker restarts a crashed component, but not one that was stopped with "kubelab kill"', async () => {
+    const crash = ['exec', `${lab.name}-node-1`, 'sh', '-c', 'kill -9 $(pidof node)'];
+    const startedAt = () => docker('inspect', '--format', '{{.State.StartedAt}}', `${lab.name}-node-1`);
+    const before = await startedAt();
+    await execute('docker', crash);
+    await eventually('node-1 runs again', async () => (await startedAt()) !== before, 20_000);
+    await lab.ok(['kill', 'scheduler-1']);
+    assert.equal(await stateOf('scheduler-1'), 'down');
+    await lab.ok(['start', 'scheduler-1']);
+    assert.equal(await stateOf('scheduler-1'), 'running');
+    await eventually('node-1 is Ready', () => nodeReady('node-1'), 30_000);
+    await readyPods(4);
+  });
 
   // Do not run this test directly after the one that kills the controller manager. A newly elected controller manager must first observe
   // the nodes' heartbeats for a while before it marks a node NotReady.
-  longTest(
-    'a node that is cut off becomes NotReady, and stays cut off across a restart until it is reconnected',
-    async () => {
-      const isCut = async () =>
-        (await lab.status()).members.find(({ name }) => name === 'node-2')?.isCut === true;
-      await lab.ok(['cut', 'node-2']);
-      assert.ok(await isCut());
-      await eventually('node-2 is not Ready', async () => !(await nodeReady('node-2')), 60_000);
-      await lab.ok(['stop', 'node-2']);
-      await lab.ok(['start', 'node-2']);
-      assert.ok(await isCut());
-      await execute('docker', [
-        'exec',
-        `${lab.name}-node-2`,
-        'nft',
-        'list',
-        'table',
-        'inet',
-        'kubelab_cut',
-      ]).then(({ code }) => assert.equal(code, 0));
-      await lab.ok(['reconnect', 'node-2']);
-      assert.ok(!(await isCut()));
-      await eventually('node-2 is Ready', () => nodeReady('node-2'), 60_000);
-      await readyPods(4);
-    },
-  );
+  test('a node that is cut off becomes NotReady, and stays cut off across a restart until it is reconnected', async () => {
+    const isCut = async () =>
+      (await lab.status()).members.find(({ name }) => name === 'node-2')?.isCut === true;
+    await lab.ok(['cut', 'node-2']);
+    assert.ok(await isCut());
+    await eventually('node-2 is not Ready', async () => !(await nodeReady('node-2')), 60_000);
+    await lab.ok(['stop', 'node-2']);
+    await lab.ok(['start', 'node-2']);
+    assert.ok(await isCut());
+    await execute('docker', [
+      'exec',
+      `${lab.name}-node-2`,
+      'nft',
+      'list',
+      'table',
+      'inet',
+      'kubelab_cut',
+    ]).then(({ code }) => assert.equal(code, 0));
+    await lab.ok(['reconnect', 'node-2']);
+    assert.ok(!(await isCut()));
+    await eventually('node-2 is Ready', () => nodeReady('node-2'), 60_000);
+    await readyPods(4);
+  });
 
   prerequisite('docker kill of a node moves its pods, and start makes it Ready again', async (t) => {
     const startMs = performance.now();
@@ -253,13 +244,13 @@ suite('a lab with the docker driver', { skip: await unavailable(), timeout: 1_20
     seconds(t, 'node back', backMs);
   });
 
-  longTest('up recreates containers that were removed by hand', async () => {
+  test('up recreates containers that were removed by hand', async () => {
     await docker('rm', '--force', `${lab.name}-lb-1`, `${lab.name}-controller-manager-1`);
     await lab.ok(['up', '--nodes', '2', '--apiservers', '1'], { timeoutMs: 240_000 });
     assert.ok((await lab.status()).members.every(({ state }) => state === 'running'));
   });
 
-  longTest('a node can be cut off and reconnected while it is paused or killed', async () => {
+  test('a node can be cut off and reconnected while it is paused or killed', async () => {
     const hasRules = async () =>
       (await docker('exec', `${lab.name}-node-2`, 'nft', 'list', 'tables')).includes('kubelab_cut');
     for (const [fault, mend] of [
@@ -274,42 +265,39 @@ suite('a lab with the docker driver', { skip: await unavailable(), timeout: 1_20
     await eventually('node-2 is Ready', () => nodeReady('node-2'), 60_000);
   });
 
-  longTest(
-    'kubelab stop and start bring back the same cluster even if the containers get new IP addresses',
-    async (t) => {
-      const pods = new Set((await readyPods(4)).map(({ metadata }) => metadata.uid));
-      const before = await addresses();
-      await lab.ok(['stop'], { timeoutMs: 120_000 });
-      assert.ok(
-        namesIn(await recordLab(lab), '/api/v1/namespaces/default/pods').length >= 4,
-        'a stopped lab is recorded',
-      );
-      // Start two containers that take the network's first addresses while the lab is down.
-      const [image = ''] = await lines('images', '--format', '{{.Repository}}:{{.Tag}}', 'kubelab');
-      const squat = ['--detach', '--rm', '--network', `kubelab-${lab.name}`, '--entrypoint', 'sleep', image];
-      const squatters = [await docker('run', ...squat, '600'), await docker('run', ...squat, '600')];
-      const startMs = performance.now();
-      await lab.ok(['start'], { timeoutMs: 240_000 });
-      const after = await readyPods(4);
-      seconds(t, 'whole lab back', startMs);
-      await docker('rm', '--force', ...squatters.map((id) => id.trim()));
-      assert.ok(
-        !(await addresses()).every((address, i) => address === before[i]),
-        'the addresses have changed',
-      );
-      assert.deepEqual(new Set(after.map(({ metadata }) => metadata.uid)), pods);
-      const [from] = after;
-      const to = after.find(({ spec }) => spec.nodeName !== from?.spec.nodeName) ?? from;
-      await eventually(
-        'pods reach each other again',
-        async () => (await fromPod(from, `http://${to?.status.podIP}:8080/cgi-bin/who`)) !== '',
-      );
-      await eventually(
-        'the Service answers',
-        async () => (await fromPod(from, 'http://web/cgi-bin/who')) !== '',
-      );
-    },
-  );
+  test('kubelab stop and start bring back the same cluster even if the containers get new IP addresses', async (t) => {
+    const pods = new Set((await readyPods(4)).map(({ metadata }) => metadata.uid));
+    const before = await addresses();
+    await lab.ok(['stop'], { timeoutMs: 120_000 });
+    assert.ok(
+      namesIn(await recordLab(lab), '/api/v1/namespaces/default/pods').length >= 4,
+      'a stopped lab is recorded',
+    );
+    // Start two containers that take the network's first addresses while the lab is down.
+    const [image = ''] = await lines('images', '--format', '{{.Repository}}:{{.Tag}}', 'kubelab');
+    const squat = ['--detach', '--rm', '--network', `kubelab-${lab.name}`, '--entrypoint', 'sleep', image];
+    const squatters = [await docker('run', ...squat, '600'), await docker('run', ...squat, '600')];
+    const startMs = performance.now();
+    await lab.ok(['start'], { timeoutMs: 240_000 });
+    const after = await readyPods(4);
+    seconds(t, 'whole lab back', startMs);
+    await docker('rm', '--force', ...squatters.map((id) => id.trim()));
+    assert.ok(
+      !(await addresses()).every((address, i) => address === before[i]),
+      'the addresses have changed',
+    );
+    assert.deepEqual(new Set(after.map(({ metadata }) => metadata.uid)), pods);
+    const [from] = after;
+    const to = after.find(({ spec }) => spec.nodeName !== from?.spec.nodeName) ?? from;
+    await eventually(
+      'pods reach each other again',
+      async () => (await fromPod(from, `http://${to?.status.podIP}:8080/cgi-bin/who`)) !== '',
+    );
+    await eventually(
+      'the Service answers',
+      async () => (await fromPod(from, 'http://web/cgi-bin/who')) !== '',
+    );
+  });
 
   test('kubelab down leaves no container, network or volume', async (t) => {
     const outcome = await lab.kubelab(['down'], { timeoutMs: 120_000 });

@@ -7,7 +7,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { eventually } from '@kubelab/component-base/testing';
 import type { Endpoints, EventList, Node, Pod } from './support/objects.ts';
 import { execute, installedKubectls, must, NOT_READY_MS_MAX, TestLab } from './support/lab.ts';
-import { longTest, prerequisite, test } from './support/story.ts';
+import { prerequisite, test } from './support/story.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
 import { commandOf, labTraces } from './support/traces.ts';
 
@@ -97,54 +97,50 @@ suite('a lab with the netns driver', { skip: unavailable(), timeout: 900_000 }, 
   });
 
   for (const [version, path] of kubectls) {
-    const declare = path === newest ? test : longTest;
-    declare(
-      `kubectl ${version} gets, creates, applies, describes, scales, logs, executes and deletes`,
-      async () => {
-        const kubectl = async (...words: string[]) =>
-          must(
-            `kubectl ${words.join(' ')}`,
-            await execute(path, ['--kubeconfig', lab.kubeconfig, ...words], { env: { HOME: lab.home } }),
-          );
-        assert.match(await kubectl('get', 'nodes', '-o', 'wide'), /node-3 +Ready.* containerd:\/\//);
-        assert.match(await kubectl('get', 'pods', '-o', 'wide'), /NOMINATED NODE/);
-        const name = `v${version.replace('.', '-')}`;
-        await kubectl('create', 'namespace', name);
-        await kubectl('create', 'configmap', 'settings', '--from-literal=colour=blue', '-n', name);
-        await kubectl('create', 'deployment', 'one', `--image=${TEST_IMAGE}`, '-n', name);
-        await kubectl('rollout', 'status', 'deployment/one', '-n', name, '--timeout=60s');
-        await kubectl('expose', 'deployment', 'one', '--port=80', '--target-port=8080', '-n', name);
-        await kubectl('scale', 'deployment', 'one', '--replicas=2', '-n', name);
-        await kubectl('rollout', 'status', 'deployment/one', '-n', name, '--timeout=60s');
-        assert.match(await kubectl('describe', 'node', 'node-1'), /Allocated resources:[\s\S]*cpu/);
-        assert.match(await kubectl('get', 'events', '-n', name), /Scheduled|Started/);
-        const pod = (await kubectl('get', 'pods', '-n', name, '-o', 'name')).split('\n')[0] ?? '';
-        assert.match(
-          await kubectl('exec', pod, '-n', name, '--', 'sh', '-c', 'echo hello from $HOSTNAME'),
-          /hello from one-/,
+    test(`kubectl ${version} gets, creates, applies, describes, scales, logs, executes and deletes`, async () => {
+      const kubectl = async (...words: string[]) =>
+        must(
+          `kubectl ${words.join(' ')}`,
+          await execute(path, ['--kubeconfig', lab.kubeconfig, ...words], { env: { HOME: lab.home } }),
         );
-        const failing = await execute(path, [
-          '--kubeconfig',
-          lab.kubeconfig,
-          'exec',
-          pod,
-          '-n',
-          name,
-          '--',
-          'sh',
-          '-c',
-          'exit 7',
-        ]);
-        assert.equal(failing.code, 7);
-        assert.equal(await kubectl('logs', pod, '-n', name), '');
-        await kubectl('delete', 'namespace', name);
-        const gone = await execute(path, ['--kubeconfig', lab.kubeconfig, 'get', 'namespace', name]);
-        assert.match(
-          gone.stderr,
-          new RegExp(`Error from server \\(NotFound\\): namespaces "${name}" not found`),
-        );
-      },
-    );
+      assert.match(await kubectl('get', 'nodes', '-o', 'wide'), /node-3 +Ready.* containerd:\/\//);
+      assert.match(await kubectl('get', 'pods', '-o', 'wide'), /NOMINATED NODE/);
+      const name = `v${version.replace('.', '-')}`;
+      await kubectl('create', 'namespace', name);
+      await kubectl('create', 'configmap', 'settings', '--from-literal=colour=blue', '-n', name);
+      await kubectl('create', 'deployment', 'one', `--image=${TEST_IMAGE}`, '-n', name);
+      await kubectl('rollout', 'status', 'deployment/one', '-n', name, '--timeout=60s');
+      await kubectl('expose', 'deployment', 'one', '--port=80', '--target-port=8080', '-n', name);
+      await kubectl('scale', 'deployment', 'one', '--replicas=2', '-n', name);
+      await kubectl('rollout', 'status', 'deployment/one', '-n', name, '--timeout=60s');
+      assert.match(await kubectl('describe', 'node', 'node-1'), /Allocated resources:[\s\S]*cpu/);
+      assert.match(await kubectl('get', 'events', '-n', name), /Scheduled|Started/);
+      const pod = (await kubectl('get', 'pods', '-n', name, '-o', 'name')).split('\n')[0] ?? '';
+      assert.match(
+        await kubectl('exec', pod, '-n', name, '--', 'sh', '-c', 'echo hello from $HOSTNAME'),
+        /hello from one-/,
+      );
+      const failing = await execute(path, [
+        '--kubeconfig',
+        lab.kubeconfig,
+        'exec',
+        pod,
+        '-n',
+        name,
+        '--',
+        'sh',
+        '-c',
+        'exit 7',
+      ]);
+      assert.equal(failing.code, 7);
+      assert.equal(await kubectl('logs', pod, '-n', name), '');
+      await kubectl('delete', 'namespace', name);
+      const gone = await execute(path, ['--kubeconfig', lab.kubeconfig, 'get', 'namespace', name]);
+      assert.match(
+        gone.stderr,
+        new RegExp(`Error from server \\(NotFound\\): namespaces "${name}" not found`),
+      );
+    });
   }
 
   test('a manifest with several documents is applied, changed and deleted', async () => {
@@ -299,7 +295,7 @@ spec:
     assert.deepEqual(await containers(), before);
   });
 
-  longTest('starting thirty pods at once does not make any node NotReady', async (t) => {
+  test('starting thirty pods at once does not make any node NotReady', async (t) => {
     const startMs = performance.now();
     await lab.kubectlOk(['create', 'deployment', 'crowd', `--image=${TEST_IMAGE}`, '--replicas=30']);
     await eventually(
@@ -439,7 +435,7 @@ spec:
     });
   });
 
-  longTest('status reports that etcd has no leader when the quorum is lost', async () => {
+  test('status reports that etcd has no leader when the quorum is lost', async () => {
     await lab.ok(['kill', 'etcd-1', 'etcd-2']);
     await eventually(
       'status says that etcd has no leader',
@@ -453,8 +449,7 @@ spec:
   });
 
   for (const kind of ['apiserver', 'scheduler', 'controller-manager']) {
-    const declare = kind === 'apiserver' ? test : longTest;
-    declare(`the cluster keeps working when one ${kind} is killed`, async () => {
+    test(`the cluster keeps working when one ${kind} is killed`, async () => {
       const { members } = await lab.status();
       const victim =
         members.find((member) => member.kind === kind && member.role === 'leader') ??
@@ -509,7 +504,7 @@ spec:
     assert.ok(await nodeReady('node-4'));
   });
 
-  longTest('stop and start bring the same cluster back', async (t) => {
+  test('stop and start bring the same cluster back', async (t) => {
     const uids = new Set(
       (await lab.json<{ items: Pod[] }>(['get', 'deployments'])).items.map(({ metadata }) => metadata.uid),
     );

@@ -144,7 +144,7 @@ for (const { runtime, engineWords } of RUNTIMES) {
       ] as const) {
         const image = `localhost:${port}/${name}:1`;
         // Make the image large enough that its pull can be interrupted.
-        await pushTestImage(port, name, busybox ?? '', 200 * 1024 * 1024);
+        await pushTestImage(port, name, busybox ?? '', 128 * 1024 * 1024);
         const steady = await containers('steady');
         await lab.kubectlOk(['create', 'deployment', name, `--image=${image}`, '--replicas=2']);
         const isPulling = async () =>

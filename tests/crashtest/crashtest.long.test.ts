@@ -98,7 +98,7 @@ function outputOf(child: ChildProcess, pattern: RegExp): Promise<void> {
   });
 }
 
-suite('crashtest', { concurrency: 3, skip: withoutKubectl }, () => {
+suite('crashtest', { concurrency: 2, skip: withoutKubectl }, () => {
   test('with --jobs=2, a correct operator passes the trials of every fault type', async (t) => {
     const { code, stdout, stderr } = await crashtest(
       await scratch(t),

@@ -32,7 +32,7 @@ export const ELSEWHERE: readonly (readonly [command: RegExp, test: string])[] = 
   [/^npm run test:guest/, 'tests/guest/machine.guest.test.ts'],
   [/^npm install --save-dev/, 'tests/support/package.ts'],
   [/^npm (pack|install)/, 'tests/package.e2e.test.ts'],
-  [/docker-compose\.dual\.yml/, 'tests/compose-ipv6.long.test.ts'],
+  [/docker-compose\.(dual|mtu)\.yml/, 'tests/compose-ipv6.long.test.ts'],
   [/^KUBELAB_CAP_/, 'packages/lab/src/compose/require-engine.test.ts'],
   [/^(\w+=\S+ )?docker compose /, 'tests/compose.e2e.test.ts'],
   [/^(curl .*loadBalancer|\.\/kubelab open svc)/, 'tests/network.e2e.test.ts'],
