@@ -10,7 +10,7 @@ test('killing, pausing and cutting off three of six nodes in one process leaves 
   await lab.up(6);
   await lab.ok(['kill', 'node-1']);
   await Promise.all([lab.ok(['pause', 'node-2']), lab.ok(['cut', 'node-3'])]);
-  await eventually('node-3 is cut off', async () => (await lab.log('node-3')).includes('cut off'));
+  await eventually('node-3 is cut off', async () => (await lab.log('node-3')).includes('network partition'));
   const nodes = (await lab.status()).members.filter(({ kind }) => kind === 'node');
   assert.deepEqual(
     nodes.map(({ state, isCut }) => (isCut ? 'cut' : state)),
@@ -25,7 +25,7 @@ test('killing, pausing and cutting off three of six nodes in one process leaves 
   const before = await renewTimes();
   await lab.renews('node-4');
   assert.deepEqual(await renewTimes(), before);
-  assert.doesNotMatch(await lab.log('node-4'), /cut off|node-3/);
+  assert.doesNotMatch(await lab.log('node-4'), /network partition|node-3/);
 
   await Promise.all([lab.ok(['start', 'node-1..2']), lab.ok(['reconnect', 'node-3'])]);
   await Promise.all(silent.map((name) => lab.renews(name)));

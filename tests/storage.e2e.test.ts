@@ -97,7 +97,7 @@ suite('claims that use the default StorageClass', { skip: !isPossible, timeout: 
     const node = first?.spec.nodeName ?? '';
     const refused = await lab.kubelab(['remove', node]);
     assert.equal(refused.code, 2);
-    assert.match(refused.stderr, /the data of default\/www-web-\d.* is only on node-\d/);
+    assert.match(refused.stderr, /the data of default\/www-web-\d.* is stored only on node-\d/);
     await lab.ok(['remove', node, '--delete-data'], { timeoutMs: 120_000 });
     // The StatefulSet has replaced the lost claim with a new one.
     assert.ok((await ready(2)).every(({ spec }) => spec.nodeName !== node));

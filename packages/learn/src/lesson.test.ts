@@ -79,7 +79,7 @@ test('files with a byte-order mark, in UTF-16 or with CRLF are read like plain U
 
 test('for any invalid index.json, the error message names the file and the field', () => {
   const course = write({ 'course/index.json': { details: { steps: [{}, { verify: 7 }] } } });
-  assert.throws(() => readLesson(course), /index\.json: details\.steps\[1\]\.verify is not text/);
+  assert.throws(() => readLesson(course), /index\.json: details\.steps\[1\]\.verify is not a string/);
   const value = fc.jsonValue({ maxDepth: 2 });
   fc.assert(
     fc.property(fc.record({ intro: value, steps: value, assets: value }, { requiredKeys: [] }), (details) => {

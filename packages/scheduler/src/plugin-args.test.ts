@@ -141,7 +141,11 @@ suite('plugin arguments in a KubeSchedulerConfiguration', () => {
   });
 
   for (const [what, [name, args], message] of [
-    ['a misspelt argument', ['NodeAffinity', { affinity: {} }], /unknown field "affinity" of NodeAffinity/],
+    [
+      'a misspelt argument',
+      ['NodeAffinity', { affinity: {} }],
+      /unknown field "affinity" for plugin NodeAffinity/,
+    ],
     [
       'defaultConstraints with defaultingType System',
       ['PodTopologySpread', { defaultConstraints: [{ maxSkew: 1 }] }],

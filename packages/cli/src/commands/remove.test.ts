@@ -45,7 +45,7 @@ suite('removing a node with local volumes', () => {
       [await cluster('Bound', { hostPath: { path: '/data' } }, true), 'default/keep'],
     ] as const)
       await assert.rejects(vacate(client, 'node-2', KEEP), {
-        message: `the data of ${name} is only on node-2`,
+        message: `the data of ${name} is stored only on node-2`,
       });
   });
 

@@ -45,7 +45,7 @@ suite('lab configuration files', () => {
     ['nodes: [{memry: 1Gi}]', /^lab\.yaml: nodes\[0\]\.memry: unknown key$/, /did you mean memory\?/],
     ['node: 3', /^lab\.yaml: node: unknown key$/, /did you mean nodes\?/],
     ['nodes: 0', /nodes: expected an integer from 1 to/],
-    ['nodes: [{memory: 1}]', /memory: expected a quantity such as .* at least 128Mi/],
+    ['nodes: [{memory: 1}]', /memory: expected a quantity such as .* \(minimum: 128Mi\)/],
     ['nodes: [{taints: [db]}]', /taints: invalid taint "db": expected key=value:Effect/],
     ['nodes: [{count: 2, ports: [{containerPort: 80}]}]', /a host port can be mapped to only one node/],
     [

@@ -205,7 +205,7 @@ peer-transport-security:
     await assert.rejects(read(file('a: [')), /^ConfigError: \/e\.yaml: /);
     // A file that begins and ends with document separators, as people often write it.
     await read(file('---\nname: solo\n---\n'));
-    await assert.rejects(read(file('- a')), new ConfigError('/e.yaml: expected keys and values'));
+    await assert.rejects(read(file('- a')), new ConfigError('/e.yaml: expected a mapping of keys to values'));
     await assert.rejects(
       read(file('heartbeat-interval: "100"')),
       new ConfigError('/e.yaml: heartbeat-interval: must be a number'),

@@ -106,7 +106,7 @@ describe('restore', () => {
         'a bit',
         flipped,
         false,
-        /snapshot\.db: expected sha256 [0-9a-f]{64}, got [0-9a-f]{64} of the \d+ bytes/,
+        /snapshot\.db: expected sha256 [0-9a-f]{64}, got [0-9a-f]{64} for the \d+ bytes/,
       ],
       ['the end', whole.subarray(0, -40), false, /missing hash .* it is either truncated \(save it again\)/],
       ['pages', whole.subarray(0, 40_960), true, /page 10 at offset 40960: the file is truncated/],

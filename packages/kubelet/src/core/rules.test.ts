@@ -470,7 +470,7 @@ describe('the node', () => {
       pods: '110',
       'example.com/gpu': '1',
     });
-    assert.throws(() => parseCapacity(['cpu'], {}), /not name=quantity/);
+    assert.throws(() => parseCapacity(['cpu'], {}), /not in the form name=quantity/);
   });
 
   test('the Ready condition reports why the node is not ready, and preserves lastTransitionTime', () => {

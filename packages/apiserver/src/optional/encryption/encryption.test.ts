@@ -137,7 +137,7 @@ const BAD: [text: string, message: RegExp][] = [
     configOf([{ aescbc: { keys: [{ name: 'a', secret: 'YWJj' }] } }]),
     /keys\[0\]\.secret: has 3 bytes; must have 16, 24, 32/,
   ],
-  [configOf([{ secretbox: { keys: [{ name: 'a', secret: '#' }] } }]), /secret: must be a key in base64/],
+  [configOf([{ secretbox: { keys: [{ name: 'a', secret: '#' }] } }]), /secret: must be a base64-encoded key/],
   [configOf([keyed('aescbc', ['a', 'a'], ['a', 'b'])]), /keys\[1\]\.name: duplicate name a/],
   [configOf([{ identity: {} }], ['Secrets!']), /is not a valid resource name/],
 ];

@@ -21,6 +21,6 @@ test('different cluster tokens give different cluster ids', () => {
 
 test('invalid --initial-cluster values are rejected', () => {
   assert.throws(() => parseInitialCluster(three, 'd', 'lab'), /no member named "d"/);
-  assert.throws(() => parseInitialCluster(['a'], 'a', 'lab'), /not name=url/);
+  assert.throws(() => parseInitialCluster(['a'], 'a', 'lab'), /not of the form name=url/);
   assert.throws(() => parseInitialCluster(['a=http://x', 'b=http://x'], 'a', 'lab'), /same URLs/);
 });

@@ -56,7 +56,7 @@ suite('the files of a netns node', { skip }, () => {
   });
 });
 
-suite('a node's files in a lesson lab', { skip }, () => {
+suite("a node's files in a lesson lab", { skip }, () => {
   /** Creates marker files on temporary mounts in the test's own mount namespace, so that the real host is not changed. */
   const MARKERS = `
     mkdir code code/inner && mount -t tmpfs tmpfs given && mkdir given/upper given/work
