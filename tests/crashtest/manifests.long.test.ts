@@ -47,7 +47,7 @@ suite('crashtest --manifests', { concurrency: true, skip: withoutKubectl }, () =
     );
     assert.equal(code, 0, stdout + stderr);
     assert.match(await readFile(join(report, 'report.txt'), 'utf8'), /No findings/);
-    assert.match(stderr, /the service account operator may not list secrets/);
+    assert.match(stderr, /the service account operator is not allowed to list secrets/);
     assert.match(stderr, /ServiceMonitor metrics was skipped/);
     assert.doesNotMatch(stderr, /Certificate serving was skipped/);
     const paths = ['/kubelab-test.conf', '/etc/kubelab-test', '/tmp/kubelab-test-ready', '/own'];
