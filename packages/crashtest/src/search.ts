@@ -191,7 +191,7 @@ export class Search {
     const { budget, generalize } = this.#options;
     const { trial } = suspect;
     if (this.#merge(trial, suspect.symptoms)) return;
-    // Mark the trial as passed if the fault did not cause its symptoms. That is the case if every symptom is one of the `DIFFERENCES` and
+    // Mark the trial as passed if the fault did not cause the symptoms. That is the case if every symptom is one of the `DIFFERENCES` and
     // also appeared in a fault-free run with the long timeouts.
     if (suspect.symptoms.every((symptom) => DIFFERENCES.includes(symptom.type) && session.isLate(symptom)))
       return void Object.assign(trial, { result: 'passed', detail: undefined });

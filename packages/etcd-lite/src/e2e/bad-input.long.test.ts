@@ -143,7 +143,7 @@ for (const [name, program] of [
   ['etcd', 'etcd'],
 ] as const) {
   const skip = program !== undefined && !isInstalled(program) && `no ${program} here`;
-  describe(`${name} without a leader: requests that require one`, { skip }, () => {
+  describe(`requests that need a leader, sent to ${name} while it has none`, { skip }, () => {
     let cluster: ProcessCluster;
     let raw: RawClient;
     const hasleader = { hasleader: 'true' };

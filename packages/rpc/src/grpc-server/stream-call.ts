@@ -16,7 +16,7 @@ export class StreamCall extends Call<StreamMethod> implements ServerStream<unkno
   #listener: ((request: unknown) => void) | undefined;
   #hasEnded = false;
   #cutOffBy: Error | undefined;
-  /** Wakes an iteration that waits for the next request. */
+  /** Wakes the async iterator if it is waiting for the next request. */
   #wakeReader: (() => void) | undefined;
   #drained: PromiseWithResolvers<void> | undefined;
 
