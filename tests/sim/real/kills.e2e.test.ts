@@ -1,5 +1,5 @@
-import { eventually, longTest, test } from '@kubelab/component-base/testing';
-import { ANSWERS_MIN, etcd, ours, report } from '../testing/fault-targets.ts';
+import { longTest, test } from '@kubelab/component-base/testing';
+import { enoughAnswers, etcd, ours, report } from '../testing/fault-targets.ts';
 import { killOften } from './faults.ts';
 
 /** The number of kills in a normal test run. `soak.ts` does a thousand. */
@@ -23,8 +23,7 @@ for (const [target, kills, declare] of [
         let deaths: ReadonlyMap<string, number> = new Map();
         const sums = await trial.chapter(async () => {
           deaths = await killOften(trial, kills);
-          // On a busy machine, the kills may finish before the clients have made enough requests to check.
-          await eventually('enough requests are answered', () => trial.answeredCount > ANSWERS_MIN, 60_000);
+          await enoughAnswers(trial);
         });
         t.diagnostic(
           `killed: ${[...deaths].map(([member, count]) => `${member} ${count} times`).join(', ')}`,

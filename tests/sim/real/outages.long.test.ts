@@ -1,5 +1,5 @@
 import { describe, test } from 'node:test';
-import { etcd, ours, report } from '../testing/fault-targets.ts';
+import { enoughAnswers, etcd, ours, report } from '../testing/fault-targets.ts';
 import { pauseOften, NETWORK_FAULTS, breakNetwork } from './faults.ts';
 
 /** Tests that pause members or inject network faults. No process exits, so a member can carry on with stale state. */
@@ -11,7 +11,7 @@ for (const [target, pauses, troubles] of [
     test(`the etcd cluster stays consistent through ${pauses} leader and follower pauses, each longer than an election`, async (t) => {
       const trial = await target.start();
       try {
-        report(t, await trial.chapter(() => pauseOften(trial, pauses)));
+        report(t, await trial.chapter(() => pauseOften(trial, pauses).then(() => enoughAnswers(trial))));
       } finally {
         await trial.stop();
       }
@@ -20,7 +20,7 @@ for (const [target, pauses, troubles] of [
     test(`the etcd cluster stays consistent through ${troubles.length} network faults, including one-way partitions`, async (t) => {
       const trial = await target.start({ isProxied: true });
       try {
-        report(t, await trial.chapter(() => breakNetwork(trial, troubles)));
+        report(t, await trial.chapter(() => breakNetwork(trial, troubles).then(() => enoughAnswers(trial))));
       } finally {
         await trial.stop();
       }

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
+import { eventually } from '@kubelab/component-base/testing';
 import { isInstalled } from '@kubelab/etcd-lite/testing';
 import type { Sums } from '../real/accounts.ts';
 import { Trial, type TrialOptions } from '../real/trial.ts';
@@ -39,6 +40,11 @@ function target(name: string, skip: string | false, own: Partial<TrialOptions>):
 }
 
 export const ANSWERS_MIN = 50;
+
+/** Waits until the clients have made enough requests to check. On a busy machine, the faults may finish before that. */
+export async function enoughAnswers(trial: Trial): Promise<void> {
+  await eventually('enough requests are answered', () => trial.answeredCount > ANSWERS_MIN, 60_000);
+}
 
 /** Reports the totals of the checks, and fails if there was nothing to check. */
 export function report(t: TestContext, sums: Sums): void {
