@@ -124,7 +124,7 @@ export const SCENARIO_BUGS: readonly (PlantedBug & { readonly title: string })[]
     file: 'etcd-lite/src/shell/replication/handover.ts',
     from: 'onOver();',
     to: '',
-    title: 'to an unreachable member',
+    title: 'delays a write by only two election timeouts',
   },
   {
     name: 'a membership change that finishes early crashes the process',
