@@ -21,13 +21,12 @@ import type { FailingMembers } from './failing.ts';
 
 /** The polling interval is a fraction of the time waited so far, within these bounds. */
 const POLL = { share: 1 / 20, minMs: 20, maxMs: 250 };
+/** Checks for crash-looping components are less frequent, because with Docker each check runs several commands. */
+const FAILING_POLL = { share: 1 / 5, minMs: 1000, maxMs: 5000 };
 /** The readiness timeout. It is long enough for a first start, which includes compilation. */
 export const READY_MS = 180_000;
 const NODES_PATH = '/api/v1/nodes';
 const NODE_LEASES_PATH = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases';
-
-/** The interval between checks for crash-looping components also grows, because with Docker each check runs several commands. */
-const FAILING_POLL = { share: 1 / 5, minMs: 1000, maxMs: 5000 };
 
 function intervalMs({ share, minMs, maxMs }: typeof POLL, startMs: number): number {
   return Math.min(maxMs, Math.max(minMs, share * (performance.now() - startMs)));

@@ -85,16 +85,16 @@ export function modules(facts: Facts, driver: DriverCapabilities): Verdict | und
       mend: isFixed === true ? 'use "kubelab up --driver hollow" if nodes do not start' : install,
     };
   }
-  const mend =
+  const advice =
     isFixed === true
       ? 'to test a NetworkPolicy, put its client and server on different nodes'
       : asRoot('modprobe br_netfilter', facts, driver);
   const loaded = ['br_netfilter', ...(missingModules === undefined ? [] : MODULES)].join(', ');
   const gaps = gapsOf(facts, driver, 'br_netfilter');
-  // Without nftables, NetworkPolicies do not work between nodes either, so the fix in `mend` is not enough.
+  // Without nftables, NetworkPolicies do not work between nodes either, so that advice would not help.
   const hasPolicies = gapsOf(facts, driver, 'nftables').length === 0;
   return (
-    warning(gaps, hasPolicies ? mend : 'test NetworkPolicies on another machine') ??
+    warning(gaps, hasPolicies ? advice : 'test NetworkPolicies on another machine') ??
     (filtersBridges === true ? fine(loaded) : undefined)
   );
 }

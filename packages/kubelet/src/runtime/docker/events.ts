@@ -1,3 +1,4 @@
+import type { Readable } from 'node:stream';
 import { LABEL } from '../../core/names.ts';
 import type { RuntimeEvent } from '../types.ts';
 import { call, type Engine } from './engine.ts';
@@ -26,7 +27,8 @@ export async function watchEvents(
   const stream = await call(
     engine.getEvents({ filters: { type: ['container'], label: [ours], event: Object.keys(TYPES) } }),
   );
-  const stop = () => (stream as unknown as { destroy(): void }).destroy(); // the declared stream type is outdated
+  // dockerode returns a Readable, but its type declaration omits `destroy`.
+  const stop = () => (stream as Readable).destroy();
   signal.addEventListener('abort', stop, { once: true });
   try {
     for await (const line of linesOf(stream)) {
