@@ -1,4 +1,5 @@
 /** Lists how each shell command in the manual is tested: a long test in this folder runs it verbatim, or another test covers it. */
+import { definitionOf } from '../support/saved-lab.ts';
 
 /** A "play" is a sequence of commands from one page of the manual that is run as one script. */
 export interface Play {
@@ -51,20 +52,9 @@ export const ELSEWHERE: readonly (readonly [command: RegExp, test: string])[] = 
   [/^\.\/kubelab etcd-lite replace-member/, 'packages/etcd-lite/src/e2e/replaced-members.long.test.ts'],
 ];
 
+const CRD_TYPE = { apiVersion: 'apiextensions.k8s.io/v1', kind: 'CustomResourceDefinition' };
 const READY = 'kubectl wait --for=condition=Ready --timeout=2m';
 const AVAILABLE = 'kubectl wait --for=condition=Available --timeout=2m';
-
-const DEFINITION = {
-  apiVersion: 'apiextensions.k8s.io/v1',
-  kind: 'CustomResourceDefinition',
-  metadata: { name: 'shops.example.com' },
-  spec: {
-    group: 'example.com',
-    scope: 'Namespaced',
-    names: { plural: 'shops', kind: 'Shop' },
-    versions: [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object' } } }],
-  },
-};
 
 /** The command sequences to test. Those that use the shared lab run in this order. */
 export const PLAYS: readonly Play[] = [
@@ -113,7 +103,7 @@ export const PLAYS: readonly Play[] = [
     lab: { own: 'netns' },
     before: `./kubelab up --light
       kubectl create deployment web --image=localhost/kubelab-toolbox:1 -- sleep 3600
-      echo '${JSON.stringify(DEFINITION)}' | kubectl create -f -`,
+      echo '${JSON.stringify({ ...CRD_TYPE, ...definitionOf('Shop') })}' | kubectl create -f -`,
     after: `${AVAILABLE} deployment/web; ./kubelab down --name copy`,
   },
   {
