@@ -39,7 +39,7 @@ function target(name: string, skip: string | false, own: Partial<TrialOptions>):
   return { name, skip, start };
 }
 
-export const ANSWERS_MIN = 50;
+const ANSWERS_MIN = 50;
 
 /** Waits until the clients have made enough requests to check. On a busy machine, the faults may finish before that. */
 export async function enoughAnswers(trial: Trial): Promise<void> {
