@@ -1,27 +1,20 @@
 import { attempt } from '@kubelab/component-base';
 import { parseIp } from '@kubelab/component-base/ip';
+import { definedFields } from './defined-fields.ts';
 import { describeDriver } from './description.ts';
 import { kubeProxyOptionsOf } from './kube-proxy-options.ts';
-import type { DriverName, JoinedLab, LabPlan, MemberPlan, NodeEnvironment } from './plan.ts';
+import {
+  type DriverName,
+  hostAddress,
+  type JoinedLab,
+  type LabPlan,
+  type MemberPlan,
+  NODE_ENVIRONMENT_FIELDS,
+  type NodeEnvironment,
+} from './plan.ts';
 
 export function nodeEnvironmentOf(plan: NodeEnvironment): NodeEnvironment {
-  const { cni, ipFamily } = plan;
-  return {
-    runtime: plan.runtime,
-    ...(cni === undefined ? {} : { cni }),
-    timings: plan.timings,
-    memberCidr: plan.memberCidr,
-    ...(ipFamily === undefined ? {} : { ipFamily }),
-    clusterCidr: plan.clusterCidr,
-    serviceCidr: plan.serviceCidr,
-    dnsIp: plan.dnsIp,
-    clusterDomain: plan.clusterDomain,
-    nodeCpu: plan.nodeCpu,
-    nodeMemory: plan.nodeMemory,
-    featureGates: plan.featureGates,
-    ...(plan.kindAddons === undefined ? {} : { kindAddons: plan.kindAddons }),
-    ...kubeProxyOptionsOf(plan),
-  };
+  return { ...definedFields(plan, NODE_ENVIRONMENT_FIELDS), ...kubeProxyOptionsOf(plan) };
 }
 
 /** A VXLAN link from the lab to a node on another machine. */
@@ -107,9 +100,8 @@ export function freeNodeAddress(
   memberCidr: string,
   taken: ReadonlySet<string>,
 ): { readonly address: string; readonly index: number } | undefined {
-  const network = memberCidr.split('.').slice(0, 3).join('.');
   for (let last = ADDRESS_MAX; last >= ADDRESS_MIN; last--) {
-    const address = `${network}.${last}`;
+    const address = hostAddress({ memberCidr }, last);
     if (!taken.has(address)) return { address, index: last - ADDRESS_MIN + 1 };
   }
   return undefined;

@@ -143,24 +143,24 @@ export interface MemberPlan {
   readonly node?: NodeSettings | undefined;
 }
 
+export const NODE_ENVIRONMENT_FIELDS = [
+  'runtime',
+  'cni',
+  'timings',
+  'memberCidr',
+  'ipFamily',
+  'clusterCidr',
+  'serviceCidr',
+  'dnsIp',
+  'clusterDomain',
+  'nodeCpu',
+  'nodeMemory',
+  'featureGates',
+  'kindAddons',
+] as const;
+
 /** The part of a lab's plan that applies to each of its nodes, including nodes on other machines. */
-export type NodeEnvironment = Pick<
-  LabPlan,
-  | 'runtime'
-  | 'cni'
-  | 'timings'
-  | 'memberCidr'
-  | 'ipFamily'
-  | 'clusterCidr'
-  | 'serviceCidr'
-  | 'dnsIp'
-  | 'clusterDomain'
-  | 'nodeCpu'
-  | 'nodeMemory'
-  | 'featureGates'
-  | 'kindAddons'
-  | keyof KubeProxyOptions
->;
+export type NodeEnvironment = Pick<LabPlan, (typeof NODE_ENVIRONMENT_FIELDS)[number]> & KubeProxyOptions;
 
 /** The information that a node needs to join the lab. It is stored in the cluster, readable with a bootstrap token. */
 export interface JoinInfo extends NodeEnvironment {

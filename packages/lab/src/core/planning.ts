@@ -2,6 +2,7 @@
 import { DEFAULT_CLUSTER_DOMAIN } from '@kubelab/component-base/default-networks';
 import { splitList } from '@kubelab/component-base/ip';
 import { controlPlaneCount, controlPlaneNodes, controlPlaneSettings, hostOf } from './control-plane-pods.ts';
+import { definedFields } from './defined-fields.ts';
 import { describeLab } from './description.ts';
 import { labNetworks, withRoomFor } from './ip-family.ts';
 import { hasExtra } from './kind-addons.ts';
@@ -265,15 +266,14 @@ export function relocatePlan(plan: LabPlan, name: string, allocate: Allocator): 
   const subnet = describeLab(plan).hasMemberNetwork ? allocate.subnet() : 0;
   const moved: LabPlan = { ...own, name, memberCidr: `10.89.${subnet}.0/24`, members: [] };
   const move = (before: MemberPlan): MemberPlan => {
-    const { kind, index, host, process, node, published, formerRegistryPorts = [] } = before;
+    const { kind, index, node, published, formerRegistryPorts = [] } = before;
     const member = planMember(moved, kind, index, allocate);
     const former = [...formerRegistryPorts, published.registry ?? []]
       .flat()
       .filter((port) => port !== member.published.registry);
     return {
       ...member,
-      ...(host === undefined ? {} : { host }),
-      ...(process === undefined ? {} : { process }),
+      ...definedFields(before, ['host', 'process']),
       ...(node === undefined ? {} : { name: node.name ?? member.name, node }),
       ...(former.length === 0 ? {} : { formerRegistryPorts: former }),
     };
@@ -283,14 +283,13 @@ export function relocatePlan(plan: LabPlan, name: string, allocate: Allocator): 
 
 /** Builds a `LabRequest` with the same members and node settings as `plan`. The request is used to reserve the ports that the lab needs. */
 export function requestOf(plan: LabPlan, name: string): LabRequest {
-  const count = (kind: 'node' | 'etcd' | 'apiserver') => membersOf(plan, kind).length;
   return {
     ...plan,
     name,
     insecurePort: undefined,
-    nodes: count('node'),
-    etcd: count('etcd'),
-    apiservers: count('apiserver'),
+    nodes: countOf(plan, 'node'),
+    etcd: countOf(plan, 'etcd'),
+    apiservers: countOf(plan, 'apiserver'),
     nodeSettings: membersOf(plan, 'node').flatMap(({ node }) => (node === undefined ? [] : [node])),
   };
 }
