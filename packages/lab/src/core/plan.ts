@@ -5,10 +5,10 @@ import type { KindAddons } from './kind-addons.ts';
 import type { KubeProxyOptions } from './kube-proxy-options.ts';
 import type {
   DriverName,
+  KeptSettings,
   LabIpFamily,
   NodeRuntime,
   NodeSettings,
-  RegistrySettings,
   Timings,
 } from './settings.ts';
 import type { PartChoices } from './upstream.ts';
@@ -42,17 +42,9 @@ export const MEMBER_KINDS: readonly MemberKind[] = [
 ];
 
 /** Options that are copied unchanged from a request into the plan. If a later `up` does not set an option, the lab keeps its value. */
-export interface LabOptions extends KubeProxyOptions {
-  /** The loopback port of the optional proxy that forwards requests with the administrator's credentials. */
-  readonly insecurePort?: number | undefined;
+export interface LabOptions extends KeptSettings {
   /** An address other than loopback on which the API is served. */
   readonly listen?: ApiListener | undefined;
-  /** More DNS names and IP addresses for the API servers' certificates. */
-  readonly certSans?: readonly string[] | undefined;
-  readonly registries?: RegistrySettings | undefined;
-  /** Feature gates (`Name=true`) for all members, and runtime config entries (`group/version=true`) for the API servers. */
-  readonly featureGates?: readonly string[] | undefined;
-  readonly runtimeConfig?: readonly string[] | undefined;
   /** How much log data of deleted pods each node keeps. The default is 100Mi. */
   readonly keptLogs?: string | undefined;
   /** How long etcd keeps past revisions for the dashboard's time bar. The default is 30 minutes. */

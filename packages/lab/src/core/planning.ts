@@ -19,24 +19,16 @@ import {
   NODES_MAX,
   nthAddress,
 } from './plan.ts';
-import type { KubeletArgs, LabCni, LabIpFamily, LabNetwork, NodeInit, NodeSettings } from './settings.ts';
+import type { KubeletArgs, NodeSettings, RequestSettings } from './settings.ts';
 import { sharedProcessOf } from './shared-processes.ts';
 import { isUpstream, type PartChoices } from './upstream.ts';
 
-export interface LabRequest extends LabBasics {
+export interface LabRequest extends LabBasics, RequestSettings {
   readonly nodes: number;
   readonly etcd: number;
   readonly apiservers: number;
-  readonly cni?: LabCni | undefined;
-  readonly init?: NodeInit | undefined;
-  /** The loopback port of the API. */
-  readonly apiPort?: number | undefined;
   /** The settings of `node-1`, `node-2` and so on. The list may be shorter than the number of nodes. */
   readonly nodeSettings?: readonly NodeSettings[] | undefined;
-  /** Extra kubelet flags for every node that is added. */
-  readonly kubeletExtraArgs?: KubeletArgs | undefined;
-  readonly network?: LabNetwork | undefined;
-  readonly ipFamily?: LabIpFamily | undefined;
   /** Whether the control plane runs as static pods on dedicated nodes. If so, `nodes` is the number of worker nodes. */
   readonly controlPlanePods?: boolean | undefined;
   /** Overrides the names, labels and taints of the control-plane nodes, in order. Only used for a new lab. */

@@ -1,12 +1,5 @@
 import type { LabPlan } from './plan.ts';
-
-/** The proxies through which a machine reaches the internet. */
-export interface Proxies {
-  readonly httpProxy?: string | undefined;
-  readonly httpsProxy?: string | undefined;
-  /** Names and networks that are reached without a proxy. */
-  readonly noProxy?: readonly string[] | undefined;
-}
+import type { Proxies } from './settings.ts';
 
 /** The proxy variables in both uppercase and lowercase. Users may set either form, because different programs read different ones. */
 export const PROXY_VARIABLES = ['HTTP_PROXY', 'HTTPS_PROXY', 'NO_PROXY'].flatMap((name) => [

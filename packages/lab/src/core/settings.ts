@@ -52,7 +52,15 @@ export interface LabNetwork {
   readonly dnsDomain?: string | undefined;
 }
 
-export interface RegistrySettings {
+/** The proxies through which a machine reaches the internet. */
+export interface Proxies {
+  readonly httpProxy?: string | undefined;
+  readonly httpsProxy?: string | undefined;
+  /** Names and networks that are reached without a proxy. */
+  readonly noProxy?: readonly string[] | undefined;
+}
+
+export interface RegistrySettings extends Proxies {
   /** URLs of mirrors of Docker Hub. */
   readonly mirrors?: readonly string[] | undefined;
   /** Mirror URLs for other registries, keyed by registry host. `_default` matches any unlisted registry. Only for containerd. */
@@ -65,40 +73,48 @@ export interface RegistrySettings {
   readonly unverified?: readonly string[] | undefined;
   /** PEM files of private certificate authorities. */
   readonly certificates?: readonly string[] | undefined;
-  readonly httpProxy?: string | undefined;
-  readonly httpsProxy?: string | undefined;
-  readonly noProxy?: readonly string[] | undefined;
 }
 
-/** The settings of a configuration file. Flags take precedence. */
-export interface LabConfig extends KubeProxyOptions, KindAddons, Omit<PartChoices, 'upstream'> {
-  readonly name?: string | undefined;
-  readonly driver?: DriverName | undefined;
-  readonly light?: boolean | undefined;
-  readonly timings?: Timings | undefined;
-  readonly runtime?: NodeRuntime | undefined;
-  readonly cni?: LabCni | undefined;
-  readonly init?: NodeInit | undefined;
-  readonly etcd?: number | undefined;
-  readonly apiservers?: number | undefined;
-  readonly nodes?: readonly NodeSettings[] | undefined;
-  /** Extra kubelet flags for every node. A node's own flags take precedence. */
-  readonly kubeletExtraArgs?: KubeletArgs | undefined;
-  /** The components that run upstream's programs, and the folder that contains those programs. */
-  readonly upstream?: readonly Part[] | undefined;
-  readonly upstreamDir?: string | undefined;
-  readonly certSans?: readonly string[] | undefined;
+/** The settings that have the same form in a configuration file, a request and the plan. */
+export interface KeptSettings extends KubeProxyOptions {
+  /** The loopback port of the optional proxy that forwards requests with the administrator's credentials. */
   readonly insecurePort?: number | undefined;
-  readonly apiPort?: number | undefined;
-  /** An address of this machine at which other machines can reach the API. */
-  readonly apiAddress?: string | undefined;
-  readonly network?: LabNetwork | undefined;
-  readonly ipFamily?: LabIpFamily | undefined;
+  /** More DNS names and IP addresses for the API servers' certificates. */
+  readonly certSans?: readonly string[] | undefined;
   readonly registries?: RegistrySettings | undefined;
   /** Feature gates for all members, in the form `Name=true`. */
   readonly featureGates?: readonly string[] | undefined;
   /** The API servers' `--runtime-config` entries, such as `resource.k8s.io/v1beta1=true`. */
   readonly runtimeConfig?: readonly string[] | undefined;
+}
+
+/** The settings that have the same form in a configuration file and a request. */
+export interface RequestSettings {
+  readonly cni?: LabCni | undefined;
+  readonly init?: NodeInit | undefined;
+  /** The loopback port of the API. */
+  readonly apiPort?: number | undefined;
+  /** Extra kubelet flags for every node that is added. A node's own flags take precedence. */
+  readonly kubeletExtraArgs?: KubeletArgs | undefined;
+  readonly network?: LabNetwork | undefined;
+  readonly ipFamily?: LabIpFamily | undefined;
+}
+
+/** The settings of a configuration file. Flags take precedence. */
+export interface LabConfig extends KeptSettings, RequestSettings, KindAddons, Omit<PartChoices, 'upstream'> {
+  readonly name?: string | undefined;
+  readonly driver?: DriverName | undefined;
+  readonly light?: boolean | undefined;
+  readonly timings?: Timings | undefined;
+  readonly runtime?: NodeRuntime | undefined;
+  readonly etcd?: number | undefined;
+  readonly apiservers?: number | undefined;
+  readonly nodes?: readonly NodeSettings[] | undefined;
+  /** The components that run upstream's programs, and the folder that contains those programs. */
+  readonly upstream?: readonly Part[] | undefined;
+  readonly upstreamDir?: string | undefined;
+  /** An address of this machine at which other machines can reach the API. */
+  readonly apiAddress?: string | undefined;
   /** The phases of kubeadm that a kind configuration skips: `addon`, `addon/coredns` or `addon/kube-proxy`. */
   readonly skippedPhases?: readonly string[] | undefined;
   /** The base folder for relative paths, if it is not the folder of the configuration file. */

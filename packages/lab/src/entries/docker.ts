@@ -30,5 +30,5 @@ export {
   requireOwnContainers,
 } from '../drivers/docker/shared-container.ts';
 export { ContainerLab } from '../drivers/docker/inside/container-lab.ts';
-export { type Container, shownMember } from '../drivers/docker/inside/list.ts';
+export { shownMember } from '../drivers/docker/inside/list.ts';
 export { watchContainers } from '../drivers/docker/inside/watch.ts';

@@ -48,7 +48,6 @@ export {
   apiAddress,
   balancerOf,
   CONTROL_PLANE_MAX,
-  type DriverName,
   findMember,
   fromHost,
   HOLLOW_NODES_MAX,
@@ -64,8 +63,6 @@ export {
   machineName,
   membersOf,
   NODES_MAX,
-  type NodeRuntime,
-  type Timings,
 } from '../core/plan.ts';
 export {
   type Allocator,

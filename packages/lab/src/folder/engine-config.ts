@@ -2,15 +2,8 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { readText } from '@kubelab/component-base/text';
-import {
-  hasProxy,
-  PROXY_VARIABLES,
-  type Proxies,
-  proxiesOf,
-  proxyVariables,
-  withoutLoopback,
-} from '../core/proxies.ts';
-import type { NodeMount, RegistrySettings } from '../core/settings.ts';
+import { hasProxy, PROXY_VARIABLES, proxiesOf, proxyVariables, withoutLoopback } from '../core/proxies.ts';
+import type { NodeMount, Proxies, RegistrySettings } from '../core/settings.ts';
 
 /** The content of a node's `node.json`: the registry settings of its engine, and the host folders to mount. */
 export interface EngineSettings extends Pick<RegistrySettings, 'hostMirrors' | 'hostsDir' | 'unverified'> {

@@ -2,15 +2,13 @@ import type { PkiExpiry, PkiPlan } from '@kubelab/pki';
 import { describeLab } from '../core/description.ts';
 import { memberAddresses } from '../core/ip-family.ts';
 import { apiAddress, balancerOf, inside, type LabPlan, membersOf, nthAddress } from '../core/plan.ts';
-import type { OpenLab } from '../open.ts';
-
-type Lab = Pick<OpenLab, 'folder' | 'plan'>;
+import type { DriverLab } from '../drivers/driver.ts';
 
 /**
  * Creates missing certificates and kubeconfigs, and renews certificates that expire soon. Returns true if it renewed any: members that
  * are running then need a restart.
  */
-export async function ensurePki(lab: Lab, membersNowMs = Date.now()): Promise<boolean> {
+export async function ensurePki(lab: DriverLab, membersNowMs = Date.now()): Promise<boolean> {
   const { folder, plan } = lab;
   // A node that joined gets its certificates from the cluster.
   if (!describeLab(plan).hasControlPlane) return false;
@@ -27,7 +25,7 @@ export async function ensurePki(lab: Lab, membersNowMs = Date.now()): Promise<bo
 }
 
 /** Returns when the lab's certificates expire, or undefined for a joined node, whose kubelet renews its own certificates. */
-export async function pkiExpiry({ folder, plan }: Lab): Promise<PkiExpiry | undefined> {
+export async function pkiExpiry({ folder, plan }: DriverLab): Promise<PkiExpiry | undefined> {
   if (!describeLab(plan).hasControlPlane) return undefined;
   return (await import('@kubelab/pki')).labPkiExpiry(folder.path, labPkiPlan(plan));
 }

@@ -31,7 +31,6 @@ interface ManifestEntry {
 
 /** An OCI descriptor, as listed in `index.json` and in image indexes. */
 interface Descriptor {
-  readonly mediaType?: string;
   readonly digest: string;
   readonly platform?: { readonly os?: string; readonly architecture?: string };
   readonly annotations?: Readonly<Record<string, string>>;

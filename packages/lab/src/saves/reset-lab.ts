@@ -14,16 +14,14 @@ import { nodeOf, NODES } from './core/objects.ts';
 import { labSite } from './lab-site.ts';
 import { changedNodes, restoreConfigurations } from './node-configuration.ts';
 import { findEtcdProblem, renewStore } from './renew-store.ts';
-import { Reset, type ResetOutcome } from './reset.ts';
+import { Reset, type ResetOptions, type ResetOutcome } from './reset.ts';
 import type { Save } from './save-folder.ts';
 import { laterNodes, removedNodes, withoutLaterNodes, withRemovedNodes } from './saved-nodes.ts';
 import type { Revived } from './site.ts';
 import { StoreGateway, StoreRefusal } from './store-gateway.ts';
 import { type UndoOptions, withUndo } from './undo.ts';
 
-export interface ResetLabOptions {
-  readonly restartsPods: boolean;
-  readonly waitMs: number;
+export interface ResetLabOptions extends Pick<ResetOptions, 'restartsPods' | 'waitMs'> {
   readonly tell: (line: string) => void;
   /** If absent, the current state is not saved first. */
   readonly undo?: UndoOptions | undefined;

@@ -3,7 +3,7 @@
  * node. The lab's network is therefore a star, in which a remote node has an address like any other node.
  */
 import type { NodeLink } from '../../core/joining.ts';
-import type { LabPlan } from '../../core/plan.ts';
+import type { JoinedLab, LabPlan } from '../../core/plan.ts';
 import { CommandError, run, tryRun } from '../../run.ts';
 import { networkNames } from './network.ts';
 
@@ -12,10 +12,7 @@ const VXLAN_PORT = '8472';
 /** The same MTU as the lab's other nodes. Packets that become too large when encapsulated are fragmented. */
 const MTU = '1500';
 
-export interface LinkEnd {
-  readonly vni: number;
-  readonly remote: string;
-}
+export type LinkEnd = NonNullable<JoinedLab['link']>;
 
 const deviceOf = (vni: number) => `kubelab${vni}`;
 

@@ -1,5 +1,5 @@
-import { hasProxy, type Proxies, withoutLoopback } from '../../../core/proxies.ts';
-import type { RegistrySettings } from '../../../core/settings.ts';
+import { hasProxy, withoutLoopback } from '../../../core/proxies.ts';
+import type { Proxies, RegistrySettings } from '../../../core/settings.ts';
 
 /** The registry settings in an engine's `/info` response. */
 export interface EngineRegistryInfo {
