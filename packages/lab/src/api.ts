@@ -4,6 +4,7 @@ import { Agent, request } from 'node:https';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { createSecureContext } from 'node:tls';
+import { oncePer } from '@kubelab/component-base';
 import { describeLab } from './core/description.ts';
 import { balancerOf, fromHost } from './core/plan.ts';
 import type { DriverLab } from './drivers/driver.ts';
@@ -84,13 +85,7 @@ export async function adminAccess(lab: DriverLab) {
 }
 
 /** Clients are cached, because the API is polled often while a lab starts, and loading the keys would take most of each attempt. */
-const adminClients = new WeakMap<DriverLab, ApiClient>();
-
-function adminOf(lab: DriverLab): ApiClient {
-  const client = adminClients.get(lab) ?? new ApiClient(join(lab.folder.path, 'pki'), 'admin');
-  adminClients.set(lab, client);
-  return client;
-}
+const adminOf = oncePer((lab: DriverLab) => new ApiClient(join(lab.folder.path, 'pki'), 'admin'));
 
 /** Reads a path as the lab's administrator. For resources that the typed client does not support, such as logs. */
 export async function readApiText(lab: DriverLab, path: string): Promise<string> {

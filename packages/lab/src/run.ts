@@ -1,4 +1,5 @@
 import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { constants } from 'node:os';
 import { PassThrough, type Readable } from 'node:stream';
 
@@ -74,15 +75,10 @@ export async function tryRun(words: readonly string[], input?: string): Promise<
 }
 
 /** Runs a program on this terminal and returns its exit code. As in a shell, that is 128 + N for signal N. */
-export function runHere(words: readonly string[]): Promise<number> {
-  const [command = '', ...args] = words;
-  return new Promise((resolve, reject) => {
-    const child = spawn(command, args, { stdio: 'inherit' });
-    child.once('error', reject);
-    child.once('exit', (code, signal) =>
-      resolve(signal === null ? (code ?? 1) : 128 + constants.signals[signal]),
-    );
-  });
+export async function runHere([command = '', ...args]: readonly string[]): Promise<number> {
+  const child = spawn(command, args, { stdio: 'inherit' });
+  await once(child, 'exit');
+  return child.signalCode === null ? (child.exitCode ?? 1) : 128 + constants.signals[child.signalCode];
 }
 
 /** Runs a program and returns its stdout and stderr as one stream. Destroying the stream kills the program. */

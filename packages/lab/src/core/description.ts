@@ -2,7 +2,7 @@
  * Describes a lab: its members, what each of them runs, and its capabilities. The description is derived from the driver and mode fields of
  * the stored plan, which are optional. Other code can then check for a capability instead of a mode. Pure.
  */
-import { UsageError } from '@kubelab/component-base';
+import { oncePer, UsageError } from '@kubelab/component-base';
 import type { Gap } from './gaps.ts';
 import {
   type DriverName,
@@ -193,13 +193,7 @@ export interface LabDescription extends DriverCapabilities, RequiredCapabilities
  * Caches each plan's description, because it is needed for each of up to a thousand members. Plans are immutable, so entries never go
  * stale.
  */
-const descriptions = new WeakMap<LabPlan, LabDescription>();
-
-export function describeLab(plan: LabPlan): LabDescription {
-  const description = descriptions.get(plan) ?? resolve(plan);
-  descriptions.set(plan, description);
-  return description;
-}
+export const describeLab = oncePer(resolve);
 
 function resolve(plan: LabPlan): LabDescription {
   const driver = DRIVERS[plan.driver];
