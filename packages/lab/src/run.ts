@@ -74,6 +74,17 @@ export async function tryRun(words: readonly string[], input?: string): Promise<
   }
 }
 
+/** Runs each command, ignoring "already exists" errors. */
+export async function ensureAll(commands: readonly (readonly string[])[]): Promise<void> {
+  for (const words of commands) {
+    try {
+      await run(words);
+    } catch (error) {
+      if (!(error instanceof CommandError) || !/File exists|already exists/.test(error.stderr)) throw error;
+    }
+  }
+}
+
 /** Runs a program on this terminal and returns its exit code. As in a shell, that is 128 + N for signal N. */
 export async function runHere([command = '', ...args]: readonly string[]): Promise<number> {
   const child = spawn(command, args, { stdio: 'inherit' });

@@ -83,10 +83,7 @@ function ownCommand(plan: LabPlan, member: MemberPlan, paths: MemberPaths): stri
 export function masters(plan: LabPlan): string {
   const { remote, hasGrpcApi } = describeLab(plan);
   if (remote !== undefined) return remote.server;
-  const [scheme, port] = hasGrpcApi ? ['grpcs', 'grpc'] : ['https', 'rest'];
-  return membersOf(plan, 'apiserver')
-    .map((apiserver) => `${scheme}://${inside(apiserver, port)}`)
-    .join(',');
+  return hasGrpcApi ? apiServers(plan, 'grpc', 'grpcs://') : apiServers(plan, 'rest', 'https://');
 }
 
 function etcdFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): string[] {
@@ -172,7 +169,7 @@ function metricsPort(plan: LabPlan, member: MemberPlan): Readonly<Record<string,
   if (port === undefined) return {};
   return {
     'metrics-bind-address': `${listenHost(member)}:${port}`,
-    'metrics-access-servers': restServers(plan),
+    'metrics-access-servers': apiServers(plan, 'rest', 'https://'),
   };
 }
 
@@ -192,9 +189,7 @@ function lbFlags(plan: LabPlan, member: MemberPlan, { config }: MemberPaths): st
   const forward = [...ingressForwards(plan, member), ...nodePorts];
   return flagList({
     listen: [...listen].join(','),
-    backends: membersOf(plan, 'apiserver')
-      .map((apiserver) => inside(apiserver, 'rest'))
-      .join(','),
+    backends: apiServers(plan, 'rest'),
     forward: forward.length === 0 ? undefined : forward.join(','),
     ...metricsPort(plan, member),
     'pki-dir': member.ports.metrics === undefined ? undefined : `${config}/pki`,
@@ -446,7 +441,7 @@ function dashboardFlags(plan: LabPlan, member: MemberPlan, { config }: MemberPat
   return flagList({
     lab: plan.name,
     listen: `${describeLab(plan).publishesPorts ? '0.0.0.0' : '127.0.0.1'}:${member.ports.http}`,
-    servers: restServers(plan),
+    servers: apiServers(plan, 'rest', 'https://'),
     'certificate-authority': `${config}/pki/ca.crt`,
     'client-certificate': `${config}/pki/dashboard.crt`,
     'client-key': `${config}/pki/dashboard.key`,
@@ -456,9 +451,10 @@ function dashboardFlags(plan: LabPlan, member: MemberPlan, { config }: MemberPat
   });
 }
 
-function restServers(plan: LabPlan): string {
+/** Returns the address of this port on each API server, separated by commas. */
+function apiServers(plan: LabPlan, port: 'rest' | 'grpc', scheme = ''): string {
   return membersOf(plan, 'apiserver')
-    .map((apiserver) => `https://${inside(apiserver, 'rest')}`)
+    .map((apiserver) => `${scheme}${inside(apiserver, port)}`)
     .join(',');
 }
 

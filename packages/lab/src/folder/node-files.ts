@@ -1,4 +1,6 @@
-import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { generateKeyPairSync } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { copyFile, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describeLab, describeMember } from '../core/description.ts';
 import { marksOf, type NodeMarks } from '../core/node-marks.ts';
@@ -19,7 +21,7 @@ import {
   readClientProxies,
   readMachineConfig,
 } from './engine-config.ts';
-import { writeSshKeys } from './ssh-keys.ts';
+import type { LabFolder } from './folder.ts';
 
 const SYSTEM_CERTIFICATES = '/etc/ssl/certs';
 
@@ -46,6 +48,23 @@ export async function writeNodeFiles({ folder, plan }: DriverLab): Promise<void>
     // Only the owner may read the file, because a proxy URL may contain a password.
     await writeFile(join(config, 'node.json'), JSON.stringify(settings, undefined, 2), { mode: 0o600 });
     if (hasSystemd) await writeSshKeys(folder, node.name);
+  }
+}
+
+/**
+ * Copies the lab's private SSH keys (the host key and root's key) to a node, generating them if they do not exist yet. The node derives the
+ * public keys from them.
+ */
+async function writeSshKeys(folder: LabFolder, node: string): Promise<void> {
+  await mkdir(join(folder.config(node), 'pki'), { recursive: true, mode: 0o700 });
+  for (const file of ['pki/ssh-root.key', 'pki/ssh-host.key']) {
+    const own = join(folder.path, file);
+    if (!existsSync(own)) {
+      // Use ECDSA, because OpenSSH can read such keys in the standard PEM format.
+      const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+      await writeFile(own, privateKey.export({ type: 'sec1', format: 'pem' }), { mode: 0o600 });
+    }
+    await copyFile(own, join(folder.config(node), file));
   }
 }
 

@@ -6,7 +6,7 @@ import { must } from '@kubelab/component-base';
 import { findMember, type LabPlan, machineName, type MemberPlan, membersOf } from '../../core/plan.ts';
 import { nameOf, otherClaims } from '../../folder/claims.ts';
 import { removeCgroup } from '../../processes/cgroups.ts';
-import { CommandError, run, tryRun } from '../../run.ts';
+import { ensureAll, run, tryRun } from '../../run.ts';
 import { DOCKER_SOCKET, type DriverLab, type MemberStatus } from '../driver.ts';
 import { ProcessDriver } from '../process-driver.ts';
 import { moveManifestAway, type OnNode, prepareHosts, refuseToCutPod, staticPodLog } from '../static-pods.ts';
@@ -270,17 +270,6 @@ async function prepareRemoteNode(plan: LabPlan, node: MemberPlan, link: LinkEnd)
   await ensureAll([['ip', 'netns', 'add', namespace]]);
   await ensureLink(link, namespace, 'eth0');
   await ensureAll(addressCommands(plan, node));
-}
-
-/** Runs each command, ignoring "already exists" errors. */
-async function ensureAll(commands: readonly (readonly string[])[]): Promise<void> {
-  for (const words of commands) {
-    try {
-      await run(words);
-    } catch (error) {
-      if (!(error instanceof CommandError) || !/File exists|already exists/.test(error.stderr)) throw error;
-    }
-  }
 }
 
 /** Detaches the loop devices of a node's block volumes, which would otherwise outlive the node. */

@@ -4,7 +4,7 @@
  */
 import type { NodeLink } from '../../core/joining.ts';
 import type { JoinedLab, LabPlan } from '../../core/plan.ts';
-import { CommandError, run, tryRun } from '../../run.ts';
+import { CommandError, ensureAll, run, tryRun } from '../../run.ts';
 import { networkNames } from './network.ts';
 
 /** The VXLAN port that Linux and flannel use by default. Firewalls between the machines must allow traffic on this port. */
@@ -25,17 +25,13 @@ export async function ensureLink({ vni, remote }: LinkEnd, namespace: string, na
   const device = deviceOf(vni);
   const vxlan = ['type', 'vxlan', 'id', String(vni), 'dstport', VXLAN_PORT, 'remote', remote, 'nolearning'];
   try {
-    await run(['ip', 'link', 'add', device, 'mtu', MTU, ...vxlan]);
+    await ensureAll([['ip', 'link', 'add', device, 'mtu', MTU, ...vxlan]]);
   } catch (error) {
-    if (!(error instanceof CommandError)) throw error;
-    if (/Unknown device type|not supported/i.test(error.stderr))
-      throw new Error(
-        'this kernel has no VXLAN support, which is needed to connect nodes on other machines',
-        {
-          cause: error,
-        },
-      );
-    if (!/File exists|already exists/.test(error.stderr)) throw error;
+    if (!(error instanceof CommandError) || !/Unknown device type|not supported/i.test(error.stderr))
+      throw error;
+    throw new Error('this kernel has no VXLAN support, which is needed to connect nodes on other machines', {
+      cause: error,
+    });
   }
   await run(['ip', 'link', 'set', device, 'netns', namespace]);
   if (name !== device) await run(['ip', '-n', namespace, 'link', 'set', device, 'name', name]);

@@ -89,31 +89,28 @@ export async function listContainers({ filter, memberLabel }: OwnContainer): Pro
   const format =
     '[{{json .Id}},{{json .State}},{{json .Config.Labels}},{{json .NetworkSettings.Networks}},{{json .Config.Cmd}},{{json .RestartCount}}]';
   return (await inspectContainers(ids, format))
-    .map((line) => JSON.parse(line) as Inspected)
-    .map(withoutOtherNetwork)
-    .map(([id, state, labels, networks, command, restarts]) => ({
-      id,
-      member: labels[memberLabel] ?? '',
-      state: memberStateOf(state.Status),
-      pid: state.Pid,
-      networks: Object.keys(networks ?? {}),
-      address: Object.values(networks ?? {})[0]?.IPAddress ?? '',
-      gateway: Object.values(networks ?? {})[0]?.Gateway ?? '',
-      command: command ?? [],
-      restarts,
-      exitCode: state.ExitCode,
-      hosted: (labels[LABELS.hosted] ?? '').split(',').filter(Boolean),
-    }))
+    .map((line) => {
+      const [id, state, labels, networks, command, restarts] = JSON.parse(line) as Inspected;
+      const own = Object.entries(networks ?? {}).filter(([name]) => name !== labels[LABELS.otherNetwork]);
+      return {
+        id,
+        member: labels[memberLabel] ?? '',
+        state: memberStateOf(state.Status),
+        pid: state.Pid,
+        networks: own.map(([name]) => name),
+        address: own[0]?.[1].IPAddress ?? '',
+        gateway: own[0]?.[1].Gateway ?? '',
+        command: command ?? [],
+        restarts,
+        exitCode: state.ExitCode,
+        hosted: (labels[LABELS.hosted] ?? '').split(',').filter(Boolean),
+      };
+    })
     .flatMap(eachMember)
     .flatMap((container) => {
       const kind = kindOf(container.member);
       return kind === undefined ? [] : [{ ...container, kind }];
     });
-}
-
-function withoutOtherNetwork([id, state, labels, networks, ...rest]: Inspected): Inspected {
-  const own = Object.entries(networks ?? {}).filter(([name]) => name !== labels[LABELS.otherNetwork]);
-  return [id, state, labels, Object.fromEntries(own), ...rest];
 }
 
 function eachMember(container: Omit<Container, 'kind'>): Omit<Container, 'kind'>[] {
