@@ -26,23 +26,6 @@ export interface PageRead {
   readonly bytes: Buffer;
 }
 
-/** A set of page ids, with one bit for each page. */
-class PageSet {
-  readonly #bits: Uint8Array;
-
-  constructor(pageCount: number) {
-    this.#bits = new Uint8Array(Math.ceil(pageCount / 8));
-  }
-
-  /** Returns false if the page was in the set already. */
-  add(page: number): boolean {
-    const bit = 1 << (page & 7);
-    const bits = this.#bits[page >> 3] ?? 0;
-    this.#bits[page >> 3] = bits | bit;
-    return (bits & bit) === 0;
-  }
-}
-
 /** Pages are read in blocks of this size, because the pages of one bucket are mostly next to each other. */
 const BLOCK_BYTES = 256 * 1024;
 const BLOCKS_KEPT = 8;
@@ -78,11 +61,6 @@ export class PageFile {
     return new PageFile(file, path, meta);
   }
 
-  /** Returns an empty set of pages. */
-  noPages(): PageSet {
-    return new PageSet(this.meta.pageCount);
-  }
-
   damaged(page: number, offset: number, why: string): DatabaseDamagedError {
     return new DatabaseDamagedError(this.path, { page, offset: page * this.meta.pageBytes + offset }, why);
   }
@@ -91,7 +69,7 @@ export class PageFile {
    * Reads a branch or leaf page that page `parent` refers to. `seen` holds the pages read so far. Reaching a page twice means that the file
    * is damaged, and rejecting it guarantees that the traversal terminates.
    */
-  async read(id: number, parent: number, seen: PageSet): Promise<PageRead> {
+  async read(id: number, parent: number, seen: Set<number>): Promise<PageRead> {
     const { pageBytes, pageCount } = this.meta;
     if (id < FIRST_TREE_PAGE || id >= pageCount)
       throw this.damaged(parent, 0, `it refers to page ${id}, but there are ${pageCount} pages`);
@@ -102,8 +80,10 @@ export class PageFile {
       throw this.damaged(id, 8, `neither a branch nor a leaf (type ${header.type.toString(16)})`);
     if (id + header.overflow >= pageCount)
       throw this.damaged(id, 12, `its ${header.overflow} overflow pages extend past the end of the file`);
-    for (let page = id; page <= id + header.overflow; page++)
-      if (!seen.add(page)) throw this.damaged(page, 0, 'two pages refer to it');
+    for (let page = id; page <= id + header.overflow; page++) {
+      if (seen.has(page)) throw this.damaged(page, 0, 'two pages refer to it');
+      seen.add(page);
+    }
     const bytes =
       header.overflow === 0 ? first : await this.#bytes(id * pageBytes, (header.overflow + 1) * pageBytes);
     return { header, bytes };

@@ -71,12 +71,8 @@ export class DatabaseReader {
     return new DatabaseReader(pages, buckets);
   }
 
-  /** The page size in bytes. */
-  get pageBytes(): number {
-    return this.#pages.meta.pageBytes;
-  }
   get bytes(): number {
-    return this.#pages.meta.pageCount * this.pageBytes;
+    return this.#pages.meta.pageCount * this.#pages.meta.pageBytes;
   }
   get bucketNames(): string[] {
     return [...this.#buckets.keys()];
@@ -119,7 +115,7 @@ export class DatabaseReader {
 interface Walk {
   readonly bounds: Bounds;
   readonly depth: number;
-  readonly seen: ReturnType<PageFile['noPages']>;
+  readonly seen: Set<number>;
 }
 
 /** Yields the leaf pages under page `id`, in key order. */
@@ -127,7 +123,7 @@ async function* leaves(
   pages: PageFile,
   id: number,
   parent: number,
-  { bounds, depth, seen }: Walk = { bounds: {}, depth: 0, seen: pages.noPages() },
+  { bounds, depth, seen }: Walk = { bounds: {}, depth: 0, seen: new Set() },
 ): AsyncGenerator<{ readonly page: number; readonly elements: readonly Element[] }> {
   const { header, bytes } = await pages.read(id, parent, seen);
   const elements = elementsOf(pages, id, bytes, bounds);
