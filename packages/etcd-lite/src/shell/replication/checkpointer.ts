@@ -34,7 +34,6 @@ export class Checkpointer {
   readonly #log: Logger;
   readonly folder: string;
   readonly #clusterId: Int64;
-  #isWriting = false;
   #newest: SnapshotMetadata | undefined;
   #bytes = 0;
 
@@ -47,9 +46,6 @@ export class Checkpointer {
 
   get newest(): SnapshotMetadata | undefined {
     return this.#newest;
-  }
-  get isWriting(): boolean {
-    return this.#isWriting;
   }
   /** Size of the newest file written or read. */
   get bytes(): number {
@@ -95,27 +91,22 @@ export class Checkpointer {
 
   /** Writes the state that `now` returns. Resolves to the index up to which the log may be deleted. */
   async write(now: () => { readonly state: State; readonly metadata: SnapshotMetadata }): Promise<number> {
-    this.#isWriting = true;
+    const writer = await CheckpointWriter.create(this.#disk, this.folder, 'writing.tmp');
+    const { state, metadata } = now();
     try {
-      const writer = await CheckpointWriter.create(this.#disk, this.folder, 'writing.tmp');
-      const { state, metadata } = now();
-      try {
-        for (const record of stateRecords(state, metadata, this.#clusterId)) await writer.add(record);
-        await writer.publish(metadata);
-      } catch (error) {
-        if (isDiskFull(error)) await writer.discard();
-        throw error;
-      }
-      // If a newer snapshot was restored while this checkpoint was being written, leave that snapshot recorded as the newest, so that it is
-      // not deleted.
-      if (metadata.index > (this.#newest?.index ?? 0)) {
-        this.#newest = metadata;
-        this.#bytes = writer.bytes;
-      }
-      return await this.#prune();
-    } finally {
-      this.#isWriting = false;
+      for (const record of stateRecords(state, metadata, this.#clusterId)) await writer.add(record);
+      await writer.publish(metadata);
+    } catch (error) {
+      if (isDiskFull(error)) await writer.discard();
+      throw error;
     }
+    // If a newer snapshot was restored while this checkpoint was being written, leave that snapshot recorded as the newest, so that it is
+    // not deleted.
+    if (metadata.index > (this.#newest?.index ?? 0)) {
+      this.#newest = metadata;
+      this.#bytes = writer.bytes;
+    }
+    return this.#prune();
   }
 
   /** Deletes old checkpoints and returns the index of the oldest one kept. */

@@ -124,16 +124,17 @@ describe('log retention', () => {
     );
   });
 
-  test('a checkpoint is written only after enough changes, and allows old log entries to be deleted', async () => {
+  test('a checkpoint is written only after enough changes, and allows old log entries to be deleted', async (t) => {
     const world = new World(['a'], 1000);
     world.apply(1000);
     await world.keeper.checkpoint();
     assert.deepEqual([world.checkpointer.newest?.index, world.released], [1000, 1000]);
     world.stateBytes = 1e9;
+    const write = t.mock.method(world.checkpointer, 'write');
     world.apply(999);
-    assert.equal(world.checkpointer.isWriting, false);
+    assert.equal(write.mock.callCount(), 0);
     world.apply(1);
-    assert.equal(world.checkpointer.isWriting, true);
+    assert.equal(write.mock.callCount(), 1);
     await world.keeper.checkpoint();
     assert.equal(world.released, 1000, 'the older checkpoint and the log since then are kept');
   });
