@@ -34,7 +34,7 @@ export interface Proto {
 const root = newRoot();
 const loaded = new Map<string, Proto>();
 /** Types whose codecs were already adapted to kubelab's field types. */
-const prepared = new Set<protobuf.Type>();
+const prepared = new WeakSet<protobuf.Type>();
 
 /** Loads `proto/<name>.proto`, once per process. */
 export function loadProto(name: string): Proto {
@@ -63,7 +63,8 @@ function newRoot(): protobuf.Root {
   return made;
 }
 
-const codecFor = oncePer((type: protobuf.Type): Codec<unknown> => {
+/** Returns the codec of a message type, adapted to kubelab's field types. */
+export const codecFor = oncePer((type: protobuf.Type): Codec<unknown> => {
   prepare(type);
   return codecOf<unknown>(type);
 });

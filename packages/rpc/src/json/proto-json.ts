@@ -1,7 +1,7 @@
-import { errorMessage, must, oncePer } from '@kubelab/component-base';
+import { errorMessage, must } from '@kubelab/component-base';
 import protobuf from 'protobufjs';
-import { loadRoot } from '../proto.ts';
-import { codecOf, type Int64, int64, useWireDefaults } from '../wire.ts';
+import { codecFor, loadRoot } from '../proto.ts';
+import { type Codec, type Int64, int64 } from '../wire.ts';
 import { bytesFrom } from './go-base64.ts';
 import { JsonNumber, type JsonObject, type JsonValue, readJson } from './go-json.ts';
 
@@ -33,8 +33,7 @@ export interface MethodJson {
 /** Creates the JSON converter for the messages in `proto/<name>.proto`. */
 export function protoJson(name: string): ProtoJson {
   const root = loadRoot(name);
-  const codec = oncePer(codecOf<Fields>);
-  for (const type of typesOf(root)) useWireDefaults(type);
+  const codec = (type: protobuf.Type) => codecFor(type) as Codec<Fields>;
   return {
     method(service, methodName) {
       const method = must(root.lookupService(service).methods[methodName], `${service}/${methodName}`);
@@ -48,13 +47,6 @@ export function protoJson(name: string): ProtoJson {
       };
     },
   };
-}
-
-function* typesOf(namespace: protobuf.NamespaceBase): Generator<protobuf.Type> {
-  for (const nested of namespace.nestedArray) {
-    if (nested instanceof protobuf.Type) yield nested;
-    if (nested instanceof protobuf.Namespace) yield* typesOf(nested);
-  }
 }
 
 // ---- to JSON ----
