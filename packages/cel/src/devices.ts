@@ -4,7 +4,7 @@ import { COST_PER_CALL_MAX, Environment, type Program } from './environment.ts';
 import { CompileError, EvaluationError } from './errors.ts';
 import { fromJson } from './json.ts';
 import { BOOL, type CelType, DYN, formatType, isDynamic, mapOf, opaque, STRING, structOf } from './types.ts';
-import { CelMap, type CelValue, LiteralMap } from './values.ts';
+import { type CelValue, LiteralMap } from './values.ts';
 
 export type SelectableDevice = DeepReadonly<
   Pick<Device, 'attributes' | 'capacity' | 'allowMultipleAllocations'>
@@ -107,8 +107,7 @@ export class DeviceSelectors {
 }
 
 /** Attributes and capacities by domain. A domain that the device does not use is an empty map. */
-class DomainMap extends CelMap {
-  readonly #domains = new LiteralMap();
+class DomainMap extends LiteralMap {
   static readonly #empty = new LiteralMap();
 
   constructor(driver: string, entries: readonly (readonly [name: string, value: CelValue])[]) {
@@ -117,26 +116,18 @@ class DomainMap extends CelMap {
       const slash = name.indexOf('/');
       // A name without a domain is in the driver's domain.
       const domain = slash < 0 ? driver : name.slice(0, slash);
-      let names = this.#domains.find(domain) as LiteralMap | undefined;
-      if (names === undefined) this.#domains.set(domain, (names = new LiteralMap()));
+      let names = super.find(domain) as LiteralMap | undefined;
+      if (names === undefined) this.set(domain, (names = new LiteralMap()));
       names.set(name.slice(slash + 1), value);
     }
   }
 
-  override get size(): number {
-    return this.#domains.size;
-  }
-
-  override keys(): readonly CelValue[] {
-    return this.#domains.keys();
-  }
-
   override find(key: CelValue): CelValue {
-    return this.#domains.find(key) ?? DomainMap.#empty;
+    return super.find(key) ?? DomainMap.#empty;
   }
 
   override has(key: CelValue): boolean {
-    return this.#domains.has(key);
+    return super.find(key) !== undefined;
   }
 }
 

@@ -31,7 +31,16 @@ type Implementation = (...args: never[]) => CelValue;
  * `sets.contains(a, b)`.
  */
 export function declare(signature: string, run: Implementation, id = ''): Overload {
-  return overload(signature, run, id, false);
+  const [, name = '', args = '', result = ''] = /^(.+?)\((.*)\) ([^ ]+(?:, [^ ]+)*)$/.exec(signature) ?? [];
+  if (name === '') throw new Error(`not a signature: ${signature}`);
+  return {
+    name,
+    id,
+    isMember: false,
+    args: splitTypes(args).map(parseType),
+    result: parseType(result),
+    run: run as Overload['run'],
+  };
 }
 
 /**
@@ -39,20 +48,7 @@ export function declare(signature: string, run: Implementation, id = ''): Overlo
  * parameter type is the type of the target.
  */
 export function declareMember(signature: string, run: Implementation, id = ''): Overload {
-  return overload(signature, run, id, true);
-}
-
-function overload(signature: string, run: Implementation, id: string, isMember: boolean): Overload {
-  const [, name = '', args = '', result = ''] = /^(.+?)\((.*)\) ([^ ]+(?:, [^ ]+)*)$/.exec(signature) ?? [];
-  if (name === '') throw new Error(`not a signature: ${signature}`);
-  return {
-    name,
-    id,
-    isMember,
-    args: splitTypes(args).map(parseType),
-    result: parseType(result),
-    run: run as Overload['run'],
-  };
+  return { ...declare(signature, run, id), isMember: true };
 }
 
 function parseType(text: string): CelType {

@@ -266,17 +266,13 @@ function insertAll(map: LiteralMap, more: CelMap): LiteralMap {
 
 export const STANDARD: readonly Overload[] = [
   ...arithmetic,
-  declare(
-    '_?_:_(bool, A, A) A',
-    (condition: boolean, yes: CelValue, no: CelValue) => (condition ? yes : no),
-    'conditional',
-  ),
+  declare('_?_:_(bool, A, A) A', (condition: boolean, yes: CelValue, no: CelValue) => (condition ? yes : no)),
   // The map can be changed in place, because it is a comprehension's accumulator and nothing else refers to it yet.
   declare('cel.@mapInsert(map(A, B), A, B) map(A, B)', insert),
   declare('cel.@mapInsert(map(A, B), map(A, B)) map(A, B)', insertAll),
   ...comparison,
-  declare('_[_](list(A), int) A', itemAt, 'index_list'),
-  declare('_[_](map(A, B), A) B', valueAt, 'index_map'),
+  declare('_[_](list(A), int) A', itemAt),
+  declare('_[_](map(A, B), A) B', valueAt),
   ...conversion,
   ...text,
   ...time,

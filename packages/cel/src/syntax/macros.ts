@@ -1,4 +1,4 @@
-import type { CallNode, Expression, IdentifierNode, Literal } from './ast.ts';
+import type { CallNode, ComprehensionNode, Expression, IdentifierNode, Literal } from './ast.ts';
 import { SyntaxIssue } from './lexer.ts';
 
 /** This name cannot be written in an expression, so it cannot shadow a user's variable. */
@@ -38,12 +38,7 @@ export function expandMacro(node: CallNode): Expression {
   };
 }
 
-interface Fold {
-  readonly start: Expression;
-  readonly condition: Expression;
-  readonly step: Expression;
-  readonly result?: Expression;
-}
+type Fold = Pick<ComprehensionNode, 'start' | 'condition' | 'step'> & { readonly result?: Expression };
 
 /** Builds the loop that a macro expands to. `rest` contains the arguments that follow the loop variables. */
 type Make = (rest: readonly Expression[], args: readonly Expression[], position: number) => Fold;
