@@ -42,7 +42,7 @@ export function stateRecords(
   const leases = [...state.lessor.all()].map(({ id, ttl, remainingTtl }) => ({
     ID: id,
     TTL: ttl,
-    remainingTtl: remainingTtl,
+    remainingTtl,
   }));
   const walk = state.store.walk(SLICE_KEYS);
   // Start the iteration immediately, so that compaction retains the key versions that this checkpoint has yet to write.

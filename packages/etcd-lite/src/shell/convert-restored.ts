@@ -1,9 +1,8 @@
 import { join } from 'node:path';
-import type { Disk, Logger, Random } from '@kubelab/component-base';
 import { ConfigError } from '../flags/config-error.ts';
 import { importState, readConsistentIndex } from '../schema/import.ts';
 import { openSnapshot } from '../schema/snapshot-file.ts';
-import { writeMember } from '../tools/restore-snapshot.ts';
+import { type MemberTarget, writeMember } from '../tools/restore-snapshot.ts';
 import { readFounding } from './membership/founding.ts';
 import type { InitialCluster } from './membership/initial-cluster.ts';
 
@@ -13,21 +12,13 @@ import type { InitialCluster } from './membership/initial-cluster.ts';
  */
 const RESTORED_SNAP = /^0{15}1-([0-9a-f]{16})\.snap$/;
 
-export interface ConvertOptions {
-  readonly disk: Disk;
-  readonly log: Logger;
-  readonly random: Random;
-  readonly dataDir: string;
-  readonly cluster: InitialCluster;
-}
-
 /**
  * Converts a data directory created by `etcdutl snapshot restore` or `etcdctl snapshot restore`, so that the member can start from it. Does
  * nothing if etcd has already run in the directory, because its database may then lack the last writes.
  *
  * The database is removed only at the end, so an interrupted conversion is repeated at the next start.
  */
-export async function convertRestored(options: ConvertOptions): Promise<void> {
+export async function convertRestored(options: MemberTarget): Promise<void> {
   const { disk, log, dataDir } = options;
   const folder = join(dataDir, 'member');
   const [snapFolder, walFolder] = [join(folder, 'snap'), join(folder, 'wal')];
@@ -60,7 +51,7 @@ export async function convertRestored(options: ConvertOptions): Promise<void> {
  * Returns the cluster for a restored data directory, with names and URLs from the flags. As in etcd, a single-member restore creates a
  * single-member cluster.
  */
-function restoredCluster({ cluster, dataDir }: ConvertOptions, memberCount: number): InitialCluster {
+function restoredCluster({ cluster, dataDir }: MemberTarget, memberCount: number): InitialCluster {
   if (memberCount === cluster.members.length) return cluster;
   if (memberCount === 1) return { ...cluster, members: [cluster.self] };
   throw new ConfigError(

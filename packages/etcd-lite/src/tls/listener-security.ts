@@ -27,26 +27,14 @@ export interface ListenerSecurityOptions {
   readonly log: Logger;
 }
 
-interface Files {
-  /** `''` or `peer-`, the prefix of the flags' names. */
-  readonly prefix: string;
-  readonly urls: readonly string[];
-  readonly cert: string | undefined;
-  readonly key: string | undefined;
-  readonly ca: string | undefined;
-  readonly crl: string | undefined;
-  readonly isCertNeeded: boolean;
-  readonly isAuto: boolean;
-  readonly hosts: readonly string[];
-  readonly commonNames: readonly string[];
-}
-
 type Side = 'client' | 'peer';
+type Files = Readonly<ReturnType<typeof filesOf>>;
 
-function filesOf(side: Side, flags: EtcdFlags): Files {
+function filesOf(side: Side, flags: EtcdFlags) {
   const isPeer = side === 'peer';
   const prefix = isPeer ? 'peer-' : '';
   return {
+    /** `''` or `peer-`, the prefix of the flags' names. */
     prefix,
     urls: [...flags[`listen-${side}-urls`], ...(isPeer ? [] : (flags['listen-client-http-urls'] ?? []))],
     cert: flags[`${prefix}cert-file`],

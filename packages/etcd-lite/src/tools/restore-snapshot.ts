@@ -41,12 +41,13 @@ export interface RestoreOptions extends MemberTarget {
  * connect to each other.
  */
 export async function restoreSnapshot(options: RestoreOptions): Promise<void> {
-  const { disk, log, snapshot, dataDir, bumpRevision } = options;
+  const { disk, log, snapshot, dataDir, skipHashCheck, bumpRevision } = options;
   if ((await disk.list(dataDir)).length > 0)
     throw new SnapshotRefusedError(`data-dir "${dataDir}" not empty or could not be read`);
   log.info('restoring snapshot', { path: snapshot, 'data-dir': dataDir });
-  const { state, digest } = await readSnapshot(options);
-  await writeMember(options, state, `${digest} ${bumpRevision}`);
+  await using file = await openSnapshot(disk, snapshot, { skipHashCheck });
+  const state = await importState(file.database, bumpRevision);
+  await writeMember(options, state, `${file.digest} ${bumpRevision}`);
   log.info('restored snapshot', {
     path: snapshot,
     'data-dir': dataDir,
@@ -79,12 +80,4 @@ export async function writeMember(
   const metadata = { ...RESTORED, conf: confOf(cluster.members.map(({ raftId }) => raftId)) };
   const checkpointer = new Checkpointer(disk, snapFolder, clusterId, log);
   await checkpointer.write(() => ({ state: { ...state, members }, metadata }));
-}
-
-async function readSnapshot(
-  options: RestoreOptions,
-): Promise<{ readonly state: State; readonly digest: string }> {
-  const { disk, snapshot, skipHashCheck, bumpRevision } = options;
-  await using file = await openSnapshot(disk, snapshot, { skipHashCheck });
-  return { state: await importState(file.database, bumpRevision), digest: file.digest };
 }

@@ -215,7 +215,7 @@ function newcomer(
  * Queries the peers for this member's identity, and uses the first response that matches the flags. A peer may not know yet that this
  * member was added, so a mismatch is only an error if no other peer matches.
  */
-async function identifySelf({ cluster, call, log }: JoinOptions): Promise<Recognition> {
+async function identifySelf({ cluster, call, log }: JoinOptions) {
   const urls = cluster.members
     .filter((member) => member !== cluster.self)
     .flatMap(({ peerUrls }) => peerUrls);
@@ -233,11 +233,6 @@ async function identifySelf({ cluster, call, log }: JoinOptions): Promise<Recogn
   throw new Error(
     'cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs',
   );
-}
-
-interface Recognition {
-  readonly description: ClusterDescription;
-  readonly self: MemberRecord;
 }
 
 /** Checks that the flags list exactly the current members, like etcd's `ValidateClusterAndAssignIDs`. Returns this member's record. */
