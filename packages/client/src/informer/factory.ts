@@ -4,10 +4,7 @@ import { abortReason } from '@kubelab/component-base';
 import type { Informer, InformerFactory, KubeClient, ListOptions, RuntimeDeps } from '../types.ts';
 import { CachedInformer } from './informer.ts';
 
-interface Entry {
-  readonly informer: { run(signal: AbortSignal): Promise<void>; whenSynced(fn: () => void): void };
-  isRunning: boolean;
-}
+type AnyInformer = Pick<CachedInformer<KubeObject>, 'run' | 'whenSynced'>;
 
 /**
  * Creates a factory of shared informers. All callers share one list, watch and cache for each resource and filter. With `optionalGroups`, a
@@ -19,7 +16,8 @@ export function createInformerFactory(
   deps: RuntimeDeps,
   { optionalGroups = false }: { readonly optionalGroups?: boolean } = {},
 ): InformerFactory {
-  const entries = new Map<string, Entry>();
+  const informers = new Map<string, AnyInformer>();
+  const unstarted: AnyInformer[] = [];
 
   return {
     of: (type) => shared(type, {}),
@@ -27,41 +25,37 @@ export function createInformerFactory(
     start(signal) {
       // Disable the listener limit, because each watch adds a listener to this signal.
       setMaxListeners(0, signal);
-      for (const entry of entries.values()) {
-        if (entry.isRunning) continue;
-        entry.isRunning = true;
-        void entry.informer.run(signal);
-      }
+      for (const informer of unstarted.splice(0)) void informer.run(signal);
     },
     async waitForSync(signal) {
-      await Promise.all([...entries.values()].map((entry) => synced(entry, signal)));
+      await Promise.all([...informers.values()].map((informer) => synced(informer, signal)));
     },
   };
 
   function shared<T extends KubeObject>(type: ResourceType<T>, scope: ListOptions): Informer<T> {
     const { namespace, labelSelector, fieldSelector } = scope;
     const key = JSON.stringify([type.apiVersion, type.resource, namespace, labelSelector, fieldSelector]);
-    let entry = entries.get(key);
-    if (entry === undefined) {
-      const informer = new CachedInformer<T>(client, type, {
+    let informer = informers.get(key);
+    if (informer === undefined) {
+      informer = new CachedInformer<T>(client, type, {
         ...deps,
         isOptional: optionalGroups && type.group !== '',
         scope: { namespace, labelSelector, fieldSelector },
       });
-      entry = { informer, isRunning: false };
-      entries.set(key, entry);
+      informers.set(key, informer);
+      unstarted.push(informer);
     }
     // The cast is safe, because the key includes the resource, and each resource has one type.
-    return entry.informer as CachedInformer<T>;
+    return informer as CachedInformer<T>;
   }
 }
 
-function synced(entry: Entry, signal: AbortSignal | undefined): Promise<void> {
+function synced(informer: AnyInformer, signal: AbortSignal | undefined): Promise<void> {
   return new Promise((resolve, reject) => {
     const onAbort = () => signal !== undefined && reject(abortReason(signal));
     if (signal?.aborted) return void onAbort();
     signal?.addEventListener('abort', onAbort, { once: true });
-    entry.informer.whenSynced(() => {
+    informer.whenSynced(() => {
       signal?.removeEventListener('abort', onAbort);
       resolve();
     });
