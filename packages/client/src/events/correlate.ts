@@ -8,22 +8,14 @@
  *   EVT-3  one object may raise BURST_MAX events, then one every REFILL_MS
  *   EVT-4  memory use is limited; the least recently used entry is dropped first
  */
+import type { ObjectReference } from '@kubelab/api';
+
 export interface EventInput {
-  readonly about: InvolvedObject;
+  readonly about: ObjectReference;
   readonly type: string;
   readonly reason: string;
   readonly message: string;
   readonly nowMs: number;
-}
-
-export interface InvolvedObject {
-  readonly apiVersion: string | undefined;
-  readonly kind: string;
-  readonly namespace: string | undefined;
-  readonly name: string;
-  readonly uid: string | undefined;
-  readonly resourceVersion: string | undefined;
-  readonly fieldPath?: string | undefined;
 }
 
 export type Verdict =

@@ -1,6 +1,8 @@
 import type { IncomingMessage } from 'node:http';
 import { TLSSocket } from 'node:tls';
+import { type KubeObject, type ResourceType, SubjectAccessReview, TokenReview } from '@kubelab/api';
 import type { Clock } from '@kubelab/component-base';
+import { resourcePath } from '../requests.ts';
 import type { KubeClient } from '../types.ts';
 
 export interface RequestUser {
@@ -23,15 +25,6 @@ export interface ReviewClients {
 
 const CACHE_MS = 10_000;
 const CACHE_ENTRIES_MAX = 200;
-
-/** The response to a SubjectAccessReview or a TokenReview. */
-interface Review {
-  readonly status?: {
-    readonly allowed?: boolean;
-    readonly authenticated?: boolean;
-    readonly user?: { readonly username?: string; readonly groups?: readonly string[] };
-  };
-}
 
 /**
  * Delegates authentication and authorization to the API server with TokenReviews and SubjectAccessReviews. Results are cached for ten
@@ -57,7 +50,7 @@ export class DelegatedAuth {
   mayAccess({ username, groups }: RequestUser, attributes: AccessAttributes): Promise<boolean> {
     const spec = { user: username, groups, ...attributes };
     return this.#cached(`access/${JSON.stringify(spec)}`, async () => {
-      const review = await requestReview(this.#accessClient, 'authorization', 'SubjectAccessReview', spec);
+      const review = await requestReview(this.#accessClient, SubjectAccessReview, spec);
       return review.status?.allowed === true;
     });
   }
@@ -66,7 +59,7 @@ export class DelegatedAuth {
     const token = /^Bearer (.+)$/i.exec(request.headers.authorization ?? '')?.[1];
     if (token === undefined) return Promise.resolve(undefined);
     return this.#cached(`token/${token}`, async () => {
-      const review = await requestReview(this.#tokenClient, 'authentication', 'TokenReview', { token });
+      const review = await requestReview(this.#tokenClient, TokenReview, { token });
       const { authenticated, user } = review.status ?? {};
       return authenticated === true && user?.username !== undefined
         ? { username: user.username, groups: user.groups ?? [] }
@@ -86,10 +79,9 @@ export class DelegatedAuth {
   }
 }
 
-function requestReview(client: KubeClient, group: string, kind: string, spec: object): Promise<Review> {
-  const apiVersion = `${group}.k8s.io/v1`;
-  const path = `/apis/${apiVersion}/${kind.toLowerCase()}s`;
-  return client.raw('create', path, { apiVersion, kind, metadata: {}, spec });
+function requestReview<R extends KubeObject>(client: KubeClient, type: ResourceType<R>, spec: object) {
+  const { apiVersion, kind } = type;
+  return client.raw<R>('create', resourcePath(type, {}), { apiVersion, kind, metadata: {}, spec });
 }
 
 /** Returns the user from the client certificate's subject, if the TLS layer has verified the certificate against the client CA. */
