@@ -1,3 +1,4 @@
+import type { ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
 
 /**
@@ -31,6 +32,13 @@ export const HOP_BY_HOP: ReadonlySet<string> = new Set([
   'upgrade',
   'http2-settings',
 ]);
+
+const PLAIN_TEXT = 'text/plain; charset=utf-8';
+
+export function sendText(response: ServerResponse, code: number, text: string, type = PLAIN_TEXT): void {
+  response.writeHead(code, { 'Content-Type': type });
+  response.end(text);
+}
 
 const STATUS_BY_ERROR: Readonly<Record<string, number>> = {
   HPE_HEADER_OVERFLOW: 431,

@@ -5,7 +5,7 @@ import type { Server } from 'node:https';
 import { text } from 'node:stream/consumers';
 import { errorMessage } from './errors.ts';
 import type { Flags, FlagSpecs } from './flags.ts';
-import { IDLE_CONNECTION } from './http.ts';
+import { IDLE_CONNECTION, sendText } from './http.ts';
 import type { Logger } from './log.ts';
 import { type MetricFamily, METRICS_CONTENT_TYPE, metricsText, processMetrics } from './metrics-text.ts';
 import { servePort } from './tcp.ts';
@@ -59,18 +59,18 @@ export async function serveMetricsPort(options: MetricsPortOptions): Promise<() 
   function secureServer(): Server {
     const pair = { cert: readFileSync(options.cert), key: readFileSync(options.key) };
     return https().createServer({ ...pair, ...IDLE_CONNECTION, minVersion: 'TLSv1.2' }, (asked, response) => {
-      answer(asked, response).catch((error: unknown) => send(response, 500, `${errorMessage(error)}\n`));
+      answer(asked, response).catch((error: unknown) => sendText(response, 500, `${errorMessage(error)}\n`));
     });
   }
 
   async function answer({ url = '/', headers }: IncomingMessage, response: ServerResponse): Promise<void> {
     const path = url.split('?')[0] ?? '/';
-    if (/^\/(healthz|livez|readyz)$/.test(path)) return send(response, 200, 'ok');
+    if (/^\/(healthz|livez|readyz)$/.test(path)) return sendText(response, 200, 'ok');
     const code = await accessCode(headers.authorization, path);
-    if (code !== 200) return send(response, code, code === 401 ? 'Unauthorized\n' : 'Forbidden\n');
-    if (path !== '/metrics') return send(response, 404, '404 page not found\n');
+    if (code !== 200) return sendText(response, code, code === 401 ? 'Unauthorized\n' : 'Forbidden\n');
+    if (path !== '/metrics') return sendText(response, 404, '404 page not found\n');
     const families = [...(options.metrics?.() ?? []), ...processMetrics()];
-    send(response, 200, metricsText(families), METRICS_CONTENT_TYPE);
+    sendText(response, 200, metricsText(families), METRICS_CONTENT_TYPE);
   }
 
   /** Asks an API server whether the caller may access `path`, and returns 200, 401 or 403. Throws if no API server responds. */
@@ -104,13 +104,4 @@ export async function serveMetricsPort(options: MetricsPortOptions): Promise<() 
     const { status } = JSON.parse(body) as { readonly status?: { readonly allowed?: boolean } };
     return status?.allowed === true ? 200 : 403;
   }
-}
-
-function send(
-  response: ServerResponse,
-  code: number,
-  body: string,
-  type = 'text/plain; charset=utf-8',
-): void {
-  response.writeHead(code, { 'content-type': type }).end(body);
 }

@@ -16,7 +16,7 @@ import {
   runHealthChecks,
   servePort,
 } from '@kubelab/component-base';
-import { IDLE_CONNECTION } from '@kubelab/component-base/http';
+import { IDLE_CONNECTION, sendText } from '@kubelab/component-base/http';
 import type { KubeClient } from '../types.ts';
 import { DelegatedAuth, type ReviewClients } from './delegated-auth.ts';
 
@@ -142,10 +142,7 @@ async function answer(
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
-  const send = (code: number, text: string, type = 'text/plain; charset=utf-8') => {
-    response.writeHead(code, { 'Content-Type': type });
-    response.end(text);
-  };
+  const send = (code: number, text: string, type?: string) => sendText(response, code, text, type);
   try {
     const url = new URL(request.url ?? '/', 'https://component');
     if (HEALTH.some((path) => url.pathname === path || url.pathname.startsWith(`${path}/`))) {
