@@ -60,11 +60,7 @@ export function serveRegistry(store: RegistryStore) {
       const digest = await store.putManifest(repository, reference, mediaType, content);
       if (digest === undefined)
         return refuse(response, 400, 'DIGEST_INVALID', 'the manifest does not match the digest');
-      response.writeHead(201, {
-        location: `/v2/${repository}/manifests/${digest}`,
-        'docker-content-digest': digest,
-      });
-      return void response.end();
+      return created(response, `/v2/${repository}/manifests/${digest}`, digest);
     }
     const found = await store.manifest(repository, reference);
     if (found === undefined) return refuse(response, 404, 'MANIFEST_UNKNOWN', 'manifest unknown');
@@ -109,16 +105,16 @@ export function serveRegistry(store: RegistryStore) {
     }
     if (!RegistryStore.isDigest(digest) || !(await store.finish(id, digest)))
       return refuse(response, 400, 'DIGEST_INVALID', 'the content does not match the digest');
-    response.writeHead(201, {
-      location: `/v2/${repository}/blobs/${digest}`,
-      'docker-content-digest': digest,
-    });
-    response.end();
+    created(response, `/v2/${repository}/blobs/${digest}`, digest);
   }
 }
 
 function json(response: ServerResponse, body: unknown): void {
   response.writeHead(200, { 'content-type': 'application/json' }).end(JSON.stringify(body));
+}
+
+function created(response: ServerResponse, location: string, digest: string): void {
+  response.writeHead(201, { location, 'docker-content-digest': digest }).end();
 }
 
 function refuse(response: ServerResponse, status: number, code: string, message: string): void {
