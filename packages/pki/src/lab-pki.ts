@@ -100,30 +100,24 @@ async function visitLabPki(store: PkiFolder, plan: PkiPlan): Promise<void> {
   // The lab's supervisor uses this certificate to publish the lab's components as pods in the API.
   const members = await store.pair('pki/members', ca, asClient('kubelab:members'));
   await store.pair('pki/etcd/admin', etcdCa, asClient('kubelab-admin'));
-  const kubeconfig = { cluster: plan.lab, ca: ca.cert };
-  await store.file(
-    'kubeconfig',
-    kubeconfigText({ ...kubeconfig, server: plan.publicServer, user: 'kubernetes-admin', client: admin }),
-  );
+  const kubeconfig = (path: string, user: string, client: KeyPair, server = plan.internalServer) =>
+    store.file(path, kubeconfigText({ cluster: plan.lab, ca: ca.cert, server, user, client }));
+  await kubeconfig('kubeconfig', 'kubernetes-admin', admin, plan.publicServer);
   for (const [name, group] of plan.hasKubeadmAdmins === true ? Object.entries(KUBEADM_ADMINS) : []) {
     const user = `kubernetes-${name}`;
     const client = await store.pair(`pki/kubeadm-${name}`, ca, asClient(user, group));
-    await store.file(
-      `pki/${name}.conf`,
-      kubeconfigText({ ...kubeconfig, server: plan.internalServer, user, client }),
-    );
+    await kubeconfig(`pki/${name}.conf`, user, client);
   }
 
-  const forMember: Readonly<Record<PkiMember['kind'], (member: PkiMember) => Promise<void>>> = {
-    etcd: async (member) => {
-      const at = `members/${member.name}/pki`;
+  // `at` is the folder for the member's certificates and keys.
+  const forMember: Readonly<Record<PkiMember['kind'], (member: PkiMember, at: string) => Promise<void>>> = {
+    etcd: async (member, at) => {
       const request = { ...asServer(member), usages: ['server', 'client'] } as const;
       await store.file(`${at}/ca.crt`, etcdCa.cert);
       await store.pair(`${at}/server`, etcdCa, request);
       await store.pair(`${at}/peer`, etcdCa, request);
     },
-    apiserver: async (member) => {
-      const at = `members/${member.name}/pki`;
+    apiserver: async (member, at) => {
       const service = [
         'kubernetes',
         'kubernetes.default',
@@ -148,21 +142,18 @@ async function visitLabPki(store: PkiFolder, plan: PkiPlan): Promise<void> {
       await store.file(`${at}/sa.key`, serviceAccount.privateKey);
       await store.file(`${at}/sa.pub`, serviceAccount.publicKey);
     },
-    lb: async (member) => {
-      const at = `members/${member.name}/pki`;
+    lb: async (member, at) => {
       await store.file(`${at}/ca.crt`, ca.cert);
       await store.pair(`${at}/server`, ca, asServer(member));
     },
     scheduler: (member) => clientMember(member, 'scheduler.conf', 'system:kube-scheduler'),
-    'controller-manager': async (member) => {
-      const at = `members/${member.name}`;
+    'controller-manager': async (member, at) => {
       await clientMember(member, 'controller-manager.conf', 'system:kube-controller-manager');
-      await store.file(`${at}/pki/ca.key`, ca.key);
-      await store.file(`${at}/pki/sa.key`, serviceAccount.privateKey);
+      await store.file(`${at}/ca.key`, ca.key);
+      await store.file(`${at}/sa.key`, serviceAccount.privateKey);
     },
     addons: (member) => clientMember(member, 'controller-manager.conf', 'system:kube-controller-manager'),
-    images: async (member) => {
-      const at = `members/${member.name}/pki`;
+    images: async (member, at) => {
       await store.file(`${at}/ca.crt`, ca.cert);
       await store.pair(`${at}/server`, ca, asServer(member));
       // In labs that run in containers, the image server uses this certificate to create the Pod objects that represent the other
@@ -170,8 +161,7 @@ async function visitLabPki(store: PkiFolder, plan: PkiPlan): Promise<void> {
       await store.file(`${at}/members.crt`, members.cert);
       await store.file(`${at}/members.key`, members.key);
     },
-    dashboard: async (member) => {
-      const at = `members/${member.name}/pki`;
+    dashboard: async (member, at) => {
       await store.file(`${at}/ca.crt`, ca.cert);
       // The dashboard has the administrator's permissions but its own user name, so that the control service and the audit log can
       // distinguish it from the administrator.
@@ -180,17 +170,16 @@ async function visitLabPki(store: PkiFolder, plan: PkiPlan): Promise<void> {
       const control = { name: 'control', kind: member.kind, addresses: [] };
       await store.pair('pki/control', ca, asServer(control));
     },
-    node: async (member) => {
-      const at = `members/${member.name}`;
+    node: async (member, at) => {
       const user = `system:node:${member.name}`;
-      await store.pair(`${at}/pki/kubelet`, ca, { ...asServer(member), organizations: ['system:nodes'] });
+      await store.pair(`${at}/kubelet`, ca, { ...asServer(member), organizations: ['system:nodes'] });
       await clientMember(member, 'kubelet.conf', user, 'system:nodes');
       if (plan.areNodesHollow === true) return;
-      await store.pair(`${at}/pki/kubelet-client`, ca, asClient(user, 'system:nodes'));
+      await store.pair(`${at}/kubelet-client`, ca, asClient(user, 'system:nodes'));
       await clientMember(member, 'kube-proxy.conf', 'system:kube-proxy');
       await clientMember(member, 'dns.conf', 'system:kube-dns');
       await clientMember(member, 'ingress.conf', 'kubelab:ingress');
-      await store.pair(`${at}/pki/ingress`, ca, {
+      await store.pair(`${at}/ingress`, ca, {
         commonName: 'kubelab-ingress',
         dnsNames: ['localhost', '*.kubelab.localhost'],
         usages: ['server'],
@@ -209,13 +198,12 @@ async function visitLabPki(store: PkiFolder, plan: PkiPlan): Promise<void> {
     await store.file(`${at}/pki/ca.crt`, ca.cert);
     if (member.isUpstream === true) await store.pair(`${at}/pki/server`, ca, asServer(member));
     const client = await store.pair(`${at}/pki/${name}-identity`, ca, asClient(user, ...groups));
-    await store.file(
-      `${at}/${file}`,
-      kubeconfigText({ ...kubeconfig, server: plan.internalServer, user, client }),
-    );
+    await kubeconfig(`${at}/${file}`, user, client);
   }
 
-  await Promise.all(plan.members.map((member) => forMember[member.kind](member)));
+  await Promise.all(
+    plan.members.map((member) => forMember[member.kind](member, `members/${member.name}/pki`)),
+  );
 }
 
 function asClient(commonName: string, ...organizations: string[]): CertificateRequest {
