@@ -173,6 +173,48 @@ suite('a lab with kubectl and the dashboard', { skip: unavailable(), timeout: 60
     });
   });
 
+  /** Runs `act`, and holds back the editor's responses until the next keystroke. Returns when a response that contains `text` is held. */
+  async function holdResponses(text: string, act: () => Promise<unknown>): Promise<void> {
+    await page.evaluate(`{
+      const original = fetch;
+      const typed = new Promise((resolve) => addEventListener('input', resolve, { once: true }));
+      void typed.then(() => (window.fetch = original));
+      window.held = '';
+      window.fetch = async (url, init) => {
+        const response = await original(url, init);
+        if (init?.headers?.accept !== 'application/yaml') return response;
+        const body = await response.text();
+        window.held += body;
+        await typed;
+        return { status: response.status, text: async () => body };
+      };
+    }`);
+    await act();
+    await soon('a response is held', async () => (await page.evaluate<string>('window.held')).includes(text));
+  }
+
+  test("the dashboard's YAML editor keeps text that is typed while it reloads or saves the object", async (t) => {
+    await go('#/objects/apps/v1/deployments/default/web?tab=yaml');
+    const area = page.getByLabel('YAML');
+    const discard = page.getByRole('button', { name: 'Discard changes' });
+    t.after(async () => (await discard.isVisible()) && discard.click());
+    await area.waitFor();
+    await holdResponses('reload: held', () =>
+      lab.kubectlOk(['annotate', 'deployment', 'web', 'reload=held']),
+    );
+    await editReplicas(7);
+    assert.match(await area.inputValue(), /^ {2}replicas: 7$/m);
+
+    await discard.click();
+    await soon('the object is reloaded', async () => (await area.inputValue()).includes('reload: held'));
+    await editReplicas(5);
+    await holdResponses('kind: ', () => page.click('text=Save'));
+    await editReplicas(8);
+    await page.waitForSelector('text=Saved.');
+    assert.ok(await discard.isVisible(), 'the later edit is still unsaved');
+    assert.match(await area.inputValue(), /^ {2}replicas: 8$/m);
+  });
+
   test("the dashboard's YAML editor merges concurrent changes, and asks which value to keep on a conflict", async () => {
     await go('#/objects/apps/v1/deployments/default/web?tab=yaml');
     const area = page.getByLabel('YAML');

@@ -1,5 +1,5 @@
 import { errorMessage } from '@kubelab/component-base/errors';
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { plainText } from '@kubelab/inspect/plain-text';
 import { ApiError } from '../api/http.ts';
 import { useRetry } from '../api/use-retry.ts';
@@ -31,8 +31,9 @@ export function YamlEditor({ path, object, onSaved }: Props) {
   const { resourceVersion } = object.metadata;
   const retries = useRetry(!isChanged && problems.length > 0);
 
-  // Skip live updates while there are unsaved edits, so that the edits are not overwritten.
-  useEffect(() => {
+  // Skip live updates while there are unsaved edits, so that the edits are not overwritten. This is a layout effect, because the
+  // cleanup of a normal effect runs only after the next paint, and a response that arrives before then would replace the first keystroke.
+  useLayoutEffect(() => {
     if (isChanged) return undefined;
     let isStale = false;
     readText(path).then(
@@ -64,7 +65,8 @@ export function YamlEditor({ path, object, onSaved }: Props) {
       }
       setVerdict(isTrial ? 'Dry run succeeded.' : 'Saved.');
       if (isTrial) return;
-      setChanged(false);
+      // Keep any text that was typed while the request was in progress.
+      setChanged(area.current?.value !== edited);
       onSaved();
     } catch (error) {
       setProblems(await problemsOf(error, edited));
