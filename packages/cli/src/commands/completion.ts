@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { UsageError } from '@kubelab/component-base';
 import { suggest } from '../completion/suggest.ts';
-import { type Command, type CommandTable, defineCommand } from './command.ts';
+import { type Command, type CommandTable, defineCommand, toggle } from './command.ts';
 
 const SHELLS = ['bash', 'zsh', 'fish'];
 
@@ -19,10 +19,8 @@ export function completion(commands: CommandTable): Command {
     ].join('\n'),
     flags: {
       suggest: {
-        type: 'boolean',
-        default: false,
+        ...toggle('print the completions of the last word after "--"; the scripts call this'),
         isHidden: true,
-        description: 'print the completions of the last word after "--"; the scripts call this',
       },
     },
     words: [0, 1],

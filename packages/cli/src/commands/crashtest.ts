@@ -18,6 +18,7 @@ import {
 } from '@kubelab/crashtest';
 import { DRIVER_NAMES, readParts } from '@kubelab/lab/plan';
 import { findProgram, isProgram } from '@kubelab/lab/processes';
+import { invalidValue } from '../core/flag-values.ts';
 import { shellQuote } from '../core/shell-quote.ts';
 import { writeFinding, writeSummary } from '../crashtest/report-folder.ts';
 import { runCrashtest } from '../crashtest/run.ts';
@@ -214,10 +215,7 @@ function shardOf(text: string | undefined): Shard | undefined {
   if (text === undefined) return undefined;
   const [index = 0, count = 0] = /^\d{1,4}\/\d{1,4}$/.test(text) ? text.split('/').map(Number) : [];
   if (index >= 1 && index <= count) return { index, count };
-  throw new UsageError(
-    `invalid argument "${text}" for "--shard" flag`,
-    'use INDEX/COUNT, from 1/4 to 4/4 for example',
-  );
+  throw invalidValue('shard', text, 'use INDEX/COUNT, from 1/4 to 4/4 for example');
 }
 
 async function acceptedIn(file: string | undefined): Promise<string> {

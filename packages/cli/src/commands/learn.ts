@@ -89,10 +89,8 @@ export const learn = defineCommand({
     },
     yes: toggle('trust third-party lessons and install missing programs without asking (-y)'),
     tutor: {
-      type: 'boolean',
-      default: false,
+      ...toggle('run as the process that serves the lesson to the dashboard and the terminal'),
       isHidden: true,
-      description: 'run as the process that serves the lesson to the dashboard and the terminal',
     },
   },
   words: [0, Infinity],

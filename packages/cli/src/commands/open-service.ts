@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import {
   EndpointSlice,
   Ingress,
@@ -68,7 +69,7 @@ export async function openService(lab: DriverLab, request: ServiceRequest): Prom
   const address = addressOf(port, '127.0.0.1', forward.port);
   process.stdout.write(`${address}  forwarded until you press Ctrl+C\n`);
   if (address.startsWith('http')) request.onAddress(address);
-  await interrupted();
+  await Promise.race([once(process, 'SIGINT'), once(process, 'SIGTERM')]);
   forward.close();
   return 0;
 }
@@ -153,10 +154,4 @@ async function reachableOf(ways: readonly ServiceAddress[]): Promise<ServiceAddr
 async function accepts({ host, port, protocol }: ServiceAddress): Promise<boolean> {
   // Only TCP ports can be probed, so assume that other ports are reachable.
   return protocol !== 'TCP' || canConnect({ host, port, timeout: TRY_MS });
-}
-
-function interrupted(): Promise<void> {
-  return new Promise((resolve) => {
-    for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => resolve());
-  });
 }

@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
-import { errorMessage, type FlagSpecs, type Flags, UsageError } from '@kubelab/component-base';
+import { errorMessage, type Flags, UsageError } from '@kubelab/component-base';
 import {
   AUDIT_LOG,
   componentFiles,
@@ -28,7 +28,8 @@ import { flagProblem, splitKubeletArg } from '../core/kubelet-args.ts';
 import { unchangeable } from './errors.ts';
 import { checkVersions, type ProgramVersion } from './upstream-versions.ts';
 
-const argFlag = (whose: string, example: string) =>
+/** Defines a flag that passes flags on to a component. */
+export const argFlag = (whose: string, example: string) =>
   ({
     type: 'list',
     keepsCommas: true,
@@ -268,13 +269,6 @@ function argsOf(flags: PartFlags, config: LabConfig, had: PartArgs = {}): PartAr
   );
 }
 
-const OWN_FLAGS: Readonly<Record<Part, () => Promise<FlagSpecs>>> = {
-  etcd: async () => (await import('@kubelab/etcd-lite/flags')).etcdFlags,
-  apiserver: async () => (await import('@kubelab/apiserver/flags')).FLAGS,
-  scheduler: async () => (await import('@kubelab/scheduler/flags')).flags,
-  'controller-manager': async () => (await import('@kubelab/controller-manager/flags')).flagSpecs,
-};
-
 /**
  * Validates a component's extra flags. An upstream binary is run with these flags plus `--version`, which works because it parses all flags
  * before it prints its version. That run also shows that the binary works on this machine.
@@ -300,7 +294,9 @@ async function checkArgs(
     });
     return { program, output: stdout };
   }
-  const problem = args && flagProblem(await OWN_FLAGS[part](), argv);
+  if (args === undefined) return undefined;
+  const { SPECS } = await import('../core/kubeadm/component-flags.ts');
+  const problem = flagProblem(SPECS[part], argv);
   if (problem !== undefined)
     throw new UsageError(`invalid argument for "--${part}-arg" flag: ${problem.message}`, problem.hint);
   return undefined;

@@ -3,7 +3,7 @@ import { featureGatesFlag, KNOWN_FEATURES } from '@kubelab/component-base/featur
 import { DRIVER_NAMES, IP_FAMILIES, kubeProxyFlags } from '@kubelab/lab/plan';
 import { toggle } from '../commands/command.ts';
 import { TIMINGS } from '../completion/suggestions.ts';
-import { partFlags } from './choose-parts.ts';
+import { argFlag, partFlags } from './choose-parts.ts';
 
 /** The flags of `up`. */
 export const UP_FLAGS = {
@@ -61,12 +61,7 @@ export const UP_FLAGS = {
   ...kubeProxyFlags,
   'node-cpu': { type: 'string', description: 'the CPU capacity of each node (default 4)' },
   'node-memory': { type: 'string', description: 'the memory capacity of each node (default 4Gi)' },
-  'kubelet-arg': {
-    type: 'list',
-    keepsCommas: true,
-    default: [],
-    description: 'a flag for the kubelets of new nodes, such as max-pods=20; may be repeated',
-  },
+  'kubelet-arg': argFlag('kubelets of new nodes', 'max-pods=20'),
   'insecure-port': {
     type: 'number',
     description: 'also serve the API on this loopback port without credentials, as the administrator',

@@ -5,7 +5,8 @@ import { componentFlag } from './component-flags.ts';
 import { always, type Comparison, ignored, NO_EQUIVALENT, type Rule, translate } from './settings.ts';
 import { type ComponentFlag, mountFiles, readVolumes } from './volumes.ts';
 
-const SECTIONS: Readonly<Record<Part, string>> = {
+/** The path of each component's section in a ClusterConfiguration. */
+export const SECTIONS: Readonly<Record<Part, string>> = {
   etcd: 'etcd.local',
   apiserver: 'apiServer',
   scheduler: 'scheduler',

@@ -11,7 +11,8 @@ import { usableGates, usableRuntimeConfig } from '../kind-switches.ts';
 import { flagProblem } from '../kubelet-args.ts';
 import { always, ignored, isLoggingFlag, NO_EFFECT, type Setting } from './settings.ts';
 
-const SPECS: Readonly<Record<Part, FlagSpecs>> = {
+/** The flags of kubelab's own implementation of each component. */
+export const SPECS: Readonly<Record<Part, FlagSpecs>> = {
   etcd: etcdFlags,
   apiserver: FLAGS,
   scheduler: schedulerFlags,

@@ -1,7 +1,8 @@
 /** Converts the files in kubeadm's `patches.directory` into patches of kubeadm's configuration documents. Pure. */
 import { posix } from 'node:path';
-import { isWithin, mountAt, type NodeMount } from '@kubelab/lab/plan';
+import { isWithin, mountAt, type NodeMount, type Part, PARTS, PROGRAM_NAMES } from '@kubelab/lab/plan';
 import { splitKubeletArg } from '../kubelet-args.ts';
+import { SECTIONS } from './cluster.ts';
 import { isTree, type Tree } from './documents.ts';
 import type { ParseYaml, Patch } from './patches.ts';
 import type { Tell } from './settings.ts';
@@ -17,14 +18,6 @@ export interface FolderReader {
 /** Matches kubeadm's patch file names, `target[suffix][+patchtype].extension`. kubeadm skips all other files. */
 const FILE_NAME =
   /^(etcd|kube-apiserver|kube-controller-manager|kube-scheduler|kubeletconfiguration|corednsdeployment).*\.(json|yaml)$/;
-
-/** The sections of ClusterConfiguration, by the static pod that they configure. */
-const SECTIONS: Readonly<Record<string, readonly string[]>> = {
-  etcd: ['etcd', 'local'],
-  'kube-apiserver': ['apiServer'],
-  'kube-controller-manager': ['controllerManager'],
-  'kube-scheduler': ['scheduler'],
-};
 
 const ADDS_FLAG = /^\/spec\/containers\/0\/(command|args)\/-$/;
 /**
@@ -56,27 +49,24 @@ export function folderPatches(
     .toSorted()
     .flatMap((name) => {
       const [, target = ''] = FILE_NAME.exec(name) ?? [];
+      const part = PARTS.find((each) => PROGRAM_NAMES[each] === target);
       const path = posix.join(directory, name);
       return parseYaml(files[name] ?? '').flatMap((content): Patch[] => {
-        if (target !== 'kubeletconfiguration') return podPatches(path, SECTIONS[target], content, tell);
+        if (target !== 'kubeletconfiguration') return podPatches(path, part, content, tell);
         return [{ path, kind: 'KubeletConfiguration', apiVersion: '', content: content as Patch['content'] }];
       });
     });
 }
 
 /** Converts a static pod patch. Flags that a JSON patch appends become `extraArgs`; all other changes are reported as ignored. */
-function podPatches(
-  path: string,
-  section: readonly string[] | undefined,
-  content: unknown,
-  tell: Tell,
-): Patch[] {
+function podPatches(path: string, part: Part | undefined, content: unknown, tell: Tell): Patch[] {
   const operations = Array.isArray(content)
     ? content.filter(isTree)
     : [{ op: 'add', path: '', value: content }];
   return operations.flatMap(({ op, path: at, value }) => {
-    if (section !== undefined && op === 'add' && ADDS_FLAG.test(String(at)) && typeof value === 'string') {
+    if (part !== undefined && op === 'add' && ADDS_FLAG.test(String(at)) && typeof value === 'string') {
       const extraArgs = Object.fromEntries([splitKubeletArg(value)]);
+      const section = SECTIONS[part].split('.');
       const nested = section.reduceRight<Tree>((inner, key) => ({ [key]: inner }), { extraArgs });
       return [{ path, kind: 'ClusterConfiguration', apiVersion: '', content: nested }];
     }
