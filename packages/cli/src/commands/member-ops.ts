@@ -5,18 +5,20 @@ import { memberNames } from '../completion/suggestions.ts';
 import { type Command, defineCommand, toggle } from './command.ts';
 
 const MANY = 'A range such as node-1..100 selects several members.';
+/** The operations that inject a fault. With `--watch`, their commands also show how the cluster reacts. */
+const FAULTS: readonly Operation[] = ['kill', 'pause', 'cut'];
 
-export const kill = faultCommand(
+export const kill = memberCommand(
   'kill',
   'Kills a node or component to simulate a crash. It stays down until "kubelab start".',
   'killed',
 );
-export const pause = faultCommand(
+export const pause = memberCommand(
   'pause',
   'Freezes a node or component: its connections stay open, but it does not respond.',
   'paused',
 );
-export const cut = faultCommand(
+export const cut = memberCommand(
   'cut',
   'Disconnects a node or component from the network: it keeps running, but cannot be reached.',
   'cut off',
@@ -29,49 +31,29 @@ export const reconnect = memberCommand(
 );
 
 function memberCommand(verb: Operation, summary: string, done: string): Command {
+  const isFault = FAULTS.includes(verb);
   return defineCommand({
-    usage: `${verb} <member>...`,
+    usage: `${verb} <member>...${isFault ? ' [--watch]' : ''}`,
     summary: `${summary} ${MANY}`,
-    flags: {},
-    words: [1, Infinity],
-    suggest: [memberNames],
-    run: ({ flags, words }) => operateAndPrint(flags.name, words, verb, done),
-  });
-}
-
-/** Defines a command that injects a fault. With `--watch`, the command also shows how the cluster reacts. */
-function faultCommand(verb: Operation, summary: string, done: string): Command {
-  return defineCommand({
-    usage: `${verb} <member>... [--watch]`,
-    summary: `${summary} ${MANY}`,
-    flags: {
-      watch: toggle('print how the cluster reacts, with the time of each stage (-w)'),
-    },
+    flags: isFault ? { watch: toggle('print how the cluster reacts, with the time of each stage (-w)') } : {},
     words: [1, Infinity],
     suggest: [memberNames],
     async run({ flags, words }) {
-      if (!flags.watch) return operateAndPrint(flags.name, words, verb, done);
       const lab = await openLab(flags.name);
-      const [member, ...others] = requireMembers(lab.plan, words);
+      const members = requireMembers(lab.plan, words);
+      if (!flags.watch) {
+        await operate(lab, members, verb);
+        process.stdout.write(`${listNames(members.map(({ name }) => name))} ${done}\n`);
+        return;
+      }
+      const [member, ...others] = members;
       if (member === undefined || others.length > 0)
         throw new UsageError(
           '--watch can follow only one node or component',
           'use "kubelab status --watch" to follow all of them',
         );
       const { watchFault } = await import('./watch-fault.ts');
-      return watchFault(lab, member, done, () => operate(lab, [member], verb));
+      await watchFault(lab, member, done, () => operate(lab, members, verb));
     },
   });
-}
-
-async function operateAndPrint(
-  name: string,
-  words: readonly string[],
-  verb: Operation,
-  done: string,
-): Promise<void> {
-  const lab = await openLab(name);
-  const members = requireMembers(lab.plan, words);
-  await operate(lab, members, verb);
-  process.stdout.write(`${listNames(members.map((member) => member.name))} ${done}\n`);
 }
