@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { getCondition, isMemberPod, isPodReady, lacksCniPlugin, Lease, Node, Pod } from '@kubelab/api';
+import { getCondition, isMemberPod, lacksCniPlugin, Lease, Node, Pod } from '@kubelab/api';
 import { errorMessage } from '@kubelab/component-base';
 import type { MemberState, OpenLab } from '@kubelab/lab';
 import { upstreamLeaders } from '@kubelab/lab/api';
@@ -35,15 +35,7 @@ export interface NodeReport {
   readonly note?: string;
   /** `Ready`, `NotReady` or `Unknown`, or `Ready,SchedulingDisabled` as kubectl prints it. */
   readonly status: string;
-  readonly pods: readonly PodReport[];
-}
-
-export interface PodReport {
-  readonly name: string;
-  readonly namespace: string;
-  readonly phase: string;
-  readonly isReady: boolean;
-  readonly isTerminating: boolean;
+  readonly pods: readonly Pod[];
 }
 
 export interface LabView {
@@ -137,17 +129,10 @@ async function failWithoutLeader(stores: Promise<ReadonlyMap<string, Role>>): Pr
 function reportNode(node: Node, pods: readonly Pod[]): NodeReport {
   const ready = getCondition(node.status?.conditions, 'Ready')?.status;
   const word = ready === 'True' ? 'Ready' : ready === 'False' ? 'NotReady' : 'Unknown';
-  const own = pods.filter((pod) => !isMemberPod(pod));
   return {
     name: node.metadata.name,
     status: node.spec.unschedulable === true ? `${word},SchedulingDisabled` : word,
     ...(lacksCniPlugin(node.status?.conditions) ? { note: 'no CNI plugin is installed' } : {}),
-    pods: own.map((pod) => ({
-      name: pod.metadata.name,
-      namespace: pod.metadata.namespace ?? '',
-      phase: pod.status?.phase ?? 'Pending',
-      isReady: isPodReady(pod),
-      isTerminating: pod.metadata.deletionTimestamp !== undefined,
-    })),
+    pods: pods.filter((pod) => !isMemberPod(pod)),
   };
 }

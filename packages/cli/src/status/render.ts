@@ -1,20 +1,13 @@
+import { isPodReady, type Pod } from '@kubelab/api';
 import { listNames } from '@kubelab/lab/plan';
 import { counted } from '../core/text.ts';
-import type { LabView, MemberReport, NodeReport, PodReport } from './gather.ts';
-
-type Paint = (text: string) => string;
+import type { LabView, MemberReport, NodeReport } from './gather.ts';
 
 /** The colours for each kind of status. The plain palette returns text unchanged. */
-export interface Palette {
-  readonly good: Paint;
-  readonly bad: Paint;
-  readonly busy: Paint;
-  readonly faint: Paint;
-  readonly strong: Paint;
-}
+type Palette = typeof PLAIN;
 
 const plain = (text: string) => text;
-export const PLAIN: Palette = { good: plain, bad: plain, busy: plain, faint: plain, strong: plain };
+export const PLAIN = { good: plain, bad: plain, busy: plain, faint: plain, strong: plain };
 const sgr = (code: number) => (text: string) => `\x1b[${code}m${text}\x1b[0m`;
 export const COLOUR: Palette = { good: sgr(32), bad: sgr(31), busy: sgr(33), faint: sgr(2), strong: sgr(1) };
 
@@ -61,7 +54,7 @@ function memberText(member: MemberReport, palette: Palette): string {
 function summaryLine(status: string, nodes: readonly NodeReport[], palette: Palette): string {
   const colour = status === 'Ready' ? palette.good : palette.bad;
   const pods = nodes.flatMap((node) => node.pods);
-  const ready = pods.filter(({ isReady, isTerminating }) => isReady && !isTerminating);
+  const ready = pods.filter((pod) => isPodReady(pod) && pod.metadata.deletionTimestamp === undefined);
   const counts = `${pods.length} pods, ${ready.length} of them ready`;
   return `  ${palette.strong(counted(nodes.length, 'node'))}  ${colour(status)}  ${counts}  ${palette.faint(namesText(nodes))}`;
 }
@@ -82,12 +75,13 @@ function nodeLines(node: NodeReport, palette: Palette): string[] {
   ];
 }
 
-function podText(pod: PodReport, palette: Palette): string {
-  const mark = pod.isTerminating ? palette.faint('◌') : pod.isReady ? palette.good('●') : palette.busy('○');
-  const word = pod.isTerminating ? 'Terminating' : pod.phase;
+function podText(pod: Pod, palette: Palette): string {
+  const isTerminating = pod.metadata.deletionTimestamp !== undefined;
+  const mark = isTerminating ? palette.faint('◌') : isPodReady(pod) ? palette.good('●') : palette.busy('○');
+  const word = isTerminating ? 'Terminating' : (pod.status?.phase ?? 'Pending');
   return `${mark} ${podKey(pod)}  ${palette.faint(word)}`;
 }
 
-function podKey({ namespace, name }: PodReport): string {
-  return `${namespace}/${name}`;
+function podKey({ metadata }: Pod): string {
+  return `${metadata.namespace}/${metadata.name}`;
 }
