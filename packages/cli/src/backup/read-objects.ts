@@ -18,18 +18,10 @@ export interface FoundObject {
   readonly resource: string;
 }
 
-export interface UsersObjects {
-  readonly found: readonly FoundObject[];
-  /** Objects that the cluster or a controller created, or that are being deleted. */
-  readonly skipped: readonly FoundObject[];
-  /** Resources that could not be read, each with the reason. */
-  readonly failures: readonly string[];
-}
-
 type Reader = Pick<KubeClient, 'raw'>;
 
 /** Reads all objects that users created, of every kind that the API serves. */
-export async function readUsersObjects(client: Reader): Promise<UsersObjects> {
+export async function readUsersObjects(client: Reader) {
   const { allVersions, failures } = await discover(client);
   const problems = failures.map(({ groupVersion, message }) => `${groupVersion}: ${message}`);
   const all: FoundObject[] = [];
@@ -49,7 +41,9 @@ export async function readUsersObjects(client: Reader): Promise<UsersObjects> {
   const users = new Set(withoutUnusedGateways(withoutManagedEndpoints(objects).filter(isUsersObject)));
   return {
     found: all.filter(({ object }) => users.has(object)),
+    /** Objects that the cluster or a controller created, or that are being deleted. */
     skipped: all.filter(({ object }) => !users.has(object)),
+    /** Resources that could not be read, each with the reason. */
     failures: problems,
   };
 }

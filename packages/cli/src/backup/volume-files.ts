@@ -18,14 +18,8 @@ import { pack, type Place, runAt, unpack } from '@kubelab/lab/saves';
 /** The folder in a node's Docker volume that holds its persistent volumes. */
 const CLAIMS = 'kubelet/volumes';
 
-interface ClaimData {
-  readonly archive: string;
-  readonly volume: string;
-  /** The subfolder of the volume that contains the data. */
-  readonly part: string;
-}
-
-function claimData(plan: LabPlan): ClaimData[] {
+/** Lists the Docker volumes that hold claim data. `part` is the subfolder of the volume that contains the data. */
+function claimData(plan: LabPlan) {
   return [
     ...membersOf(plan, 'node').map((node) => ({
       archive: `${node.name}.tar`,

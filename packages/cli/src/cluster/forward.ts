@@ -14,21 +14,15 @@ export interface PodPort {
   readonly port: number;
 }
 
-export interface Forward {
-  /** The local port on loopback. */
-  readonly port: number;
-  close(): void;
-}
-
 const CONNECT_MS = 10_000;
 
-/** Listens on loopback and forwards each connection to the pod that `choose` returns for it. */
+/** Listens on loopback and forwards each connection to the pod that `choose` returns for it. Returns the local port. */
 export async function openForward(
   lab: DriverLab,
   localPort: number,
   choose: () => Promise<PodPort>,
   onError: (message: string) => void,
-): Promise<Forward> {
+) {
   const server = createServer((socket) => {
     socket.on('error', () => socket.destroy());
     void (async () => {

@@ -3,15 +3,6 @@ import { labNames, openCompose, type OpenLab, openLab } from '@kubelab/lab';
 import { COMPOSE_LAB, describeLab, fromHost, membersOf } from '@kubelab/lab/plan';
 import { defineCommand, toggle } from './command.ts';
 
-interface LabRow {
-  readonly name: string;
-  readonly driver: string;
-  readonly state: string;
-  readonly nodes: number;
-  readonly server: string;
-  readonly folder: string;
-}
-
 export const labs = defineCommand({
   usage: 'labs [--json]',
   summary: 'Lists the labs in $KUBELAB_HOME, and the Compose lab of the current folder.',
@@ -25,11 +16,14 @@ export const labs = defineCommand({
     if (!names.includes(COMPOSE_LAB) && (await openCompose(COMPOSE_LAB).catch(() => undefined)))
       names.unshift(COMPOSE_LAB);
     const rows = await Promise.all(names.map(describe));
-    process.stdout.write(flags.json ? `${JSON.stringify(rows)}\n` : listOf(rows));
+    const cells = rows.map((row) => [row.name, row.driver, row.state, String(row.nodes), row.server]);
+    if (flags.json) process.stdout.write(`${JSON.stringify(rows)}\n`);
+    else if (rows.length === 0) process.stdout.write('no labs: run "kubelab up" to create one\n');
+    else process.stdout.write(table([['NAME', 'DRIVER', 'STATE', 'NODES', 'SERVER'], ...cells]));
   },
 });
 
-async function describe(name: string): Promise<LabRow> {
+async function describe(name: string) {
   const lab = await openLab(name).catch(() => undefined);
   if (lab === undefined) return { name, driver: '', state: 'damaged', nodes: 0, server: '', folder: '' };
   const [balancer] = membersOf(lab.plan, 'lb');
@@ -49,12 +43,4 @@ async function stateOf(lab: OpenLab): Promise<string> {
   const up = lab.plan.members.filter(({ name }) => (states.get(name)?.state ?? 'down') !== 'down').length;
   if (up === lab.plan.members.length) return 'running';
   return up === 0 ? 'stopped' : `${up}/${lab.plan.members.length} up`;
-}
-
-function listOf(rows: readonly LabRow[]): string {
-  if (rows.length === 0) return 'no labs: run "kubelab up" to create one\n';
-  return table([
-    ['NAME', 'DRIVER', 'STATE', 'NODES', 'SERVER'],
-    ...rows.map((row) => [row.name, row.driver, row.state, String(row.nodes), row.server]),
-  ]);
 }

@@ -12,10 +12,8 @@ import { http } from '@kubelab/component-base/http';
 const SILENCE_MS = 30_000;
 const REDIRECTS_MAX = 5;
 
-type Environment = Readonly<Record<string, string | undefined>>;
-
 /** Downloads `url` to `path`, and throws if the file's SHA-256 does not match the published `.sha256` file. */
-export async function download(url: string, path: string, env: Environment): Promise<void> {
+export async function download(url: string, path: string, env: NodeJS.ProcessEnv): Promise<void> {
   const proxyEnv = proxiesOf(env);
   const hash = createHash('sha256');
   let published: string | undefined;
@@ -51,7 +49,7 @@ export async function unpackEntry(archive: string, name: string, target: string)
  * Reads the proxy environment variables. Adds `http://` to proxy URLs that have no scheme, because Node.js requires a scheme, although curl
  * and Go do not.
  */
-function proxiesOf(env: Environment): Record<string, string> {
+function proxiesOf(env: NodeJS.ProcessEnv): Record<string, string> {
   const read = (name: string) => env[name] || env[name.toUpperCase()] || '';
   const url = (proxy: string) => (proxy === '' || proxy.includes('://') ? proxy : `http://${proxy}`);
   return {

@@ -7,13 +7,9 @@ import type { DriverLab, OpenLab } from '@kubelab/lab';
 import { gatewayAccess } from '@kubelab/lab/folder';
 import { describeLab, fromHost, type MemberPlan, membersOf } from '@kubelab/lab/plan';
 import { type KeyValue as JsonKeyValue, type Ranged, StoreGateway } from '@kubelab/lab/saves';
+import type { KeyValue as EtcdKeyValue } from '@kubelab/rpc/etcd';
 
-export interface KeyValue {
-  readonly key: Uint8Array;
-  readonly value: Uint8Array;
-  readonly modRevision: number;
-  readonly version: number;
-}
+export type KeyValue = Pick<EtcdKeyValue, 'key' | 'value' | 'modRevision' | 'version'>;
 
 export interface StoreSource extends Disposable {
   /** The oldest revision that is not compacted, and the newest. */

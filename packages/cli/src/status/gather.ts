@@ -82,13 +82,7 @@ async function storeRoles(lab: OpenLab): Promise<Map<string, Role>> {
   return roles;
 }
 
-interface ApiReport {
-  readonly roles: ReadonlyMap<string, Role>;
-  readonly nodes: readonly NodeReport[];
-  readonly error?: string;
-}
-
-async function readApi(lab: OpenLab, stores: Promise<ReadonlyMap<string, Role>>): Promise<ApiReport> {
+async function readApi(lab: OpenLab, stores: Promise<ReadonlyMap<string, Role>>) {
   using client = await adminClient(lab);
   try {
     const lists = Promise.all([
@@ -113,7 +107,7 @@ async function readApi(lab: OpenLab, stores: Promise<ReadonlyMap<string, Role>>)
     const reports = nodes.items.map((node) => reportNode(node, podsOn.get(node.metadata.name) ?? []));
     return { roles: new Map(roles), nodes: reports };
   } catch (error) {
-    return { roles: new Map(), nodes: [], error: errorMessage(error) };
+    return { roles: new Map<string, Role>(), nodes: [], error: errorMessage(error) };
   }
 }
 

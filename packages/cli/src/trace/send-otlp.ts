@@ -15,11 +15,7 @@ const QUOTED_CHARACTERS_MAX = 300;
 /** The environment variables for request headers. The first one that is set is used. */
 const HEADER_VARIABLES = ['OTEL_EXPORTER_OTLP_TRACES_HEADERS', 'OTEL_EXPORTER_OTLP_HEADERS'];
 
-interface Answer {
-  readonly status: number;
-  readonly headers: Headers;
-  readonly text: string;
-}
+type Answer = Pick<Response, 'status' | 'headers'> & { readonly text: string };
 
 /** Sends the trace and returns a message for the user. Throws unless the receiver accepts every span. */
 export async function sendTrace(url: URL, trace: Trace, lab: string, env = process.env): Promise<string> {

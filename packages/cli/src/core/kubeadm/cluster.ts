@@ -1,6 +1,6 @@
 /** Translates a ClusterConfiguration. Pure. */
 import { KUBERNETES_VERSION } from '@kubelab/component-base';
-import { type LabConfig, type LabNetwork, type NodeMount, type Part, PARTS } from '@kubelab/lab/plan';
+import { type NodeMount, type Part, PARTS } from '@kubelab/lab/plan';
 import { componentFlag } from './component-flags.ts';
 import { always, type Comparison, ignored, NO_EQUIVALENT, type Rule, translate } from './settings.ts';
 import { type ComponentFlag, mountFiles, readVolumes } from './volumes.ts';
@@ -16,15 +16,8 @@ export const SECTIONS: Readonly<Record<Part, string>> = {
 const NO_IMAGES = ignored(`the cluster runs kubelab's own components of Kubernetes ${KUBERNETES_VERSION}`);
 const HOST_NAME = /^[\w*]([\w.-]*\w)?$|^[\da-f:]*:[\da-f:.]+$/i;
 
-export interface ClusterSettings extends Pick<LabConfig, 'extraArgs' | 'componentMounts' | 'certSans'> {
-  readonly network: LabNetwork;
-  readonly skippedPhases: readonly string[];
-  /** Additional mounts for the first control plane node. */
-  readonly nodeMounts: readonly NodeMount[];
-}
-
 /** Translates a ClusterConfiguration into lab settings. `extraMounts` are the mounts of the first control plane node. */
-export function clusterSettings(comparison: Comparison, extraMounts: readonly NodeMount[]): ClusterSettings {
+export function clusterSettings(comparison: Comparison, extraMounts: readonly NodeMount[]) {
   const network: Record<string, string> = {};
   const skippedPhases: string[] = [];
   const certSans: string[] = [];
@@ -68,6 +61,7 @@ export function clusterSettings(comparison: Comparison, extraMounts: readonly No
   return {
     network,
     skippedPhases,
+    /** Additional mounts for the first control plane node. */
     nodeMounts: mounted.flatMap(({ nodeMounts }) => nodeMounts),
     ...(certSans.length > 0 && { certSans }),
     ...(mounted.length > 0 && {

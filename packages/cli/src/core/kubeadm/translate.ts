@@ -4,7 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { NodeMount } from '@kubelab/lab/plan';
-import { type ClusterSettings, clusterSettings } from './cluster.ts';
+import { clusterSettings } from './cluster.ts';
 import {
   DOCUMENT_KINDS,
   type DocumentInput,
@@ -15,11 +15,11 @@ import {
   type Tree,
   versionFor,
 } from './documents.ts';
-import { type ProxySettings, proxySettings } from './kube-proxy.ts';
+import { proxySettings } from './kube-proxy.ts';
 import { kubeletConfigArgs } from './kubelet.ts';
 import { folderPatches, type FolderReader } from './patch-folder.ts';
 import { applyPatches, hasPatchFor, type Patch } from './patches.ts';
-import { type Registration, registrationOf } from './registration.ts';
+import { registrationOf } from './registration.ts';
 import { type Comparison, type Rule, type Tell, translate, valueAt } from './settings.ts';
 
 export interface PatchedNode {
@@ -35,14 +35,8 @@ export interface KubeadmInput extends Omit<DocumentInput, 'version'>, FolderRead
   readonly first: PatchedNode;
 }
 
-export interface KubeadmSettings {
-  readonly cluster: ClusterSettings;
-  readonly proxy: ProxySettings;
-  /** One registration for each node, in the same order as the nodes. */
-  readonly registrations: readonly Registration[];
-}
-
-export function kubeadmSettings(input: KubeadmInput, tell: Tell): KubeadmSettings {
+/** Returns the settings of the cluster and of kube-proxy, and one registration for each node, in the same order as the nodes. */
+export function kubeadmSettings(input: KubeadmInput, tell: Tell) {
   const { nodes, first } = input;
   const generated = generateDocuments({ ...input, version: chooseVersion(input, tell) });
   const shared = applyPatches(generated, input.patches, tell);

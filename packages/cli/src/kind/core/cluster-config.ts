@@ -19,14 +19,6 @@ const API_VERSION = 'kind.x-k8s.io/v1alpha4';
 /** The configuration that kind uses without `--config`. */
 export const DEFAULT_CONFIG = `{kind: Cluster, apiVersion: ${API_VERSION}}`;
 
-type Environment = Readonly<Record<string, string | undefined>>;
-
-export interface ClusterConfig {
-  readonly cluster: string;
-  /** The lab's configuration. `config.notices` contains the warnings to print. */
-  readonly config: LabConfig;
-}
-
 /** Throws unless the configuration is in kind's format. `up` also accepts other formats, but kind rejects them. */
 export function requireKindFormat(value: unknown, file: string): void {
   const fields = new Fields(value, file);
@@ -36,15 +28,16 @@ export function requireKindFormat(value: unknown, file: string): void {
 }
 
 /** Returns the cluster name. The `--name` flag takes precedence over KIND_CLUSTER_NAME, even if the flag is empty. */
-export function clusterNameOf(flag: string | undefined, env: Environment, configured?: string): string {
+export function clusterNameOf(flag: string | undefined, env: NodeJS.ProcessEnv, configured?: string): string {
   return (flag ?? env.KIND_CLUSTER_NAME) || configured || DEFAULT_CLUSTER;
 }
 
+/** Returns the cluster's name and the lab's configuration. `config.notices` contains the warnings to print. */
 export function clusterConfig(
   file: LabConfig,
   flags: { readonly name?: string | undefined; readonly image?: string | undefined },
-  env: Environment,
-): ClusterConfig {
+  env: NodeJS.ProcessEnv,
+) {
   const cluster = clusterNameOf(flags.name, env, file.name);
   requireClusterName(cluster);
   const nodes = file.nodes ?? [];
@@ -75,7 +68,7 @@ export function clusterConfig(
   return { cluster, config };
 }
 
-function addonsOf({ skippedPhases = [], cni }: LabConfig, env: Environment): KindAddon[] {
+function addonsOf({ skippedPhases = [], cni }: LabConfig, env: NodeJS.ProcessEnv): KindAddon[] {
   const extras = (env[EXTRAS_VARIABLE]?.match(/[^\s,]+/g) ?? []).map((name) => {
     const extra = KIND_EXTRAS.find((each) => each === name);
     if (extra === undefined)
@@ -90,7 +83,7 @@ function addonsOf({ skippedPhases = [], cni }: LabConfig, env: Environment): Kin
   ];
 }
 
-function driverOf(env: Environment, notices: string[]): DriverName | undefined {
+function driverOf(env: NodeJS.ProcessEnv, notices: string[]): DriverName | undefined {
   const { [DRIVER_VARIABLE]: wanted, KIND_EXPERIMENTAL_PROVIDER: provider } = env;
   if (provider === 'podman')
     notices.push(
