@@ -143,52 +143,39 @@ async function followAll(
   startedAt: string,
 ): Promise<void> {
   const followed = new Set<string>();
-  const start = (run: Run, id: string, query: Record<string, string>) => {
-    if (followed.has(id)) return;
-    followed.add(id);
-    const isThere = async () => (await runsOf(client, options)).some((each) => each.id === run.id);
-    void followRun(lab, run, { startedAt, query, isThere });
-  };
   for (;;) {
     for (const run of await runsOf(client, options).catch(() => [])) {
       // Also fetch the previous run's log, because a container may have started and exited between two polls.
-      if (run.previousId !== undefined) start(run, run.previousId, { previous: 'true' });
-      start(run, run.id, { follow: 'true' });
+      if (run.previousId !== undefined) void follow(run, run.previousId, { previous: 'true' });
+      void follow(run, run.id, { follow: 'true' });
     }
     await delay(POLL_MS);
   }
-}
 
-interface FollowOptions {
-  readonly startedAt: string;
-  readonly query: Record<string, string>;
-  readonly isThere: () => Promise<boolean>;
-}
-
-/**
- * Prints the log lines of one run of a container, until the container exits. If the connection breaks, printing resumes after the last
- * printed line.
- */
-async function followRun(
-  lab: OpenLab,
-  run: Run,
-  { startedAt, query, isThere }: FollowOptions,
-): Promise<void> {
-  let last: LogLine | undefined;
-  for (;;) {
-    try {
-      // `sinceTime` is only precise to the second, so skip lines that were already printed.
-      for await (const line of openLines(lab, run, { ...query, sinceTime: last?.time ?? startedAt })) {
-        if (last === undefined ? isBefore(line, { time: startedAt, text: '' }) : !isBefore(last, line))
-          continue;
-        last = line;
-        print(line);
+  /**
+   * Prints the log lines of one run of a container, until the container exits. If the connection breaks, printing resumes after the last
+   * printed line.
+   */
+  async function follow(run: Run, id: string, query: Record<string, string>): Promise<void> {
+    if (followed.has(id)) return;
+    followed.add(id);
+    const isThere = async () => (await runsOf(client, options)).some((each) => each.id === run.id);
+    let last: LogLine | undefined;
+    for (;;) {
+      try {
+        // `sinceTime` is only precise to the second, so skip lines that were already printed.
+        for await (const line of openLines(lab, run, { ...query, sinceTime: last?.time ?? startedAt })) {
+          if (last === undefined ? isBefore(line, { time: startedAt, text: '' }) : !isBefore(last, line))
+            continue;
+          last = line;
+          print(line);
+        }
+        return;
+      } catch {
+        await delay(POLL_MS);
+        // While the API is unavailable, assume that the container still exists and retry.
+        if (query['previous'] !== undefined || !(await isThere().catch(() => true))) return;
       }
-      return;
-    } catch {
-      await delay(POLL_MS);
-      // While the API is unavailable, assume that the container still exists and retry.
-      if (query['previous'] !== undefined || !(await isThere().catch(() => true))) return;
     }
   }
 }

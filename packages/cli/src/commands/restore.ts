@@ -9,6 +9,7 @@ import {
   describeDriver,
   describeLab,
   gapsNotice,
+  type LabPlan,
   membersOf,
   relocatePlan,
   requestOf,
@@ -16,14 +17,7 @@ import {
 } from '@kubelab/lab/plan';
 import { SaveFolder } from '@kubelab/lab/saves';
 import { withArchiveFile } from '../archive-file.ts';
-import {
-  type BackupHeader,
-  readHeader,
-  SNAPSHOT,
-  unpackBackup,
-  VOLUMES,
-  volumeFolders,
-} from '../backup/backup-file.ts';
+import { readHeader, SNAPSHOT, unpackBackup, VOLUMES, volumeFolders } from '../backup/backup-file.ts';
 import { restoreStore } from '../backup/store-snapshot.ts';
 import { requireFeatures } from '../core/restrictions.ts';
 import { nameFlag } from '../core/text.ts';
@@ -64,7 +58,7 @@ async function restoreLab(file: string, name: string): Promise<void> {
   // Unpack on the same file system, so that folders can be renamed into place. The leading dot avoids a clash with a lab's name.
   await using scratch = await mkdtempDisposable(join(home, '.restore-'));
   await unpackBackup(file, scratch.path);
-  const lab = await makeLab(folder, { ...header, plan: withGaps(header.plan, gaps) }, scratch.path);
+  const lab = await makeLab(folder, withGaps(header.plan, gaps), scratch.path);
   if (header.plan.insecurePort !== undefined)
     tell('the unauthenticated port is not restored: open one with "kubelab up --insecure-port"');
   const [images] = membersOf(lab.plan, 'images');
@@ -86,7 +80,7 @@ const nameTaken = ({ path }: LabFolder) =>
   new UsageError(`${path} already exists`, 'use --name to restore under another name');
 
 /** Recreates the lab's folder from the backup, and removes it again on failure. */
-async function makeLab(folder: LabFolder, { plan: before }: BackupHeader, scratch: string): Promise<OpenLab> {
+async function makeLab(folder: LabFolder, before: LabPlan, scratch: string): Promise<OpenLab> {
   // Fail if a lab with this name was created while the backup was unpacked. Do this before the `try`, so that its cleanup cannot remove
   // that lab.
   await mkdir(folder.path, { mode: 0o700 }).catch((error: NodeJS.ErrnoException) => {

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { UsageError } from '@kubelab/component-base';
 import { type OpenLab, openLab, requireMember } from '@kubelab/lab';
-import { describeLab } from '@kubelab/lab/plan';
+import { describeLab, type MemberPlan } from '@kubelab/lab/plan';
 import { runHere } from '@kubelab/lab/processes';
 import { memberNames } from '../completion/suggestions.ts';
 import { shellQuote } from '../core/shell-quote.ts';
@@ -38,12 +38,9 @@ export const cp = defineCommand({
     if (source.member === undefined && !existsSync(source.path))
       throw new UsageError(`file not found: ${source.path}`);
     // As with `cp`, if the target is an existing folder, the source is copied into it. Otherwise the target is the path of the copy.
-    const read = ['sh', '-c', READ, 'sh', source.path];
-    const write = ['sh', '-c', WRITE, 'sh', target.path];
-    const words = [await commandOf(lab, source.member, read), await commandOf(lab, target.member, write)];
-    const quoted = words.map((list) => list.map(shellQuote).join(' '));
+    const [read, write] = [await commandAt(lab, source, READ), await commandAt(lab, target, WRITE)];
     // Without </dev/null, `docker exec` would consume the user's typing or the rest of a script's input.
-    return runHere(['sh', '-c', `${quoted[0]} </dev/null | ${quoted[1]}`]);
+    return runHere(['sh', '-c', `${read} </dev/null | ${write}`]);
   },
 });
 
@@ -63,7 +60,7 @@ done
 [ $# -gt 0 ] && mv -f -- "$@" "$target"`;
 
 interface Place {
-  readonly member: string | undefined;
+  readonly member: MemberPlan | undefined;
   readonly path: string;
 }
 
@@ -72,7 +69,7 @@ function parsePlace(lab: OpenLab, text: string): Place {
   const [, member, path = ''] = /^([a-z][\w-]*):(.+)$/.exec(text) ?? [];
   return member === undefined
     ? { member: undefined, path: text }
-    : { member: requireMember(lab.plan, member).name, path: `${rootOf(lab, member)}${path}` };
+    : { member: requireMember(lab.plan, member), path: `${rootOf(lab, member)}${path}` };
 }
 
 /**
@@ -83,10 +80,9 @@ function rootOf(lab: OpenLab, member: string): string {
   return describeLab(lab.plan).hasContainers ? '' : lab.folder.data(member);
 }
 
-async function commandOf(
-  lab: OpenLab,
-  member: string | undefined,
-  words: readonly string[],
-): Promise<readonly string[]> {
-  return member === undefined ? words : lab.driver.shellCommand(lab, requireMember(lab.plan, member), words);
+/** Returns a shell command that runs `script` where the place is, with the place's path as `$1`. */
+async function commandAt(lab: OpenLab, { member, path }: Place, script: string): Promise<string> {
+  const words = ['sh', '-c', script, 'sh', path];
+  const command = member === undefined ? words : await lab.driver.shellCommand(lab, member, words);
+  return command.map(shellQuote).join(' ');
 }

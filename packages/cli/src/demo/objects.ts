@@ -54,7 +54,8 @@ export async function removeDemo(client: KubeClient): Promise<string | undefined
   const state = await demoState(client);
   if (state === 'absent') return undefined;
   if (state === 'present') await client.delete(Namespace, { name: namespace });
-  const [pods, alive] = await Promise.all([client.list(Pod, { namespace }), readyNodes(client)]);
+  const [pods, nodes] = await Promise.all([client.list(Pod, { namespace }), client.list(Node)]);
+  const alive = new Set(nodes.items.filter(isNodeReady).map(({ metadata }) => metadata.name));
   // Pods on a dead node would stay in Terminating and block the deletion of the namespace, so they are force-deleted.
   for (const { metadata } of pods.items.filter(({ spec }) => !alive.has(spec.nodeName ?? ''))) {
     await client.delete(Pod, metadata, { gracePeriodSeconds: 0 }).catch(ignoring('NotFound'));
@@ -89,9 +90,4 @@ function reasonOf({ spec, status }: Pod): string {
   }
   const { reason = 'not ready', message } = status?.containerStatuses?.[0]?.state?.waiting ?? {};
   return `on ${spec.nodeName}: ${reason}${message === undefined ? '' : `: ${message}`}`;
-}
-
-async function readyNodes(client: KubeClient): Promise<Set<string>> {
-  const { items } = await client.list(Node);
-  return new Set(items.filter(isNodeReady).map(({ metadata }) => metadata.name));
 }

@@ -66,12 +66,18 @@ export async function writeJoinObjects(client: KubeClient, lab: DriverLab): Prom
     metadata: { name: 'kubelab:get-nodes', labels: LABELS },
     rules: [{ apiGroups: [''], resources: ['nodes'], verbs: ['get', 'list'] }],
   });
-  await bind(client, 'kubelab:get-nodes', 'kubelab:get-nodes', group(JOIN_GROUP));
+  const bind = (name: string, role: string, subject: { readonly kind: string; readonly name: string }) =>
+    ensure(client, ClusterRoleBinding, {
+      metadata: { name, labels: LABELS },
+      roleRef: { apiGroup: RBAC, kind: 'ClusterRole', name: role },
+      subjects: [subject],
+    });
+  await bind('kubelab:get-nodes', 'kubelab:get-nodes', group(JOIN_GROUP));
   const account = (name: string) => ({ kind: 'ServiceAccount', namespace: 'kube-system', name });
-  await bind(client, 'kubelab:node-proxier', 'system:node-proxier', account('kube-proxy'));
-  await bind(client, 'kubelab:node-network-policies', 'kubelab:network-policies', account('kube-proxy'));
-  await bind(client, 'kubelab:node-trace-reporter', 'kubelab:trace-reporter', account('kube-proxy'));
-  await bind(client, 'kubelab:node-ingress', 'kubelab:ingress', account('kubelab-ingress'));
+  await bind('kubelab:node-proxier', 'system:node-proxier', account('kube-proxy'));
+  await bind('kubelab:node-network-policies', 'kubelab:network-policies', account('kube-proxy'));
+  await bind('kubelab:node-trace-reporter', 'kubelab:trace-reporter', account('kube-proxy'));
+  await bind('kubelab:node-ingress', 'kubelab:ingress', account('kubelab-ingress'));
 }
 
 /** Publishes the cluster's CA certificate and the API server's `host:port` in the `cluster-info` ConfigMap. */
@@ -130,19 +136,6 @@ function clusterKubeconfig(server: string, ca: string): string {
     users: [],
   };
   return `${JSON.stringify(config, undefined, 2)}\n`;
-}
-
-function bind(
-  client: KubeClient,
-  name: string,
-  role: string,
-  subject: { readonly kind: string; readonly name: string },
-): Promise<void> {
-  return ensure(client, ClusterRoleBinding, {
-    metadata: { name, labels: LABELS },
-    roleRef: { apiGroup: RBAC, kind: 'ClusterRole', name: role },
-    subjects: [{ ...subject }],
-  });
 }
 
 async function ensure<T extends KubeObject>(

@@ -79,13 +79,11 @@ export async function runningLab(
   // terminal and the checks.
   const mayBeBroken = describeLab(lab.plan).hasSystemd && readPlace(lab.folder) !== undefined;
   const { bringUp } = await import('../operations/start.ts');
-  await bringUp(lab, report, { waitMs: mayBeBroken ? BROKEN_MS : undefined }).catch(
-    async (error: unknown) => {
-      if (!mayBeBroken || (await lab.driver.status(lab)).get(node.name)?.state !== 'running') throw error;
-      report.warn(`warning: ${errorMessage(error)}`);
-      await startNode(lab, node, report);
-    },
-  );
+  await bringUp(lab, report, mayBeBroken ? BROKEN_MS : undefined).catch(async (error: unknown) => {
+    if (!mayBeBroken || (await lab.driver.status(lab)).get(node.name)?.state !== 'running') throw error;
+    report.warn(`warning: ${errorMessage(error)}`);
+    await startNode(lab, node, report);
+  });
   return openFolder(lab.folder);
 }
 

@@ -17,7 +17,7 @@ export async function recordLab(
   // Throws if the lab is only a node that has joined another lab, because such a node has nothing to record.
   adminKubeconfig(lab);
   await requireOutputFile(file);
-  const whole = await gatherRecording(lab, { hasLogs });
+  const whole = await gatherRecording(lab, hasLogs);
   const { html, recording } = packRecording(await recordingTemplate(), whole, bytesMax);
   await replaceFile(file, html);
   return { recording, bytes: Buffer.byteLength(html) };

@@ -40,11 +40,6 @@ import {
 } from '../up/wait-ready.ts';
 import type { Reporter, Step } from './reporter.ts';
 
-export interface StartOptions {
-  /** How long to wait for each part of the lab to become ready. */
-  readonly waitMs?: number | undefined;
-}
-
 export interface StartedLab {
   readonly lab: OpenLab;
   readonly tookMs: number;
@@ -68,13 +63,10 @@ export async function startMembers(lab: OpenLab, members: readonly MemberPlan[])
 
 /**
  * Starts every member that the user has not stopped, and waits until the nodes are Ready and DNS responds. Standby replicas start last. A
- * member that is already running is left alone, unless this call renews its certificates.
+ * member that is already running is left alone, unless this call renews its certificates. `waitMs` is how long to wait for each
+ * part of the lab to become ready.
  */
-export async function bringUp(
-  lab: OpenLab,
-  report: Reporter,
-  { waitMs = READY_MS }: StartOptions = {},
-): Promise<StartedLab> {
+export async function bringUp(lab: OpenLab, report: Reporter, waitMs = READY_MS): Promise<StartedLab> {
   const state = (await lab.folder.read()) ?? lab.state;
   const open: OpenLab = { ...lab, state };
   // Rewrite the record that reserves the lab's ports and subnet. The record is stored in /tmp, so a reboot may have deleted it.

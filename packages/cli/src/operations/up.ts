@@ -58,7 +58,7 @@ export async function upLab(options: UpOptions, report: Reporter): Promise<Start
   const lab = await (state === undefined
     ? createLab(folder, request, found, options.notify ?? ((notice) => report.warn(`warning: ${notice}`)))
     : extendLab(folder, state, request, found));
-  return await bringUp(lab, report, { waitMs: options.settings.wait });
+  return await bringUp(lab, report, options.settings.wait);
 }
 
 /** The results of probing the machine while choosing the driver. */

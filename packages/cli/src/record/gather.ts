@@ -34,10 +34,7 @@ const TABLES_MAX = 1000;
 const TABLES_AT_ONCE = 25;
 const ANSWER_MS = 30_000;
 
-export async function gatherRecording(
-  lab: OpenLab,
-  { hasLogs }: { readonly hasLogs: boolean },
-): Promise<Recording> {
+export async function gatherRecording(lab: OpenLab, hasLogs: boolean): Promise<Recording> {
   const { plan } = lab;
   const madeAtMs = Date.now();
   const missing: string[] = [];

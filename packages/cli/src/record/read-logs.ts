@@ -38,17 +38,14 @@ export async function memberLogs(lab: OpenLab, { tell }: LogOptions): Promise<Re
   const supervisor = lab.folder.log('supervisor');
   if (existsSync(supervisor)) commands.push({ name: 'supervisor', words: ['cat', supervisor] });
   const lengthMax = shareOf(commands.length);
-  const logs = new Map<string, string>();
-  await eachOf(commands, async ({ name, words }) => {
+  const logs = await eachOf(commands, async ({ name, words }) => {
     const { text, isOk } = await outputOf(words, lengthMax);
     // Redact the access key from the URL that the dashboard logs, because it would give a reader access to the lab.
-    if (isOk) logs.set(name, text.replaceAll(/(?<=\/\?key=)[\w.%-]+/g, LEFT_OUT));
-    else tell(`The log of ${name} is missing: ${text.trim().slice(-200) || 'reading it timed out'}`);
+    if (isOk) return [{ name, text: text.replaceAll(/(?<=\/\?key=)[\w.%-]+/g, LEFT_OUT) }];
+    tell(`The log of ${name} is missing: ${text.trim().slice(-200) || 'reading it timed out'}`);
+    return [];
   });
-  const found = commands.flatMap(({ name }) =>
-    logs.has(name) ? [{ name, text: logs.get(name) ?? '' }] : [],
-  );
-  return cut(found, lengthMax, tell);
+  return cut(logs.flat(), lengthMax, tell);
 }
 
 /** Runs a command and keeps only the tail of its output, because a log can be of any size. */
@@ -156,7 +153,7 @@ function cut(logs: readonly RecordedLog[], lengthMax: number, tell: LogOptions['
   return logs.map(({ name, text }) => ({ name, text: lastLines(text, lengthMax) }));
 }
 
-async function eachOf<T>(items: readonly T[], work: (item: T) => Promise<void>): Promise<void> {
+function eachOf<T, R>(items: readonly T[], work: (item: T) => Promise<R>): Promise<R[]> {
   const semaphore = new Semaphore(AT_ONCE);
-  await Promise.all(items.map((item) => semaphore.run(() => work(item))));
+  return Promise.all(items.map((item) => semaphore.run(() => work(item))));
 }

@@ -1,10 +1,4 @@
-import {
-  describeDriver,
-  type DriverCapabilities,
-  type DriverName,
-  type Obstacle,
-  refusalOf,
-} from '@kubelab/lab/plan';
+import { describeDriver, type DriverCapabilities, type DriverName, refusalOf } from '@kubelab/lab/plan';
 import { realNodesAdvice, reasonAgainstDocker, sharesKernel } from '../../core/restrictions.ts';
 import { certificates } from './certificate-row.ts';
 import { type Facts, fine, type Row, type Verdict, wantsHollowNodes } from './facts.ts';
@@ -56,10 +50,6 @@ export function judge(facts: Facts): Row[] {
   });
 }
 
-function refusal({ engine, triesAnyEngine }: Facts): Obstacle | undefined {
-  return triesAnyEngine === true ? undefined : refusalOf(engine);
-}
-
 /**
  * Returns the driver that `kubelab up` would choose. An unsupported container engine does not by itself make `up` choose another driver.
  */
@@ -76,7 +66,7 @@ function nodes(facts: Facts, driver: DriverCapabilities): Verdict {
   const found = driver.needsEngine ? 'Docker containers (docker driver)' : 'Linux namespaces (netns driver)';
   const isUsable =
     (engine.state === 'running' || engine.state === 'podman') &&
-    refusal(facts) === undefined &&
+    (facts.triesAnyEngine === true || refusalOf(engine) === undefined) &&
     threaded === undefined;
   if (!driver.hasContainers || (driver.needsEngine && !isUsable)) {
     const asRoot = facts.host.platform === 'linux' ? ', or as root run "kubelab up --driver netns"' : '';
