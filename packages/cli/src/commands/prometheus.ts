@@ -16,11 +16,7 @@ export const prometheus = defineCommand({
   async run({ flags }) {
     const { folder, plan } = await openLab(flags.name);
     const { stringify } = await import('yaml');
-    const files = {
-      token: resolve(flags['token-file']),
-      etcdCert: join(folder.path, 'pki/etcd/admin.crt'),
-      etcdKey: join(folder.path, 'pki/etcd/admin.key'),
-    };
-    process.stdout.write(stringify(scrapeConfig(plan, files), { compat: 'yaml-1.1' }));
+    const config = scrapeConfig(plan, resolve(flags['token-file']), join(folder.path, 'pki/etcd'));
+    process.stdout.write(stringify(config, { compat: 'yaml-1.1' }));
   },
 });

@@ -1,13 +1,5 @@
 import { describeLab, inside, type LabPlan, type MemberPlan, membersOf } from '@kubelab/lab/plan';
 
-export interface ScrapeFiles {
-  /** The token of a service account that may read metrics. */
-  readonly token: string;
-  /** The client certificate for scraping etcd, which accepts only certificates from its own CA. */
-  readonly etcdCert: string;
-  readonly etcdKey: string;
-}
-
 /** The metrics ports of the node's processes other than the kubelet. */
 const NODE_PORTS = { 'kube-proxy': 10_249, dns: 9153, ingress: 10_254 } as const;
 
@@ -17,8 +9,13 @@ interface Job {
   readonly path?: string;
 }
 
-/** Returns a Prometheus configuration that scrapes every process of the lab. Pure. */
-export function scrapeConfig(plan: LabPlan, files: ScrapeFiles): Readonly<Record<string, unknown>> {
+/**
+ * Returns a Prometheus configuration that scrapes every process of the lab. Pure.
+ *
+ * `tokenFile` holds the token of a service account that may read metrics. `etcdPki` is the folder with the client certificate for scraping
+ * etcd, which accepts only certificates from its own CA.
+ */
+export function scrapeConfig(plan: LabPlan, tokenFile: string, etcdPki: string): object {
   const at = (kind: MemberPlan['kind'], port: string) =>
     membersOf(plan, kind)
       .filter((member) => member.ports[port] !== undefined)
@@ -40,18 +37,19 @@ export function scrapeConfig(plan: LabPlan, files: ScrapeFiles): Readonly<Record
     { name: 'images', targets: at('images', 'metrics') },
     { name: 'dashboard', targets: at('dashboard', 'metrics') },
   ];
+  const etcdClient = { cert_file: `${etcdPki}/admin.crt`, key_file: `${etcdPki}/admin.key` };
   return {
     scrape_configs: [
       ...jobs
         .filter(({ targets }) => targets.length > 0)
         .map(({ name, targets, path = '/metrics' }) => ({
           ...scrape(name, targets, path),
-          authorization: { credentials_file: files.token },
+          authorization: { credentials_file: tokenFile },
           tls_config: { insecure_skip_verify: true },
         })),
       {
         ...scrape('etcd', at('etcd', 'client'), '/metrics'),
-        tls_config: { insecure_skip_verify: true, cert_file: files.etcdCert, key_file: files.etcdKey },
+        tls_config: { insecure_skip_verify: true, ...etcdClient },
       },
     ],
   };

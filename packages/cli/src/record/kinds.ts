@@ -14,15 +14,15 @@ import type { Cell, RecordedKind } from '@kubelab/inspect/recording';
 
 export type Printer = Pick<TablePrinter<KubeObject>, 'columns' | 'cells'>;
 
+export type Place = Readonly<Record<'group' | 'resource' | 'key', string>>;
+
 /** The built-in kinds in their storage version. The group `events.k8s.io` is only another view of the core group's events. */
 const STORED = everyResource
   .filter(({ isStored, group }) => isStored && group !== 'events.k8s.io')
   .sort((a, b) => compareVersions(a.version, b.version));
 
 /** Parses an etcd key into group, resource and object key. Returns undefined for the API servers' internal keys. */
-export function placeOf(
-  storeKey: string,
-): { readonly group: string; readonly resource: string; readonly key: string } | undefined {
+export function placeOf(storeKey: string): Place | undefined {
   const builtIn = STORED.find(
     ({ storagePrefix }) => storeKey.startsWith(storagePrefix) && storeKey[storagePrefix.length] === '/',
   );

@@ -12,7 +12,7 @@ import {
 } from '@kubelab/inspect/recording';
 import { UNPACKED_CHARACTERS_MAX } from '@kubelab/inspect/recording-file';
 import { textOf } from '@kubelab/rpc/etcd';
-import { cellsOf, describeKind, placeOf } from './kinds.ts';
+import { cellsOf, describeKind, type Place, placeOf } from './kinds.ts';
 import type { KeyValue, StoreSource } from './store-source.ts';
 
 /** The maximum number of revisions to read. More would take minutes. */
@@ -95,7 +95,7 @@ export async function readHistory(
       return;
     }
     try {
-      const text = plainTextOf(kv) ?? (await decrypted(group, kinds[kind]?.version, resource, key, at));
+      const text = plainTextOf(kv) ?? (await decrypted(place, at, kinds[kind]?.version));
       const parsed = JSON.parse(text) as KubeObject;
       if (typeof parsed.metadata.name !== 'string') throw new TypeError();
       const { resourceVersion: _, ...metadata } = parsed.metadata;
@@ -118,13 +118,7 @@ export async function readHistory(
   }
 
   /** Reads an encrypted object through the API, because only the API servers can decrypt it. */
-  async function decrypted(
-    group: string,
-    version = 'v1',
-    resource: string,
-    key: string,
-    at: number,
-  ): Promise<string> {
+  async function decrypted({ group, resource, key }: Place, at: number, version = 'v1'): Promise<string> {
     if (performance.now() > untilMs)
       throw new Error('they are encrypted, and there are too many to read from the API');
     const [name = '', namespace] = key.split('/').reverse();

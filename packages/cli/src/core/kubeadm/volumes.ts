@@ -59,14 +59,6 @@ export interface ComponentFlag {
   readonly value: string;
 }
 
-export interface MountedComponent {
-  readonly args: Readonly<Record<string, string>>;
-  /** Mounts from the host into the component. Undefined if no flag refers to a file. */
-  readonly mounts: readonly NodeMount[] | undefined;
-  /** Additional mounts that make the audit log visible on the control plane node. */
-  readonly nodeMounts: readonly NodeMount[];
-}
-
 /**
  * Returns the mounts for the files that a component's flags refer to. Throws a usage error if such a file would be missing even in a real
  * kind cluster.
@@ -76,11 +68,12 @@ export function mountFiles(
   flags: readonly ComponentFlag[],
   extraVolumes: readonly NodeMount[],
   extraMounts: readonly NodeMount[],
-): MountedComponent {
+) {
   const builtIn = BUILT_IN[part].map((path) => ({ hostPath: path, containerPath: path, readOnly: true }));
   const volumes = [...extraVolumes, ...builtIn];
   const mounts = throughVolumes(volumes, extraMounts);
   const args: Record<string, string> = {};
+  /** Additional mounts that make the audit log visible on the control plane node. */
   const nodeMounts: NodeMount[] = [];
   let hasFiles = false;
   for (const { setting, value } of flags) {
@@ -105,6 +98,7 @@ export function mountFiles(
       } else if (mount.readOnly) setting.fail(`${path} is on a read-only mount`);
     }
   }
+  // `mounts` are the mounts from the host into the component. They are undefined if no flag refers to a file.
   return { args, mounts: hasFiles ? mounts : undefined, nodeMounts };
 }
 
