@@ -1,6 +1,6 @@
 import { writeFile } from 'node:fs/promises';
 import { parseArgs } from 'node:util';
-import { type Choices, type Measure, type Row, verdictOf } from './core/measure.ts';
+import { type Measure, type Row, verdictOf } from './core/measure.ts';
 import { HEADER, renderRows } from './core/table.ts';
 import { BESIDE_ROWS } from './measures/beside.ts';
 import { measures } from './measures/index.ts';
@@ -17,12 +17,6 @@ flags for beside:
 
 type Cleanup = () => Promise<void> | void;
 
-interface Report {
-  readonly name: string;
-  readonly tookSeconds: number;
-  readonly rows: readonly (Row & { verdict: string })[];
-}
-
 /**
  * Runs the benchmarks named on the command line, or all of them. Prints a table to standard output and progress to standard error, and
  * optionally writes the results as JSON.
@@ -36,7 +30,7 @@ async function main(argv: readonly string[]): Promise<number> {
     process.once(signal, () => void cleanUp(cleanups).finally(() => process.exit(1)));
 
   process.stdout.write(`${HEADER}\n`);
-  const report: Report[] = [];
+  const report = [];
   for (const measure of wanted.measures) {
     const startMs = performance.now();
     const tell = (line: string) => process.stderr.write(`  … ${measure.name}: ${line}\n`);
@@ -80,13 +74,6 @@ async function cleanUp(cleanups: Cleanup[]): Promise<void> {
   for (let cleanup = cleanups.pop(); cleanup !== undefined; cleanup = cleanups.pop()) await cleanup();
 }
 
-interface Wanted {
-  readonly measures: readonly Measure[];
-  readonly choices: Choices;
-  readonly pods: number | undefined;
-  readonly json: string | undefined;
-}
-
 const OPTIONS = {
   json: { type: 'string' },
   rows: { type: 'string' },
@@ -96,7 +83,7 @@ const OPTIONS = {
   help: { type: 'boolean' },
 } as const;
 
-function readArguments(argv: readonly string[]): Wanted | undefined {
+function readArguments(argv: readonly string[]) {
   try {
     const { values, positionals } = parseArgs({
       args: argv.filter((word) => word !== '--'), // npm forwards any extra `--` to the script

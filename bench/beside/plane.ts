@@ -1,4 +1,4 @@
-import type { ChildProcess } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -10,7 +10,6 @@ import { kubelabCommand } from '@kubelab/lab/self';
 import { createAuthority, createServiceAccountKeys, issueCertificate, kubeconfigText } from '@kubelab/pki';
 import { endProcess } from '@kubelab/rpc/testing';
 import { UPSTREAM_DIR } from '../../tests/support/upstream.ts';
-import { spawnChild } from '../support/children.ts';
 import { type Identity, Wire } from './wire.ts';
 
 export type Side = 'ours' | 'theirs';
@@ -30,6 +29,13 @@ const KUBELAB_ENVIRONMENT = {
  * Flags that lift upstream's client-side rate limits. The defaults are 50 requests per second for the scheduler and 20 for the controllers.
  */
 const UNLIMITED = { 'kube-api-qps': 10_000, 'kube-api-burst': 10_000 };
+
+const running = new Set<ChildProcess>();
+
+// Kill all child processes when the benchmark exits, for whatever reason.
+process.once('exit', () => {
+  for (const child of running) child.kill('SIGKILL');
+});
 
 /**
  * Runs etcd and an API server on the loopback interface, using either kubelab's or upstream's implementation. Both implementations get the
@@ -162,7 +168,10 @@ export class Plane {
       : { command: join(UPSTREAM_DIR, PROGRAM_NAMES[part]), args: words };
     const log = openSync(this.#file(`${part}.log`), 'a');
     const env = isOurs ? { ...KUBELAB_ENVIRONMENT, ...process.env } : process.env;
-    this.#children.set(part, spawnChild(command, args, { stdio: ['ignore', log, log], env }));
+    const child = spawn(command, args, { stdio: ['ignore', log, log], env });
+    this.#children.set(part, child);
+    running.add(child);
+    child.once('close', () => running.delete(child));
     closeSync(log);
   }
 

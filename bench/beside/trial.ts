@@ -2,9 +2,8 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { cpuNanoseconds } from '@kubelab/component-base/processes';
 import type { Part } from '@kubelab/lab/plan';
 import type { Unit } from '../core/measure.ts';
-import { sum } from '../core/stats.ts';
 import { TEMPLATE } from '../support/pod-template.ts';
-import { rssMegabytes } from '../support/usage.ts';
+import { rssMegabytes, totalOf } from '../support/usage.ts';
 import type { Plane } from './plane.ts';
 
 export interface Size {
@@ -35,7 +34,7 @@ const QUIET_CPU_MS = 10;
 const QUIET_TRIES_MAX = 50;
 
 export async function cpuMs(plane: Plane, parts: readonly Part[]): Promise<number> {
-  return sum(await Promise.all(plane.pidsOf(parts).map(cpuNanoseconds))) / 1e6;
+  return (await totalOf(plane.pidsOf(parts), cpuNanoseconds)) / 1e6;
 }
 
 /** Waits until the components are idle and returns their total CPU time, so that deferred work is included. */
@@ -53,16 +52,20 @@ export async function settledCpuMs(plane: Plane, parts: readonly Part[]): Promis
  * charge part of the shared Node.js binary to the benchmark process.
  */
 export async function megabytes(plane: Plane, parts: readonly Part[]): Promise<number> {
-  return sum(await Promise.all(plane.pidsOf(parts).map(rssMegabytes)));
+  return totalOf(plane.pidsOf(parts), rssMegabytes);
 }
 
 /** Calls `work` for each index from 0 to `count - 1`, using several concurrent workers as a controller would. */
-export async function byWorkers(count: number, work: (i: number) => Promise<unknown>): Promise<void> {
+export async function byWorkers(
+  count: number,
+  work: (i: number) => Promise<unknown>,
+  workers = REQUESTS_AT_ONCE,
+): Promise<void> {
   let next = 0;
   const worker = async () => {
     while (next < count) await work(next++);
   };
-  await Promise.all(Array.from({ length: REQUESTS_AT_ONCE }, worker));
+  await Promise.all(Array.from({ length: workers }, worker));
 }
 
 export function createPod({ wire }: Plane, name: string): Promise<unknown> {

@@ -8,6 +8,7 @@ import {
 } from 'node:http2';
 import { createInterface } from 'node:readline';
 import type { KubeObject } from '@kubelab/api';
+import { splitFrames } from '../../packages/crashtest/src/core/wire.ts';
 
 export interface Identity {
   readonly ca: string;
@@ -142,9 +143,14 @@ export class Watches {
   constructor(streams: readonly ClientHttp2Stream[], format: Format) {
     this.#streams = streams;
     for (const stream of streams) {
-      const countEvents = format === 'json' ? countLines : frameCounter();
+      let rest: Buffer = Buffer.alloc(0);
       stream.on('data', (piece: Buffer) => {
-        this.#eventCount += countEvents(piece);
+        const split = splitFrames(
+          rest.length === 0 ? piece : Buffer.concat([rest, piece]),
+          format === 'protobuf',
+        );
+        rest = split.rest;
+        this.#eventCount += split.frames.length;
         this.#wake();
       });
       // Ignore errors here. An error also closes the stream, and the close handler below deals with that.
@@ -166,22 +172,4 @@ export class Watches {
   close(): void {
     for (const stream of this.#streams) stream.close();
   }
-}
-
-function countLines(piece: Buffer): number {
-  let count = 0;
-  for (let at = piece.indexOf(0x0a); at >= 0; at = piece.indexOf(0x0a, at + 1)) count++;
-  return count;
-}
-
-/** Counts the events of a protobuf watch. Each event has a four-byte length prefix. */
-function frameCounter(): (piece: Buffer) => number {
-  let rest: Buffer = Buffer.alloc(0);
-  return (piece) => {
-    let count = 0;
-    rest = rest.length === 0 ? piece : Buffer.concat([rest, piece]);
-    for (; rest.length >= 4 && rest.length >= 4 + rest.readUInt32BE(); count++)
-      rest = rest.subarray(4 + rest.readUInt32BE());
-    return count;
-  };
 }

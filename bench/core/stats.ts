@@ -1,3 +1,5 @@
+import type { Row } from './measure.ts';
+
 /** Returns the middle value, or the mean of the two middle values. */
 export function median(values: readonly number[]): number {
   if (values.length === 0) throw new Error('cannot take the median of an empty list');
@@ -12,12 +14,7 @@ export function sum(values: readonly number[]): number {
 }
 
 /** Returns two rows: the median and the maximum of `samples`. Only the maximum is compared with the target. */
-export function spread(
-  what: string,
-  samples: readonly number[],
-  atMost: number,
-  note?: string,
-): { what: string; unit: 's'; value: number; atMost?: number; samples?: readonly number[]; note?: string }[] {
+export function spread(what: string, samples: readonly number[], atMost: number, note?: string): Row[] {
   const told = note === undefined ? {} : { note };
   return [
     { what: `${what}, median of ${samples.length}`, unit: 's', value: median(samples), samples, ...told },

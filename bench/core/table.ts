@@ -8,27 +8,24 @@ const WIDTHS = [9, 54, 16, 16, 8];
 export function renderRows(measure: string, rows: readonly Row[]): string {
   return rows
     .map((row) =>
-      renderCells(
-        [
-          measure,
-          row.what,
-          row.value === undefined ? '-' : `${digits(row.value)} ${row.unit}`,
-          row.atMost === undefined ? '' : `≤ ${row.atMost} ${row.unit}`,
-          verdictOf(row),
-          row.failed ?? row.skipped ?? row.note ?? '',
-        ],
-        WIDTHS,
-      ),
+      renderCells([
+        measure,
+        row.what,
+        row.value === undefined ? '-' : `${digits(row.value)} ${row.unit}`,
+        row.atMost === undefined ? '' : `≤ ${row.atMost} ${row.unit}`,
+        verdictOf(row),
+        row.failed ?? row.skipped ?? row.note ?? '',
+      ]),
     )
     .join('\n');
 }
 
-export const HEADER = renderCells(['benchmark', 'what', 'value', 'target', 'verdict', ''], WIDTHS);
+export const HEADER = renderCells(['benchmark', 'what', 'value', 'target', 'verdict', '']);
 
 /** Pads each cell to the width of its column. The last cell may be longer. */
-function renderCells(cells: readonly string[], widths: readonly number[]): string {
+function renderCells(cells: readonly string[]): string {
   return cells
-    .map((cell, i) => cell.padEnd(widths[i] ?? 0))
+    .map((cell, i) => cell.padEnd(WIDTHS[i] ?? 0))
     .join(' ')
     .trimEnd();
 }

@@ -2,7 +2,7 @@ import { CustomResourceDefinition, Namespace, type NewObject, Pod } from '@kubel
 import type { KubeClient } from '@kubelab/client';
 import type { Measure, Row } from '../core/measure.ts';
 import { median } from '../core/stats.ts';
-import { startLab } from '../support/bench-lab.ts';
+import { SMALL_LAB, startLab } from '../support/bench-lab.ts';
 import { cpuNanoseconds } from '@kubelab/component-base/processes';
 import { rssMegabytes } from '../support/usage.ts';
 import { inBatches } from '../support/batches.ts';
@@ -28,14 +28,7 @@ export const api: Measure = {
   name: 'api',
   summary: `API server CPU per request with ${PODS} pods; memory with ${DEFINITIONS} CRDs and ${CUSTOM_OBJECTS} objects`,
   async run(context) {
-    const { lab, client } = await startLab(context, 'hollow', [
-      '--nodes',
-      '1',
-      '--etcd',
-      '1',
-      '--apiservers',
-      '1',
-    ]);
+    const { lab, client } = await startLab(context, 'hollow', SMALL_LAB);
     const pid = (await lab.status()).members.find(({ kind }) => kind === 'apiserver')?.pid;
     if (pid === undefined) throw new Error('the lab has no API server');
     const rows = await requestRows(client, pid);
@@ -47,7 +40,7 @@ export const api: Measure = {
 /**
  * Measures the API server's CPU time for each kind of request. Requests are sent one at a time, because throughput is not being measured.
  */
-export async function requestRows(client: KubeClient, pid: number): Promise<Row[]> {
+async function requestRows(client: KubeClient, pid: number): Promise<Row[]> {
   for (const name of [NAMESPACE, WARM]) await client.create(Namespace, { metadata: { name }, spec: {} });
   const create = (i: number, namespace = NAMESPACE) => client.create(Pod, pod(namespace, `p-${i}`));
   const get = (i: number, namespace = NAMESPACE) => client.get(Pod, { namespace, name: `p-${i}` });

@@ -48,11 +48,8 @@ function allServing(pods: readonly WatchedPod[]): boolean {
 }
 
 function busiestNode(pods: readonly WatchedPod[]): string {
-  const counts = new Map<string, number>();
-  for (const { spec } of pods) {
-    if (spec.nodeName !== undefined) counts.set(spec.nodeName, (counts.get(spec.nodeName) ?? 0) + 1);
-  }
-  const [busiest] = [...counts].toSorted((a, b) => b[1] - a[1]);
+  const nodes = pods.flatMap(({ spec }) => spec.nodeName ?? []);
+  const [busiest] = [...Map.groupBy(nodes, (node) => node)].toSorted((a, b) => b[1].length - a[1].length);
   if (busiest === undefined) throw new Error('no pod is assigned to a node');
   return busiest[0];
 }

@@ -1,10 +1,12 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { cpuNanoseconds, descendants, pssMegabytes } from '@kubelab/component-base/processes';
+import { cpuNanoseconds, pssMegabytes } from '@kubelab/component-base/processes';
 import { TestLab } from '../../tests/support/lab.ts';
 import { withoutUpstream } from '../../tests/support/upstream.ts';
 import { Plane } from '../beside/plane.ts';
 import type { BenchContext, Measure, Row } from '../core/measure.ts';
-import { median, sum } from '../core/stats.ts';
+import { median } from '../core/stats.ts';
+import { memberProcesses } from '../support/lab-processes.ts';
+import { totalOf } from '../support/usage.ts';
 
 const ROUNDS = 3;
 const SIDE_BY_SIDE = 30;
@@ -41,7 +43,7 @@ export const light: Measure = {
       rows.push({ what: 'ours ÷ theirs', unit: '×', value: median(ours) / median(theirs), atMost: 0.33 });
     // Measure one lab's memory before starting more labs. All labs share the Node.js binary's pages, so more labs would lower each lab's
     // PSS.
-    const alone = await megabytesOf(await pidsOf(first));
+    const alone = await totalOf(await pidsOf(first), pssMegabytes);
     rows.push({ what: 'all processes of one lab, PSS', unit: 'MB', value: alone, atMost: 150 });
     return [...rows, ...(await sideBySide(context))];
   },
@@ -56,13 +58,13 @@ async function sideBySide(context: BenchContext): Promise<Row[]> {
   );
   const pids = (await Promise.all(labs.map(pidsOf))).flat();
   await delay(SETTLE_S * 1000);
-  const cpuSeconds = async () => sum(await Promise.all(pids.map(cpuNanoseconds))) / 1e9;
+  const cpuSeconds = async () => (await totalOf(pids, cpuNanoseconds)) / 1e9;
   const before = await cpuSeconds();
   await delay(WINDOW_S * 1000);
   const percent = (100 * ((await cpuSeconds()) - before)) / WINDOW_S / SIDE_BY_SIDE;
   return [
     { what: `time to start ${SIDE_BY_SIDE} labs in parallel`, unit: 's', value: seconds },
-    { what: `${SIDE_BY_SIDE} idle labs, PSS`, unit: 'MB', value: await megabytesOf(pids) },
+    { what: `${SIDE_BY_SIDE} idle labs, PSS`, unit: 'MB', value: await totalOf(pids, pssMegabytes) },
     { what: 'CPU per idle lab', unit: '% of a core', value: percent, atMost: 0.5 },
   ];
 }
@@ -89,12 +91,7 @@ async function startOfUpstream(): Promise<number> {
 
 /** Returns the pids of a light lab's supervisor process, which runs all components, and of the supervisor's descendants. */
 async function pidsOf(lab: TestLab): Promise<number[]> {
-  const own = (await lab.status()).members.flatMap(({ pid }) => pid ?? []);
-  return (await descendants(own)).map(({ pid }) => pid);
-}
-
-async function megabytesOf(pids: readonly number[]): Promise<number> {
-  return sum(await Promise.all(pids.map(async (pid) => (await pssMegabytes(pid)) ?? 0)));
+  return (await memberProcesses(lab)).map(({ pid }) => pid);
 }
 
 async function timed<T>(work: () => Promise<T>): Promise<[T, number]> {

@@ -1,14 +1,17 @@
 import { readFile } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
 import { must } from '@kubelab/component-base';
-import { cpuNanoseconds, descendants } from '@kubelab/component-base/processes';
+import { cpuNanoseconds } from '@kubelab/component-base/processes';
 import { kubeletFlags } from '../../packages/kubelet/src/flags.ts';
 import { cgroupStats } from '../../packages/kubelet/src/runtime/docker/cgroup-stats.ts';
+import { byWorkers } from '../beside/trial.ts';
 import type { Measure } from '../core/measure.ts';
 import { type BenchLab, loadImage, SMALL_LAB, startLab } from '../support/bench-lab.ts';
 import { realDriver } from '../support/drivers.ts';
+import { memberProcesses } from '../support/lab-processes.ts';
 import { PodCopier } from '../support/node-cri.ts';
 import { PodWatch } from '../support/pod-watch.ts';
+import { totalOf } from '../support/usage.ts';
 import { startPods } from './runtimes.ts';
 
 const PODS = 100;
@@ -33,7 +36,7 @@ export const podCpu: Measure = {
     if (driver === undefined)
       return [{ ...ratio, skipped: 'no driver with real containers works on this machine' }];
     const count = context.pods ?? PODS;
-    const names = (prefix: string) => Array.from({ length: count }, (_, index) => `${prefix}-${index}`);
+    const names = Array.from({ length: count }, (_, index) => `pod-${index}`);
     const bench = await startLab(context, driver, ['--runtime', 'containerd', ...SMALL_LAB]);
     const image = await loadImage(bench);
     const pods = await PodWatch.start(context, bench.client);
@@ -49,17 +52,13 @@ export const podCpu: Measure = {
       return (part: keyof typeof before) => (after[part] - before[part]) / count;
     };
 
-    const waiting = names('copy');
-    const copyAll = async () => {
-      for (let name = waiting.pop(); name !== undefined; name = waiting.pop()) await copier.start(name);
-    };
     const atOnce = kubeletFlags['max-parallel-starts'].default;
-    const direct = await perPod(() => Promise.all(Array.from({ length: atOnce }, copyAll)));
+    const direct = await perPod(() => byWorkers(count, (index) => copier.start(`copy-${index}`), atOnce));
     // Remove the copies, so that both measurements start with the same number of pods on the node. The more pods a node has, the more CPU
     // time each new pod costs.
     await copier.removeAll();
     const ours = await perPod(async () => {
-      const { running, tookMs } = await startPods(bench.client, pods, names('pod'), image);
+      const { running, tookMs } = await startPods(bench.client, pods, names, image);
       if (running < count) throw new Error(`only ${running} of ${count} pods are running`);
       context.tell(`${count} pods running after ${(tookMs / 1000).toFixed(1)} s`);
     });
@@ -89,11 +88,8 @@ export const podCpu: Measure = {
 };
 
 async function processesOf({ lab }: BenchLab) {
-  const { members } = await lab.status();
-  const all = await descendants(members.flatMap(({ pid }) => pid ?? []));
-  const onNode = await descendants(
-    members.flatMap(({ name, pid }) => (name === 'node-1' ? (pid ?? []) : [])),
-  );
+  const all = await memberProcesses(lab);
+  const onNode = await memberProcesses(lab, 'node-1');
   const containerd = must(
     onNode.find(({ words }) => words[0]?.endsWith('containerd') === true),
     'containerd',
@@ -132,8 +128,7 @@ async function cpuMs({ containerd, kubelet, helpers, controlPlane }: Processes) 
     .split(' ')
     .slice(13, 17)
     .map(Number);
-  const own = async (...pids: number[]) =>
-    (await Promise.all(pids.map(cpuNanoseconds))).reduce((sum, each) => sum + each / 1e6, 0);
+  const own = async (...pids: number[]) => (await totalOf(pids, cpuNanoseconds)) / 1e6;
   return {
     node: must(await cgroupStats(kubelet, 0), "the node's cgroup").cpuNanoseconds / 1e6,
     kubelet: await own(kubelet),

@@ -6,11 +6,10 @@ import { loadImage, SMALL_LAB, startLab } from '../support/bench-lab.ts';
 import { realDriver } from '../support/drivers.ts';
 import { createAndStart, nodeEngine, recipeOf } from '../support/node-engine.ts';
 import { PodWatch } from '../support/pod-watch.ts';
-import { compareRuntimes } from './runtimes.ts';
+import { compareRuntimes, NODE, podOnNode } from './runtimes.ts';
 
 const ROUNDS = 10;
 const FIGURE = 1.5;
-const NODE = 'node-1';
 
 /**
  * Measures the time from when a pod is bound to a node until it is Running, as seen by a watch. As a baseline, it also creates and starts
@@ -69,13 +68,6 @@ async function timePod(client: KubeClient, pods: PodWatch, name: string, image: 
     );
   const bound = find(({ spec }) => spec.nodeName !== undefined);
   const running = find(({ status }) => status?.phase === 'Running');
-  await client.create(Pod, {
-    metadata: { name, namespace: 'default', labels: { app: 'bench' } },
-    spec: {
-      nodeSelector: { 'kubernetes.io/hostname': NODE },
-      terminationGracePeriodSeconds: 0,
-      containers: [{ name: 'web', image }],
-    },
-  });
+  await client.create(Pod, podOnNode(name, image));
   return (await running) - (await bound);
 }

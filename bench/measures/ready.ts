@@ -62,10 +62,7 @@ async function reasonAgainst(context: BenchContext, driver: DriverName): Promise
   return undefined;
 }
 
-async function rounds(
-  context: BenchContext,
-  driver: DriverName,
-): Promise<{ seconds: number[]; cpu: number[] }> {
+async function rounds(context: BenchContext, driver: DriverName) {
   const seconds: number[] = [];
   const cpu: number[] = [];
   for (let round = 1; round <= ROUNDS; round++) {

@@ -1,9 +1,10 @@
-import { isPodReady, Pod } from '@kubelab/api';
+import { Pod } from '@kubelab/api';
 import { eventually } from '@kubelab/component-base/testing';
 import type { BenchContext, Measure, Row } from '../core/measure.ts';
 import { median } from '../core/stats.ts';
 import { createDeployment, loadImage, SELECTOR, startLab } from '../support/bench-lab.ts';
 import { type DriverName, realDriver } from '../support/drivers.ts';
+import { isServing } from '../support/pod-watch.ts';
 
 const ROUNDS = 5;
 const PODS = 50;
@@ -38,10 +39,7 @@ async function resets(context: BenchContext, driver: DriverName, atMost: number)
       `${PODS} pods are Ready`,
       async () => {
         const { items } = await client.list(Pod, { namespace: 'default', labelSelector: SELECTOR });
-        const isSteady = items.every(
-          (pod) => isPodReady(pod) && pod.metadata.deletionTimestamp === undefined,
-        );
-        return items.length === PODS && isSteady ? items : undefined;
+        return items.length === PODS && items.every(isServing) ? items : undefined;
       },
       READY_MS,
       500,

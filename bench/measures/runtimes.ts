@@ -1,4 +1,4 @@
-import { getCondition, isStatus, Node, Pod } from '@kubelab/api';
+import { isNodeReady, isStatus, type NewObject, Node, Pod } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import type { BenchContext, Row } from '../core/measure.ts';
 import { median } from '../core/stats.ts';
@@ -12,7 +12,7 @@ const BURST = 100;
 const STALL_MS = 120_000;
 const CREATE_TRIES = 5;
 const REMOVAL_MS = 60_000;
-const NODE = 'node-1';
+export const NODE = 'node-1';
 const RUNTIMES = ['docker', 'containerd'] as const;
 
 /**
@@ -88,9 +88,8 @@ export async function startPods(
   return { tookMs: (await followed) - startMs, running: count() };
 }
 
-/** Creates a pod, and retries on errors because connections can break under load. Stops retrying if the pod already exists. */
-async function createPod(client: KubeClient, name: string, image: string): Promise<void> {
-  const pod = {
+export function podOnNode(name: string, image: string): NewObject<Pod> {
+  return {
     metadata: { name, namespace: 'default', labels: { app: 'bench' } },
     spec: {
       nodeSelector: { 'kubernetes.io/hostname': NODE },
@@ -98,9 +97,13 @@ async function createPod(client: KubeClient, name: string, image: string): Promi
       containers: [{ name: 'web', image }],
     },
   };
+}
+
+/** Creates a pod, and retries on errors because connections can break under load. Stops retrying if the pod already exists. */
+async function createPod(client: KubeClient, name: string, image: string): Promise<void> {
   for (let triesLeft = CREATE_TRIES; ; triesLeft--) {
     try {
-      await client.create(Pod, pod);
+      await client.create(Pod, podOnNode(name, image));
       return;
     } catch (error) {
       if (isStatus(error, 'AlreadyExists')) return;
@@ -127,7 +130,7 @@ function watchReady(client: KubeClient): { end(): Promise<number> } {
   const watching = (async () => {
     for await (const event of client.watch(Node, { signal: stop.signal })) {
       if (event.type !== 'ADDED' && event.type !== 'MODIFIED') continue;
-      if (getCondition(event.object.status?.conditions, 'Ready')?.status !== 'True') lost++;
+      if (!isNodeReady(event.object)) lost++;
     }
   })().catch(() => undefined);
   return {

@@ -1,12 +1,14 @@
 import { spawn } from 'node:child_process';
-import { EndpointSlice, NetworkPolicy, type NewObject, Service } from '@kubelab/api';
+import { EndpointSlice, NetworkPolicy, type NewObject, type ResourceType, Service } from '@kubelab/api';
 import { eventually } from '@kubelab/component-base/testing';
 import type { BenchContext, Measure, Row } from '../core/measure.ts';
-import { median, spread, sum } from '../core/stats.ts';
+import { median, spread } from '../core/stats.ts';
 import { inBatches } from '../support/batches.ts';
 import { type BenchLab, createDeployment, loadImage, startLab } from '../support/bench-lab.ts';
 import { bestDriver } from '../support/drivers.ts';
-import { cpuSeconds, descendants } from '@kubelab/component-base/processes';
+import { memberProcesses } from '../support/lab-processes.ts';
+import { totalOf } from '../support/usage.ts';
+import { cpuSeconds } from '@kubelab/component-base/processes';
 
 const SERVICES = 1000;
 const ENDPOINTS_EACH = 5;
@@ -74,15 +76,12 @@ export const services: Measure = {
     context.tell(`creating ${SERVICES} Services`);
     await inBatches(SERVICES, (i) => createService(bench, i));
     const watch = await RuleWatch.start(context, bench, nodes);
+    const patch = (type: ResourceType, name: string, fields: object) =>
+      bench.client.patch(type, { namespace: NAMESPACE, name }, fields, { type: 'merge' });
     const change = async (i: number) => {
       const address = `198.51.0.${i + 1}`;
       const endpoints = [...endpointsOf(i).slice(1), { addresses: [address], conditions: { ready: true } }];
-      await bench.client.patch(
-        EndpointSlice,
-        { namespace: NAMESPACE, name: `s-${i}` },
-        { endpoints },
-        { type: 'merge' },
-      );
+      await patch(EndpointSlice, `s-${i}`, { endpoints });
       return address;
     };
     const ofServices = await measure(bench, watch, nodes, `a change among ${SERVICES} Services`, change);
@@ -94,12 +93,7 @@ export const services: Measure = {
     const changePolicy = async (i: number) => {
       const address = `198.51.100.${i + 1}`;
       const { spec } = policy(i, address);
-      await bench.client.patch(
-        NetworkPolicy,
-        { namespace: NAMESPACE, name: `p-${i}` },
-        { spec },
-        { type: 'merge' },
-      );
+      await patch(NetworkPolicy, `p-${i}`, { spec });
       return address;
     };
     return [
@@ -118,7 +112,7 @@ async function measure(
   change: (i: number) => Promise<string>,
 ): Promise<Row[]> {
   const proxies = await Promise.all(nodes.map((node) => proxyOf(lab, node)));
-  const used = async () => sum(await Promise.all(proxies.map(async (pid) => (await cpuSeconds(pid)) ?? 0)));
+  const used = () => totalOf(proxies, cpuSeconds);
   // Make one unmeasured change and wait for it, to be sure that the nodes have processed all earlier changes.
   await watch.reached(await change(CHANGES));
   const before = await used();
@@ -142,8 +136,7 @@ async function measure(
 
 /** Returns the host pid of the process that runs the node's kube-proxy. */
 async function proxyOf(lab: BenchLab['lab'], node: string): Promise<number> {
-  const pid = (await lab.status()).members.find(({ name }) => name === node)?.pid;
-  const found = (await descendants(pid === undefined ? [] : [pid])).find(({ words }) =>
+  const found = (await memberProcesses(lab, node)).find(({ words }) =>
     words.some((word) => word.startsWith('--kube-proxy-arg=')),
   );
   if (found === undefined) throw new Error(`${node} has no kube-proxy`);

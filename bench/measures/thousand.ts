@@ -2,9 +2,9 @@ import { cpuSeconds, descendants, pssMegabytes } from '@kubelab/component-base/p
 import { askSupervisor, LabFolder } from '@kubelab/lab';
 import type { TestLab } from '../../tests/support/lab.ts';
 import type { Measure, Row } from '../core/measure.ts';
-import { sum } from '../core/stats.ts';
 import { createDeployment, startLab } from '../support/bench-lab.ts';
 import { isServing, PodWatch, type WatchedPod } from '../support/pod-watch.ts';
+import { totalOf } from '../support/usage.ts';
 
 const PODS = 10_000;
 const PODS_PER_NODE = 10;
@@ -78,7 +78,5 @@ async function usage(lab: TestLab): Promise<{ readonly megabytes: number; readon
   const reply = await askSupervisor(new LabFolder(lab.name, lab.home).socket, { op: 'status' });
   if (reply?.ok !== true) throw new Error("the lab's supervisor is not responding");
   const pids = (await descendants([reply.pid])).map(({ pid }) => pid);
-  const total = async (read: (pid: number) => Promise<number | undefined>) =>
-    sum(await Promise.all(pids.map(async (pid) => (await read(pid)) ?? 0)));
-  return { megabytes: await total(pssMegabytes), cpu: await total(cpuSeconds) };
+  return { megabytes: await totalOf(pids, pssMegabytes), cpu: await totalOf(pids, cpuSeconds) };
 }

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { Deployment, getCondition, Node } from '@kubelab/api';
+import { Deployment, isNodeReady, Node } from '@kubelab/api';
 import { createClient, type KubeClient, loadKubeconfig } from '@kubelab/client';
 import { realClock, realRandom, silentLogger } from '@kubelab/component-base';
 import { eventually } from '@kubelab/component-base/testing';
@@ -75,11 +75,6 @@ export async function createDeployment(client: KubeClient, image: string, replic
 
 /** Resolves when the node is Ready. */
 export async function nodeReady(client: KubeClient, name: string): Promise<void> {
-  await eventually(
-    `${name} is Ready`,
-    async () =>
-      getCondition((await client.get(Node, { name })).status?.conditions, 'Ready')?.status === 'True',
-    NODE_BACK_MS,
-    200,
-  );
+  const isReady = async () => isNodeReady(await client.get(Node, { name }));
+  await eventually(`${name} is Ready`, isReady, NODE_BACK_MS, 200);
 }

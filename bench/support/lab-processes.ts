@@ -9,6 +9,12 @@ export interface LabProcess {
   readonly isOurs: boolean;
 }
 
+/** Lists the process of the named member and all its descendants. Without a name, it does so for every member. */
+export async function memberProcesses(lab: TestLab, name?: string): Promise<ProcessEntry[]> {
+  const members = (await lab.status()).members.filter((member) => name === undefined || member.name === name);
+  return descendants(members.flatMap(({ pid }) => pid ?? []));
+}
+
 /** Lists the lab's components, the processes that supervise them, and all their descendants. */
 export async function labProcesses(lab: TestLab): Promise<LabProcess[]> {
   const pids = (await lab.status()).members.flatMap(({ pid }) => (pid === undefined ? [] : [pid]));

@@ -1,13 +1,11 @@
 import { existsSync } from 'node:fs';
 import Docker from 'dockerode';
 import type { TestLab } from '../../tests/support/lab.ts';
-import { descendants } from '@kubelab/component-base/processes';
+import { memberProcesses } from './lab-processes.ts';
 
 /** Returns a Docker client for the container engine inside a node. It connects to the socket through the node's file system. */
 export async function nodeEngine(lab: TestLab, node: string): Promise<Docker> {
-  const member = (await lab.status()).members.find(({ name }) => name === node);
-  const pids = member?.pid === undefined ? [] : await descendants([member.pid]);
-  for (const { pid, words } of pids) {
+  for (const { pid, words } of await memberProcesses(lab, node)) {
     const socketPath = `/proc/${pid}/root/run/docker.sock`;
     if (words[0]?.endsWith('dockerd') === true && existsSync(socketPath)) return new Docker({ socketPath });
   }
