@@ -32,7 +32,6 @@ const ERROR_REPORT_MS = 1000;
 
 export class Injector implements Interceptor, Injection {
   readonly hooks: FaultHooks;
-  readonly killOperator: () => void;
   phase: Phase = 'armed';
   revision: number | undefined;
   /** `startMs` is when the fault began. `untilMs` is when the change that `fault.until` refers to occurred. */
@@ -52,6 +51,7 @@ export class Injector implements Interceptor, Injection {
   readonly #fault: Fault | undefined;
   readonly #observer: Observer;
   readonly #names: Names;
+  readonly #kill: () => void;
   readonly #released = Promise.withResolvers<void>();
   readonly #claimed = new Set<Change>();
   readonly #locks = new Map<string, { type: ResourceType; namespace: string | undefined; name: string }>();
@@ -59,11 +59,11 @@ export class Injector implements Interceptor, Injection {
   #requestMs = 0;
   #errorMs = -Infinity;
 
-  constructor(fault: Fault | undefined, observer: Observer, names: Names, killOperator: () => void) {
+  constructor(fault: Fault | undefined, observer: Observer, names: Names, kill: () => void) {
     this.#fault = fault;
     this.#observer = observer;
     this.#names = names;
-    this.killOperator = killOperator;
+    this.#kill = kill;
     this.hooks = fault === undefined ? {} : faultType(fault.type).inject(fault, this);
   }
 
@@ -248,6 +248,11 @@ export class Injector implements Interceptor, Injection {
   begin(phase: Phase): void {
     this.phase = phase;
     this.startMs = realClock.monotonic();
+  }
+
+  killOperator(phase: Phase): void {
+    this.begin(phase);
+    this.#kill();
   }
 }
 

@@ -1,5 +1,5 @@
 /** Runs the user's commands, each in a process group, so that a kill also reaches the children of a script. */
-import { spawn } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { attempt } from '@kubelab/component-base';
 import { withoutColours } from '@kubelab/inspect/plain-text';
 
@@ -19,7 +19,8 @@ export class Program implements AsyncDisposable {
   /** Set once the program has exited. `text` says how it exited, for example `exited with code 1`. */
   end: { readonly isSuccess: boolean; readonly text: string } | undefined;
   readonly ended: Promise<void>;
-  readonly #pid: number | undefined;
+  /** Keeps a reference to the watchdog's pipe so that it stays open. The watchdog takes a closed pipe to mean that kubelab has exited. */
+  readonly #child: ChildProcess;
 
   constructor(words: readonly string[], env: NodeJS.ProcessEnv) {
     const child = spawn('/bin/sh', ['-c', WITH_WATCHDOG, 'sh', ...words], {
@@ -27,7 +28,7 @@ export class Program implements AsyncDisposable {
       detached: true,
       stdio: ['ignore', 'pipe', 'pipe', 'pipe'],
     });
-    this.#pid = child.pid;
+    this.#child = child;
     const streams = [child.stdout, child.stderr].filter((stream) => stream !== null);
     for (const stream of streams)
       stream.setEncoding('utf8').on('data', (text: string) => {
@@ -45,18 +46,14 @@ export class Program implements AsyncDisposable {
       await Promise.race([closed, new Promise((resolve) => setTimeout(resolve, PIPES_MS))]);
       this.end = { isSuccess: how === 0, text: typeof how === 'number' ? `exited with code ${how}` : how };
     });
-    // Keep a reference to the pipe so that it stays open. The watchdog takes a closed pipe to mean that kubelab has exited.
-    this.#release = () => child.stdio.forEach((stream) => stream?.destroy());
   }
-
-  readonly #release: () => void;
 
   static shell(command: string, env: NodeJS.ProcessEnv): Program {
     return new Program(['/bin/sh', '-c', command], env);
   }
 
   signal(name: 'SIGKILL' | 'SIGSTOP' | 'SIGCONT'): void {
-    const pid = this.#pid;
+    const { pid } = this.#child;
     if (pid !== undefined) attempt(() => process.kill(-pid, name));
   }
 
@@ -67,6 +64,6 @@ export class Program implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.signal('SIGKILL');
     await this.ended;
-    this.#release();
+    for (const stream of this.#child.stdio) stream?.destroy();
   }
 }

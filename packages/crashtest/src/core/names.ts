@@ -19,10 +19,7 @@ export function learnNaming(runs: readonly Run[]): Naming {
     ({ initial, changes }) =>
       new Map([...initial, ...changes.map(({ object }) => object)].map((one) => [nameOf(one), one])),
   );
-  const all = named.flatMap((objects) => [...objects.keys()]);
-  const stable = new Set(
-    [...Map.groupBy(all, (name) => name)].flatMap(([name, { length }]) => (length > 1 ? [name] : [])),
-  );
+  const stable = recurring(named.flatMap((objects) => [...objects.keys()]));
   const unique = named.map(
     (objects) =>
       new Set(
@@ -31,11 +28,14 @@ export function learnNaming(runs: readonly Run[]): Naming {
         ),
       ),
   );
-  const kinds = unique.flatMap((set) => [...set]);
-  return {
-    stable,
-    randomKinds: new Set(kinds.filter((kind) => kinds.indexOf(kind) !== kinds.lastIndexOf(kind))),
-  };
+  return { stable, randomKinds: recurring(unique.flatMap((kinds) => [...kinds])) };
+}
+
+/** Returns the names that appear more than once. */
+function recurring(names: readonly string[]): Set<string> {
+  return new Set(
+    [...Map.groupBy(names, (name) => name)].flatMap(([name, { length }]) => (length > 1 ? [name] : [])),
+  );
 }
 
 /**

@@ -3,6 +3,7 @@ import {
   CustomResourceDefinition,
   Deployment,
   ignoring,
+  isConditionTrue,
   isStatus,
   type KubeObject,
   Pod,
@@ -75,10 +76,7 @@ export class Installation {
     const why = () => 'a CustomResourceDefinition of the manifests was not established';
     await this.#until(why, async () => {
       const { items } = await this.#options.client.list(CustomResourceDefinition);
-      const conditions = items.map(({ status }) =>
-        status?.conditions?.find(({ type }) => type === 'Established'),
-      );
-      return conditions.every((one) => one?.status === 'True') || undefined;
+      return items.every(({ status }) => isConditionTrue(status?.conditions, 'Established')) || undefined;
     });
     const postponed = await this.#apply(main);
     await setup();

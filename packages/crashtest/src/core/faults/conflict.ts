@@ -4,21 +4,18 @@
  */
 import type { KubeObject } from '@kubelab/api';
 import { differences } from '@kubelab/inspect/differences';
-import type { Moment } from '../run.ts';
 import { decodeBody } from '../wire.ts';
 import { actionText } from '../words.ts';
-import { type FaultType, type GuardedWrite, type Injection, RANK } from './fault-type.ts';
+import {
+  type FaultType,
+  type GuardedWrite,
+  type Injection,
+  isPendingWrite,
+  type PendingWrite,
+  RANK,
+} from './fault-type.ts';
 
-export interface Conflict {
-  readonly type: 'conflict';
-  readonly at: Moment;
-  readonly subresource: string;
-  /**
-   * The number of earlier operator writes to this object. The fault uses this count to recognize the write to target, because the fields
-   * that a write changes are not known in advance.
-   */
-  readonly earlierWrites: number;
-}
+type Conflict = { readonly type: 'conflict' } & PendingWrite;
 
 export const conflict: FaultType<Conflict> = {
   atWrite: ({ at, write: { isGuarded, subresource }, earlierWrites }) =>
@@ -31,8 +28,7 @@ export const conflict: FaultType<Conflict> = {
       : undefined,
   inject: (fault, injection) => ({ beforeGuardedWrite: (write) => causeConflict(fault, injection, write) }),
   describe: ({ at }) => `Got a conflict when ${actionText(at)}.`,
-  isValid: ({ subresource, earlierWrites }) =>
-    typeof subresource === 'string' && Number.isInteger(earlierWrites),
+  isValid: isPendingWrite,
 };
 
 async function causeConflict(fault: Conflict, injection: Injection, write: GuardedWrite): Promise<void> {

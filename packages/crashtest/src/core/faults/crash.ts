@@ -5,11 +5,6 @@ import { type FaultType, RANK } from './fault-type.ts';
 
 export const crash: FaultType<{ readonly type: 'crash'; readonly at: Moment }> = {
   atWrite: ({ at, penalty }) => ({ fault: { type: 'crash', at }, rank: RANK.best + penalty }),
-  inject: (_, injection) => ({
-    onCommitted() {
-      injection.begin('over');
-      injection.killOperator();
-    },
-  }),
+  inject: (_, injection) => ({ onCommitted: () => injection.killOperator('over') }),
   describe: ({ at }) => `Killed after ${actionText(at)}.`,
 };

@@ -17,10 +17,7 @@ export const downtime: FaultType<{ readonly type: 'downtime' } & Span> = {
       : undefined,
   inject: ({ at }, injection) => ({
     keepsOperatorDown: true,
-    onMoment() {
-      injection.begin('active');
-      injection.killOperator();
-    },
+    onMoment: () => injection.killOperator('active'),
     async onEvents(watch, isStart) {
       if (watch.resource === at.resource && (await injection.phaseFor(watch, isStart)) === 'active')
         await injection.released;

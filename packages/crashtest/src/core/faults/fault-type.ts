@@ -34,6 +34,21 @@ export interface Candidate<F> {
  */
 export const RANK = { first: -1, best: 0, high: 1, good: 2, medium: 3, low: 4, lowest: 5 } as const;
 
+/** Identifies an operator's write before it reaches the API server. */
+export interface PendingWrite {
+  readonly at: Moment;
+  readonly subresource: string;
+  /**
+   * The number of earlier operator writes to this object. The fault uses this count to recognize the write to target, because the fields
+   * that a write changes are not known in advance.
+   */
+  readonly earlierWrites: number;
+}
+
+export function isPendingWrite({ subresource, earlierWrites }: PendingWrite): boolean {
+  return typeof subresource === 'string' && Number.isInteger(earlierWrites);
+}
+
 export interface OperatorWrite {
   readonly at: Moment;
   readonly write: Write;
@@ -90,7 +105,8 @@ export interface Injection {
   /** Whether a write has failed since the fault began. The trial then waits longer, because operators retry after a delay. */
   hasSeenError: boolean;
   begin(phase: Exclude<Phase, 'armed'>): void;
-  killOperator(): void;
+  /** Begins the given phase, and then kills the operator. */
+  killOperator(phase: Exclude<Phase, 'armed'>): void;
   /** Reports whether a watch starts from a revision older than the change at `fault.at`. */
   isBehind(watch: ApiRequest): boolean;
   /**

@@ -1,19 +1,9 @@
 /** Delays one of the operator's writes before it reaches the API server, so that other controllers and the workload write first. */
 import { isWorkloadStep } from '../outcome.ts';
-import type { Moment } from '../run.ts';
 import { actionText } from '../words.ts';
-import { type FaultType, RANK } from './fault-type.ts';
+import { type FaultType, isPendingWrite, type PendingWrite, RANK } from './fault-type.ts';
 
-export interface LateWrite {
-  readonly type: 'late-write';
-  readonly at: Moment;
-  readonly subresource: string;
-  /**
-   * How many times the operator writes to this object before the write that is delayed. The write is identified by this count, because the
-   * fields that it changes are not known in advance.
-   */
-  readonly earlierWrites: number;
-}
+type LateWrite = { readonly type: 'late-write' } & PendingWrite;
 
 export const lateWrite: FaultType<LateWrite> = {
   atWrite({ at, write: { subresource }, earlierWrites, laterSteps }) {
@@ -39,6 +29,5 @@ export const lateWrite: FaultType<LateWrite> = {
     },
   }),
   describe: ({ at }) => `Was delayed while ${actionText(at)}.`,
-  isValid: ({ subresource, earlierWrites }) =>
-    typeof subresource === 'string' && Number.isInteger(earlierWrites),
+  isValid: isPendingWrite,
 };

@@ -23,9 +23,7 @@ export const oldView: FaultType<{ readonly type: 'old-view' } & Span> = {
   inject: (_, injection) => ({
     showsDeletedObjects: true,
     onQuiet() {
-      if (injection.revision === undefined) return;
-      injection.begin('active');
-      injection.killOperator();
+      if (injection.revision !== undefined) injection.killOperator('active');
     },
     // FAULT-1: serve stale data only to list requests that allow it. Ignore `limit`, as the API server's watch cache does.
     onCachedList({ query }) {

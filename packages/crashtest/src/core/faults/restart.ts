@@ -9,11 +9,6 @@ import { type FaultType, RANK } from './fault-type.ts';
 export const restart: FaultType<{ readonly type: 'restart'; readonly at: Moment }> = {
   inRun: ({ lastStep: at }) =>
     at === undefined ? [] : [{ fault: { type: 'restart', at }, rank: RANK.first }],
-  inject: (_, injection) => ({
-    onQuiet() {
-      injection.begin('over');
-      injection.killOperator();
-    },
-  }),
+  inject: (_, injection) => ({ onQuiet: () => injection.killOperator('over') }),
   describe: () => 'Restarted after the workload.',
 };

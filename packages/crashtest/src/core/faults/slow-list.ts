@@ -46,10 +46,7 @@ export const slowList: FaultType<SlowList> = {
     );
   },
   inject(fault, injection) {
-    const kill = () => {
-      injection.begin('over');
-      injection.killOperator();
-    };
+    const kill = () => injection.killOperator('over');
     let delay: Promise<void> | undefined;
     return {
       // During the workload, kill the operator in `onMoment` rather than in `onCommitted`. `onCommitted` is called one round trip later,
