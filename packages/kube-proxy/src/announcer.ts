@@ -2,19 +2,13 @@ import { EndpointSlice, isEndpointReady, Node, Service } from '@kubelab/api';
 import { type InformerFactory, watch, type Watched } from '@kubelab/client';
 import { announcedBy, balancerAddresses } from './core/announce.ts';
 import { type NodeDeps, slicesOf } from './deps.ts';
+import type { addressesOf } from './node-addresses.ts';
 import { TableKeeper } from './table-keeper.ts';
 
 export interface AnnouncerDeps extends NodeDeps {
   /** Creates the informer factory for watching Nodes. Nodes are watched only while there is an address to announce. */
   createInformers(): InformerFactory;
-  readonly addresses: NodeAddresses;
-}
-
-/** Lists, adds and removes the load balancer addresses on this node's network interface. */
-export interface NodeAddresses {
-  list(): Promise<readonly string[]>;
-  add(address: string): Promise<void>;
-  remove(address: string): Promise<void>;
+  readonly addresses: ReturnType<typeof addressesOf>;
 }
 
 /** Announces the addresses of LoadBalancer Services on the node network. Each address is announced by one node. */
@@ -51,9 +45,8 @@ export class Announcer {
   async #announce(wanted: ReadonlySet<string>): Promise<void> {
     const { addresses, log } = this.#deps;
     const current = new Set(wanted.size === 0 && this.#nodes === undefined ? [] : await addresses.list());
-    for (const address of current) if (!wanted.has(address)) await addresses.remove(address);
-    for (const address of wanted) {
-      if (current.has(address)) continue;
+    for (const address of current.difference(wanted)) await addresses.remove(address);
+    for (const address of wanted.difference(current)) {
       await addresses.add(address);
       log.info('announcing load balancer address', { address });
     }

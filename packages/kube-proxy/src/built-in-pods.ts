@@ -1,6 +1,6 @@
 import { builtInContainer, isPodTerminal, Pod } from '@kubelab/api';
-import { connectFromNode } from '@kubelab/client';
 import type { ComponentOptions } from '@kubelab/component-base';
+import { connect } from './deps.ts';
 import { flags } from './flags.ts';
 
 /** A pod that represents one of this node's built-in components. The container name identifies the component. */
@@ -19,12 +19,10 @@ export function builtInPods(onPods: (pods: readonly BuiltInPod[]) => void): Comp
     summary: "Watches the pods that represent this node's kube-proxy, DNS and network policies.",
     flags,
     async start(context) {
-      const { flags, signal } = context;
-      const { createInformers } = await connectFromNode(context, 'kube-proxy');
-      const informers = createInformers();
+      const { informers, nodeName, signal } = await connect(context);
       const pods = informers.filtered(Pod, {
         namespace: 'kube-system',
-        fieldSelector: `spec.nodeName=${flags['hostname-override']}`,
+        fieldSelector: `spec.nodeName=${nodeName}`,
       });
       // A terminating pod still counts, because clients may use it until it is removed from the endpoints.
       const report = () =>

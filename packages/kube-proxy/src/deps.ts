@@ -1,7 +1,8 @@
 import { type DeepReadonly, EndpointSlice } from '@kubelab/api';
-import type { InformerFactory } from '@kubelab/client';
-import type { Clock, Logger } from '@kubelab/component-base';
+import { connectFromNode, type InformerFactory } from '@kubelab/client';
+import type { Clock, ComponentContext, Logger } from '@kubelab/component-base';
 import { proxiedServiceOf } from './core/services.ts';
+import type { flags } from './flags.ts';
 
 /** The dependencies that the proxy, the announcer and the policies share. */
 export interface NodeDeps {
@@ -10,6 +11,13 @@ export interface NodeDeps {
   readonly nodeName: string;
   readonly clock: Clock;
   readonly log: Logger;
+}
+
+/** Connects to the API server as kube-proxy, and adds the client and the shared informers to the component's context. */
+export async function connect(context: ComponentContext<typeof flags>) {
+  const { client, createInformers } = await connectFromNode(context, 'kube-proxy');
+  const nodeName = context.flags['hostname-override'];
+  return { ...context, client, createInformers, informers: createInformers(), nodeName };
 }
 
 export function slicesOf(

@@ -114,9 +114,9 @@ async function bind(
 ): Promise<void> {
   const [bits, flags] = family === 'IPv4' ? [32, ''] : [128, ' nodad'];
   const lines: string[] = [];
-  for (const address of after)
-    if (!before.has(address)) lines.push(`address replace ${address}/${bits} dev ${DUMMY}${flags}\n`);
-  for (const address of before)
-    if (!after.has(address)) lines.push(`address delete ${address}/${bits} dev ${DUMMY}\n`);
+  for (const address of after.difference(before))
+    lines.push(`address replace ${address}/${bits} dev ${DUMMY}${flags}\n`);
+  for (const address of before.difference(after))
+    lines.push(`address delete ${address}/${bits} dev ${DUMMY}\n`);
   if (lines.length > 0) await runTool('ip', ['-batch', '-'], lines.join(''));
 }

@@ -1,23 +1,18 @@
 import { readFile } from 'node:fs/promises';
-import {
-  configReader,
-  connectFromNode,
-  createEventRecorder,
-  type KubeClient,
-  serveSecurely,
-} from '@kubelab/client';
-import { type ComponentContext, type ComponentOptions, metricsText } from '@kubelab/component-base';
+import { configReader, createEventRecorder, serveSecurely } from '@kubelab/client';
+import { type ComponentOptions, metricsText } from '@kubelab/component-base';
 import { type IpFamily, ipFamilyOf, ofFamily, splitList } from '@kubelab/component-base/ip';
 import { Announcer } from './announcer.ts';
 import { forgetUdp, setTcpTimeouts } from './conntrack.ts';
 import { toolPrefix } from './core/iptables.ts';
+import { connect } from './deps.ts';
 import { flags, type ProxyFlags } from './flags.ts';
 import { HealthServer } from './health-server.ts';
 import { removeLeftovers } from './leftovers.ts';
 import { chooseMode } from './modes.ts';
 import { applyScript } from './nft.ts';
 import { addressesOf } from './node-addresses.ts';
-import { Policies, type PoliciesDeps } from './policies.ts';
+import { Policies } from './policies.ts';
 import { Proxy } from './proxy.ts';
 import { RuleReports } from './rule-reports.ts';
 import { watchSctp } from './sctp.ts';
@@ -42,7 +37,7 @@ export const kubeProxy: ComponentOptions<typeof flags> = {
     },
   }),
   async start(context) {
-    const { flags, log, clock, random, signal, onStop } = context;
+    const { flags, log, clock, signal, onStop } = context;
     // 1. Choose a mode for each IP family.
     const chosen = [];
     for (const family of splitList(flags['service-cluster-ip-range']).map(ipFamilyOf)) {
@@ -51,9 +46,8 @@ export const kubeProxy: ComponentOptions<typeof flags> = {
     }
 
     // 2. Connect to the API server.
-    const { client, createInformers } = await connectFromNode(context, 'kube-proxy');
-    const informers = createInformers();
-    const deps = { informers, createInformers, nodeName: flags['hostname-override'], clock, log };
+    const deps = await connect(context);
+    const { client, informers } = deps;
 
     // 3. Create the parts that watch Services and EndpointSlices.
     const isHealthy = (): boolean => proxies.every((proxy) => proxy.isHealthy);
@@ -74,13 +68,8 @@ export const kubeProxy: ComponentOptions<typeof flags> = {
           forgetUdp: (endpoints) => forgetUdp(endpoints, family, log),
         }),
     );
-    const policies = flags['network-policies']
-      ? await policiesOf(
-          { ...deps, client, random, signal },
-          chosen.map(({ settings }) => settings),
-          flags,
-        )
-      : undefined;
+    const allSettings = chosen.map(({ settings }) => settings);
+    const policies = flags['network-policies'] ? await policiesOf(deps, allSettings) : undefined;
     const nodeIp = flags['node-ip'];
     const announcer =
       nodeIp === undefined ? undefined : new Announcer({ ...deps, addresses: addressesOf(nodeIp) });
@@ -109,20 +98,19 @@ export const kubeProxy: ComponentOptions<typeof flags> = {
 };
 
 export async function policiesOf(
-  {
-    client,
-    ...deps
-  }: Omit<PoliciesDeps, 'apply'> &
-    Pick<ComponentContext<typeof flags>, 'random' | 'signal'> & { readonly client: KubeClient },
+  deps: Awaited<ReturnType<typeof connect>>,
   settings: readonly { readonly family: IpFamily; readonly bridgeBypass: boolean }[],
-  { 'proxy-mode': mode }: ProxyFlags,
 ): Promise<Policies> {
   const hasNftables = await succeeds('nft', ['list', 'tables']);
   const gap = policyGap(
     hasNftables,
     settings.some(({ bridgeBypass }) => bridgeBypass),
   );
-  const recorder = createEventRecorder(client, { ...deps, component: 'kube-proxy', host: deps.nodeName });
+  const recorder = createEventRecorder(deps.client, {
+    ...deps,
+    component: 'kube-proxy',
+    host: deps.nodeName,
+  });
   return new Policies({
     ...deps,
     families: settings.map(({ family }) => family),
@@ -132,7 +120,7 @@ export async function policiesOf(
       const about = { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata };
       recorder.event(about, 'Warning', 'NotEnforced', `On node ${deps.nodeName}, ${gap}`);
     },
-    hasIpvs: mode === 'ipvs',
+    hasIpvs: deps.flags['proxy-mode'] === 'ipvs',
   });
 }
 

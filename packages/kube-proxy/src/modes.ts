@@ -42,7 +42,7 @@ export async function chooseMode(
       `use one of ${IPVS_SCHEDULERS.join(', ')}`,
     );
   if (requested === 'iptables') return iptablesMode(settings);
-  if (requested === 'userspace') return userspaceMode({ ...deps, settings });
+  if (requested === 'userspace') return userspaceMode({ ...deps, family });
   const missing = await missingExpressions(family);
   if (missing.length === 0)
     return requested === 'ipvs'
@@ -53,7 +53,7 @@ export async function chooseMode(
   deps.log.warn(message);
   return (await hasIptables(toolPrefix(settings)))
     ? iptablesMode(settings)
-    : userspaceMode({ ...deps, settings });
+    : userspaceMode({ ...deps, family });
 }
 
 export function nftablesMode(
@@ -93,16 +93,11 @@ export function iptablesMode(settings: ProxySettings): ProxyMode<IptablesRules> 
   };
 }
 
-export function userspaceMode({
-  clock,
-  log,
-  settings,
-}: ModeDeps & { readonly settings?: ProxySettings }): ProxyMode<Relays> {
-  const family = settings?.family;
-  const proxy = new UserspaceProxy({ clock, log, family });
+export function userspaceMode(deps: ModeDeps & Pick<ProxySettings, 'family'>): ProxyMode<Relays> {
+  const proxy = new UserspaceProxy(deps);
   return {
     name: 'userspace',
-    compile: (ports) => compileRelays(ports, family),
+    compile: (ports) => compileRelays(ports, deps.family),
     apply: (before, after) => proxy.apply(before, after),
     stop: () => proxy.stop(),
   };

@@ -1,6 +1,5 @@
 import { writeFile } from 'node:fs/promises';
 import { splitList } from '@kubelab/component-base/ip';
-import type { NodeAddresses } from './announcer.ts';
 import { hostNetwork } from './core/services.ts';
 import { runTool } from './tools.ts';
 
@@ -28,8 +27,8 @@ interface Link {
   }[];
 }
 
-/** Manages load balancer addresses on the network interface that has the node's own address. */
-export function addressesOf(nodeIp: string): NodeAddresses {
+/** Lists, adds and removes load balancer addresses on the network interface that has the node's own address. */
+export function addressesOf(nodeIp: string) {
   const [ownIp] = splitList(nodeIp);
   const links = async () => JSON.parse(await runTool('ip', ['-j', 'address', 'show'])) as Link[];
   const ownLink = async () => {
@@ -46,7 +45,7 @@ export function addressesOf(nodeIp: string): NodeAddresses {
         return local === undefined || !isOurs ? [] : [local];
       });
     },
-    async add(address) {
+    async add(address: string) {
       const { ifname, address: hardware } = await ownLink();
       const isIpv6 = address.includes(':');
       const words = ['address', 'replace', hostNetwork(address), 'dev', ifname];
@@ -59,7 +58,7 @@ export function addressesOf(nodeIp: string): NodeAddresses {
       await writeFile(`/proc/sys/net/${notify}`, '1');
       await runTool('ip', ['link', 'set', 'dev', ifname, 'address', hardware]);
     },
-    async remove(address) {
+    async remove(address: string) {
       const { ifname } = await ownLink();
       await runTool('ip', ['address', 'delete', hostNetwork(address), 'dev', ifname]);
     },

@@ -1,6 +1,7 @@
-import { connectFromNode, serveSecurely } from '@kubelab/client';
+import { serveSecurely } from '@kubelab/client';
 import type { ComponentOptions } from '@kubelab/component-base';
 import { ipFamilyOf, splitList } from '@kubelab/component-base/ip';
+import { connect } from './deps.ts';
 import { flags } from './flags.ts';
 import { policiesOf, settingsOf } from './member.ts';
 
@@ -10,13 +11,11 @@ export const networkPolicies: ComponentOptions<typeof flags> = {
   summary: 'Enforces NetworkPolicies for the pods of this node.',
   flags,
   async start(context) {
-    const { flags, log, clock, random, signal, onStop } = context;
-    const { client, createInformers } = await connectFromNode(context, 'kube-proxy');
-    const informers = createInformers();
+    const deps = await connect(context);
+    const { flags, log, clock, signal, onStop, client, informers } = deps;
     const families = splitList(flags['service-cluster-ip-range']).map(ipFamilyOf);
     const settings = await Promise.all(families.map((family) => settingsOf(family, flags)));
-    const deps = { informers, createInformers, nodeName: flags['hostname-override'], clock, log };
-    const policies = await policiesOf({ ...deps, client, random, signal }, settings, flags);
+    const policies = await policiesOf(deps, settings);
     onStop(() => policies.stop());
     informers.start(signal);
     await informers.waitForSync(signal);

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { isConditionTrue, type Node, type Service } from '@kubelab/api';
+import { isNodeReady, type Node, type Service } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
 
 /** The address of a load balancer. */
@@ -32,9 +32,7 @@ export function announcedBy(
   addresses: readonly BalancerAddress[],
   nodes: readonly DeepReadonly<Node>[],
 ): string[] {
-  const ready = nodes.flatMap(({ metadata, status }) =>
-    isConditionTrue(status?.conditions, 'Ready') ? [metadata.name] : [],
-  );
+  const ready = nodes.filter(isNodeReady).map(({ metadata }) => metadata.name);
   return addresses.flatMap(({ address, nodes: allowed }) => {
     const candidates = ready.filter(
       (name) => allowed === undefined || allowed.size === 0 || allowed.has(name),
