@@ -45,10 +45,6 @@ export class UdpForwarder {
     this.#socket.on('error', () => undefined); // A reply that cannot be sent is dropped, which UDP allows.
   }
 
-  get port(): number {
-    return this.#socket.address().port;
-  }
-
   async close(): Promise<void> {
     clearInterval(this.#sweep);
     this.#socket.close();

@@ -15,8 +15,7 @@ import {
   HttpRoute,
   type ListenerSet,
   ReferenceGrant,
-  type RouteKind,
-  type RouteParentStatus,
+  type RouteObject,
   type StreamRoute,
 } from './core/types.ts';
 
@@ -43,12 +42,7 @@ export class GatewayWatcher {
   /** Informers for GatewayClasses and Gateways. Other kinds are only watched while this controller manages at least one Gateway. */
   #gateways: Watched | undefined;
   #routes: Watched | undefined;
-  readonly #kinds: {
-    readonly grpc: OptionalKind<GrpcRoute>;
-    readonly streams: readonly { readonly kind: RouteKind; readonly routes: OptionalKind<StreamRoute> }[];
-    readonly policies: OptionalKind<BackendTlsPolicy>;
-    readonly listenerSets: OptionalKind<ListenerSet>;
-  };
+  readonly #kinds;
   #plan: GatewayPlan | undefined;
   #timer: Timer | undefined;
 
@@ -65,13 +59,13 @@ export class GatewayWatcher {
         onChange: () => this.#changed(),
       });
     this.#kinds = {
-      grpc: watched('GRPCRoute', 'grpcroutes'),
+      grpc: watched<GrpcRoute>('GRPCRoute', 'grpcroutes'),
       streams: (['TLSRoute', 'TCPRoute', 'UDPRoute'] as const).map((kind) => ({
         kind,
-        routes: watched(kind, `${kind.toLowerCase()}s`),
+        routes: watched<StreamRoute>(kind, `${kind.toLowerCase()}s`),
       })),
-      policies: watched('BackendTLSPolicy', 'backendtlspolicies'),
-      listenerSets: watched('ListenerSet', 'listenersets'),
+      policies: watched<BackendTlsPolicy>('BackendTLSPolicy', 'backendtlspolicies'),
+      listenerSets: watched<ListenerSet>('ListenerSet', 'listenersets'),
     };
     deps.backends.addListener(() => this.#changed());
     followDefinition(this.#definitions, 'gatewayclasses', (served) =>
@@ -216,8 +210,8 @@ export class GatewayWatcher {
   }
 
   async #writeRoutes(
-    type: ResourceType<Routed>,
-    routes: readonly DeepReadonly<Routed>[],
+    type: ResourceType<RouteObject>,
+    routes: readonly DeepReadonly<RouteObject>[],
     plan: GatewayPlan,
   ): Promise<void> {
     for (const route of routes) {
@@ -247,8 +241,6 @@ export class GatewayWatcher {
     }
   }
 }
-
-type Routed = KubeObject & { status?: { parents?: readonly RouteParentStatus[] } };
 
 /**
  * Updates this controller's entries in a status list that it shares with other controllers. Returns undefined if nothing has to be written.

@@ -1,4 +1,3 @@
-import type { KubeObject } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
 import { byAge, keyOf } from '../../../core/compile.ts';
 import type { BackendTls } from '../../../core/routes.ts';
@@ -13,6 +12,7 @@ import {
   type ParentReference,
   type PolicyAncestorStatus,
   resolvedCondition,
+  type RouteObject,
   unresolved,
 } from './types.ts';
 
@@ -52,7 +52,7 @@ export class BackendTlsPolicies {
   of(
     service: string,
     portName: string,
-    { metadata, spec }: DeepReadonly<KubeObject & { spec: { parentRefs?: ParentReference[] } }>,
+    { metadata, spec }: DeepReadonly<RouteObject>,
   ): BackendTls | 'broken' | undefined {
     const judged = this.#byService.get(serviceKey(service, portName)) ?? this.#byService.get(service);
     if (judged === undefined) return undefined;
@@ -71,7 +71,7 @@ export class BackendTlsPolicies {
         [...gateways.values()].map((ancestorRef) => ({
           ancestorRef,
           controllerName: GATEWAY_CONTROLLER,
-          conditions: conditions.map((each) => observed(each, policy)),
+          conditions: observed(conditions, policy),
         })),
       ]),
     );

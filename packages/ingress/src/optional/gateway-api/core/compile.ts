@@ -7,6 +7,7 @@ import { tlsConditions } from './frontend-tls.ts';
 import { compareHosts, intersect } from './hostnames.ts';
 import { asHttpRoute } from './grpc-route.ts';
 import {
+  acceptedCondition,
   type JudgedListener,
   judgeListeners,
   type ListenerOwner,
@@ -29,6 +30,7 @@ import {
   type ParentReference,
   type PolicyAncestorStatus,
   type RouteKind,
+  type RouteObject,
   type RouteParentStatus,
 } from './types.ts';
 
@@ -73,21 +75,15 @@ export interface GatewayPlan {
 /** A route of any kind, with a function that compiles it. */
 interface AnyRoute {
   readonly kind: RouteKind;
-  readonly route: DeepReadonly<
-    KubeObject & { spec: { parentRefs?: ParentReference[]; hostnames?: string[] } }
-  >;
-  readonly compile: () => Compiled;
-}
-
-interface Compiled extends Pick<CompiledRoute, 'routes' | 'resolved' | 'unsupported'> {
-  readonly backends: readonly WeightedBackend[];
+  readonly route: DeepReadonly<RouteObject>;
+  readonly compile: () => CompiledRoute;
 }
 
 function allRoutes(sources: BackendSources): AnyRoute[] {
   const http = (kind: RouteKind, route: DeepReadonly<HttpRoute>): AnyRoute => ({
     kind,
     route,
-    compile: () => ({ ...compileRoute(kind, route, sources), backends: [] }),
+    compile: () => compileRoute(kind, route, sources),
   });
   return [
     ...sources.routes.map((route) => http('HTTPRoute', route)),
@@ -95,7 +91,7 @@ function allRoutes(sources: BackendSources): AnyRoute[] {
     ...(sources.streamRoutes ?? []).map(({ kind, route }) => ({
       kind,
       route,
-      compile: () => ({ ...compileStream(kind, route, sources), routes: [], unsupported: undefined }),
+      compile: () => compileStream(kind, route, sources),
     })),
   ].toSorted((a, b) => byAge(a.route, b.route));
 }
@@ -130,26 +126,22 @@ export function compileGateways(objects: GatewaySources): GatewayPlan {
   for (const { kind, route, compile } of allRoutes(sources)) {
     const parents = (route.spec.parentRefs ?? []).filter((parent) => judged.has(parentKey(route, parent)));
     if (parents.length === 0) continue;
+    const key = `${kind}/${keyOf(route)}`;
     const compiled = compile();
     const statuses = parents.map((parentRef): RouteParentStatus => {
       const listeners = judged.get(parentKey(route, parentRef)) ?? [];
       const { accepted, places } = attach({ kind, route }, parentRef, listeners, compiled, sources);
       for (const { listener, hostnames } of places) {
-        const known = attached.get(listener) ?? [];
-        const { routes, backends } = compiled;
-        const isAccepted = accepted.status === 'True';
-        attached.set(listener, [
-          ...known,
-          { route: `${kind}/${keyOf(route)}`, isAccepted, hostnames, routes, backends },
-        ]);
+        const attachment = { ...compiled, route: key, isAccepted: accepted.status === 'True', hostnames };
+        attached.set(listener, [...(attached.get(listener) ?? []), attachment]);
       }
       return {
         parentRef,
         controllerName: GATEWAY_CONTROLLER,
-        conditions: [accepted, compiled.resolved].map((each) => observed(each, route)),
+        conditions: observed([accepted, compiled.resolved], route),
       };
     });
-    routeStatus.set(`${kind}/${keyOf(route)}`, statuses);
+    routeStatus.set(key, statuses);
   }
 
   const listenersOf = (owner: ListenerOwner) => judged.get(`${ownerKind(owner)}/${keyOf(owner)}`) ?? [];
@@ -170,9 +162,7 @@ export function compileGateways(objects: GatewaySources): GatewayPlan {
         own.map((set) => [
           keyOf(set),
           {
-            conditions: setConditions(set, taken.includes(set), listenersOf(set)).map((each) =>
-              observed(each, set),
-            ),
+            conditions: observed(setConditions(set, taken.includes(set), listenersOf(set)), set),
             listeners: listenerStatuses(listenersOf(set), attached),
           },
         ]),
@@ -183,13 +173,11 @@ export function compileGateways(objects: GatewaySources): GatewayPlan {
   };
 }
 
-interface Attachment {
+interface Attachment extends CompiledRoute {
   /** `HTTPRoute/default/web` */
   readonly route: string;
   readonly isAccepted: boolean;
   readonly hostnames: readonly string[];
-  readonly routes: readonly Route[];
-  readonly backends: readonly WeightedBackend[];
 }
 
 /** The key of a parent, such as `Gateway/default/shop` or `ListenerSet/default/extra`. */
@@ -203,7 +191,7 @@ function attach(
   from: Pick<AnyRoute, 'kind' | 'route'>,
   parent: DeepReadonly<ParentReference>,
   listeners: readonly JudgedListener[],
-  { unsupported }: Compiled,
+  { unsupported }: CompiledRoute,
   sources: GatewaySources,
 ) {
   const refuse = (reason: string, message: string) => ({
@@ -309,18 +297,12 @@ function statusOf(
   attached: ReadonlyMap<JudgedListener, readonly Attachment[]>,
   addresses: readonly string[],
 ): GatewayStatus {
-  const isValid = listeners.every(({ isServed }) => isServed);
   const isServed = listeners.some((listener) => listener.isServed);
   const asked = (gateway.spec.addresses ?? []).filter(({ value }) => value !== undefined && value !== '');
   const foreign = asked.some(({ value }) => !addresses.includes(value ?? ''));
   const accepted = foreign
     ? notAccepted('UnsupportedAddress', 'The Gateway requests an address that does not belong to the lab')
-    : condition(
-        'Accepted',
-        isServed,
-        isValid ? 'Accepted' : 'ListenersNotValid',
-        isValid ? 'The Gateway is served' : 'Not all listeners are valid',
-      );
+    : acceptedCondition(listeners, 'The Gateway is served');
   const programmed =
     isServed && !foreign
       ? condition('Programmed', true, 'Programmed', 'The listeners accept connections')
@@ -330,7 +312,7 @@ function statusOf(
       type: /^[\d.]+$|:/.test(value) ? 'IPAddress' : 'Hostname',
       value,
     })),
-    conditions: [accepted, programmed, ...tlsConditions(gateway)].map((each) => observed(each, gateway)),
+    conditions: observed([accepted, programmed, ...tlsConditions(gateway)], gateway),
     listeners: listenerStatuses(listeners, attached),
   };
 }
@@ -345,6 +327,6 @@ function listenerStatuses(
     attachedRoutes: new Set(
       (attached.get(each) ?? []).filter(({ isAccepted }) => isAccepted).map(({ route }) => route),
     ).size,
-    conditions: each.conditions.map((one) => observed(one, each.owner)),
+    conditions: observed(each.conditions, each.owner),
   }));
 }

@@ -184,6 +184,14 @@ function isCertificate(data: DeepReadonly<Secret>['data']): boolean {
   return hasPem('tls.crt', 'CERTIFICATE') && hasPem('tls.key', '');
 }
 
+/** Returns the `Accepted` condition of a Gateway or a ListenerSet. `validMessage` is used if all its listeners are valid. */
+export function acceptedCondition(listeners: readonly JudgedListener[], validMessage: string): Condition {
+  const isServed = listeners.some((listener) => listener.isServed);
+  return listeners.every((listener) => listener.isServed)
+    ? condition('Accepted', isServed, 'Accepted', validMessage)
+    : condition('Accepted', isServed, 'ListenersNotValid', 'Not all listeners are valid');
+}
+
 export function setConditions(
   set: DeepReadonly<ListenerSet>,
   isTaken: boolean,
@@ -194,15 +202,9 @@ export function setConditions(
       notAccepted('NotAllowed', `The Gateway does not allow listeners from "${keyOf(set)}"`),
       condition('Programmed', false, 'Invalid', 'No listener accepts connections'),
     ];
-  const isValid = listeners.every(({ isServed }) => isServed);
   const isServed = listeners.some((listener) => listener.isServed);
   return [
-    condition(
-      'Accepted',
-      isServed,
-      isValid ? 'Accepted' : 'ListenersNotValid',
-      isValid ? 'The listeners belong to the Gateway' : 'Not all listeners are valid',
-    ),
+    acceptedCondition(listeners, 'The listeners belong to the Gateway'),
     condition(
       'Programmed',
       isServed,

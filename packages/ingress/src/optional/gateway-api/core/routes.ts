@@ -1,4 +1,3 @@
-import type { KubeObject } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
 import { parseDuration } from '@kubelab/component-base';
 import { pathPattern } from '../../../core/annotations.ts';
@@ -25,18 +24,21 @@ import {
   type HttpMatch,
   type HttpRoute,
   type HttpRule,
-  type ParentReference,
   type PathModifier,
   resolvedCondition,
   type RouteKind,
+  type RouteObject,
   type StreamRoute,
   type TextMatch,
   unresolved,
 } from './types.ts';
 
-/** The compiled rules of one HTTPRoute, and the errors in its references. */
+/** The compiled rules of one route, and the errors in its references. */
 export interface CompiledRoute {
+  /** Empty for a route that forwards whole connections or datagrams. */
   readonly routes: readonly Route[];
+  /** The backends for connections or datagrams. Empty for an HTTPRoute or a GRPCRoute. */
+  readonly backends: readonly WeightedBackend[];
   readonly resolved: Condition;
   /** Set if the route requires an unsupported feature. The route is then not accepted, and its requests get an error. */
   readonly unsupported: string | undefined;
@@ -84,6 +86,7 @@ export function compileRoute(
       unsupported === undefined
         ? routes
         : routes.map((each) => ({ ...each, http: { ...each.http, ...nowhere } })),
+    backends: [],
     resolved: resolvedCondition(failures),
     unsupported,
   };
@@ -97,15 +100,11 @@ export function compileStream(
   kind: RouteKind,
   route: DeepReadonly<StreamRoute>,
   sources: BackendSources,
-): { backends: WeightedBackend[]; resolved: Condition } {
+): CompiledRoute {
   const failures: Condition[] = [];
-  const backends = (route.spec.rules[0]?.backendRefs ?? []).map((reference) => ({
-    upstream: findUpstream(kind, route, reference, sources, failures),
-    weight: reference.weight ?? 1,
-    requestHeaders: [],
-    responseHeaders: [],
-  }));
-  return { backends, resolved: resolvedCondition(failures) };
+  const upstream: FindUpstream = (reference) => findUpstream(kind, route, reference, sources, failures);
+  const backends = backendsOf(route.spec.rules[0] ?? {}, upstream);
+  return { routes: [], backends, resolved: resolvedCondition(failures), unsupported: undefined };
 }
 
 /** A placeholder for `upstream`. Gateway API routes do not use that field, because they choose among several backends by weight. */
@@ -123,22 +122,21 @@ function optionsOf({ timeouts }: DeepReadonly<HttpRule>, isGrpc: boolean): Route
 
 type FindUpstream = (reference: DeepReadonly<BackendReference>) => Upstream | undefined;
 
-function rulesOf(
-  { filters = [], backendRefs = [], timeouts }: DeepReadonly<HttpRule>,
-  upstream: FindUpstream,
-) {
+function backendsOf({ backendRefs = [] }: DeepReadonly<HttpRule>, upstream: FindUpstream): WeightedBackend[] {
+  return backendRefs.map((reference) => ({
+    upstream: upstream(reference),
+    weight: reference.weight ?? 1,
+    ...headerChanges(reference.filters ?? []),
+  }));
+}
+
+function rulesOf(rule: DeepReadonly<HttpRule>, upstream: FindUpstream) {
+  const { filters = [], timeouts } = rule;
   const redirect = filters.find(({ requestRedirect }) => requestRedirect !== undefined)?.requestRedirect;
   const rewrite = filters.find(({ urlRewrite }) => urlRewrite !== undefined)?.urlRewrite;
-  const cors = filters.find(({ cors: rule }) => rule !== undefined)?.cors;
-  const backends = backendRefs.map(
-    (reference): WeightedBackend => ({
-      upstream: upstream(reference),
-      weight: reference.weight ?? 1,
-      ...headerChanges(reference.filters ?? []),
-    }),
-  );
+  const cors = filters.find((filter) => filter.cors !== undefined)?.cors;
   return {
-    backends,
+    backends: backendsOf(rule, upstream),
     ...headerChanges(filters),
     redirect: redirect && { ...redirect, path: pathChange(redirect.path), code: redirect.statusCode ?? 302 },
     rewrite: rewrite && { hostname: rewrite.hostname, path: pathChange(rewrite.path) },
@@ -231,7 +229,7 @@ function headerChanges(filters: DeepReadonly<readonly HttpFilter[]>) {
 /** Resolves a backend reference. If the reference is invalid, returns undefined and adds the reason to `failures`. */
 function findUpstream(
   from: RouteKind,
-  route: DeepReadonly<KubeObject & { spec: { parentRefs?: ParentReference[] } }>,
+  route: DeepReadonly<RouteObject>,
   { group = '', kind = 'Service', name, namespace, port }: DeepReadonly<BackendReference>,
   sources: BackendSources,
   failures: Condition[],

@@ -1,6 +1,6 @@
 import { transitionTime } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
-import { condition, type Condition, type GatewayClass, notAccepted } from './types.ts';
+import { condition, type Condition, type GatewayClass, notAccepted, observed } from './types.ts';
 
 /** The names of supported features, as defined by upstream's conformance tests. */
 const FEATURES = [
@@ -46,13 +46,13 @@ const FEATURES = [
   'UDPRoute',
 ];
 
-export function classStatus({ metadata, spec }: DeepReadonly<GatewayClass>): object {
+export function classStatus(gatewayClass: DeepReadonly<GatewayClass>): object {
   const accepted =
-    spec.parametersRef === undefined
+    gatewayClass.spec.parametersRef === undefined
       ? condition('Accepted', true, 'Accepted', 'Gateways of this class are served')
       : notAccepted('InvalidParameters', 'The class takes no parameters');
   return {
-    conditions: [{ ...accepted, observedGeneration: metadata.generation ?? 0 }],
+    conditions: observed([accepted], gatewayClass),
     supportedFeatures: FEATURES.map((name) => ({ name })),
   };
 }

@@ -78,7 +78,6 @@ export interface Gateway extends KubeObject {
       readonly backend?: { readonly clientCertificateRef?: ObjectReference };
     };
     addresses?: { type?: string; value?: string }[];
-    infrastructure?: { parametersRef?: unknown };
     /** The namespaces whose ListenerSets may add listeners; by default none. */
     allowedListeners?: { readonly namespaces?: AllowedNamespaces };
   };
@@ -173,12 +172,13 @@ export interface RouteParentStatus {
   readonly conditions: readonly Condition[];
 }
 
-interface RouteWith<Rules> extends KubeObject {
+/** The fields that all kinds of routes have. */
+export interface RouteObject<Rules = unknown> extends KubeObject {
   spec: { parentRefs?: ParentReference[]; hostnames?: string[] } & Rules;
   status?: { parents?: readonly RouteParentStatus[] };
 }
 
-export type HttpRoute = RouteWith<{ rules?: HttpRule[] }>;
+export type HttpRoute = RouteObject<{ rules?: HttpRule[] }>;
 
 export interface GrpcMatch {
   readonly method?: { readonly type?: string; readonly service?: string; readonly method?: string };
@@ -186,10 +186,10 @@ export interface GrpcMatch {
 }
 
 type GrpcRule = Omit<HttpRule, 'matches' | 'timeouts'> & { readonly matches?: readonly GrpcMatch[] };
-export type GrpcRoute = RouteWith<{ rules?: GrpcRule[] }>;
+export type GrpcRoute = RouteObject<{ rules?: GrpcRule[] }>;
 
 /** A TLSRoute, TCPRoute or UDPRoute, which routes connections or datagrams instead of requests. Only TLSRoutes have host names. */
-export type StreamRoute = RouteWith<{ rules: Pick<HttpRule, 'name' | 'backendRefs'>[] }>;
+export type StreamRoute = RouteObject<{ rules: Pick<HttpRule, 'name' | 'backendRefs'>[] }>;
 
 export type RouteKind = 'HTTPRoute' | 'GRPCRoute' | 'TLSRoute' | 'TCPRoute' | 'UDPRoute';
 
@@ -237,9 +237,12 @@ export function resolvedCondition(failures: readonly Condition[]): Condition {
   return failures[0] ?? condition('ResolvedRefs', true, 'ResolvedRefs', 'All references are resolved');
 }
 
-/** Sets the condition's `observedGeneration` to the object's generation. */
-export function observed(each: Condition, { metadata }: DeepReadonly<KubeObject>): Condition {
-  return { ...each, observedGeneration: metadata.generation ?? 0 };
+/** Sets each condition's `observedGeneration` to the object's generation. */
+export function observed(
+  conditions: readonly Condition[],
+  { metadata }: DeepReadonly<KubeObject>,
+): Condition[] {
+  return conditions.map((each) => ({ ...each, observedGeneration: metadata.generation ?? 0 }));
 }
 
 /** Whether the backend, not the Gateway, terminates TLS. */
