@@ -79,13 +79,9 @@ export class Upstream {
     }
     const asking = this.#forward(chosen, message, transport);
     this.#asked.set(key, asking);
-    try {
-      const answer = await asking;
-      if (answer !== undefined) this.#cache.set(key, answer, clock.monotonic(), cacheSeconds);
-      return answer;
-    } finally {
-      this.#asked.delete(key);
-    }
+    const answer = await asking.finally(() => this.#asked.delete(key));
+    if (answer !== undefined) this.#cache.set(key, answer, clock.monotonic(), cacheSeconds);
+    return answer;
   }
 
   /** Sends the unchanged message to each server in turn. */

@@ -1,4 +1,4 @@
-import { createServer, type Server, type Socket } from 'node:net';
+import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { listen } from '@kubelab/component-base';
 
 /** The first bytes of an HTTP/2 connection without TLS (RFC 9113 §3.4). */
@@ -33,8 +33,7 @@ export class PortFront {
   }
 
   get port(): number {
-    const address = this.#server.address();
-    return typeof address === 'object' && address !== null ? address.port : 0;
+    return (this.#server.address() as AddressInfo | null)?.port ?? 0;
   }
 
   /** Stops accepting connections, and resolves when the last one has closed. */

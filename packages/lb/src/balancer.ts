@@ -1,4 +1,4 @@
-import { createServer, type Server, type Socket } from 'node:net';
+import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { dial, listen, type Logger, pipeBothWays, UsageError } from '@kubelab/component-base';
 import { lookupOnce } from '@kubelab/component-base/lookup';
 
@@ -42,10 +42,7 @@ export class Balancer {
 
   /** Returns the ports that the servers listen on. Useful when they were configured with `port: 0`. */
   get ports(): number[] {
-    return this.#servers.map((server) => {
-      const address = server.address();
-      return typeof address === 'object' && address !== null ? address.port : 0;
-    });
+    return this.#servers.map((server) => (server.address() as AddressInfo | null)?.port ?? 0);
   }
 
   #listen({ host, port }: Address): Promise<void> {
