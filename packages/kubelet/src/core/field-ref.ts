@@ -1,5 +1,5 @@
 /** The downward API, which exposes pod fields and container resources as text. */
-import { amountOf } from '@kubelab/api';
+import { amountOf, type ResourceFieldSelector } from '@kubelab/api';
 import { limitOf } from './resources.ts';
 import type { ContainerSpec, PodObject } from './types.ts';
 
@@ -61,17 +61,12 @@ function formatMap(map: Readonly<Record<string, string>> | undefined): string {
     .join('\n');
 }
 
-interface ResourceField {
-  readonly resource: string;
-  readonly divisor?: string | undefined;
-}
-
 /**
  * Returns a resource field such as `limits.cpu` in units of the divisor, rounded up. If neither the container nor the pod has a limit, the
  * node's allocatable amount is used.
  */
 export function resourceFieldValue(
-  { resource, divisor }: ResourceField,
+  { resource, divisor }: ResourceFieldSelector,
   container: ContainerSpec,
   { pod, allocatable }: FieldContext,
 ): string | undefined {

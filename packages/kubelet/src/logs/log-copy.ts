@@ -5,17 +5,15 @@ import type { Clock } from '@kubelab/component-base';
 import { sizeOf } from '../files.ts';
 import { sinkOf } from '../runtime/sinks.ts';
 import type { ContainerRecord, Runtime } from '../runtime/types.ts';
-import { rotate } from './rotate.ts';
+import { type LogLimits, rotate } from './rotate.ts';
 
 /** A Docker engine splits longer lines into pieces of this size. */
 const PIECE_BYTES = 16 * 1024;
 
-export interface LogCopyOptions {
+export interface LogCopyOptions extends LogLimits {
   readonly runtime: Runtime;
   readonly record: ContainerRecord;
   readonly path: string;
-  readonly fileBytesMax: number;
-  readonly filesMax: number;
   readonly clock: Clock;
 }
 

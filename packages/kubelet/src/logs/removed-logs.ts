@@ -6,7 +6,7 @@ import { Semaphore } from '@kubelab/component-base/semaphore';
 import { containerLogPath, podLogFolder } from '../core/names.ts';
 import type { KubeletFlags } from '../flags.ts';
 import type { PodWorkers } from '../pods/pod-workers.ts';
-import type { ContainerRecord, Runtime } from '../runtime/types.ts';
+import type { ContainerRecord, PodIdentity, Runtime } from '../runtime/types.ts';
 import { LogCopy } from './log-copy.ts';
 
 export interface RemovedLogsOptions {
@@ -35,10 +35,7 @@ export function logPlaces(flags: KubeletFlags): { readonly folder: string; reado
 }
 
 /** Information about a pod whose logs are kept, including its labels for searches. */
-export interface RemovedPod {
-  readonly namespace: string;
-  readonly name: string;
-  readonly uid: string;
+export interface RemovedPod extends PodIdentity {
   readonly labels: Readonly<Record<string, string>>;
 }
 

@@ -1,16 +1,11 @@
+import type { NFSVolumeSource } from '@kubelab/api';
 import { errorMessage } from '@kubelab/component-base';
 import { runCommand } from '../network/commands.ts';
 import { isInUserNamespace } from '../user-namespace.ts';
 import { PodMounts } from './pod-mounts.ts';
 import { VolumeError } from './volume-error.ts';
 
-export interface NfsShare {
-  readonly server: string;
-  readonly path: string;
-  readonly readOnly?: boolean | undefined;
-}
-
-type MountShare = (folder: string, share: NfsShare, options: readonly string[]) => Promise<void>;
+type MountShare = (folder: string, share: NFSVolumeSource, options: readonly string[]) => Promise<void>;
 
 /** Mounts NFS shares for each pod. If `mount` is undefined, as on a hollow node, the volumes are empty folders. */
 export class NfsVolumes {
@@ -23,7 +18,7 @@ export class NfsVolumes {
     this.#mounts = new PodMounts(rootDir, 'kubernetes.io~nfs');
   }
 
-  setUp(uid: string, name: string, share: NfsShare, mountOptions: readonly string[]): Promise<string> {
+  setUp(uid: string, name: string, share: NFSVolumeSource, mountOptions: readonly string[]): Promise<string> {
     return this.#mounts.setUp(uid, name, async (folder) => this.#mount?.(folder, share, mountOptions));
   }
 
@@ -35,7 +30,7 @@ export class NfsVolumes {
 /** Mounts an NFS share with the machine's `mount.nfs`. */
 export async function mountShare(
   folder: string,
-  share: NfsShare,
+  share: NFSVolumeSource,
   mountOptions: readonly string[],
 ): Promise<void> {
   const options = [...mountOptions, ...(share.readOnly === true ? ['ro'] : [])];

@@ -1,4 +1,5 @@
 /** Builds the files of volumes that contain API data, such as ConfigMaps and Secrets. */
+import type { DownwardAPIVolumeFile, KeyToPath } from '@kubelab/api';
 import { fieldValue, type FieldContext, resourceFieldValue } from '../core/field-ref.ts';
 import { containerNamed, type PodObject, type VolumeSpec } from '../core/types.ts';
 import type { ProjectedFile } from './atomic-writer.ts';
@@ -15,7 +16,6 @@ export interface PayloadSources {
 
 const MODE_DEFAULT = 0o644;
 type Files = Map<string, ProjectedFile>;
-type Items = readonly { readonly key: string; readonly path: string; readonly mode?: number | undefined }[];
 type Projection = NonNullable<NonNullable<VolumeSpec['projected']>['sources']>[number];
 
 /** Returns the files of a configMap, secret, downwardAPI or projected volume, or undefined for other volume types. */
@@ -93,7 +93,7 @@ function credentialFile(pod: PodObject, text: string, defaultMode: number): Proj
 
 function pick(
   data: ReadonlyMap<string, Buffer>,
-  items: Items | undefined,
+  items: readonly KeyToPath[] | undefined,
   defaultMode: number,
   isOptional: boolean,
   what: string,
@@ -110,11 +110,9 @@ function pick(
   return files;
 }
 
-type DownwardItems = NonNullable<NonNullable<VolumeSpec['downwardAPI']>['items']>;
-
 function downwardFiles(
   pod: PodObject,
-  items: DownwardItems,
+  items: readonly DownwardAPIVolumeFile[],
   defaultMode: number,
   fields: FieldContext,
 ): Files {

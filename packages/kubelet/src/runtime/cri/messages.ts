@@ -4,16 +4,9 @@
  */
 export type Int64 = number | bigint;
 
-export interface PodSandboxMetadata {
-  readonly name: string;
-  readonly uid: string;
-  readonly namespace: string;
-  readonly attempt: number;
-}
-
 export interface PodSandboxStatus {
   readonly id: string;
-  readonly metadata: PodSandboxMetadata | null;
+  readonly metadata: { readonly attempt: number } | null;
   /** The sandbox state, where 0 is `SANDBOX_READY`. */
   readonly state: number;
   readonly createdAt: Int64;

@@ -7,6 +7,7 @@ import {
   CHANNEL_PROTOCOL_V4,
   PORT_FORWARD_PROTOCOL,
   PortForwardError,
+  type RemoteCommandStatus,
   SpdyConnection,
 } from '@kubelab/streams';
 import { RuntimeError, type StreamIo } from '../types.ts';
@@ -115,15 +116,9 @@ function upgrade(url: string, protocol: string): Promise<{ readonly socket: Sock
   });
 }
 
-interface Outcome {
-  readonly status?: string;
-  readonly message?: string;
-  readonly details?: { readonly causes?: readonly { readonly reason?: string; readonly message?: string }[] };
-}
-
 function exitCodeOf(text: string): number {
   if (text === '') return 0;
-  const { status, message, details } = JSON.parse(text) as Outcome;
+  const { status, message, details } = JSON.parse(text) as Partial<RemoteCommandStatus>;
   if (status === 'Success') return 0;
   const code = details?.causes?.find(({ reason }) => reason === 'ExitCode')?.message;
   if (code === undefined) throw new RuntimeError('refused', message ?? 'the runtime ended the session');
