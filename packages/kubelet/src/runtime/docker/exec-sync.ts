@@ -25,15 +25,9 @@ export async function execSync(
     if (output.length < EXEC_OUTPUT_BYTES_MAX) output += chunk.toString('utf8');
   });
   const timeout = AbortSignal.timeout(Math.min(timeoutMs, TIMER_MS_MAX));
-  const stop = () => connection.destroy();
-  timeout.addEventListener('abort', stop);
-  try {
-    await pipeline(connection, demuxer(keep, keep)).catch((error: unknown) => {
-      if (!timeout.aborted) throw error;
-    });
-  } finally {
-    timeout.removeEventListener('abort', stop);
-  }
+  await pipeline(connection, demuxer(keep, keep), { signal: timeout }).catch((error: unknown) => {
+    if (!timeout.aborted) throw error;
+  });
   if (timeout.aborted) {
     // Kill the process by its PID, because Docker has no API to kill an exec process, and closing the connection leaves it running.
     const { Pid, Running } = (await call(exec.inspect())) as { Pid?: number; Running: boolean };

@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { Readable } from 'node:stream';
 import type { Clock, Timer } from '@kubelab/component-base';
 import { addressAt, networkSize, parseNetwork, splitList } from '@kubelab/component-base/ip';
@@ -59,7 +59,7 @@ export class HollowRuntime implements Runtime {
   async runPodSandbox(config: PodSandboxConfig): Promise<PodSandbox> {
     const { pod, attempt, namespaces } = config;
     const sandbox: PodSandbox = {
-      id: hash(`sandbox ${pod.uid} ${attempt}`),
+      id: hash('sha256', `sandbox ${pod.uid} ${attempt}`),
       pod,
       attempt,
       isReady: true,
@@ -87,7 +87,7 @@ export class HollowRuntime implements Runtime {
     if (this.#sandboxes.get(sandboxId)?.isReady !== true)
       throw new RuntimeError('not-found', 'no such sandbox');
     const { cpuShares = 0, cpuQuotaUs = 0, memoryBytes = 0 } = { ...config.resources };
-    const id = hash(`container ${pod.uid} ${name} ${attempt}`);
+    const id = hash('sha256', `container ${pod.uid} ${name} ${attempt}`);
     this.#containers.set(id, {
       id,
       pod,
@@ -292,9 +292,5 @@ function refusal(what: string): RuntimeError {
 }
 
 function imageId(image: string): string {
-  return `sha256:${hash(`image ${image}`)}`;
-}
-
-function hash(text: string): string {
-  return createHash('sha256').update(text).digest('hex');
+  return `sha256:${hash('sha256', `image ${image}`)}`;
 }
