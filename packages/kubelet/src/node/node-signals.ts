@@ -1,7 +1,7 @@
-import { statfs } from 'node:fs/promises';
 import type { Measurement, Measurements } from '../core/eviction-thresholds.ts';
 import { textOrEmpty } from '../files.ts';
 import type { ContainerStats } from '../runtime/types.ts';
+import { diskFigures } from '../volumes/volume-usage.ts';
 
 export interface NodeSignalsOptions {
   readonly rootDir: string;
@@ -35,15 +35,12 @@ interface Disk {
 }
 
 export async function diskSignals(path: string): Promise<Disk | undefined> {
-  try {
-    const { bavail, blocks, bsize, ffree, files } = await statfs(path);
-    return {
-      bytes: { available: bavail * bsize, capacity: blocks * bsize },
-      inodes: { available: ffree, capacity: files },
-    };
-  } catch {
-    return undefined; // the path does not exist yet
-  }
+  const disk = await diskFigures(path);
+  if (disk === undefined) return undefined; // the path does not exist yet
+  return {
+    bytes: { available: disk.availableBytes, capacity: disk.capacityBytes },
+    inodes: { available: disk.inodesFree, capacity: disk.inodes },
+  };
 }
 
 /** Measures available memory: the declared capacity minus the working set of all processes and pods, which excludes reclaimable caches. */

@@ -18,7 +18,7 @@ export interface VolumeUsage {
 export type UsageFigures = Omit<VolumeUsage, 'name' | 'claim'>;
 
 /** Returns the usage of the file system that contains a folder, or undefined for a block device. */
-export async function diskFigures(path: string): Promise<UsageFigures | undefined> {
+export async function diskFigures(path: string) {
   try {
     if (!(await stat(path)).isDirectory()) return undefined;
     const { bsize, blocks, bavail, bfree, files, ffree } = await statfs(path);
