@@ -16,10 +16,6 @@ export interface CgroupSettings {
 /** The folders of the QoS classes. Guaranteed pods are directly in `kubepods`. */
 export const QOS_FOLDERS = { Guaranteed: '', Burstable: '/burstable', BestEffort: '/besteffort' } as const;
 
-export function qosFolder(pod: PodObject): string {
-  return QOS_FOLDERS[podQosClass(pod)];
-}
-
 /** Returns the settings for a pod's cgroup. The cgroup has a limit if the pod sets one, or if all of its containers do. */
 export function podCgroupSettings(pod: PodObject, node: NodeSize): CgroupSettings {
   const limits = podLimits(pod);

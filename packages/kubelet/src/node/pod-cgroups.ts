@@ -1,3 +1,4 @@
+import { podQosClass } from '@kubelab/api';
 import { existsSync, writeFileSync } from 'node:fs';
 import { mkdir, readdir, readFile, rmdir, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
@@ -10,7 +11,6 @@ import {
   type CgroupSettings,
   podCgroupSettings,
   QOS_FOLDERS,
-  qosFolder,
   widest,
 } from '../core/pod-cgroup.ts';
 import { cpuShares, type NodeSize } from '../core/resources.ts';
@@ -80,7 +80,7 @@ export class PodCgroups {
 
   /** Creates the parent cgroup for the pod's containers. Returns undefined if the node does not permit that. */
   async prepare(pod: PodObject): Promise<string | undefined> {
-    const cgroup = `${this.#parent}${qosFolder(pod)}/pod${pod.metadata.uid}`;
+    const cgroup = `${this.#parent}${QOS_FOLDERS[podQosClass(pod)]}/pod${pod.metadata.uid}`;
     try {
       if (this.#isUnified) await this.#delegate(cgroup);
       await this.#weighClasses();

@@ -1,4 +1,4 @@
-import { ConfigMap, ignoring, type KubeObject, type ResourceType, RuntimeClass, Secret } from '@kubelab/api';
+import { ConfigMap, ignoring, type ResourceType, RuntimeClass, Secret } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import type { Clock } from '@kubelab/component-base';
 import { retryForbidden } from './retry-forbidden.ts';
@@ -44,14 +44,10 @@ export class ObjectStore {
     const known = this.#entries.get(key);
     if (known !== undefined && now - known.atMs < FRESH_MS) return known.object as Promise<T | undefined>;
     if (this.#entries.size >= ENTRIES_MAX) this.#entries.clear();
-    const object = this.#fetch(type, namespace, name);
+    const ref = namespace === '' ? { name } : { namespace, name };
+    const object = retryForbidden(this.#clock, () => this.#client.get(type, ref)).catch(ignoring('NotFound'));
     this.#entries.set(key, { atMs: now, object });
     object.catch(() => this.#entries.delete(key));
     return object;
-  }
-
-  async #fetch<T extends KubeObject>(type: ResourceType<T>, namespace: string, name: string) {
-    const ref = namespace === '' ? { name } : { namespace, name };
-    return retryForbidden(this.#clock, () => this.#client.get(type, ref)).catch(ignoring('NotFound'));
   }
 }

@@ -46,7 +46,7 @@ const SERVICES = [
 ] as const;
 const ANSWER_MS = 45_000;
 
-export function connectDraDriver(
+export async function connectDraDriver(
   name: string,
   socket: string,
   versions: readonly string[],
@@ -55,9 +55,7 @@ export function connectDraDriver(
   const spoken = SERVICES.find(({ version }) => versions.includes(version));
   if (spoken === undefined) {
     const known = SERVICES.map(({ version }) => version).join(' and ');
-    return Promise.reject(
-      new Error(`the driver supports ${versions.join(', ')}, but the kubelet supports only ${known}`),
-    );
+    throw new Error(`the driver supports ${versions.join(', ')}, but the kubelet supports only ${known}`);
   }
   const service = loadProto(spoken.proto).service(spoken.name);
   const channel = new Channel(`unix://${socket}`, { keepaliveTimeMs: 0 });
@@ -76,7 +74,7 @@ export function connectDraDriver(
   const health = versions.includes(HEALTH_SERVICE)
     ? new DraHealth({ channel, clock, onChange: onHealth })
     : undefined;
-  return Promise.resolve({
+  return {
     name,
     prepare: (claim) => call('NodePrepareResources', claim),
     unprepare: async (claim) => void (await call('NodeUnprepareResources', claim)),
@@ -92,5 +90,5 @@ export function connectDraDriver(
       health?.close();
       channel.close();
     },
-  });
+  };
 }

@@ -93,11 +93,8 @@ export async function dockerRuntime(options: DockerRuntimeOptions): Promise<Runt
     async createContainer(sandboxId: string, config: ContainerConfig) {
       const { seccomp } = config.security;
       const profile = seccomp.type === 'localhost' ? await readProfile(seccomp.path) : undefined;
-      const engineSecurity = { profile, hasSelinux: (await features()).seLinux };
-      const created = containerOptions(sandboxId, config, nodeName, {
-        ...engineSecurity,
-        ...options.logLimits,
-      });
+      const settings = { profile, hasSelinux: (await features()).seLinux, ...options.logLimits };
+      const created = containerOptions(sandboxId, config, nodeName, settings);
       if (!config.security.privileged) return createFresh(engine, created);
       privileges ??= call(engine.version()).then(({ Version }) => privilegedReplacement(Version));
       return createFresh(engine, withPrivileges(created, await privileges));

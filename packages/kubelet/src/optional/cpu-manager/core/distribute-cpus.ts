@@ -4,7 +4,7 @@
  */
 import { type CpuSet, sorted } from '../../../core/cpu-set.ts';
 import type { CpuTopology } from '../../topology-manager/core/cpu-topology.ts';
-import { type CpuOrder, NotEnoughCpusError, takeCpus } from './take-cpus.ts';
+import { type CpuOrder, takeCpus } from './take-cpus.ts';
 
 export interface Distribution {
   /** CPUs are only allocated in groups of this size, which is either the number of threads per core or 1. */
@@ -12,7 +12,7 @@ export interface Distribution {
   readonly order: CpuOrder;
 }
 
-/** Throws `NotEnoughCpusError`. */
+/** Throws if too few CPUs are free. */
 export function distributeCpus(
   topology: CpuTopology,
   freeIds: CpuSet,
@@ -20,8 +20,8 @@ export function distributeCpus(
   { groupSize, order }: Distribution,
 ): CpuSet {
   const free = topology.filter(({ id }) => freeIds.has(id));
-  if (count > free.length) throw new NotEnoughCpusError(count, free.length);
-  if (count === 0 || count % groupSize !== 0) return takeCpus(topology, freeIds, count, order);
+  if (count > free.length || count === 0 || count % groupSize !== 0)
+    return takeCpus(topology, freeIds, count, order);
   const byNode = Map.groupBy(free, ({ numaNode }) => numaNode);
   const groupsFree = new Map([...byNode].map(([node, cpus]) => [node, Math.floor(cpus.length / groupSize)]));
   const shares = evenShares(groupsFree, count / groupSize);

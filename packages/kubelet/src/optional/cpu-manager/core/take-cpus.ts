@@ -8,14 +8,7 @@ import { countOf, type Cpu, type CpuTopology, type Level } from '../../topology-
 /** `packed` uses all threads of a core before moving to the next core. `spread` takes one thread from each core first. */
 export type CpuOrder = 'packed' | 'spread';
 
-export class NotEnoughCpusError extends Error {
-  constructor(requested: number, available: number) {
-    super(`not enough cpus available to satisfy request: requested=${requested}, available=${available}`);
-    this.name = 'NotEnoughCpusError';
-  }
-}
-
-/** Takes `count` of the free CPUs. Throws `NotEnoughCpusError`. */
+/** Takes `count` of the free CPUs. Throws if too few are free. */
 export function takeCpus(
   topology: CpuTopology,
   freeIds: CpuSet,
@@ -23,7 +16,10 @@ export function takeCpus(
   order: CpuOrder = 'packed',
 ): CpuSet {
   let free = topology.filter(({ id }) => freeIds.has(id));
-  if (count > free.length) throw new NotEnoughCpusError(count, free.length);
+  if (count > free.length)
+    throw new Error(
+      `not enough cpus available to satisfy request: requested=${count}, available=${free.length}`,
+    );
   const taken = new Set<number>();
   const take = (cpus: readonly Cpu[]) => {
     for (const { id } of cpus) taken.add(id);
