@@ -17,7 +17,7 @@ import { assert, errorMessage } from '@kubelab/component-base';
 import { copyOf, type Cached } from '../shared/objects.ts';
 import type { CachedPod } from '../shared/pods.ts';
 import { printSelector } from '../shared/print-selector.ts';
-import type { MetricsClient } from './metrics-client.ts';
+import { type MetricsClient, withErrorPrefix } from './metrics-client.ts';
 import {
   type Proposal,
   type ReplicaLimits,
@@ -188,15 +188,6 @@ function selectorText({ selector }: Cached<MetricIdentifier>): string {
 
 function externalName({ name, selector }: Cached<MetricIdentifier>): string {
   return `external metric ${name}(${printSelector(selector)})`;
-}
-
-/** Prefixes the message of any error with `what`. */
-async function withErrorPrefix<T>(what: string, run: () => Promise<T>): Promise<T> {
-  try {
-    return await run();
-  } catch (error) {
-    throw new Error(`${what}${errorMessage(error)}`, { cause: error });
-  }
 }
 
 /** Returns the prefix for this metric's error message in a summary of several failures. */

@@ -1,7 +1,7 @@
-import { type APIGroupList, cpuMillis } from '@kubelab/api';
+import { type APIGroupList, cpuMillis, type CrossVersionObjectReference } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import { errorMessage, parseDuration } from '@kubelab/component-base';
-import type { ScaleClient, ScaleTarget } from '../shared/scale-client.ts';
+import type { ScaleClient } from '../shared/scale-client.ts';
 
 /** A metric value in milli-units, and the time of the measurement. */
 export interface PodMetric {
@@ -94,7 +94,7 @@ export class MetricsClient {
 
   async object(
     namespace: string,
-    described: ScaleTarget,
+    described: CrossVersionObjectReference,
     metric: string,
     metricSelector: string,
   ): Promise<number> {
@@ -140,12 +140,16 @@ export class MetricsClient {
   async #get<T>(path: string, query: Readonly<Record<string, string>>, api: string): Promise<T> {
     const words = Object.entries(query).filter(([, value]) => value !== '');
     const text = new URLSearchParams(words).toString();
-    try {
-      return await this.#client.raw<T>('get', text === '' ? path : `${path}?${text}`);
-    } catch (error) {
-      throw new Error(`unable to fetch metrics from ${api} metrics API: ${errorMessage(error)}`, {
-        cause: error,
-      });
-    }
+    const read = () => this.#client.raw<T>('get', text === '' ? path : `${path}?${text}`);
+    return withErrorPrefix(`unable to fetch metrics from ${api} metrics API: `, read);
+  }
+}
+
+/** Prefixes the message of any error with `what`. */
+export async function withErrorPrefix<T>(what: string, run: () => Promise<T>): Promise<T> {
+  try {
+    return await run();
+  } catch (error) {
+    throw new Error(`${what}${errorMessage(error)}`, { cause: error });
   }
 }

@@ -1,14 +1,7 @@
-import { isStatus, parseGroupVersion, type Scale } from '@kubelab/api';
+import { type CrossVersionObjectReference, isStatus, parseGroupVersion, type Scale } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import type { Clock } from '@kubelab/component-base';
 import { discover, isNotServed, type ServedType } from './discovery.ts';
-
-/** Refers to an object of any kind that the API server serves. */
-export interface ScaleTarget {
-  readonly apiVersion?: string | undefined;
-  readonly kind: string;
-  readonly name: string;
-}
 
 const DISCOVERY_MAX_AGE_MS = 30_000;
 const UPDATE_ATTEMPTS_MAX = 5;
@@ -24,7 +17,7 @@ export class ScaleClient {
     this.#clock = clock;
   }
 
-  async get(target: ScaleTarget, namespace: string): Promise<Scale> {
+  async get(target: CrossVersionObjectReference, namespace: string): Promise<Scale> {
     const ref = { namespace, name: target.name };
     const read = async () =>
       (await this.#client.get(await this.typeOf(target), ref, { subresource: 'scale' })) as Scale;
@@ -42,7 +35,7 @@ export class ScaleClient {
    * Sets the target's replica count. It uses an update instead of a patch, because upstream's RBAC role does not allow patching `scale`.
    * The update is retried on a conflict, which any change to the target's status can cause.
    */
-  async setReplicas(target: ScaleTarget, namespace: string, replicas: number): Promise<void> {
+  async setReplicas(target: CrossVersionObjectReference, namespace: string, replicas: number): Promise<void> {
     for (let attempt = 1; ; attempt++) {
       const scale: Scale = { ...(await this.get(target, namespace)), spec: { replicas } };
       // The request uses the target's path, but its body is a Scale.
@@ -60,7 +53,7 @@ export class ScaleClient {
    * Resolves the target's kind to an API resource, preferring a version that has the `scale` subresource. Throws if the API server does not
    * serve the kind.
    */
-  async typeOf({ apiVersion = 'v1', kind }: ScaleTarget): Promise<ServedType> {
+  async typeOf({ apiVersion = 'v1', kind }: CrossVersionObjectReference): Promise<ServedType> {
     const { group } = parseGroupVersion(apiVersion);
     const find = () => {
       const versions = this.#known?.types.filter((type) => type.group === group && type.kind === kind) ?? [];

@@ -1,4 +1,5 @@
 import {
+  type AttachedVolume,
   attachedVolumeName,
   attachmentName,
   type CSIDriver,
@@ -92,8 +93,6 @@ export function holdsVolumes(pod: CachedPod, node: Cached<Node> | undefined, now
   if (node.spec.taints?.some(({ key }) => key === OUT_OF_SERVICE) === true) return false;
   return isNodeReady(node) || nowMs - Date.parse(deletionTimestamp) < UNMOUNT_MS;
 }
-
-type AttachedVolume = { readonly name: string; readonly devicePath: string };
 
 /** Computes `volumesAttached` of a node's status from its attachments. Undefined if the status is up to date. */
 export function attachedVolumes(
