@@ -121,7 +121,7 @@ export function endpointSliceController({ client, informers, events }: Controlle
     };
     const wakeAll = ({ metadata }: DeepReadonly<Node>) => {
       wakeHinted();
-      for (const pod of podsOn(metadata.name)) wakeServicesOf(services, pod, enqueue);
+      for (const pod of podsOn(metadata.name)) wakeServicesOf(services, [pod], enqueue);
     };
     nodes.addHandler({
       onAdd: wakeAll,

@@ -1,5 +1,5 @@
 import { labelSetMatcher, objectKey, type Pod, semanticEqual, type Service } from '@kubelab/api';
-import type { Informer, ObjectKey } from '@kubelab/client';
+import type { Informer } from '@kubelab/client';
 import { endpointFacts, type CachedService } from './endpoint-address.ts';
 import type { CachedPod } from './pods.ts';
 import { type Enqueue, enqueueSelf } from './watching.ts';
@@ -15,31 +15,20 @@ export function watchServicesAndPods(
 ): void {
   enqueueSelf(services, enqueue);
   pods.addHandler({
-    onAdd: (pod) => void wakeServicesOf(services, pod, enqueue),
+    onAdd: (pod) => wakeServicesOf(services, [pod], enqueue),
     onUpdate: (old, pod) => {
       if (semanticEqual(endpointFacts(old), endpointFacts(pod))) return;
-      const woken = wakeServicesOf(services, pod, enqueue);
-      if (!semanticEqual(old.metadata.labels, pod.metadata.labels))
-        wakeServicesOf(services, old, enqueue, woken);
+      const hasSameLabels = semanticEqual(old.metadata.labels, pod.metadata.labels);
+      wakeServicesOf(services, hasSameLabels ? [pod] : [pod, old], enqueue);
     },
-    onDelete: (pod) => void wakeServicesOf(services, pod, enqueue),
+    onDelete: (pod) => wakeServicesOf(services, [pod], enqueue),
   });
 }
 
-/** Queues the Services that select the pod, except those in `already`. Returns all Services queued so far. */
-export function wakeServicesOf(
-  services: Informer<Service>,
-  pod: CachedPod,
-  enqueue: Enqueue,
-  already = new Set<ObjectKey>(),
-): Set<ObjectKey> {
-  for (const service of services.byNamespace(pod.metadata.namespace ?? '')) {
-    const key = objectKey(service);
-    if (already.has(key) || !isSelected(service, pod)) continue;
-    already.add(key);
-    enqueue(key);
-  }
-  return already;
+/** Queues each Service that selects any of the given versions of one pod. */
+export function wakeServicesOf(services: Informer<Service>, versions: CachedPod[], enqueue: Enqueue): void {
+  for (const service of services.byNamespace(versions[0]?.metadata.namespace ?? ''))
+    if (versions.some((pod) => isSelected(service, pod))) enqueue(objectKey(service));
 }
 
 /** Reports whether the Service has a selector. Controllers do not manage the endpoints of a Service without a selector. */
