@@ -7,6 +7,7 @@
  */
 import {
   type Endpoint,
+  type EndpointAddress,
   Endpoints,
   EndpointSlice,
   type EndpointSubset,
@@ -130,12 +131,10 @@ function mirror(source: Cached<Endpoints>): MirrorSlice[] {
 function endpointsOf(subset: Cached<EndpointSubset>): Endpoint[] {
   const toEndpoint =
     (isReady: boolean) =>
-    (address: NonNullable<Cached<EndpointSubset>['addresses']>[number]): Endpoint => ({
-      addresses: [address.ip],
+    ({ ip, ...target }: Cached<EndpointAddress>): Endpoint => ({
+      addresses: [ip],
       conditions: { ready: isReady },
-      ...(address.hostname === undefined ? {} : { hostname: address.hostname }),
-      ...(address.nodeName === undefined ? {} : { nodeName: address.nodeName }),
-      ...(address.targetRef === undefined ? {} : { targetRef: { ...address.targetRef } }),
+      ...target,
     });
   return [
     ...(subset.addresses ?? []).map(toEndpoint(true)),

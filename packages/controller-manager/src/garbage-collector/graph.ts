@@ -45,9 +45,6 @@ export class OwnerGraph {
   /** Deleted owners that still have dependents. */
   readonly #deleted = new Set<string>();
 
-  get size(): number {
-    return this.#nodes.size;
-  }
   get(uid: string): GraphNode | undefined {
     return this.#nodes.get(uid);
   }

@@ -35,7 +35,7 @@ export class UsageMonitors {
       this.#watched.get(name)?.stop.abort();
       const stop = new AbortController();
       this.#watched.set(name, { version: type.version, stop });
-      const store = new Footprints(type, this.#handlers, () => {
+      const store = footprintStore(type, this.#handlers, () => {
         stop.abort();
         this.#watched.delete(name);
         this.#handlers.onNotServed();
@@ -46,38 +46,35 @@ export class UsageMonitors {
   }
 }
 
-class Footprints implements ReflectorStore<KubeObject> {
-  readonly #known = new Map<string, { readonly namespace: string; readonly footprint: string }>();
-  readonly #type: ServedType;
-  readonly #handlers: Handlers;
-  readonly notServed: () => void;
+function footprintStore(
+  type: ServedType,
+  handlers: Handlers,
+  notServed: () => void,
+): ReflectorStore<KubeObject> {
+  const known = new Map<string, { readonly namespace: string; readonly footprint: string }>();
+  return {
+    replace,
+    upsert,
+    remove: ({ metadata }) => forget(metadata.uid, metadata.namespace ?? ''),
+    notServed,
+  };
 
-  constructor(type: ServedType, handlers: Handlers, notServed: () => void) {
-    this.#type = type;
-    this.#handlers = handlers;
-    this.notServed = notServed;
-  }
-
-  replace(objects: readonly KubeObject[]): void {
+  function replace(objects: readonly KubeObject[]): void {
     const present = new Set(objects.map(({ metadata }) => metadata.uid));
-    for (const [uid, { namespace }] of this.#known) if (!present.has(uid)) this.#forget(uid, namespace);
-    for (const object of objects) this.upsert(object);
+    for (const [uid, { namespace }] of known) if (!present.has(uid)) forget(uid, namespace);
+    for (const object of objects) upsert(object);
   }
 
-  upsert(object: KubeObject): void {
+  function upsert(object: KubeObject): void {
     const { uid, namespace = '' } = object.metadata;
-    const footprint = this.#handlers.footprint(this.#type, object);
-    const before = this.#known.get(uid)?.footprint ?? footprint;
-    this.#known.set(uid, { namespace, footprint });
-    if (before !== footprint) this.#handlers.onChange(namespace);
+    const footprint = handlers.footprint(type, object);
+    const before = known.get(uid)?.footprint ?? footprint;
+    known.set(uid, { namespace, footprint });
+    if (before !== footprint) handlers.onChange(namespace);
   }
 
-  remove({ metadata }: KubeObject): void {
-    this.#forget(metadata.uid, metadata.namespace ?? '');
-  }
-
-  #forget(uid: string, namespace: string): void {
-    this.#known.delete(uid);
-    this.#handlers.onChange(namespace);
+  function forget(uid: string, namespace: string): void {
+    known.delete(uid);
+    handlers.onChange(namespace);
   }
 }

@@ -60,9 +60,7 @@ export function tokensController(
     const isFilled = Object.entries(wanted).every(([field, value]) => has[field] === value);
     if (isFilled && has['token'] !== undefined && secret.metadata.annotations?.[ACCOUNT_UID] !== undefined)
       return;
-    const serviceAccountUid = account.metadata.uid;
-    const subject = { namespace, serviceAccount: account.metadata.name, serviceAccountUid, secret: name };
-    const token = has['token'] ?? base64(options.signer.sign(subject));
+    const token = has['token'] ?? base64(options.signer.sign(account, name));
     const annotations = { ...secret.metadata.annotations, [ACCOUNT_UID]: account.metadata.uid };
     await client.update(Secret, {
       ...secret,
@@ -70,14 +68,6 @@ export function tokensController(
       data: { ...has, ...wanted, token },
     });
   }
-}
-
-/** The content of a legacy token. It does not expire, and is valid as long as its Secret exists. */
-interface TokenSubject {
-  readonly namespace: string;
-  readonly serviceAccount: string;
-  readonly serviceAccountUid: string;
-  readonly secret: string;
 }
 
 /** Signs tokens with the cluster's service-account key (RSA or P-256, PEM). Throws if the text is not such a key. */
@@ -92,14 +82,16 @@ export class TokenSigner {
     this.#header = encode({ alg: this.#key.asymmetricKeyType === 'rsa' ? 'RS256' : 'ES256', kid });
   }
 
-  sign({ namespace, serviceAccount, serviceAccountUid, secret }: TokenSubject): string {
+  /** Signs a legacy token. It does not expire, and is valid as long as its Secret exists. */
+  sign(account: Cached<ServiceAccount>, secret: string): string {
+    const { namespace = '', name, uid } = account.metadata;
     const claims = {
       iss: 'kubernetes/serviceaccount',
       'kubernetes.io/serviceaccount/namespace': namespace,
       'kubernetes.io/serviceaccount/secret.name': secret,
-      'kubernetes.io/serviceaccount/service-account.name': serviceAccount,
-      'kubernetes.io/serviceaccount/service-account.uid': serviceAccountUid,
-      sub: `system:serviceaccount:${namespace}:${serviceAccount}`,
+      'kubernetes.io/serviceaccount/service-account.name': name,
+      'kubernetes.io/serviceaccount/service-account.uid': uid,
+      sub: `system:serviceaccount:${namespace}:${name}`,
     };
     const text = `${this.#header}.${encode(claims)}`;
     const key = { key: this.#key, dsaEncoding: 'ieee-p1363' as const };
