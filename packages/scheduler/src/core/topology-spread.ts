@@ -30,14 +30,18 @@ export function spreadConstraints(
   whenUnsatisfiable: 'DoNotSchedule' | 'ScheduleAnyway',
   defaults: readonly DefaultConstraint[],
 ): SpreadConstraint[] {
-  const isMeant = (constraint: DefaultConstraint) => constraint.whenUnsatisfiable === whenUnsatisfiable;
   const own = pod.spec.topologySpreadConstraints ?? [];
-  if (own.length === 0) return defaultConstraints(pod, cluster, defaults.filter(isMeant));
-  return own.filter(isMeant).map((constraint) => ({
+  const all: typeof own = own.length === 0 ? defaults : own;
+  const constraints = all.filter((constraint) => constraint.whenUnsatisfiable === whenUnsatisfiable);
+  if (constraints.length === 0) return [];
+  // The default constraints spread the pods of the same Service or controller, so they do not apply to a pod that has neither.
+  const siblings = own.length === 0 ? cluster.objects.ownerSelector(pod) : undefined;
+  if (own.length === 0 && siblings === undefined) return [];
+  return constraints.map((constraint) => ({
     topologyKey: constraint.topologyKey,
     maxSkew: constraint.maxSkew,
     minDomains: constraint.minDomains ?? 1,
-    selector: selectorOf(constraint, pod.metadata.labels),
+    selector: siblings ?? selectorOf(constraint, pod.metadata.labels),
     honorsAffinity: constraint.nodeAffinityPolicy !== 'Ignore',
     honorsTaints: constraint.nodeTaintsPolicy === 'Honor',
   }));
@@ -48,25 +52,6 @@ export type DefaultConstraint = Pick<
   TopologySpreadConstraint,
   'maxSkew' | 'topologyKey' | 'whenUnsatisfiable'
 >;
-
-/** Returns the default constraints for a pod that has none of its own. They spread the pods of the same Service or controller. */
-function defaultConstraints(
-  pod: AnyPod,
-  { objects }: ClusterView,
-  defaults: readonly DefaultConstraint[],
-): SpreadConstraint[] {
-  if (defaults.length === 0) return [];
-  const selector = objects.ownerSelector(pod);
-  if (selector === undefined) return [];
-  return defaults.map(({ topologyKey, maxSkew }) => ({
-    topologyKey,
-    maxSkew,
-    selector,
-    minDomains: 1,
-    honorsAffinity: true,
-    honorsTaints: false,
-  }));
-}
 
 /** Returns a predicate that tells whether the pods on a node count towards the constraint. */
 export function nodeCounter(pod: AnyPod, constraint: SpreadConstraint): (node: NodeInfo) => boolean {
