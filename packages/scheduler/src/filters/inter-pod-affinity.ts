@@ -10,9 +10,7 @@ export const interPodAffinity: FilterPlugin = {
     const repelled = repelledBy(pod, cluster);
     const { affinity, antiAffinity } = pod;
     if (repelled.isEmpty && affinity.length === 0 && antiAffinity.length === 0) return undefined;
-    const near = new TopologyCounts();
-    const far = new TopologyCounts();
-    countMatches(pod, cluster, near, far);
+    const { near, far } = countMatches(pod, cluster);
     // If no existing pod matches the affinity terms but this pod matches them itself, allow it. Otherwise the first pod of such a group
     // could never be scheduled.
     const isFirst = near.isEmpty && affinity.every((term) => termMatches(term, pod.pod, cluster.objects));
@@ -47,14 +45,11 @@ function repelledBy({ pod }: PodInfo, { nodes, objects }: ClusterView): Topology
   return counts;
 }
 
-function countMatches(
-  pod: PodInfo,
-  { nodes, objects }: ClusterView,
-  near: TopologyCounts,
-  far: TopologyCounts,
-): void {
-  const { affinity, antiAffinity } = pod;
-  if (affinity.length === 0 && antiAffinity.length === 0) return;
+/** Counts the existing pods in each topology domain that match the pod's affinity (`near`) and anti-affinity (`far`). */
+function countMatches({ affinity, antiAffinity }: PodInfo, { nodes, objects }: ClusterView) {
+  const near = new TopologyCounts();
+  const far = new TopologyCounts();
+  if (affinity.length === 0 && antiAffinity.length === 0) return { near, far };
   for (const node of nodes) {
     for (const { pod: other } of node.pods()) {
       // A pod only counts for affinity if it matches every term.
@@ -65,4 +60,5 @@ function countMatches(
         if (termMatches(term, other, objects)) far.add(node, term.topologyKey, 1);
     }
   }
+  return { near, far };
 }

@@ -1,4 +1,5 @@
 import { type AllocationResult, nodeSelectorMatcher, podRequests } from '@kubelab/api';
+import { oncePer } from '@kubelab/component-base';
 import { type DevicePlan, type Rejection, unresolvable } from '../../core/framework.ts';
 import type { AnyNode } from '../../core/node-info.ts';
 import type { AnyPod } from '../../core/pod-info.ts';
@@ -37,7 +38,6 @@ export class PodPlan implements DevicePlan {
   readonly refused = new Set<AnyClaim>();
   readonly #input: PlanInput;
   readonly #open: readonly AnyClaim[];
-  readonly #known = new WeakMap<AnyNode, NodePlan | string>();
   readonly #nodesWithErrors = new WeakSet<AnyNode>();
 
   constructor(input: PlanInput) {
@@ -52,11 +52,8 @@ export class PodPlan implements DevicePlan {
       : undefined;
   }
 
-  on(node: AnyNode): NodePlan | string {
-    let plan = this.#known.get(node);
-    if (plan === undefined) this.#known.set(node, (plan = this.#make(node)));
-    return plan;
-  }
+  /** Returns the plan for the node, or the reason why the node is unsuitable. */
+  readonly on = oncePer((node: AnyNode) => this.#make(node));
 
   /**
    * Returns a score for the node. The earlier the alternatives that it satisfies in the claims' `firstAvailable` lists, the higher the
