@@ -22,7 +22,7 @@ import { flags as flagSpecs } from './flags.ts';
 import { buildProfile, DEFAULT_SCHEDULER_NAME } from './profile.ts';
 import { Scheduler } from './scheduler.ts';
 import { Extender } from './shell/extender.ts';
-import { noMetrics, type SchedulerMetrics } from './shell/metrics.ts';
+import type { SchedulerMetrics } from './shell/prometheus-metrics.ts';
 
 type Context = ComponentContext<typeof flagSpecs>;
 
@@ -102,10 +102,10 @@ async function serveMetrics(
   client: KubeClient,
   features: FeatureGates,
   isSynced: () => boolean,
-): Promise<SchedulerMetrics> {
+): Promise<SchedulerMetrics | undefined> {
   const { flags, clock, log, onStop } = context;
   const reviews = await reviewClients(context);
-  if (flags['secure-port'] === 0) return noMetrics;
+  if (flags['secure-port'] === 0) return undefined;
   const { prometheusMetrics } = await import('./shell/prometheus-metrics.ts');
   const { metrics, registry } = prometheusMetrics();
   const stopServing = await serveSecurely({

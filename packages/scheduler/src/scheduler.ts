@@ -45,7 +45,6 @@ import {
   pickBest,
   prepareFilters,
   scoreByRule,
-  scoreNodes,
   totalsOf,
 } from './core/select-node.ts';
 import { type Comparison, DecisionLog, placed } from './decisions/decision-log.ts';
@@ -55,11 +54,12 @@ import { insufficient, withoutDevices } from './filters/node-resources-fit.ts';
 import { PARTS } from './optional/parts.ts';
 import { DEFAULT_SCHEDULER_NAME } from './profile.ts';
 import { askExtenders, type Extender } from './shell/extender.ts';
-import { defaultBinder, nominate, volumePreBind } from './shell/bind.ts';
+import { defaultBinder, volumePreBind } from './shell/bind.ts';
 import { clusterObjects } from './shell/cluster-objects.ts';
 import { watchCluster } from './shell/events.ts';
-import { type AttemptResult, noMetrics, type SchedulerMetrics } from './shell/metrics.ts';
+import { patchPodStatus } from './shell/pod-status.ts';
 import { evictVictims } from './shell/preempt.ts';
+import type { AttemptResult, SchedulerMetrics } from './shell/prometheus-metrics.ts';
 import { reportFailure } from './shell/report-failure.ts';
 
 export type SchedulerDeps = ControllerDeps;
@@ -70,7 +70,7 @@ export interface SchedulerOptions {
   readonly backoffMaxMs?: number | undefined;
   readonly binder?: BindPlugin;
   readonly extenders?: readonly Extender[];
-  readonly metrics?: SchedulerMetrics;
+  readonly metrics?: SchedulerMetrics | undefined;
   /** Whether the pods of a PodGroup with a gang policy are placed together or not at all. */
   readonly isGangScheduling?: boolean;
   /** Whether taints from DeviceTaintRules apply to devices, in addition to the taints that drivers set. */
@@ -91,7 +91,7 @@ export class Scheduler {
   readonly #preBinds: readonly PreBindPlugin[];
   readonly #binder: BindPlugin;
   readonly #extenders: readonly Extender[];
-  readonly #metrics: SchedulerMetrics;
+  readonly #metrics: SchedulerMetrics | undefined;
   readonly #groups: Informer<PodGroup> | undefined;
   /** Number of changes in the cluster since the start. */
   #changeCount = 0;
@@ -145,8 +145,8 @@ export class Scheduler {
     ];
     this.#binder = options.binder ?? defaultBinder(client);
     this.#extenders = options.extenders ?? [];
-    this.#metrics = options.metrics ?? noMetrics;
-    this.#metrics.watchQueue(this.#queue);
+    this.#metrics = options.metrics;
+    this.#metrics?.watchQueue(this.#queue);
     this.#groups = options.isGangScheduling === true ? informers.of(PodGroup) : undefined;
     const groupChanged = () => happened('PodGroup');
     this.#groups?.addHandler({ onAdd: groupChanged, onUpdate: groupChanged });
@@ -157,6 +157,7 @@ export class Scheduler {
       isOurs: (name) => this.#profiles.has(name || DEFAULT_SCHEDULER_NAME),
       nowMs: () => clock.monotonic(),
       mayAccept: (plugin, pod, nodeName) => this.#mayAccept(plugin, pod, nodeName),
+      happened,
       wake,
       onWaiting: (pod) => this.#causes.set(pod, currentCauses()),
     });
@@ -221,7 +222,7 @@ export class Scheduler {
     if (group !== undefined && this.#scheduleGang(queued, profile, group, signal)) return;
     const startMs = this.#deps.clock.monotonic();
     const tell = (result: AttemptResult) =>
-      this.#metrics.attempted(result, profile.schedulerName, this.#deps.clock.monotonic() - startMs);
+      this.#metrics?.attempted(result, profile.schedulerName, this.#deps.clock.monotonic() - startMs);
     const cluster = this.#cluster();
     const search = { cluster, nominations: this.#nominator.all(), firstIndex: this.#nextNode };
     const found = findFeasible(info, profile, search);
@@ -310,8 +311,7 @@ export class Scheduler {
     const { info } = queued;
     assert(
       !hasFit(profile) ||
-        insufficient({ requests: withoutDevices(info.requests, node, this.#objects.devices) }, node)
-          .length === 0,
+        insufficient(withoutDevices(info.requests, node, this.#objects.devices), node).length === 0,
       'SCHED-1',
       `${info.key} on ${node.name}`,
     );
@@ -347,9 +347,8 @@ export class Scheduler {
       if (this.#changeCount !== changesBefore) this.#queue.moveOn('NodeAdd', this.#deps.clock.monotonic());
       return false;
     }
-    const scores = scoreNodes(info, profile, cluster, nodes).map(
-      (score, index) => score + (answer.scores[index] ?? 0),
-    );
+    const totals = totalsOf(scoreByRule(info, profile, cluster, nodes), nodes.length);
+    const scores = totals.map((total, index) => total + (answer.scores[index] ?? 0));
     const node = pickBest(nodes, scores, this.#deps.random);
     const filters = prepareFilters(info, profile, this.#cluster());
     if (!node.isKnown || !Array.isArray(filters) || runFilters(node, filters) !== undefined)
@@ -382,9 +381,10 @@ export class Scheduler {
     const { name: nodeName, node } = place;
     const { events, log, clock } = this.#deps;
     const { pod, key } = queued.info;
+    // Set `status.nominatedNodeName`, so that other components, such as an autoscaler, know where the pod is about to be bound.
     // Do not await the nomination yet, because the `preBind` plugins must reserve the pod's devices without waiting for it.
     const nomination = this.#preBinds.some((plugin) => plugin.hasWork?.(pod))
-      ? nominate(this.#deps.client, pod, nodeName).catch((err: unknown) =>
+      ? patchPodStatus(this.#deps.client, pod, { nominatedNodeName: nodeName }).catch((err: unknown) =>
           log.info('failed to nominate pod', { key, err }),
         )
       : undefined;
@@ -463,7 +463,7 @@ export class Scheduler {
     const plan = planPreemption(info, { profile, cluster, nominations: this.#nominator.all(), diagnosis });
     if (plan.nodeName === undefined) return plan;
     const { nodeName, victims } = plan;
-    this.#metrics.preempted(victims.length);
+    this.#metrics?.preempted(victims.length);
     log.info('preempting', { key: info.key, node: nodeName, victims: victims.map(({ key }) => key) });
     this.#nominator.nominate(info, nodeName);
     evictVictims(info.pod, plan, this.#deps).catch((error: unknown) => {

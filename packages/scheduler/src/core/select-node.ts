@@ -125,16 +125,6 @@ export function runFiltersWithNominated(
   return runFilters(node, filters);
 }
 
-/** Returns each node's weighted total score, in the order of `nodes`. */
-export function scoreNodes(
-  pod: PodInfo,
-  profile: Profile,
-  cluster: ClusterView,
-  nodes: readonly NodeInfo[],
-): number[] {
-  return totalsOf(scoreByRule(pod, profile, cluster, nodes), nodes.length);
-}
-
 /** One plugin's weighted scores for all nodes. */
 export interface RuleScores {
   readonly plugin: string;
@@ -158,6 +148,7 @@ export function scoreByRule(
   });
 }
 
+/** Returns each node's total score, in the order of the nodes. */
 export function totalsOf(rules: readonly RuleScores[], count: number): number[] {
   const totals: number[] = [];
   for (let index = 0; index < count; index++) {

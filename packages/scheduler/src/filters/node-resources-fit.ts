@@ -1,7 +1,6 @@
 import type { ResourceAmounts } from '@kubelab/api';
 import type { DevicePlans, FilterPlugin } from '../core/framework.ts';
 import type { NodeInfo } from '../core/node-info.ts';
-import type { PodInfo } from '../core/pod-info.ts';
 
 /** Rejects nodes without enough free CPU, memory, ephemeral storage or extended resources, or without room for another pod. */
 export const nodeResourcesFit = nodeResourcesFitWith();
@@ -29,7 +28,7 @@ export function nodeResourcesFitWith(
       return (node) => {
         if (!isFull(node) && !names.some((name) => lacks(node, name, counted[name] ?? 0))) return undefined;
         const requests = withoutDevices(counted, node, objects.devices);
-        const reasons = insufficient({ requests }, node);
+        const reasons = insufficient(requests, node);
         if (reasons.length === 0) return undefined;
         // The request exceeds the node's total capacity, so removing pods would not help.
         const isUnresolvable = Object.entries(requests).some(
@@ -54,10 +53,10 @@ export function withoutDevices(
   return Object.fromEntries(Object.entries(requests).filter(([name]) => !isDevice(name)));
 }
 
-export function insufficient(pod: Pick<PodInfo, 'requests'>, node: NodeInfo): string[] {
+export function insufficient(requests: ResourceAmounts, node: NodeInfo): string[] {
   const reasons: string[] = [];
   if (isFull(node)) reasons.push('Too many pods');
-  for (const [name, amount] of Object.entries(pod.requests))
+  for (const [name, amount] of Object.entries(requests))
     if (lacks(node, name, amount)) reasons.push(`Insufficient ${name}`);
   return reasons;
 }

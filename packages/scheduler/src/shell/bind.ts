@@ -52,13 +52,6 @@ async function isBoundTo(client: KubeClient, pod: AnyPod, nodeName: string): Pro
   }
 }
 
-/** Sets `status.nominatedNodeName`, so that other components, such as an autoscaler, know where the pod is about to be bound. */
-export function nominate(client: KubeClient, pod: AnyPod, nominatedNodeName: string): Promise<unknown> {
-  const { name, namespace, uid } = pod.metadata;
-  const patch = { metadata: { uid }, status: { nominatedNodeName } };
-  return client.patch(Pod, { name, namespace }, patch, { subresource: 'status' });
-}
-
 const CLAIM_POLL_MS = 500;
 const CLAIM_TIMEOUT_MS = 10 * 60_000;
 

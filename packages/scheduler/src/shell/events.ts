@@ -27,6 +27,8 @@ export interface EventSinks {
   nowMs(): number;
   /** Reports whether the plugin currently accepts the pod on this node. */
   mayAccept(plugin: string, pod: PodInfo, nodeName: string): boolean;
+  /** Requeues the waiting pods that the event may help. */
+  readonly happened: (event: ClusterEvent) => void;
   /** Called when there may be something to schedule. */
   wake(): void;
   /** Called with each version of a pod that is queued. */
@@ -38,7 +40,7 @@ const LIVE_PODS = { fieldSelector: 'status.phase!=Succeeded,status.phase!=Failed
 
 /** Registers the scheduler's event handlers, and returns the pod informer. */
 export function watchCluster(informers: InformerFactory, sinks: EventSinks): Informer<Pod> {
-  const { cache, queue, nominator } = sinks;
+  const { cache, queue, nominator, happened } = sinks;
   const pods = informers.filtered(Pod, LIVE_PODS);
   pods.addHandler({
     onAdd: (pod) => setPod(undefined, pod),
@@ -66,11 +68,6 @@ export function watchCluster(informers: InformerFactory, sinks: EventSinks): Inf
       !semanticEqual(old.metadata.labels, metadata.labels) && happened('Namespace'),
   });
   return pods;
-
-  function happened(...events: readonly ClusterEvent[]): void {
-    for (const event of events) queue.moveOn(event, sinks.nowMs());
-    sinks.wake();
-  }
 
   function happenedOn(nodeName: string, ...events: readonly ClusterEvent[]): void {
     const mayAccept = (plugin: string, pod: PodInfo) => sinks.mayAccept(plugin, pod, nodeName);

@@ -3,6 +3,7 @@ import type { EventRecorder, KubeClient } from '@kubelab/client';
 import { type Clock, rfc3339 } from '@kubelab/component-base';
 import type { Candidate } from '../core/preemption.ts';
 import type { AnyPod } from '../core/pod-info.ts';
+import { patchPodStatus } from './pod-status.ts';
 
 /**
  * Adds a `DisruptionTarget` condition to each victim, deletes it, and emits a `Preempted` event. The preemptor is retried once the victims
@@ -26,9 +27,8 @@ export async function evictVictims(
         observedGeneration: victim.metadata.generation,
         lastTransitionTime: rfc3339(clock.now()),
       };
-      const patch = { metadata: { uid }, status: { conditions: [condition] } };
       try {
-        await client.patch(Pod, { name, namespace }, patch, { subresource: 'status' });
+        await patchPodStatus(client, victim, { conditions: [condition] });
         await client.delete(Pod, { name, namespace }, { preconditions: { uid } });
         const message = `Preempted by pod ${pod.metadata.uid} on node ${nodeName}`;
         events.event(victim, 'Normal', 'Preempted', message);

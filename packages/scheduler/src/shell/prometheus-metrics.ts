@@ -1,6 +1,14 @@
 import { Counter, Gauge, Histogram, Registry } from '@kubelab/component-base/metrics';
 import type { SchedulingQueue } from '../core/queue.ts';
-import type { SchedulerMetrics } from './metrics.ts';
+
+export type AttemptResult = 'scheduled' | 'unschedulable' | 'error';
+
+/** The scheduler's metrics. The metrics library is only loaded if they can be scraped. */
+export interface SchedulerMetrics {
+  watchQueue(queue: Pick<SchedulingQueue, 'counts'>): void;
+  attempted(result: AttemptResult, profile: string, tookMs: number): void;
+  preempted(victimCount: number): void;
+}
 
 /** Creates the scheduler's Prometheus metrics, which have the same names as upstream's. */
 export function prometheusMetrics(): { readonly metrics: SchedulerMetrics; readonly registry: Registry } {

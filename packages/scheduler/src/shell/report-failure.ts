@@ -1,7 +1,8 @@
-import { getCondition, Pod, setCondition } from '@kubelab/api';
+import { getCondition, objectKey, setCondition } from '@kubelab/api';
 import type { ControllerDeps } from '@kubelab/client';
 import { errorMessage, rfc3339 } from '@kubelab/component-base';
 import type { AnyPod } from '../core/pod-info.ts';
+import { patchPodStatus } from './pod-status.ts';
 
 export interface Failure {
   readonly reason: 'Unschedulable' | 'SchedulerError';
@@ -32,11 +33,8 @@ export function reportFailure(
   if (isKnown && isNominated) return;
   const condition = { type: 'PodScheduled', status: 'False', reason, message, observedGeneration };
   const conditions = setCondition(old === undefined ? [] : [old], condition, rfc3339(clock.now()));
-  const { name, namespace, uid } = pod.metadata;
   const status = nominatedNodeName === undefined ? { conditions } : { conditions, nominatedNodeName };
-  client
-    .patch(Pod, { name, namespace }, { metadata: { uid }, status }, { subresource: 'status' })
-    .catch((error: unknown) =>
-      log.info('failed to update pod condition', { key: `${namespace}/${name}`, err: errorMessage(error) }),
-    );
+  patchPodStatus(client, pod, status).catch((error: unknown) =>
+    log.info('failed to update pod condition', { key: objectKey(pod), err: errorMessage(error) }),
+  );
 }

@@ -9,7 +9,7 @@ import type { AnyClaim } from './core/types.ts';
 export class ClaimCache {
   readonly #informer;
   readonly #written = new Map<string, AnyClaim>();
-  readonly #waiting = new Set<() => void>();
+  #nextChange = Promise.withResolvers<void>();
   readonly #onChange: () => void;
 
   constructor(informers: InformerFactory, onChange: () => void) {
@@ -47,22 +47,15 @@ export class ClaimCache {
     this.#changed();
   }
 
-  /** Resolves after the next change of any claim, or when the signal is aborted. */
-  nextChange(signal: AbortSignal): Promise<void> {
-    return new Promise((resolve) => {
-      const done = () => {
-        this.#waiting.delete(done);
-        signal.removeEventListener('abort', done);
-        resolve();
-      };
-      this.#waiting.add(done);
-      signal.addEventListener('abort', done, { once: true });
-    });
+  /** Resolves after the next change of any claim. */
+  nextChange(): Promise<void> {
+    return this.#nextChange.promise;
   }
 
   #changed(): void {
     this.#onChange();
-    for (const wake of [...this.#waiting]) wake();
+    this.#nextChange.resolve();
+    this.#nextChange = Promise.withResolvers();
   }
 }
 

@@ -3,8 +3,6 @@ import {
   type AllocationResult,
   type DeepReadonly,
   isStatus,
-  type PodExtendedResourceClaimStatus,
-  Pod,
   ResourceClaim,
 } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
@@ -109,13 +107,6 @@ export class ClaimWriter {
     });
     this.#deps.cache.wrote(created);
     return created;
-  }
-
-  async updatePodStatus({ metadata }: AnyPod, status: PodExtendedResourceClaimStatus): Promise<void> {
-    const { namespace = '', name, uid } = metadata;
-    const patch = { metadata: { uid }, status: { extendedResourceClaimStatus: status } };
-    const options = { type: 'strategic', subresource: 'status' } as const;
-    await this.#deps.client.patch(Pod, { namespace, name }, patch, options);
   }
 
   async delete(claim: AnyClaim): Promise<void> {

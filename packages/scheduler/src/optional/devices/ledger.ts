@@ -14,18 +14,18 @@ import {
   ResourceSlice,
 } from '@kubelab/api';
 import type { ControllerDeps } from '@kubelab/client';
-import { assert } from '@kubelab/component-base';
+import { assert, oncePer } from '@kubelab/component-base';
 import type { DevicePlans, PreBindPlugin } from '../../core/framework.ts';
 import type { AnyNode } from '../../core/node-info.ts';
 import type { AnyPod } from '../../core/pod-info.ts';
 import { anyChange } from '../../shell/events.ts';
+import { patchPodStatus } from '../../shell/pod-status.ts';
 import { readinessOf } from './core/binding-conditions.ts';
 import { devicesInUse } from './core/in-use.ts';
 import { newestSlices, poolsFor, withTaints } from './core/pools.ts';
 import {
   type AnyClaim,
   type AnyDeviceClass,
-  type AnySlice,
   deviceId,
   type DevicesInUse,
   type DeviceWorld,
@@ -61,8 +61,7 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
   #selectors: Selectors | undefined;
   /** Derived from the current claims and slices, and computed lazily. */
   #inUse: DevicesInUse | undefined;
-  #newest: ReadonlyMap<string, readonly AnySlice[]> | undefined;
-  #pools = new WeakMap<AnyNode, readonly Pool[]>();
+  #pools: ((node: AnyNode) => readonly Pool[]) | undefined;
   /** The plan for the pod that is being scheduled. */
   #plan:
     | { readonly pod: AnyPod; readonly plan: PodPlan | string | undefined; readonly madeMs: number }
@@ -81,8 +80,7 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
     this.#classes.addHandler(anyChange(classChanged));
     let isLoading = false;
     const slicesChanged = () => {
-      this.#newest = undefined;
-      this.#pools = new WeakMap();
+      this.#pools = undefined;
       this.#plan = undefined;
       if (isLoading) return;
       isLoading = true;
@@ -199,12 +197,11 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
   }
 
   #poolsFor(node: AnyNode): readonly Pool[] {
-    let pools = this.#pools.get(node);
-    if (pools === undefined) {
-      this.#newest ??= newestSlices(withTaints(this.#slices.list(), this.#taintRules?.list()));
-      this.#pools.set(node, (pools = poolsFor(node, this.#newest)));
+    if (this.#pools === undefined) {
+      const newest = newestSlices(withTaints(this.#slices.list(), this.#taintRules?.list()));
+      this.#pools = oncePer((each: AnyNode) => poolsFor(each, newest));
     }
-    return pools;
+    return this.#pools(node);
   }
 
   #findInUse(): DevicesInUse {
@@ -263,8 +260,11 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
     if (extended === undefined) return;
     const claim = await this.#writer.createExtended(extended.claim, pod);
     await this.#writer.bind(claim, pod, allocations.get(extended.claim));
-    const requestMappings = [...extended.mappings];
-    await this.#writer.updatePodStatus(pod, { requestMappings, resourceClaimName: claim.metadata.name });
+    const extendedResourceClaimStatus = {
+      requestMappings: extended.mappings,
+      resourceClaimName: claim.metadata.name,
+    };
+    await patchPodStatus(this.#deps.client, pod, { extendedResourceClaimStatus });
   }
 
   /** Waits until the drivers have made the devices ready. */
@@ -290,7 +290,7 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
         }
         const turn = new AbortController();
         const either = AbortSignal.any([signal, turn.signal]);
-        await Promise.race([this.#claims.nextChange(either), clock.sleep(READINESS_POLL_MS, either)]);
+        await Promise.race([this.#claims.nextChange(), clock.sleep(READINESS_POLL_MS, either)]);
         turn.abort();
         signal.throwIfAborted();
       }
