@@ -29,7 +29,7 @@ export function Members({ lab, leaders, onAct }: Props) {
         const members = lab.members.filter(({ kind }) => kinds.includes(kind));
         return members.length === 0 ? null : (
           <div key={title}>
-            <h2>{title}</h2>
+            <h2 class="label">{title}</h2>
             {members.map((member) => (
               <MemberRow key={member.name} member={member} leaders={leaders} onAct={onAct} />
             ))}

@@ -140,7 +140,7 @@ function Overview({ kind, object }: { kind: Kind; object: AnyObject }) {
             {status?.conditions?.map((condition) => (
               <li key={condition.type}>
                 <b>{condition.type}</b>{' '}
-                <span class={`state is-${condition.status.toLowerCase()}`}>{condition.status}</span>
+                <span class={`label state is-${condition.status.toLowerCase()}`}>{condition.status}</span>
                 <p>{plainText([condition.reason, condition.message].filter(Boolean).join(': '), 600)}</p>
               </li>
             ))}

@@ -78,7 +78,7 @@ function KindList({ list, chosen }: { list: readonly Kind[]; chosen: Kind | unde
       </select>
       {sections.map(({ title, kinds: found }) => (
         <div key={title} class="kinds-section">
-          <h2>{title}</h2>
+          <h2 class="label">{title}</h2>
           {found.map((kind) => (
             <a
               key={kind.group + kind.resource}
