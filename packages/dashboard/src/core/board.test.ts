@@ -87,7 +87,6 @@ suite('the board', () => {
     assert.deepEqual(calm, {
       headline: 'Three nodes, all ready.',
       detail: '1 pod is running.',
-      isCalm: true,
     });
     const broken = summarize(
       [...three.slice(1), node('node-1', 'Unknown')],
@@ -96,7 +95,6 @@ suite('the board', () => {
     assert.deepEqual(broken, {
       headline: 'node-1 is not ready.',
       detail: '1 pod is running, 1 is starting.',
-      isCalm: false,
     });
     assert.equal(summarize([], []).headline, 'No node has joined yet.');
   });

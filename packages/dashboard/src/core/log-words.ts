@@ -2,24 +2,13 @@
 export interface LogEntry {
   readonly index: number;
   readonly term: number;
-  readonly operation: LogOperation;
+  /** `create`, `update`, `delete`, `other`, or one of etcd's own operations in `OWN`. */
+  readonly operation: string;
   /** The keys that the entry writes. Empty for etcd's internal entries, such as membership changes. */
   readonly keys: readonly string[];
 }
 
-export type LogOperation =
-  | 'create'
-  | 'update'
-  | 'delete'
-  | 'compact'
-  | 'lease'
-  | 'members'
-  | 'authentication'
-  | 'alarm'
-  | 'new-leader'
-  | 'other';
-
-const OWN: Partial<Record<LogOperation, string>> = {
+const OWN: Readonly<Record<string, string>> = {
   compact: 'old revisions are compacted',
   lease: 'an etcd lease is granted, renewed or revoked',
   members: 'the cluster membership changes',

@@ -7,7 +7,6 @@ import { podState } from './pod-state.ts';
 export interface Summary {
   readonly headline: string;
   readonly detail: string;
-  readonly isCalm: boolean;
 }
 
 const WORDS = [
@@ -45,11 +44,7 @@ export function summarize(nodes: readonly NodeLike[], pods: readonly PodLike[]):
     moving > 0 ? `${moving} ${moving === 1 ? 'is' : 'are'} starting` : '',
     failing > 0 ? `${failing} ${failing === 1 ? 'is' : 'are'} failing` : '',
   ].filter((part) => part !== '');
-  return {
-    headline: nodesSentence(nodes.length, silent),
-    detail: `${parts.join(', ')}.`,
-    isCalm: silent.length === 0 && moving === 0 && failing === 0,
-  };
+  return { headline: nodesSentence(nodes.length, silent), detail: `${parts.join(', ')}.` };
 }
 
 function nodesSentence(total: number, silent: readonly string[]): string {

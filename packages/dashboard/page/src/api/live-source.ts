@@ -47,9 +47,8 @@ class Channel {
     socket.addEventListener('message', ({ data }) => {
       const { id, kind, text } = decodeEvent(String(data));
       const handlers = this.#streams.get(id);
-      if (kind === 'open') handlers?.onOpen?.();
-      else if (kind === 'data') handlers?.onData(text);
-      else {
+      if (kind === 'data') handlers?.onData(text);
+      else if (kind === 'end') {
         this.#streams.delete(id);
         handlers?.onEnd(text);
       }

@@ -28,7 +28,6 @@ export interface Answer {
 }
 
 export interface StreamHandlers {
-  onOpen?(): void;
   readonly onData: (text: string) => void;
   /** Called when the stream ends. `why` is empty if it ended normally. */
   readonly onEnd: (why: string) => void;

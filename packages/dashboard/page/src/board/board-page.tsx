@@ -66,8 +66,8 @@ export function BoardPage() {
 
   const onPick = useCallback((pod: PodObject) => {
     setPicked({ kind: 'pod', uid: pod.metadata.uid ?? '' });
-    const workload = workloadOf(pod);
-    setChoice((before) => (before?.key === workload.key ? before : { key: workload.key, workload }));
+    const { key } = workloadOf(pod);
+    setChoice((before) => (before?.key === key ? before : { key }));
   }, []);
   const onPickNode = useCallback(
     (node: NodeObject) => setPicked({ kind: 'node', uid: node.metadata.uid ?? '' }),
@@ -210,10 +210,10 @@ function compareNodes(a: NodeObject, b: NodeObject): number {
 function litPods(choice: Lit | undefined, pods: readonly PodObject[]): ReadonlySet<string> | undefined {
   if (choice === undefined) return undefined;
   const isChosen = (pod: PodObject) =>
-    choice.workload !== undefined
+    choice.service === undefined
       ? workloadOf(pod).key === choice.key
-      : pod.metadata.namespace === choice.service?.metadata.namespace &&
-        selects(choice.service?.spec?.selector, pod.metadata.labels);
+      : pod.metadata.namespace === choice.service.metadata.namespace &&
+        selects(choice.service.spec?.selector, pod.metadata.labels);
   return new Set(pods.filter(isChosen).map(({ metadata }) => metadata.uid ?? ''));
 }
 

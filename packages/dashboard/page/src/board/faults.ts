@@ -25,17 +25,11 @@ const GIVE_UP_MS = 10 * 60_000;
 
 type Cluster = Omit<ClusterState, 'heartbeat' | 'leader'>;
 
-export interface Faults {
-  readonly watch: Stopwatch | undefined;
-  readonly nowMs: number;
-  readonly act: (member: Member, operation: Operation) => void;
-}
-
 /**
  * Starts a stopwatch when a node or component fails, even if the fault was not injected from this dashboard. The stopwatch runs until the
  * cluster has reached every stage of recovery.
  */
-export function useFaults(cluster: Cluster, lab: Lab | undefined, leaders: Leaders): Faults {
+export function useFaults(cluster: Cluster, lab: Lab | undefined, leaders: Leaders) {
   const watch = useStore(running);
   const [nowMs, setNow] = useState(() => performance.now());
   const latest = useRef({ cluster, leaders });

@@ -1,11 +1,10 @@
-import type { Workload, WorkloadCount } from '../../../src/core/workloads.ts';
+import type { WorkloadCount } from '../../../src/core/workloads.ts';
 import { FirstSteps } from './demo.tsx';
 import type { ServiceObject } from './types.ts';
 
 /** The pods that are highlighted on the board: a workload's pods or a Service's backends. */
 export interface Lit {
   readonly key: string;
-  readonly workload?: Workload;
   readonly service?: ServiceObject;
 }
 
@@ -33,7 +32,7 @@ export function Workloads({ workloads, services, choice, onChoose }: Props) {
               type="button"
               class="workload"
               aria-pressed={choice?.key === workload.key}
-              onClick={toggle({ key: workload.key, workload })}
+              onClick={toggle({ key: workload.key })}
             >
               <span class={`lamp tone-${workload.readyCount === workload.podCount ? 'ready' : 'starting'}`} />
               <b title={workload.key}>{workload.name}</b>

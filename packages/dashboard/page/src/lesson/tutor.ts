@@ -6,10 +6,7 @@ const RETRY_MS = 1500;
 const OUTPUT_CHARACTERS_MAX = 4000;
 
 /** Returns the latest lesson state from the tutor process (`kubelab learn`), and an error message if the connection to it was lost. */
-export function useLessonView(): {
-  readonly view: LessonView | undefined;
-  readonly lost: string | undefined;
-} {
+export function useLessonView() {
   const [view, setView] = useState<LessonView>();
   const [lost, setLost] = useState<string>();
   useEffect(() => {

@@ -91,12 +91,7 @@ const SECTIONS: readonly (readonly [title: string, resources: readonly string[]]
 ];
 const OWN_GROUPS = /^$|^(apps|batch|autoscaling|policy|events\.k8s\.io)$|\.k8s\.io$/;
 
-export interface KindSection {
-  readonly title: string;
-  readonly kinds: readonly Kind[];
-}
-
-export function sectionsOf(list: readonly Kind[]): KindSection[] {
+export function sectionsOf(list: readonly Kind[]) {
   // Hide `events.k8s.io`, because the core group serves the same events.
   const shown = list.filter(({ group }) => group !== 'events.k8s.io');
   const known = SECTIONS.map(([title, resources]) => ({

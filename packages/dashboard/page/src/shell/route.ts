@@ -1,12 +1,7 @@
 import { Store } from '../api/store.ts';
 
-/** The current route. It is kept in the URL fragment, so the server does not need to know it. */
-export interface Route {
-  readonly parts: readonly string[];
-  readonly query: URLSearchParams;
-}
-
-function read(): Route {
+/** Reads the current route. It is kept in the URL fragment, so the server does not need to know it. */
+function read() {
   const [path = '', query = ''] = location.hash.replace(/^#\/?/, '').split('?');
   return {
     parts: path.split('/').filter(Boolean).map(decodeURIComponent),
@@ -14,7 +9,7 @@ function read(): Route {
   };
 }
 
-export const route = new Store<Route>(read());
+export const route = new Store(read());
 addEventListener('hashchange', () => route.set(read()));
 
 /** `#/objects/apps/v1/deployments` */
