@@ -20,16 +20,7 @@ export interface Stage {
   readonly isSkipped?: boolean | undefined;
 }
 
-export type StageId =
-  | 'silent'
-  | 'not-ready'
-  | 'tainted'
-  | 'evicted'
-  | 'scheduled'
-  | 'running'
-  | 'ready'
-  | 'services'
-  | 'leader';
+export type StageId = (typeof NODE_STAGES)[number][0] | 'leader';
 
 export interface Stopwatch {
   /** The name of the member or node. */
@@ -75,7 +66,7 @@ export interface Fault {
   readonly isNode: boolean;
 }
 
-const NODE_STAGES: readonly (readonly [StageId, string])[] = [
+const NODE_STAGES = [
   ['silent', 'Heartbeat missed'],
   ['not-ready', 'Node NotReady'],
   ['tainted', 'Node tainted'],
@@ -84,7 +75,7 @@ const NODE_STAGES: readonly (readonly [StageId, string])[] = [
   ['running', 'New pods running'],
   ['ready', 'New pods ready'],
   ['services', 'Services updated'],
-];
+] as const;
 
 /**
  * The maximum age of a fault record that is still used. An older record belongs to an earlier fault, or comes from a machine with a

@@ -5,10 +5,7 @@ import type { Step } from './data.ts';
  * controllers may react to either write. The merged step has the first revision, so that it is older than all reactions. `revisionOf` maps
  * the second revision to the first.
  */
-export function joinRemovals(steps: readonly Step[]): {
-  readonly steps: Step[];
-  readonly revisionOf: (revision: number) => number;
-} {
+export function joinRemovals(steps: readonly Step[]) {
   const byRevision = new Map(steps.map((step) => [step.revision, step]));
   const firstOf = new Map<number | undefined, number>();
   const joined = new Map<Step, Step>();

@@ -4,7 +4,7 @@ import { labelSelectorMatcher } from '@kubelab/api/labels';
 import { isPodActive, isPodReady } from '@kubelab/api/pods';
 import { because, type Finding, kubectlIn, nameOf, some, unknown } from './facts.ts';
 import { NETWORK_POLICIES, PODS } from './kinds.ts';
-import { selecting } from './pods.ts';
+import { containerPorts, selecting } from './pods.ts';
 import type { Lookup } from './rules.ts';
 
 type ServicePort = NonNullable<NonNullable<Service['spec']>['ports']>[number];
@@ -48,9 +48,7 @@ function coversPort(
   pod: Pod,
   { port, targetPort = port, protocol = 'TCP' }: ServicePort,
 ) {
-  const declared = [...pod.spec.containers, ...(pod.spec.initContainers ?? [])].flatMap(
-    (each) => each.ports ?? [],
-  );
+  const declared = containerPorts([pod]);
   const numberOf = (given: number | string) =>
     typeof given === 'number' ? given : Number(declared.find(({ name }) => name === given)?.containerPort);
   const target = numberOf(targetPort);

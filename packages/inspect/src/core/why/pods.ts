@@ -53,6 +53,12 @@ export function lossWarning(pod: Pod | undefined): string {
   return ` Deleting the pod destroys the data in these volumes: ${some(lost.map(({ name }) => name))}.`;
 }
 
+export function containerPorts(pods: readonly Pod[] = []) {
+  return pods
+    .flatMap(({ spec }) => [...spec.containers, ...(spec.initContainers ?? [])])
+    .flatMap(({ ports = [] }) => ports);
+}
+
 export function claimsOf({ metadata, spec }: Pod): string[] {
   return (spec.volumes ?? []).flatMap(({ name, ephemeral, persistentVolumeClaim }) =>
     ephemeral === undefined ? (persistentVolumeClaim?.claimName ?? []) : `${metadata.name}-${name}`,

@@ -22,7 +22,7 @@ import {
 } from './facts.ts';
 import { PODS, SERVICES, SLICES } from './kinds.ts';
 import { checkPolicies } from './network-policy.ts';
-import { inTrouble, noPodsStep, selecting } from './pods.ts';
+import { containerPorts, inTrouble, noPodsStep, selecting } from './pods.ts';
 import type { Known, Lookup, Rules } from './rules.ts';
 import { whyWorkloadLacksPods, workloadWith } from './workloads.ts';
 
@@ -93,12 +93,6 @@ function isServed({ spec }: Service, slices: readonly EndpointSlice[], pods: rea
   const ready = slices.filter(({ endpoints }) => endpoints?.some((endpoint) => isEndpointReady(endpoint)));
   const names = new Set(ready.flatMap(({ ports }) => ports ?? []).map(({ name = '' }) => name));
   return ready.length > 0 && (spec?.ports ?? []).every(({ name = '' }) => names.has(name));
-}
-
-function containerPorts(pods: readonly Pod[] = []) {
-  return pods
-    .flatMap(({ spec }) => [...spec.containers, ...(spec.initContainers ?? [])])
-    .flatMap(({ ports = [] }) => ports);
 }
 
 function whyNoAddress(facts: Known<Service>): Explanation | undefined {
