@@ -1,5 +1,5 @@
 /** The deprecated versions of built-in kinds, and the warning that requests for them receive. */
-import { groupVersion } from './meta.ts';
+import { groupVersion, type ResourceType } from './meta.ts';
 
 type Release = `v1.${number}`;
 
@@ -38,11 +38,7 @@ const LIFECYCLES = new Map<string, Lifecycle>([
   ],
 ]);
 
-interface Version {
-  readonly group: string;
-  readonly version: string;
-  readonly kind: string;
-}
+type Version = Pick<ResourceType, 'group' | 'version' | 'kind'>;
 
 export function deprecationOf({ group, version, kind }: Version): string | undefined {
   const name = `${groupVersion(group, version)} ${kind}`;

@@ -4,6 +4,7 @@
  */
 import { errorMessage } from '@kubelab/component-base/errors';
 import { type FieldError, fieldErrorBody, fieldErrorsMessage } from './field-errors.ts';
+import type { StatusCause, StatusDetails } from './generated/types.ts';
 
 /** The default reason for each HTTP status code. */
 const REASON_OF_CODE = {
@@ -30,23 +31,6 @@ export type StatusReason =
   | 'Expired'
   | 'ServerTimeout'
   | 'StoreReadError';
-
-export interface StatusCause {
-  /** The cause's type: `FieldValueInvalid`, `DisruptionBudget`, `ExitCode` … */
-  reason?: string | undefined;
-  message?: string | undefined;
-  field?: string | undefined;
-}
-
-export interface StatusDetails {
-  name?: string | undefined;
-  group?: string | undefined;
-  /** In most errors this is the plural resource name, such as `pods`. In an `Invalid` error it is the kind, such as `Pod`. */
-  kind?: string | undefined;
-  uid?: string | undefined;
-  causes?: StatusCause[] | undefined;
-  retryAfterSeconds?: number | undefined;
-}
 
 /** `v1.Status`: the body of every error and of some successful responses. */
 export interface Status {
@@ -150,7 +134,10 @@ export function qualifiedKind(rt: NamedKind): string {
   return rt.group === '' ? rt.kind : `${rt.kind}.${rt.group}`;
 }
 
-/** Builds the details of a Status, omitting empty fields as Go's `omitempty` does. */
+/**
+ * Builds the details of a Status, omitting empty fields as Go's `omitempty` does.
+ * In most errors `kind` is the plural resource name, such as `pods`. In an `Invalid` error it is the kind, such as `Pod`.
+ */
 function detailsOf(name: string, group: string, kind: string, rest: StatusDetails = {}): StatusDetails {
   return { ...(name && { name }), ...(group && { group }), ...(kind && { kind }), ...rest };
 }

@@ -1,17 +1,7 @@
 /** Validation errors that refer to one field of an object, with upstream's texts (`k8s.io/apimachinery/pkg/util/validation/field`). */
 
 /** The possible values of `Status.details.causes[].reason` for an invalid object. */
-export type FieldErrorType =
-  | 'FieldValueNotFound'
-  | 'FieldValueRequired'
-  | 'FieldValueDuplicate'
-  | 'FieldValueInvalid'
-  | 'FieldValueNotSupported'
-  | 'FieldValueForbidden'
-  | 'FieldValueTooLong'
-  | 'FieldValueTooMany'
-  | 'FieldValueTypeInvalid'
-  | 'InternalError';
+export type FieldErrorType = keyof typeof TITLES;
 
 export interface FieldError {
   readonly type: FieldErrorType;
@@ -21,7 +11,7 @@ export interface FieldError {
   readonly detail?: string | undefined;
 }
 
-const TITLES: Record<FieldErrorType, string> = {
+const TITLES = {
   FieldValueNotFound: 'Not found',
   FieldValueRequired: 'Required value',
   FieldValueDuplicate: 'Duplicate value',

@@ -14,8 +14,6 @@ export {
   qualifiedKind,
   qualifiedResource,
   type Status,
-  type StatusCause,
-  type StatusDetails,
   type StatusReason,
   successStatus,
 } from './errors.ts';

@@ -1,13 +1,12 @@
 // The parts that only an API server needs: schema table, codecs, patches, defaults, validation, discovery. One export per line.
 export * from './scheme.ts';
-export type { Conversion, KindRules, ScaleRules, ValidationOptions, WithRules } from './kind-rules.ts';
+export type { Conversion, KindRules, ScaleRules, ValidationOptions } from './kind-rules.ts';
 export {
   BODY_TYPES,
   conformObject,
   decodeAs,
   type Decoded,
   decodeObject,
-  type DecodeOptions,
 } from './codec/index.ts';
 export {
   encodeProtobuf,
@@ -46,14 +45,7 @@ export {
   tokenSeconds,
 } from './kinds/shared/checks.ts';
 export { finalizerWarnings } from './kinds/shared/metadata.ts';
-export {
-  type ColumnDefinition,
-  columns as tableColumns,
-  type Table,
-  type TableMeta,
-  type TablePrinter,
-  type TableRow,
-} from './kinds/shared/table.ts';
+export { type ColumnDefinition, columns as tableColumns, type TablePrinter } from './kinds/shared/table.ts';
 export { replaceAll } from './kinds/shared/subresources.ts';
 export { scalePrinter } from './kinds/shared/workloads.ts';
 export { podQosClass } from './helpers/pod-resources.ts';

@@ -43,7 +43,7 @@ export async function startApiServer(context: ComponentContext<typeof FLAGS>, gu
   const { flags, clock, log, random, signal, onStop } = context;
   const files = servingFiles(flags);
   // 1. The store, and everything that does not need an open port.
-  const store = createEtcdStore({ endpoints: flags['etcd-servers'], tls: etcdTls(flags), clock, log });
+  const store = createEtcdStore({ endpoints: flags['etcd-servers'], ...etcdTls(flags), clock, log });
   onStop(() => store.close());
   const { 'etcd-servers': endpoints, 'etcd-startup-timeout': timeoutMs } = flags;
   if (timeoutMs > 0) await waitForStore(store, { endpoints, timeoutMs }, context);
@@ -83,10 +83,10 @@ export function servingFiles(flags: ApiServerFlags): { readonly cert: string; re
   throw new UsageError('specify both --tls-cert-file and --tls-private-key-file, or only --cert-dir');
 }
 
-function etcdTls(flags: ApiServerFlags): ClientTls | undefined {
+function etcdTls(flags: ApiServerFlags): { readonly tls?: ClientTls } {
   const ca = readIfGiven(flags['etcd-cafile']);
   const cert = readIfGiven(flags['etcd-certfile']);
   const key = readIfGiven(flags['etcd-keyfile']);
-  if (ca === undefined) return undefined;
-  return { ca, ...(cert === undefined ? {} : { cert }), ...(key === undefined ? {} : { key }) };
+  if (ca === undefined) return {};
+  return { tls: { ca, ...(cert && { cert }), ...(key && { key }) } };
 }

@@ -1,4 +1,5 @@
-import { type ApiError, errors, type StatusCause } from '../errors.ts';
+import { type ApiError, errors } from '../errors.ts';
+import type { StatusCause } from '../generated/types.ts';
 import { pathText } from './field-set.ts';
 import type { Owner } from './managed-fields.ts';
 

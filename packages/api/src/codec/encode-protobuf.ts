@@ -1,5 +1,6 @@
 /** Encodes objects as Kubernetes' protobuf bodies. The objects must be in canonical form, as `conform` returns them. */
 import { assert, must } from '@kubelab/component-base';
+import type { ResourceType } from '../meta.ts';
 import { definitionNameFor } from '../schema/table.ts';
 import { hasProtobuf, type ProtobufField, protobufMessage } from './protobuf-table.ts';
 import { valueForm } from './protobuf-values.ts';
@@ -32,10 +33,7 @@ export const LIST_MESSAGE = 'v1.PartialObjectMetadataList';
 
 const ITEMS_FIELD = 2;
 
-interface Type {
-  readonly apiVersion: string;
-  readonly kind: string;
-}
+type Type = Pick<ResourceType, 'apiVersion' | 'kind'>;
 
 /** Like `encodeProtobuf`, but prepends the tag and length that make the message an item of a list. */
 export function encodeProtobufItem(definitionName: string, object: object): Buffer {

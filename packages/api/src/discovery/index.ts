@@ -3,6 +3,7 @@
  * resource lists.
  */
 import { createHash } from 'node:crypto';
+import type { APIVersions } from '../generated/types.ts';
 import { groupVersion, parseGroupVersion } from '../meta.ts';
 import { resources, type ServedResource, type ServedSubresource } from '../scheme.ts';
 import { groupPriority } from './priorities.ts';
@@ -15,12 +16,6 @@ interface Group {
   readonly name: string;
   /** The preferred version comes first. */
   readonly versions: readonly string[];
-}
-
-export interface APIVersions {
-  kind: 'APIVersions';
-  versions: string[];
-  serverAddressByClientCIDRs: { clientCIDR: string; serverAddress: string }[];
 }
 
 /** Builds the response to `GET /api`. `serverAddress` is the `host:port` at which clients reach the server. */

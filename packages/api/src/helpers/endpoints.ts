@@ -3,18 +3,13 @@
  * `@kubelab/api/endpoints`.
  */
 
+import type { Endpoint } from '../generated/types.ts';
+import type { DeepReadonly } from './deep-readonly.ts';
+
 /** The EndpointSlice label that holds the name of the slice's Service. */
 export const SERVICE_NAME_LABEL = 'kubernetes.io/service-name';
 
-interface EndpointLike {
-  readonly conditions?:
-    | {
-        readonly ready?: boolean | undefined;
-        readonly serving?: boolean | undefined;
-        readonly terminating?: boolean | undefined;
-      }
-    | undefined;
-}
+type EndpointLike = DeepReadonly<Pick<Endpoint, 'conditions'>>;
 
 /** Reports whether an endpoint is ready. As the API specifies, an unset `ready` condition means ready. */
 export function isEndpointReady({ conditions }: EndpointLike): boolean {

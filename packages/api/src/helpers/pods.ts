@@ -1,4 +1,5 @@
 import type { Pod } from '../generated/types.ts';
+import type { NewMeta } from '../meta.ts';
 import { getCondition, isConditionTrue, type WithConditions } from './conditions.ts';
 import type { DeepReadonly } from './deep-readonly.ts';
 
@@ -66,10 +67,7 @@ export const BUILT_IN_CONTAINER = 'kubelab.dev/built-in-container';
 export function builtInContainer({
   metadata,
 }: {
-  readonly metadata: {
-    readonly namespace?: string | undefined;
-    readonly annotations?: Readonly<Record<string, string>> | undefined;
-  };
+  readonly metadata: DeepReadonly<NewMeta>;
 }): string | undefined {
   return metadata.namespace === 'kube-system' ? metadata.annotations?.[BUILT_IN_CONTAINER] : undefined;
 }

@@ -133,10 +133,6 @@ function hasModes(volume: AnyVolume, claim: AnyClaim): boolean {
   return (claim.spec?.accessModes ?? []).every((mode) => volume.spec?.accessModes?.includes(mode) === true);
 }
 
-function volumeModeOf({
-  spec,
-}: {
-  readonly spec?: { readonly volumeMode?: string | undefined } | undefined;
-}): string {
+function volumeModeOf({ spec }: AnyVolume | AnyClaim): string {
   return spec?.volumeMode ?? 'Filesystem';
 }

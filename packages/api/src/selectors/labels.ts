@@ -3,6 +3,8 @@
  * both. Syntax and messages follow `k8s.io/apimachinery/pkg/labels`.
  */
 import { errors } from '../errors.ts';
+import type { LabelSelectorRequirement } from '../generated/types.ts';
+import type { DeepReadonly } from '../helpers/deep-readonly.ts';
 import { ownValue } from '../helpers/own-value.ts';
 import { labelKeyErrors, labelValueErrors } from '../names.ts';
 
@@ -19,13 +21,7 @@ export type Labels = Readonly<Record<string, string | undefined>>;
 /** The object form, used in `spec.selector` of workloads. */
 export interface LabelSelectorLike {
   readonly matchLabels?: Labels | undefined;
-  readonly matchExpressions?:
-    | readonly {
-        readonly key: string;
-        readonly operator: string;
-        readonly values?: readonly string[] | undefined;
-      }[]
-    | undefined;
+  readonly matchExpressions?: DeepReadonly<LabelSelectorRequirement[]> | undefined;
 }
 
 export class LabelMatcher {

@@ -5,13 +5,13 @@
  */
 import { assert } from '@kubelab/component-base';
 import type { NamedResource } from '../errors.ts';
+import type { ListMeta } from '../generated/types.ts';
 import type { WithRules } from '../kind-rules.ts';
 import { rulesOf } from '../kinds/index.ts';
 import {
   columns,
   partialMetadata,
   type Table,
-  type TableMeta,
   type TablePrinter,
   type TableRow,
 } from '../kinds/shared/table.ts';
@@ -24,7 +24,7 @@ const fallback: TablePrinter<KubeObject> = {
 };
 
 export interface TableOptions {
-  readonly listMeta?: TableMeta | undefined;
+  readonly listMeta?: ListMeta | undefined;
   /** How much of the object each row includes. */
   readonly includeObject?: 'Metadata' | 'Object' | 'None' | undefined;
   readonly nowMs: number;

@@ -3,19 +3,8 @@ import type { RequestInfo } from '../core/request-info.ts';
 import { ANONYMOUS, GROUP_MASTERS, type User } from '../core/user.ts';
 
 /** A request for which permission is checked. */
-export interface AccessRequest {
+export interface AccessRequest extends Omit<RequestInfo, 'rest'> {
   readonly user: User;
-  readonly isResource: boolean;
-  readonly verb: string;
-  readonly group: string;
-  readonly version: string;
-  readonly resource: string;
-  readonly subresource: string;
-  /** Empty for all namespaces, or for a cluster-scoped resource. */
-  readonly namespace: string;
-  readonly name: string;
-  /** The URL path of a non-resource request. */
-  readonly path: string;
   /** The field selector of a list or watch as text. */
   readonly selector: string | undefined;
   /** The label selector of a list or watch as text. */

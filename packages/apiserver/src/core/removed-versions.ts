@@ -1,3 +1,5 @@
+import type { RequestInfo } from './request-info.ts';
+
 /**
  * Removed API versions that old tutorials and manifests still use. Requests for them receive upstream's 404, plus a warning with the
  * replacement version. kubectl never sees the warning, because it finds out from discovery that the version does not exist and sends no
@@ -36,11 +38,7 @@ const REMOVED: Readonly<Record<string, readonly [since: string, successor: strin
 };
 
 /** Returns the warning for a request to a removed API version, or undefined for any other request. */
-export function removedVersionHint(info: {
-  readonly group: string;
-  readonly version: string;
-  readonly resource: string;
-}): string | undefined {
+export function removedVersionHint(info: RequestInfo): string | undefined {
   const asked = `${info.group}/${info.version}`;
   if (asked === 'extensions/v1beta1' && info.resource === 'ingresses')
     return 'ingresses of extensions/v1beta1 were removed in v1.22; use networking.k8s.io/v1';

@@ -16,6 +16,7 @@ export interface RequestInfo {
   readonly verb: string;
   readonly group: string;
   readonly version: string;
+  /** Empty for all namespaces, or for a cluster-scoped resource. */
   readonly namespace: string;
   readonly resource: string;
   readonly subresource: string;

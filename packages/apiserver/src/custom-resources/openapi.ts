@@ -1,17 +1,13 @@
 /** The OpenAPI schemas of a custom resource: its own schema, plus the fields that every object has. */
 import type { CustomResourceDefinitionVersion } from '@kubelab/api';
-import { objectDescriptions } from '@kubelab/api/server';
+import { type Definition, objectDescriptions } from '@kubelab/api/server';
 import { isEmbedded, isIntOrString, itemsOf, type Json, type Schema, valuesOf } from './schema.ts';
 
 const META = 'io.k8s.apimachinery.pkg.apis.meta.v1';
 const REF = '#/components/schemas/';
 const TYPE_FIELD = { type: 'string' };
 
-export interface Kind {
-  readonly group: string;
-  readonly version: string;
-  readonly kind: string;
-}
+export type Kind = NonNullable<Definition['gvk']>;
 
 /** Builds the OpenAPI schema for the kind. `x-kubernetes-*` extensions are preserved, although only the server evaluates them. */
 export function openapiSchema(schema: Schema, gvk: Kind, fields: Json): Json {

@@ -1,6 +1,6 @@
-import { type Clock, errorMessage, type Logger } from '@kubelab/component-base';
-import { type ClientTls, RpcError, StatusCode } from '@kubelab/rpc';
-import { EtcdClient } from '@kubelab/rpc/client';
+import { errorMessage } from '@kubelab/component-base';
+import { RpcError, StatusCode } from '@kubelab/rpc';
+import { EtcdClient, type EtcdClientOptions } from '@kubelab/rpc/client';
 import { bytesOf, EventType, isCompacted, isFutureRevision, textOf } from '@kubelab/rpc/etcd';
 import type * as pb from '@kubelab/rpc/etcd';
 import {
@@ -19,23 +19,9 @@ import {
   type TxnResult,
 } from './store.ts';
 
-export interface EtcdStoreOptions {
-  readonly endpoints: readonly string[];
-  readonly tls?: ClientTls | undefined;
-  readonly clock: Clock;
-  readonly log: Logger;
-}
-
 /** Implements `Store` with any etcd v3 cluster. */
-export function createEtcdStore(options: EtcdStoreOptions): Store {
-  const client = new EtcdClient({
-    endpoints: options.endpoints,
-    clock: options.clock,
-    log: options.log,
-    batchesWrites: true,
-    ...(options.tls === undefined ? {} : { tls: options.tls }),
-  });
-  return new EtcdStore(client);
+export function createEtcdStore(options: EtcdClientOptions): Store {
+  return new EtcdStore(new EtcdClient({ ...options, batchesWrites: true }));
 }
 
 class EtcdStore implements Store {

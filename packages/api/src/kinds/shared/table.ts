@@ -1,5 +1,5 @@
 /** The format of a server-side table (`meta.k8s.io/v1 Table`), and helpers to format its cells. */
-import type { ObjectMeta } from '../../generated/types.ts';
+import type { ListMeta, ObjectMeta } from '../../generated/types.ts';
 import type { KubeObject } from '../../meta.ts';
 import { ageOf } from './age.ts';
 
@@ -28,16 +28,10 @@ export interface TableRow {
   object: unknown;
 }
 
-export interface TableMeta {
-  resourceVersion?: string | undefined;
-  continue?: string | undefined;
-  remainingItemCount?: number | undefined;
-}
-
 export interface Table {
   kind: 'Table';
   apiVersion: 'meta.k8s.io/v1';
-  metadata: TableMeta;
+  metadata: ListMeta;
   columnDefinitions: readonly ColumnDefinition[];
   rows: TableRow[];
 }
@@ -81,8 +75,8 @@ export const UNSET = '<unset>';
 export const UNKNOWN = '<unknown>';
 
 /** Joins the values, or returns `<none>` if the list is empty. */
-export function joined(values: readonly string[] | undefined, separator = ','): string {
-  return values === undefined || values.length === 0 ? NONE : values.join(separator);
+export function joined(values: readonly string[] | undefined): string {
+  return values === undefined || values.length === 0 ? NONE : values.join(',');
 }
 
 /** Formats labels as a sorted list such as `a=1,b=2`, or as `<none>` if there are none. */

@@ -81,16 +81,11 @@ export function* validateWorkloadSelector(
   return found.length === 0;
 }
 
-interface Replicated {
-  readonly selector: LabelSelector | undefined;
-  readonly template: PodTemplateSpec | undefined;
-}
-
 /**
  * Validates the selector and pod template of a Deployment or ReplicaSet. As in upstream, the selector error says "deployment" for both. The
  * template is skipped if the selector is invalid.
  */
-export function* validateReplicaTemplate({ selector, template }: Replicated): Errors {
+export function* validateReplicaTemplate({ selector, template }: ReplicaSet['spec']): Errors {
   const isUsable = yield* validateWorkloadSelector(selector, 'deployment', 'spec.selector');
   const owner = { kind: 'ReplicaSet', selector };
   if (isUsable) yield* validateLongRunningTemplate(template, owner, 'spec.template');

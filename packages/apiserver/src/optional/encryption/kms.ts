@@ -3,9 +3,10 @@
  * The plugin is only called when the server starts, when the plugin's key changes, and to decrypt seeds that this server has not seen yet.
  */
 import { createHmac, randomBytes } from 'node:crypto';
-import { type Clock, errorMessage, type Logger, type Random } from '@kubelab/component-base';
+import { errorMessage } from '@kubelab/component-base';
 import { loadProto } from '@kubelab/rpc';
 import { Channel } from '@kubelab/rpc/client';
+import type { Context } from '../../context.ts';
 import { StoreError } from '../../store/store.ts';
 import { aesGcm, type Cipher } from './ciphers.ts';
 
@@ -16,11 +17,7 @@ export interface KmsSettings {
   readonly timeoutMs: number;
 }
 
-export interface KmsDeps {
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly log: Logger;
-}
+type KmsDeps = Pick<Context<unknown>, 'clock' | 'random' | 'log'>;
 
 interface EncryptedObject {
   readonly encryptedData: Uint8Array;

@@ -1,19 +1,12 @@
-import {
-  Environment,
-  EvaluationError,
-  fromJson,
-  mapOf,
-  type Program,
-  STRING,
-  DYN,
-  toJson,
-} from '@kubelab/cel';
+import { EvaluationError, fromJson, type Program, toJson } from '@kubelab/cel';
 import { type Clock, errorMessage, type Logger } from '@kubelab/component-base';
 import type { JSONWebKeySet, JWTPayload } from 'jose';
+import type { Context } from '../../context.ts';
 import type { User } from '../../core/user.ts';
 import type { FoundToken, TokenAuthenticator } from '../../authn/authenticator.ts';
 import { JsonClient } from '../../authn/json-client.ts';
 import type { ClaimOrExpression, JwtIssuer } from './jwt-issuer.ts';
+import { CLAIMS, USER } from './jwt-problems.ts';
 
 const TIMEOUT_MS = 10_000;
 /** The minimum interval between fetches of the issuer's keys, even if tokens contain unknown key IDs. */
@@ -22,10 +15,7 @@ const REFETCH_PAUSE_MS = 10_000;
 const NOT_BEFORE_LEEWAY_SECONDS = 300;
 const ALGORITHMS = ['RS256', 'RS384', 'RS512', 'ES256', 'ES384', 'ES512', 'PS256', 'PS384', 'PS512', 'EdDSA'];
 
-interface OidcDeps {
-  readonly clock: Clock;
-  readonly log: Logger;
-}
+type OidcDeps = Pick<Context<unknown>, 'clock' | 'log'>;
 
 /** Authenticates ID tokens from all configured issuers. The issuers may change while the server runs. */
 export class OidcIssuers implements TokenAuthenticator {
@@ -179,16 +169,14 @@ class Mapping {
 
   constructor(config: JwtIssuer) {
     this.#config = config;
-    const claims = new Environment({ variables: { claims: mapOf(STRING, DYN) } });
-    const user = new Environment({ variables: { user: DYN } });
     const { username, groups, uid, extra = [] } = config.claimMappings;
     const ofClaims = [
       ...[username, groups, uid, ...(config.claimValidationRules ?? [])].map((one) => one?.expression),
       ...extra.map(({ valueExpression }) => valueExpression),
     ];
-    for (const source of ofClaims) if (source) this.#programs.set(source, claims.compile(source));
+    for (const source of ofClaims) if (source) this.#programs.set(source, CLAIMS.compile(source));
     for (const { expression } of config.userValidationRules ?? [])
-      this.#programs.set(`user ${expression}`, user.compile(expression));
+      this.#programs.set(`user ${expression}`, USER.compile(expression));
   }
 
   userOf(claims: Claims): User {

@@ -37,6 +37,6 @@ function defaultReplicaSet(set: ReplicaSet): void {
 function* validateReplicaSet({ spec }: ReplicaSet, old?: ReplicaSet): Errors {
   yield* nonNegative('spec.replicas', spec.replicas);
   yield* nonNegative('spec.minReadySeconds', spec.minReadySeconds);
-  yield* validateReplicaTemplate({ selector: spec.selector, template: spec.template });
+  yield* validateReplicaTemplate(spec);
   if (old !== undefined) yield* immutable('spec.selector', spec.selector, old.spec.selector);
 }
