@@ -57,7 +57,7 @@ function* validateMetadata(
     yield* validateObjectMeta(metadata, { namespaced: rt.namespaced, nameErrors, acceptsAnyFinalizer });
     return;
   }
-  yield* validateObjectMetaUpdate(metadata, old.metadata, { acceptsAnyFinalizer });
+  yield* validateObjectMetaUpdate(metadata, old.metadata, acceptsAnyFinalizer);
   if (!allowsUnconditionalUpdate(rt)) yield* validateResourceVersionGiven(metadata);
 }
 

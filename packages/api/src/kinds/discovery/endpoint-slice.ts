@@ -101,9 +101,8 @@ function* validateSliceEndpoints({ addressType, endpoints }: EndpointSlice): Err
     yield tooMany('endpoints', count, ENDPOINTS_MAX);
     return;
   }
-  for (const [index, endpoint] of (endpoints ?? []).entries()) {
+  for (const [endpoint, at] of withPaths(endpoints, 'endpoints')) {
     const { addresses = [], deprecatedTopology, hints, hostname, nodeName } = endpoint as Partial<Endpoint>;
-    const at = `endpoints[${index}]`;
     if (addresses.length === 0) yield required(`${at}.addresses`, 'must contain at least 1 address');
     yield* atMostItems(`${at}.addresses`, addresses, ADDRESSES_MAX);
     for (const [i, address] of addresses.entries())
@@ -165,7 +164,7 @@ function* validateTypedAddress(type: string, address: string, path: string, inde
 
 /** Validates the slice's ports. As in upstream, port numbers are not range-checked; consumers of the slice skip invalid ports. */
 function* validateSlicePorts({ ports }: EndpointSlice): Errors {
-  if ((ports ?? []).length > PORTS_MAX) yield tooMany('ports', ports?.length ?? 0, PORTS_MAX);
+  yield* atMostItems('ports', ports ?? [], PORTS_MAX);
   const names = new Set<string>();
   for (const [{ name = '', protocol, appProtocol }, at] of withPaths(ports, 'ports')) {
     if (name !== '') yield* dnsLabel(`${at}.name`, name);

@@ -6,13 +6,14 @@ import type {
   TypedLocalObjectReference,
 } from '../../generated/types.ts';
 import type { KindRules } from '../../kind-rules.ts';
-import { dns1123SubdomainErrors, pathSegmentErrors, regexError } from '../../names.ts';
+import { dns1123SubdomainErrors, regexError } from '../../names.ts';
 import { ipAddress, isAddress } from '../shared/addresses.ts';
 import {
   because,
   dnsLabel,
   dnsSubdomain,
   type Errors,
+  pathSegment,
   portNumber,
   portNumberOrName,
   requiredAs,
@@ -123,9 +124,7 @@ function* validateBackend({ service, resource }: IngressBackend, path: string): 
 export function* validateReference(reference: TypedLocalObjectReference, path: string): Errors {
   if (reference.apiGroup !== undefined) yield* dnsSubdomain(`${path}.apiGroup`, reference.apiGroup);
   for (const field of ['kind', 'name'] as const) {
-    const value = reference[field];
-    if (!value) yield required(`${path}.${field}`, `${field} is required`);
-    else yield* because(`${path}.${field}`, value, pathSegmentErrors(value));
+    yield* requiredAs(pathSegment, `${path}.${field}`, reference[field], `${field} is required`);
   }
 }
 

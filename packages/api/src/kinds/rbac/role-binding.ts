@@ -3,7 +3,7 @@ import type { ClusterRoleBinding, RoleBinding, Subject } from '../../generated/t
 import { semanticEqual } from '../../helpers/semantic-equal.ts';
 import type { KindRules } from '../../kind-rules.ts';
 import { pathSegmentErrors } from '../../names.ts';
-import { because, dnsSubdomain, type Errors } from '../shared/checks.ts';
+import { dnsSubdomain, type Errors, pathSegment, requiredAs } from '../shared/checks.ts';
 import { withNameAndAge } from '../shared/table.ts';
 
 const RBAC_GROUP = 'rbac.authorization.k8s.io';
@@ -45,8 +45,7 @@ function* validateRoleAndSubjects(
   const { apiGroup, kind, name } = binding.roleRef ?? {};
   if (apiGroup !== RBAC_GROUP) yield notSupported('roleRef.apiGroup', apiGroup ?? '', [RBAC_GROUP]);
   if (!kinds.includes(kind)) yield notSupported('roleRef.kind', kind ?? '', kinds);
-  if (!name) yield required('roleRef.name');
-  else yield* because('roleRef.name', name, pathSegmentErrors(name));
+  yield* requiredAs(pathSegment, 'roleRef.name', name);
   const isNamespaced = kinds.includes('Role');
   for (const [index, subject] of (binding.subjects ?? []).entries()) {
     yield* validateSubject(subject, isNamespaced, `subjects[${index}]`);

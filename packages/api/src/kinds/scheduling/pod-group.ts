@@ -1,7 +1,7 @@
-import { invalid, required, unique } from '../../field-errors.ts';
+import { invalid, unique } from '../../field-errors.ts';
 import type { PodGroup, PodGroupResourceClaim, PodGroupSchedulingPolicy } from '../../generated/types.ts';
 import type { KindRules } from '../../kind-rules.ts';
-import { atMostItems, dnsLabel, type Errors, immutable } from '../shared/checks.ts';
+import { atMostItems, dnsLabel, type Errors, immutable, requiredAs } from '../shared/checks.ts';
 import { NONE, withNameAndAge } from '../shared/table.ts';
 
 const CLAIMS_MAX = 4;
@@ -50,8 +50,7 @@ export function* validateNames(
   const seen = new Set<string>();
   for (const [index, { name }] of items.entries()) {
     const at = `${path}[${index}].name`;
-    if (name === '') yield required(at);
-    else yield* dnsLabel(at, name);
+    yield* requiredAs(dnsLabel, at, name);
     yield* unique(at, name, seen);
   }
 }

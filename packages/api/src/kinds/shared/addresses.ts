@@ -74,10 +74,8 @@ export function* reachableIp(field: string, text: string): Errors {
     if (ranges.some((range) => isInNetwork(range, ip))) yield invalid(field, text, why);
 }
 
-/** Validates a CIDR. As in `ipAddress`, the values in `known` come from the stored object and are always accepted. */
-export function cidr(field: string, value: string | undefined, known?: readonly string[]): Errors {
-  const text = value ?? '';
-  if (known?.includes(text) === true) return NONE;
+/** Validates a CIDR. */
+export function cidr(field: string, text: string): Errors {
   const network = parseNetwork(text);
   const [address = '', bits = ''] = text.split('/');
   if (network === undefined || /^0\d/.test(bits)) {

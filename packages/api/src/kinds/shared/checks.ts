@@ -8,6 +8,7 @@ import { semanticEqual } from '../../helpers/semantic-equal.ts';
 import {
   dns1123LabelErrors,
   dns1123SubdomainErrors,
+  pathSegmentErrors,
   portNameErrors,
   portNumberErrors,
   qualifiedNameErrors,
@@ -71,8 +72,14 @@ export function present(field: string, value: unknown, detail = ''): Errors {
 }
 
 /** Checks that the value is set and passes the `format` check. */
-export function requiredAs(format: typeof dnsLabel, field: string, value: string | undefined): Errors {
-  return value ? format(field, value) : [required(field)];
+export function requiredAs(format: Format, field: string, value: string | undefined, detail = ''): Errors {
+  return value ? format(field, value) : [required(field, detail)];
+}
+
+type Format = (field: string, value: string) => Errors;
+
+export function pathSegment(field: string, value: string): Errors {
+  return because(field, value, pathSegmentErrors(value));
 }
 
 export function dnsLabel(field: string, value: string): Errors {

@@ -6,33 +6,35 @@ import { dns1123LabelErrors, qualifiedNameErrors } from '../../names.ts';
 import { because, type Errors, immutable, nonNegative } from './checks.ts';
 import { validateAnnotations, validateLabels } from './labels.ts';
 
-/** A function that checks an object's name. It returns the reasons why the name is invalid. */
-export type NameCheck = (name: string) => readonly string[];
-
 export interface MetaRules {
   readonly namespaced: boolean;
-  readonly nameErrors: NameCheck;
+  /** Returns the reasons why a name is invalid. */
+  readonly nameErrors: (name: string) => readonly string[];
   /** Accepts finalizer names without a domain prefix. Custom resources allow such names, and many operators use them. */
-  readonly acceptsAnyFinalizer?: boolean;
+  readonly acceptsAnyFinalizer: boolean;
 }
 
 /** The built-in finalizers, which need no domain prefix. */
 const STANDARD_FINALIZERS = new Set(['kubernetes', 'orphan', 'foregroundDeletion']);
 
-export function* validateObjectMeta(meta: ObjectMeta, rules: MetaRules, path = 'metadata'): Errors {
+export function* validateObjectMeta(meta: ObjectMeta, rules: MetaRules): Errors {
   if (meta.generateName) {
     // A trailing dash is allowed here, because the generated suffix follows.
     const base = meta.generateName.replace(/-$/, 'a');
-    yield* because(`${path}.generateName`, meta.generateName, rules.nameErrors(base));
+    yield* because('metadata.generateName', meta.generateName, rules.nameErrors(base));
   }
-  if (!meta.name) yield required(`${path}.name`, 'name or generateName is required');
-  else yield* because(`${path}.name`, meta.name, rules.nameErrors(meta.name));
-  yield* validateNamespace(meta.namespace, rules.namespaced, `${path}.namespace`);
-  yield* nonNegative(`${path}.generation`, meta.generation);
-  yield* validateLabels(meta.labels, `${path}.labels`);
-  yield* validateAnnotations(meta.annotations, `${path}.annotations`);
-  yield* validateOwnerReferences(meta.ownerReferences ?? [], `${path}.ownerReferences`);
-  yield* validateFinalizers(meta.finalizers ?? [], `${path}.finalizers`, rules.acceptsAnyFinalizer);
+  if (!meta.name) yield required('metadata.name', 'name or generateName is required');
+  else yield* because('metadata.name', meta.name, rules.nameErrors(meta.name));
+  yield* validateNamespace(meta.namespace, rules.namespaced, 'metadata.namespace');
+  yield* nonNegative('metadata.generation', meta.generation);
+  yield* validateMutableFields(meta, rules.acceptsAnyFinalizer);
+}
+
+function* validateMutableFields(meta: ObjectMeta, acceptsAnyFinalizer: boolean): Errors {
+  yield* validateLabels(meta.labels, 'metadata.labels');
+  yield* validateAnnotations(meta.annotations, 'metadata.annotations');
+  yield* validateOwnerReferences(meta.ownerReferences ?? [], 'metadata.ownerReferences');
+  yield* validateFinalizers(meta.finalizers ?? [], 'metadata.finalizers', acceptsAnyFinalizer);
 }
 
 function* validateNamespace(namespace: string | undefined, isNamespaced: boolean, path: string): Errors {
@@ -84,27 +86,23 @@ export function* validateFinalizers(finalizers: readonly string[], path: string,
 export function* validateObjectMetaUpdate(
   meta: ObjectMeta,
   old: ObjectMeta,
-  { acceptsAnyFinalizer }: Pick<MetaRules, 'acceptsAnyFinalizer'> = {},
-  path = 'metadata',
+  acceptsAnyFinalizer: boolean,
 ): Errors {
-  yield* addedWhileDeleting(meta, old, path);
-  yield* immutable(`${path}.name`, meta.name, old.name);
-  yield* immutable(`${path}.namespace`, meta.namespace ?? '', old.namespace ?? '');
-  yield* immutable(`${path}.uid`, meta.uid, old.uid);
-  yield* immutable(`${path}.creationTimestamp`, meta.creationTimestamp, old.creationTimestamp);
-  yield* validateLabels(meta.labels, `${path}.labels`);
-  yield* validateAnnotations(meta.annotations, `${path}.annotations`);
-  yield* validateOwnerReferences(meta.ownerReferences ?? [], `${path}.ownerReferences`);
-  yield* validateFinalizers(meta.finalizers ?? [], `${path}.finalizers`, acceptsAnyFinalizer);
+  yield* addedWhileDeleting(meta, old);
+  yield* immutable('metadata.name', meta.name, old.name);
+  yield* immutable('metadata.namespace', meta.namespace ?? '', old.namespace ?? '');
+  yield* immutable('metadata.uid', meta.uid, old.uid);
+  yield* immutable('metadata.creationTimestamp', meta.creationTimestamp, old.creationTimestamp);
+  yield* validateMutableFields(meta, acceptsAnyFinalizer);
 }
 
-function* addedWhileDeleting(meta: ObjectMeta, old: ObjectMeta, path: string): Iterable<FieldError> {
+function* addedWhileDeleting(meta: ObjectMeta, old: ObjectMeta): Iterable<FieldError> {
   if (old.deletionTimestamp === undefined) return;
   const added = (meta.finalizers ?? []).filter((finalizer) => !old.finalizers?.includes(finalizer));
   if (added.length === 0) return;
   const list = added.map((finalizer) => JSON.stringify(finalizer)).join(', ');
   const why = `no new finalizers can be added if the object is being deleted, found new finalizers []string{${list}}`;
-  yield forbidden(`${path}.finalizers`, why);
+  yield forbidden('metadata.finalizers', why);
 }
 
 /** Rejects an update without a resourceVersion. Used for resources that do not allow unconditional updates. */

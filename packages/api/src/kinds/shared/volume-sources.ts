@@ -37,28 +37,29 @@ export function validateSourceOf<Sources>(
   return source ? (rules[kind]?.(source, `${path}.${kind}`, owner) ?? []) : [];
 }
 
+/** The sources of both pod volumes and PersistentVolumes, in the order in which upstream checks a PersistentVolume. */
 export const COMMON_SOURCES = {
+  hostPath: validateHostPath,
+  gcePersistentDisk: validateDisk('pdName'),
   awsElasticBlockStore: validateDisk('volumeID'),
-  azureDisk: validateAzureDisk,
-  azureFile: validateAzureFile,
+  glusterfs: validateGlusterfs,
+  flocker: validateFlocker,
+  nfs: validateNfs,
+  rbd: needs('monitors', 'image'),
+  quobyte: validateQuobyte,
   cephfs: needs('monitors'),
+  iscsi: validateIscsi,
   cinder: validateCinder,
-  csi: validateCsi,
   fc: validateFibreChannel,
   flexVolume: validateFlexVolume,
-  flocker: validateFlocker,
-  gcePersistentDisk: validateDisk('pdName'),
-  glusterfs: validateGlusterfs,
-  hostPath: validateHostPath,
-  iscsi: validateIscsi,
-  nfs: validateNfs,
+  azureFile: validateAzureFile,
+  vsphereVolume: needs('volumePath'),
   photonPersistentDisk: needs('pdID'),
   portworxVolume: needs('volumeID'),
-  quobyte: validateQuobyte,
-  rbd: needs('monitors', 'image'),
+  azureDisk: validateAzureDisk,
   scaleIO: needs('gateway', 'system', 'volumeName'),
   storageos: validateStorageOs,
-  vsphereVolume: needs('volumePath'),
+  csi: validateCsi,
 };
 
 type Fields<Name extends string> = Readonly<Partial<Record<Name, unknown>>>;

@@ -8,16 +8,16 @@ import type {
   MetricTarget,
 } from '../../../generated/types.ts';
 import type { ValidationOptions } from '../../../kind-rules.ts';
-import { pathSegmentErrors } from '../../../names.ts';
 import { isQuantity, parseQuantity } from '../../../quantity.ts';
 import {
   aboveZero,
   atLeastZero,
-  because,
   dnsLabel,
   type Errors,
   nonNegative,
   optionalOneOf,
+  pathSegment,
+  requiredAs,
 } from '../../shared/checks.ts';
 import { validateAmount, validateContainerResourceName } from '../../shared/resources.ts';
 
@@ -65,9 +65,7 @@ function* validateTargetGroup(
 
 function* validateReference(reference: CrossVersionObjectReference | undefined, path: string): Errors {
   for (const field of ['kind', 'name'] as const) {
-    const value = reference?.[field];
-    if (!value) yield required(`${path}.${field}`);
-    else yield* because(`${path}.${field}`, value, pathSegmentErrors(value));
+    yield* requiredAs(pathSegment, `${path}.${field}`, reference?.[field]);
   }
   const { apiVersion = '' } = reference ?? {};
   if (apiVersion.split('/').length > 2)
@@ -107,15 +105,12 @@ function* validateSource(metric: MetricSpec, kind: keyof typeof SOURCES, path: s
   if (source === undefined) return;
   if (kind === 'object') yield* validateReference(metric.object?.describedObject, `${path}.describedObject`);
   if ('metric' in source) {
-    const name = source.metric.name;
-    if (!name) yield required(`${path}.metric.name`, 'must specify a metric name');
-    else yield* because(`${path}.metric.name`, name, pathSegmentErrors(name));
+    yield* requiredAs(pathSegment, `${path}.metric.name`, source.metric.name, 'must specify a metric name');
   } else if (!source.name) yield required(`${path}.name`, 'must specify a resource name');
   else if ('container' in source) yield* validateContainerResourceName(source.name, `${path}.name`);
   if (kind === 'containerResource') {
     const container = metric.containerResource?.container;
-    if (!container) yield required(`${path}.container`, 'must specify a container');
-    else yield* dnsLabel(`${path}.container`, container);
+    yield* requiredAs(dnsLabel, `${path}.container`, container, 'must specify a container');
   }
   yield* validateTarget(source.target, `${path}.target`);
   yield* validateChoice(source.target, kind, `${path}.target`);

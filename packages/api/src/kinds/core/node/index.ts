@@ -5,7 +5,7 @@ import { semanticEqual } from '../../../helpers/semantic-equal.ts';
 import type { KindRules } from '../../../kind-rules.ts';
 import { configMapKeyErrors } from '../../../names.ts';
 import { cidr, cidrWarnings } from '../../shared/addresses.ts';
-import { because, dnsLabel, dnsSubdomain, type Errors } from '../../shared/checks.ts';
+import { because, dnsLabel, dnsSubdomain, type Errors, requiredAs } from '../../shared/checks.ts';
 import { validateTaints } from '../../shared/pod-template/affinity.ts';
 import { canonicalizeResources, validateAmount } from '../../shared/resources.ts';
 import { nodeFields } from './fields.ts';
@@ -107,10 +107,8 @@ function* validateReference(map: ConfigMapNodeConfigSource, isStatus: boolean, p
     if (!isStatus && map[field]) yield forbidden(`${path}.${field}`, `${field} must not be set in spec`);
   }
   const { namespace, name, kubeletConfigKey: key } = map;
-  if (namespace) yield* dnsLabel(`${path}.namespace`, namespace);
-  else yield required(`${path}.namespace`, 'namespace must be set');
-  if (name) yield* dnsSubdomain(`${path}.name`, name);
-  else yield required(`${path}.name`, 'name must be set');
+  yield* requiredAs(dnsLabel, `${path}.namespace`, namespace, 'namespace must be set');
+  yield* requiredAs(dnsSubdomain, `${path}.name`, name, 'name must be set');
   if (key) yield* because(`${path}.kubeletConfigKey`, key, configMapKeyErrors(key));
   else yield required(`${path}.kubeletConfigKey`, 'kubeletConfigKey must be set');
 }

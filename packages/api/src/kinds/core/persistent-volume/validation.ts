@@ -7,38 +7,16 @@ import type {
   VolumeNodeAffinity,
 } from '../../../generated/types.ts';
 import { semanticEqual } from '../../../helpers/semantic-equal.ts';
-import { dnsSubdomain, type Errors, immutable, optionalOneOf } from '../../shared/checks.ts';
+import { dnsSubdomain, type Errors, immutable, optionalOneOf, requiredAs } from '../../shared/checks.ts';
 import { validateAccessModes, VOLUME_MODES } from '../../shared/claim-spec.ts';
 import { validateNodeSelector } from '../../shared/pod-template/affinity.ts';
 import { noBacksteps } from '../../shared/pod-template/file-paths.ts';
 import { notBelowZero, positiveAmount } from '../../shared/resources.ts';
 import { COMMON_SOURCES, type SourceRules, validateSourceOf } from '../../shared/volume-sources.ts';
 
+const { storageos, csi, ...olderSources } = COMMON_SOURCES;
 /** The order matters: if a volume has several sources, the first one is used. */
-const SOURCES: SourceRules<PersistentVolumeSpec> = {
-  hostPath: COMMON_SOURCES.hostPath,
-  gcePersistentDisk: COMMON_SOURCES.gcePersistentDisk,
-  awsElasticBlockStore: COMMON_SOURCES.awsElasticBlockStore,
-  glusterfs: COMMON_SOURCES.glusterfs,
-  flocker: COMMON_SOURCES.flocker,
-  nfs: COMMON_SOURCES.nfs,
-  rbd: COMMON_SOURCES.rbd,
-  quobyte: COMMON_SOURCES.quobyte,
-  cephfs: COMMON_SOURCES.cephfs,
-  iscsi: COMMON_SOURCES.iscsi,
-  cinder: COMMON_SOURCES.cinder,
-  fc: COMMON_SOURCES.fc,
-  flexVolume: COMMON_SOURCES.flexVolume,
-  azureFile: COMMON_SOURCES.azureFile,
-  vsphereVolume: COMMON_SOURCES.vsphereVolume,
-  photonPersistentDisk: COMMON_SOURCES.photonPersistentDisk,
-  portworxVolume: COMMON_SOURCES.portworxVolume,
-  azureDisk: COMMON_SOURCES.azureDisk,
-  scaleIO: COMMON_SOURCES.scaleIO,
-  local: validateLocal,
-  storageos: COMMON_SOURCES.storageos,
-  csi: COMMON_SOURCES.csi,
-};
+const SOURCES: SourceRules<PersistentVolumeSpec> = { ...olderSources, local: validateLocal, storageos, csi };
 const SOURCE_NAMES = Object.keys(SOURCES) as (keyof PersistentVolumeSpec)[];
 
 export function* validatePersistentVolume(volume: PersistentVolume, old?: PersistentVolume): Errors {
@@ -98,12 +76,12 @@ function* validateLocal({ path: directory }: { readonly path?: string }, path: s
   else yield* noBacksteps(directory, `${path}.path`);
 }
 
-function* validateAttributesClass({ csi, volumeAttributesClassName: name }: PersistentVolumeSpec): Errors {
+function* validateAttributesClass(spec: PersistentVolumeSpec): Errors {
+  const name = spec.volumeAttributesClassName;
   if (name === undefined) return;
   const at = 'spec.volumeAttributesClassName';
-  if (name === '') yield required(at, 'an empty string is disallowed');
-  else yield* dnsSubdomain(at, name);
-  if (csi === undefined)
+  yield* requiredAs(dnsSubdomain, at, name, 'an empty string is disallowed');
+  if (spec.csi === undefined)
     yield required('spec.csi', 'has to be specified when using volumeAttributesClassName');
 }
 

@@ -67,12 +67,8 @@ function podTotal({ spec, status }: SeenPod, side: Side): MutableResourceList {
     if (isSidecar(container)) sidecars = own;
     starting = maxOfLists(starting, own);
   }
-  const total = { ...maxOfLists(addLists(running, sidecars), starting), ...textOf(spec.resources?.[side]) };
+  const total = { ...maxOfLists(addLists(running, sidecars), starting), ...spec.resources?.[side] };
   return addLists(total, spec.overhead);
-}
-
-function textOf(list: ResourceList | undefined): MutableResourceList {
-  return addLists(list, undefined);
 }
 
 /**
