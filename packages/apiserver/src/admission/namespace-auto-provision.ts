@@ -11,7 +11,7 @@ export function namespaceAutoProvision(deps: {
     name: 'NamespaceAutoProvision',
     async admit({ operation, resource, namespace, isDryRun }) {
       if (operation !== 'CREATE' || !resource.namespaced || isDryRun) return;
-      const found = deps.lookup.get(Namespace, namespace) ?? (await deps.lookup.fresh(Namespace, namespace));
+      const found = await deps.lookup.fresh(Namespace, namespace);
       if (found === undefined) await deps.createNamespace(namespace);
     },
   };

@@ -75,8 +75,7 @@ export function escalationGuard(rbac: Rbac, authorizer: Authorizer, lookup: Look
 }
 
 function missingFor(rbac: Rbac, { user, namespace }: Attributes, wanted: readonly Rule[]): readonly Rule[] {
-  const held = [...rbac.rulesFor(user, namespace)].flatMap(({ rules }) => rules);
-  return uncovered(held, wanted);
+  return uncovered(rbac.listRules(user, namespace).rules, wanted);
 }
 
 function refuse(rbac: Rbac, attributes: Attributes, wanted: readonly Rule[]): void {

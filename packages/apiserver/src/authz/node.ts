@@ -1,4 +1,5 @@
 import {
+  claimNamesOf,
   parseFieldSelector,
   PersistentVolumeClaim,
   Pod,
@@ -101,9 +102,9 @@ export class NodeAuthorizer implements Authorizer {
       case 'configmaps':
         return configMapsOf(pod).has(name);
       case 'persistentvolumeclaims':
-        return claimsOf(pod).has(name);
+        return claimNamesOf(pod).includes(name);
       case 'persistentvolumes':
-        return [...claimsOf(pod)].some(
+        return claimNamesOf(pod).some(
           (claim) => this.#volumeOf(pod.metadata.namespace ?? '', claim) === name,
         );
       case 'resourceclaims':
@@ -234,22 +235,12 @@ export function apiReferenceOf(pod: Pod): string | undefined {
     ['serviceaccounts', Boolean(serviceAccountName)],
     ['secrets', secretsOf(pod).size > 0],
     ['configmaps', configMapsOf(pod).size > 0],
-    ['persistentvolumeclaims', claimsOf(pod).size > 0],
+    ['persistentvolumeclaims', claimNamesOf(pod).length > 0],
     ['clustertrustbundles', sources.some(({ clusterTrustBundle }) => clusterTrustBundle !== undefined)],
     ['podcertificates', sources.some(({ podCertificate }) => podCertificate !== undefined)],
     ['resourceclaims', resourceClaims.length > 0],
   ];
   return found.find(([, isFound]) => isFound)?.[0];
-}
-
-function claimsOf(pod: Pod): Set<string> {
-  const names = new Set<string>();
-  for (const volume of pod.spec.volumes ?? []) {
-    if (volume.persistentVolumeClaim) names.add(volume.persistentVolumeClaim.claimName);
-    // The claim of a generic ephemeral volume is named after the pod and the volume.
-    if (volume.ephemeral) names.add(`${pod.metadata.name}-${volume.name}`);
-  }
-  return names;
 }
 
 /** Returns the names of the ResourceClaims that the pod references or that were generated for it. */

@@ -1,6 +1,15 @@
-import { type KubeObject, type ServiceCIDR, semanticEqual } from '@kubelab/api';
-import { findResource } from '@kubelab/api/server';
-import { must, rfc3339 } from '@kubelab/component-base';
+import {
+  ConfigMap,
+  FlowSchema,
+  type KubeObject,
+  Namespace,
+  PriorityClass,
+  PriorityLevelConfiguration,
+  type ResourceType,
+  semanticEqual,
+  ServiceCIDR,
+} from '@kubelab/api';
+import { rfc3339 } from '@kubelab/component-base';
 import { splitList } from '@kubelab/component-base/ip';
 import type { Context } from '../context.ts';
 import type { ApiServerFlags } from '../flags.ts';
@@ -27,24 +36,19 @@ const DEFAULT_SERVICE_CIDR = 'kubernetes';
 
 /** Returns the objects that every cluster needs: namespaces, priority classes, priority levels and the ServiceCIDR. */
 export function wantedBasics(context: Context<ApiServerFlags>): Wanted[] {
-  const flowControl = 'flowcontrol.apiserver.k8s.io';
-  const levels = must(findResource(flowControl, 'v1', 'prioritylevelconfigurations'));
-  const schemas = must(findResource(flowControl, 'v1', 'flowschemas'));
-  const classes = must(findResource('scheduling.k8s.io', 'v1', 'priorityclasses'));
   return [
     ...SYSTEM_NAMESPACES.map(wantedNamespace),
-    ...defaultPriorityLevels().map((level) => wanted(levels, level)),
-    ...defaultFlowSchemas().map((schema) => wanted(schemas, schema)),
-    ...PRIORITY_CLASSES.map(({ name, ...rest }) => {
-      const object = named('scheduling.k8s.io/v1', 'PriorityClass', name);
-      return wanted(classes, { ...object, ...rest, globalDefault: false });
-    }),
+    ...defaultPriorityLevels().map((level) => wanted(PriorityLevelConfiguration, level)),
+    ...defaultFlowSchemas().map((schema) => wanted(FlowSchema, schema)),
+    ...PRIORITY_CLASSES.map(({ name, ...rest }) =>
+      wanted(PriorityClass, { ...named(PriorityClass, name), ...rest, globalDefault: false }),
+    ),
     wantedServiceCidr(context),
   ];
 }
 
 export function wantedNamespace(name: string): Wanted {
-  return wanted(must(findResource('', 'v1', 'namespaces')), named('v1', 'Namespace', name));
+  return wanted(Namespace, named(Namespace, name));
 }
 
 function wantedServiceCidr({ flags, clock }: Context<ApiServerFlags>): Wanted {
@@ -56,11 +60,11 @@ function wantedServiceCidr({ flags, clock }: Context<ApiServerFlags>): Wanted {
     lastTransitionTime: rfc3339(clock.now()),
   };
   const object: ServiceCIDR = {
-    ...named('networking.k8s.io/v1', 'ServiceCIDR', DEFAULT_SERVICE_CIDR),
+    ...named(ServiceCIDR, DEFAULT_SERVICE_CIDR),
     spec: { cidrs: splitList(flags['service-cluster-ip-range']) },
     status: { conditions: [ready] },
   };
-  return wanted(must(findResource('networking.k8s.io', 'v1', 'servicecidrs')), object);
+  return wanted(ServiceCIDR, object);
 }
 
 export interface Authorities {
@@ -83,17 +87,13 @@ export function wantedAuthentication({ clientCa, frontProxyCa }: Authorities): W
           'requestheader-extra-headers-prefix': '["X-Remote-Extra-"]',
         }),
   };
-  const object = named('v1', 'ConfigMap', 'extension-apiserver-authentication');
+  const object = named(ConfigMap, 'extension-apiserver-authentication');
   const desired = { ...object, metadata: { ...object.metadata, namespace: 'kube-system' }, data };
   const isSame = (stored: object): boolean => semanticEqual((stored as { data?: unknown }).data, data);
-  return [
-    wanted(must(findResource('', 'v1', 'configmaps')), desired, (stored) =>
-      isSame(stored) ? undefined : { ...stored, data },
-    ),
-  ];
+  return [wanted(ConfigMap, desired, (stored) => (isSame(stored) ? undefined : { ...stored, data }))];
 }
 
-function named(apiVersion: string, kind: string, name: string): KubeObject {
+function named({ apiVersion, kind }: ResourceType, name: string): KubeObject {
   // The server sets the rest of the metadata.
   return { kind, apiVersion, metadata: { name } as KubeObject['metadata'] };
 }

@@ -1,7 +1,8 @@
 /** Creates bootstrap objects by writing them directly, without an API request. */
-import { type KubeObject, objectKey } from '@kubelab/api';
+import { type KubeObject, objectKey, type ResourceType } from '@kubelab/api';
 import { applyDefaults, prepareForCreate, prepareForUpdate, type ServedResource } from '@kubelab/api/server';
 import { rfc3339 } from '@kubelab/component-base';
+import { served } from '../registry/lookup.ts';
 import type { RelatedKeys, Objects } from '../registry/objects.ts';
 
 /** The number of objects to create per transaction. It keeps a transaction within etcd's limit of 128 operations. */
@@ -22,12 +23,12 @@ export interface Wanted<T extends KubeObject = KubeObject> {
  * because such a list contains different kinds.
  */
 export function wanted<T extends KubeObject>(
-  resource: ServedResource,
+  type: ResourceType,
   object: T,
   complete?: (stored: T, wanted: T) => T | undefined,
 ): Wanted {
   // The cast is safe, because the object that is stored under this key has the type `T`.
-  return { resource, object, complete } as unknown as Wanted;
+  return { resource: served(type), object, complete } as unknown as Wanted;
 }
 
 /**

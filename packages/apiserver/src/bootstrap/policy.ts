@@ -1,6 +1,14 @@
-import { type KubeObject, type PolicyRule, type RoleRef, semanticEqual, type Subject } from '@kubelab/api';
-import { findResource, type ServedResource } from '@kubelab/api/server';
-import { must } from '@kubelab/component-base';
+import {
+  ClusterRole,
+  ClusterRoleBinding,
+  type KubeObject,
+  type PolicyRule,
+  Role,
+  RoleBinding,
+  type RoleRef,
+  semanticEqual,
+  type Subject,
+} from '@kubelab/api';
 import { bootstrapRoles, namespaceRoles } from '../authz/policy/roles.ts';
 import { type BootstrapRole, group } from '../authz/policy/rule.ts';
 import { RBAC_GROUP } from '../authz/rbac.ts';
@@ -20,30 +28,22 @@ type BindingLike = KubeObject & { roleRef: RoleRef; subjects?: Subject[] };
  * subjects and removes nothing.
  */
 export function wantedPolicy(): Wanted[] {
-  const clusterRoles = rbac('clusterroles');
-  const clusterRoleBindings = rbac('clusterrolebindings');
-  const roles = rbac('roles');
-  const roleBindings = rbac('rolebindings');
   const list: Wanted[] = [];
   for (const role of bootstrapRoles) {
-    list.push(wanted<RoleLike>(clusterRoles, clusterRole(role), completeRole));
+    list.push(wanted<RoleLike>(ClusterRole, clusterRole(role), completeRole));
     const subjects = role.name === 'cluster-admin' ? [group(GROUP_MASTERS)] : role.subjects;
     if (subjects === undefined) continue;
     const roleRef = { apiGroup: RBAC_GROUP, kind: 'ClusterRole', name: role.name };
     const bound = binding('ClusterRoleBinding', role.name, roleRef, subjects);
-    list.push(wanted<BindingLike>(clusterRoleBindings, bound, completeBinding));
+    list.push(wanted<BindingLike>(ClusterRoleBinding, bound, completeBinding));
   }
   for (const { namespace, name, rules, subjects } of namespaceRoles) {
     const role = { ...base('Role', name, undefined), rules: [...rules] };
     const bound = binding('RoleBinding', name, { apiGroup: RBAC_GROUP, kind: 'Role', name }, subjects);
-    list.push(wanted<RoleLike>(roles, inNamespace(role, namespace), completeRole));
-    list.push(wanted<BindingLike>(roleBindings, inNamespace(bound, namespace), completeBinding));
+    list.push(wanted<RoleLike>(Role, inNamespace(role, namespace), completeRole));
+    list.push(wanted<BindingLike>(RoleBinding, inNamespace(bound, namespace), completeBinding));
   }
   return list;
-}
-
-function rbac(plural: string): ServedResource {
-  return must(findResource(RBAC_GROUP, 'v1', plural), plural);
 }
 
 function clusterRole(role: BootstrapRole): RoleLike {

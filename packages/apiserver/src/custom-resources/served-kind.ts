@@ -69,12 +69,7 @@ function servedVersion(
   // after `kubelab reset`.
   const schemaName = `${apiVersion}/${names.kind}@${crd.metadata.uid}:${revision}`;
   const kind = { group, version: version.name, kind: names.kind };
-  const fields = selectableFieldsOf(version);
-  const openapi = {
-    schema: () => openapiSchema(schema, kind, fields),
-    list: (id: string) => openapiList(id, kind, names.plural, fields),
-  };
-  defineKind(definitions, schemaName, kind, schema, openapi);
+  defineKind(definitions, schemaName, kind, schema, names.plural, selectableFieldsOf(version));
   const subresources: ServedSubresource[] = [];
   if (version.subresources?.status !== undefined) {
     subresources.push({ name: 'status', ...kind, schema: schemaName, verbs: VIEW_VERBS });
@@ -228,7 +223,8 @@ function defineKind(
   name: string,
   gvk: Kind,
   schema: Schema,
-  openapi: { readonly schema: () => Json; readonly list: (id: string) => Json },
+  plural: string,
+  selectable: Json,
 ): void {
   const id = `${gvk.group.split('.').toReversed().join('.')}.${gvk.version}.${gvk.kind}`;
   definitions.set(name, () => ({
@@ -236,7 +232,7 @@ function defineKind(
     id,
     gvk,
     conform: (object) => shape(schema, object),
-    openapi: () => ({ schema: openapi.schema(), uses: ['ObjectMeta'] }),
+    openapi: () => ({ schema: openapiSchema(schema, gvk, selectable), uses: ['ObjectMeta'] }),
   }));
   const listKind = { ...gvk, kind: `${gvk.kind}List` };
   definitions.set(`${name}List`, () => ({
@@ -244,7 +240,7 @@ function defineKind(
     name: `${name}List`,
     id: `${id}List`,
     gvk: listKind,
-    openapi: () => ({ schema: openapi.list(id), uses: [name, 'ListMeta'] }),
+    openapi: () => ({ schema: openapiList(id, gvk, plural, selectable), uses: [name, 'ListMeta'] }),
   }));
 }
 

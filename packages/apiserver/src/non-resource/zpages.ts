@@ -80,6 +80,7 @@ function answer(
   lines: readonly string[],
   fields: object,
 ): BodyResponse {
+  const name = kind.toLowerCase();
   const accepted = acceptedClauses(headers.accept ?? '');
   for (const { type, params } of accepted) {
     if (type === 'text/plain' || type === '*/*' || type === 'text/*' || type === '') break;
@@ -87,13 +88,11 @@ function answer(
     if (type !== 'application/json' || as !== kind || g !== GROUP) continue;
     if (v !== 'v1beta1' && v !== 'v1alpha1') continue;
     const object = { kind, apiVersion: `${GROUP}/${v}`, metadata: { name: COMPONENT }, ...fields };
-    const name = kind.toLowerCase();
     const old = `This version of the ${name} endpoint is deprecated. Please use a newer version.`;
     return jsonBody(200, object, { warnings: v === 'v1alpha1' ? [old] : [] });
   }
   if (!accepted.some(({ type }) => type === '' || type.startsWith('text/') || type === '*/*')) {
     throw errors.notAcceptable([`text/plain`, `application/json;as=${kind};v=v1beta1;g=${GROUP}`]);
   }
-  const name = kind.toLowerCase();
   return textBody(200, `\n${COMPONENT} ${name}\nWarning: ${NO_INTERFACE}\n\n${lines.join('\n')}\n`);
 }

@@ -1,4 +1,4 @@
-import { ApiError, errors, isStatus, type KubeObject } from '@kubelab/api';
+import { ApiError, errors, isStatus, type KubeObject, objectKey } from '@kubelab/api';
 import {
   applyDefaults,
   prepareForCreate,
@@ -124,10 +124,6 @@ function withClaims(
   );
 }
 
-function keyOf(resource: ServedResource, { metadata }: KubeObject): string {
-  return resource.namespaced ? `${metadata.namespace}/${metadata.name}` : metadata.name;
-}
-
 /** Simulates a create: fails whenever the real write would, but stores nothing. */
 async function dryRunCreate(
   { objects, admission }: Registry,
@@ -136,7 +132,7 @@ async function dryRunCreate(
   claims: RelatedKeys | undefined,
 ): Promise<CacheEntry> {
   const { resource } = attributes;
-  const key = keyOf(resource, object);
+  const key = objectKey(object);
   await admission.charge(attributes);
   const existing = objects.of(resource).get(key)?.object.metadata;
   if (existing !== undefined)
@@ -153,7 +149,7 @@ async function createCharged(
   claims: RelatedKeys | undefined,
 ): Promise<CacheEntry> {
   const { resource, tracer } = attributes;
-  const key = keyOf(resource, object);
+  const key = objectKey(object);
   for (let attempt = 1; ; attempt++) {
     const charge = await admission.charge(attributes);
     try {

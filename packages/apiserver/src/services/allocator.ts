@@ -9,10 +9,11 @@ import {
 } from '@kubelab/api/server';
 import type { Clock, Random } from '@kubelab/component-base';
 import { formatIp, type IpFamily, ipFamilyOf, parseIp } from '@kubelab/component-base/ip';
+import { encodeForStore } from '../cache/entry.ts';
 import type { Allocator } from '../registry/allocator.ts';
 import type { Lookup } from '../registry/lookup.ts';
 import type { ClaimTakenError, RelatedKeys } from '../registry/objects.ts';
-import { addressOfKey, ipAddressKey, ipAddressOf } from './ip-addresses.ts';
+import { addressOfKey, ipAddressKey, ipAddressObject } from './ip-addresses.ts';
 import { settleFamilies } from './ip-families.ts';
 import type { PortRange } from './port-range.ts';
 import type { ServiceRanges } from './service-ranges.ts';
@@ -62,7 +63,11 @@ export class ServiceAllocator implements Allocator {
     return {
       claim: [
         ...taken.map((key) => ({ key, value })),
-        ...addressesIn(taken).map((address) => ipAddressOf(service, address, this.#deps)),
+        // The IPAddress object is stored in the transaction that assigns the address to the Service.
+        ...addressesIn(taken).map((address) => ({
+          key: ipAddressKey(address),
+          value: encodeForStore(ipAddressObject(service, address, this.#deps)),
+        })),
       ],
       release: withIpAddresses([...before].filter((key) => !after.has(key))),
     };

@@ -3,7 +3,6 @@ import { IPAddress, type Service } from '@kubelab/api';
 import { prepareForCreate } from '@kubelab/api/server';
 import { type Clock, type Random, rfc3339 } from '@kubelab/component-base';
 import { ipFamilyOf } from '@kubelab/component-base/ip';
-import { encodeForStore } from '../cache/entry.ts';
 import { served } from '../registry/lookup.ts';
 
 const KEYS = `${served(IPAddress).storagePrefix}/`;
@@ -28,15 +27,6 @@ export function isAllocated(labels: Readonly<Record<string, string>> | undefined
 interface Deps {
   readonly clock: Clock;
   readonly random: Random;
-}
-
-/** Returns the etcd key and value of the IPAddress object, to be stored in the transaction that assigns the address to the Service. */
-export function ipAddressOf(
-  service: Service,
-  address: string,
-  deps: Deps,
-): { readonly key: string; readonly value: Uint8Array } {
-  return { key: ipAddressKey(address), value: encodeForStore(ipAddressObject(service, address, deps)) };
 }
 
 export function ipAddressObject(service: Service, address: string, { clock, random }: Deps): IPAddress {

@@ -7,8 +7,8 @@ import { expressionProblems } from '../../expression-problems.ts';
 import type { ClaimOrExpression, JwtIssuer } from './jwt-issuer.ts';
 
 const ISSUERS_MAX = 64;
-const CLAIMS = new Environment({ variables: { claims: mapOf(STRING, DYN) } });
-const USER = new Environment({ variables: { user: DYN } });
+export const CLAIMS = new Environment({ variables: { claims: mapOf(STRING, DYN) } });
+export const USER = new Environment({ variables: { user: DYN } });
 /** Matches a domain-prefixed path, such as `example.com/foo`. */
 const DOMAIN_PATH = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*\/.+$/i;
 
