@@ -154,3 +154,12 @@ test('in a Table watch, the bookmark after the initial events is a row annotated
     assert.deepEqual(rows[0].object.metadata.annotations, { 'k8s.io/initial-events-end': 'true' });
   }
 });
+
+test('a watch that accepts only YAML gets whole objects', async () => {
+  await api.make(CM, { metadata: { name: 'whole' }, data: { a: 'b' } });
+  const line = `GET ${CM}?watch=true&fieldSelector=metadata.name=whole`;
+  const events = await watch(line, { accept: 'application/yaml' });
+  await eventually('one event', () => events.seen.length === 1);
+  await events.stop();
+  assert.deepEqual([events.objects[0].kind, events.objects[0].data], ['ConfigMap', { a: 'b' }]);
+});

@@ -32,11 +32,25 @@ function sharedFrame(event: OutEvent, form: string, encoder: WatchEncoder): Uint
   return frame;
 }
 
+/** Creates the JSON encoder. For whole objects, it reuses the cached bytes of each object instead of serializing it again. */
 function jsonEncoder(projection: Projection): WatchEncoder {
-  const changes = changeEncoder(projection);
+  const { output, resource, omitsManagedFields } = projection;
+  const isWhole = output.as === 'object';
+  const project = output.as === 'table' ? tableProjection(projection) : metadataProjection(projection);
+  const payloadOf = (event: OutEvent): object => {
+    if (event.type === 'ERROR') return event.status;
+    if (!isWhole || event.type !== 'BOOKMARK') return project(event);
+    return bookmarkOf(event, { kind: resource.kind, apiVersion: resource.apiVersion });
+  };
   return {
-    frame: (event) => (event.type === 'ERROR' ? frameOf(event.type, event.status) : changes.frame(event)),
-    object: (event) => (event.type === 'ERROR' ? json(event.status) : changes.object(event)),
+    frame(event) {
+      if (!isWhole || !('entry' in event)) return frameOf(event.type, payloadOf(event));
+      return omitsManagedFields ? event.entry.frame(event.type) : event.entry.wholeFrame(event.type);
+    },
+    object(event) {
+      if (!isWhole || !('entry' in event)) return Buffer.from(JSON.stringify(payloadOf(event)));
+      return omitsManagedFields ? event.entry.bytes : Buffer.concat(event.entry.wholeBytes);
+    },
   };
 }
 
@@ -48,38 +62,6 @@ function protobufEncoder(projection: Projection): WatchEncoder {
     return protobufBody(type, encodeProtobuf('v1.PartialObjectMetadata', bookmarkOf(event, type)));
   };
   return { frame: (event) => protobufWatchFrame(event.type, object(event)), object };
-}
-
-interface ChangeEncoder {
-  frame(event: Change): Uint8Array;
-  object(event: Change): Uint8Array;
-}
-
-/** Creates the encoder for change events. For plain JSON, it reuses the cached bytes of each object instead of serializing it again. */
-function changeEncoder(projection: Projection): ChangeEncoder {
-  const { output, resource } = projection;
-  if (output.format === 'json' && output.as === 'object') {
-    const { kind, apiVersion } = resource;
-    return {
-      frame: (event) =>
-        event.type === 'BOOKMARK'
-          ? frameOf(event.type, bookmarkOf(event, { kind, apiVersion }))
-          : projection.omitsManagedFields
-            ? event.entry.frame(event.type)
-            : event.entry.wholeFrame(event.type),
-      object: (event) =>
-        event.type === 'BOOKMARK'
-          ? json(bookmarkOf(event, { kind, apiVersion }))
-          : projection.omitsManagedFields
-            ? event.entry.bytes
-            : Buffer.concat(event.entry.wholeBytes),
-    };
-  }
-  const project = output.as === 'table' ? tableProjection(projection) : metadataProjection(projection);
-  return {
-    frame: (event) => frameOf(event.type, project(event)),
-    object: (event) => json(project(event)),
-  };
 }
 
 function bookmarkOf(event: Bookmark, type: object): object {
@@ -125,8 +107,4 @@ function tableProjection({ resource, query, output, nowMs }: Projection): (event
 
 function frameOf(type: string, object: object): Uint8Array {
   return Buffer.from(`{"type":"${type}","object":${JSON.stringify(object)}}\n`);
-}
-
-function json(object: object): Uint8Array {
-  return Buffer.from(JSON.stringify(object));
 }
