@@ -207,12 +207,14 @@ suite('a lab with kubectl and the dashboard', { skip: unavailable(), timeout: 60
 
     await discard.click();
     await soon('the object is reloaded', async () => (await area.inputValue()).includes('reload: held'));
-    await editReplicas(5);
+    await editReplicas(6);
     await holdResponses('kind: ', () => page.click('text=Save'));
-    await editReplicas(8);
+    await editReplicas(5);
     await page.waitForSelector('text=Saved.');
     assert.ok(await discard.isVisible(), 'the later edit is still unsaved');
-    assert.match(await area.inputValue(), /^ {2}replicas: 8$/m);
+    await page.click('text=Save');
+    await discard.waitFor({ state: 'hidden' });
+    assert.equal(await lab.kubectlOk(['get', 'deployment', 'web', '-o', 'jsonpath={.spec.replicas}']), '5');
   });
 
   test("the dashboard's YAML editor merges concurrent changes, and asks which value to keep on a conflict", async () => {

@@ -65,7 +65,8 @@ export function YamlEditor({ path, object, onSaved }: Props) {
       }
       setVerdict(isTrial ? 'Dry run succeeded.' : 'Saved.');
       if (isTrial) return;
-      // Keep any text that was typed while the request was in progress.
+      // Keep any text that was typed while the request was in progress, as an edit of the text that was just saved.
+      base.current = edited;
       setChanged(area.current?.value !== edited);
       onSaved();
     } catch (error) {
