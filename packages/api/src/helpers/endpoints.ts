@@ -1,5 +1,5 @@
 /**
- * Selects the endpoints of a Service that receive traffic. This module has no imports, so that the dashboard can load it as
+ * Selects the endpoints of a Service that receive traffic. This module imports only types, so that the dashboard can load it as
  * `@kubelab/api/endpoints`.
  */
 
