@@ -7,7 +7,6 @@
  */
 import {
   type Endpoint,
-  type EndpointAddress,
   Endpoints,
   EndpointSlice,
   type EndpointSubset,
@@ -131,10 +130,12 @@ function mirror(source: Cached<Endpoints>): MirrorSlice[] {
 function endpointsOf(subset: Cached<EndpointSubset>): Endpoint[] {
   const toEndpoint =
     (isReady: boolean) =>
-    ({ ip, ...target }: Cached<EndpointAddress>): Endpoint => ({
-      addresses: [ip],
+    (address: NonNullable<Cached<EndpointSubset>['addresses']>[number]): Endpoint => ({
+      addresses: [address.ip],
       conditions: { ready: isReady },
-      ...target,
+      ...(address.hostname === undefined ? {} : { hostname: address.hostname }),
+      ...(address.nodeName === undefined ? {} : { nodeName: address.nodeName }),
+      ...(address.targetRef === undefined ? {} : { targetRef: { ...address.targetRef } }),
     });
   return [
     ...(subset.addresses ?? []).map(toEndpoint(true)),
