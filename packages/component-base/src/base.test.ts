@@ -91,15 +91,17 @@ suite('utilities', () => {
   });
 });
 
-test('msToBeat returns the time to the next wall-clock tick for periods up to 1 s, and the full period otherwise', () => {
+test('msToBeat ends each period on a wall-clock tick, and divides long periods into ticks of at most 1 s', () => {
   const cases = [
     [7000, 1000],
     [7300, 1000],
     [7999, 1000],
     [7300, 10_000],
+    [7999, 10_000],
+    [7600, 1500],
   ] as const;
   assert.deepEqual(
     cases.map(([nowMs, periodMs]) => msToBeat(nowMs, periodMs)),
-    [1000, 700, 1001, 10_000],
+    [1000, 700, 1001, 9700, 10_001, 1400],
   );
 });

@@ -24,19 +24,19 @@ export function rfc3339Micro(ms: number): string {
   return `${new Date(ms).toISOString().slice(0, 23)}000Z`;
 }
 
-/** Periods longer than this are not aligned to the wall clock, because large clusters use long periods and need their load spread out. */
-const BEAT_MS_MAX = 1000;
+/** Longer periods are divided into several ticks, because large clusters use long periods and need their load spread out. */
+const TICK_MS_MAX = 1000;
 
 /**
- * Returns the time until the wall clock reaches the next multiple of `periodMs`. Components use it to renew their leases at the same
- * moment, so that the renewals share etcd messages and disk writes and wake the servers only once.
+ * Returns `periodMs`, shortened so that it ends on a tick of the wall clock. Components use it to renew their leases at the same moment, so
+ * that the renewals share etcd messages and disk writes and wake the servers only once.
  *
- * If the next multiple is very close, the one after it is used, because the caller's timer may have fired slightly early.
+ * If the next tick is very close, the period is counted from that tick, because the caller's timer may have fired slightly early.
  */
 export function msToBeat(nowMs: number, periodMs: number): number {
-  if (periodMs > BEAT_MS_MAX) return periodMs;
-  const leftMs = periodMs - (nowMs % periodMs);
-  return leftMs < periodMs / 20 ? leftMs + periodMs : leftMs;
+  const tickMs = periodMs / Math.ceil(periodMs / TICK_MS_MAX);
+  const lateMs = nowMs % tickMs;
+  return periodMs - (lateMs > 0.95 * tickMs ? lateMs - tickMs : lateMs);
 }
 
 /** Implements `sleep` with any clock's timer. */
