@@ -36,10 +36,12 @@ export class Listener {
       this.#server = net.createServer({ noDelay: true }, (socket) => this.#detectProtocol(socket));
       return;
     }
+    const served = options.allowHttp1 ? ['h2', 'http/1.1'] : ['h2'];
     this.#server = tls.createServer(
       {
         ...contextOf(security),
-        ALPNProtocols: options.allowHttp1 ? ['h2', 'http/1.1'] : ['h2'],
+        // Not `ALPNProtocols`, because each socket would keep a copy of that list, and with it 64 KiB of Node's buffer pool.
+        ALPNCallback: ({ protocols }) => served.find((protocol) => protocols.includes(protocol)),
         requestCert: security.clientCa !== undefined,
         rejectUnauthorized: security.clientCa !== undefined && security.requireClientCert !== false,
         handshakeTimeout: options.handshakeTimeoutMs,

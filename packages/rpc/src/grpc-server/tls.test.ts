@@ -126,6 +126,20 @@ describe('a gRPC server over TLS', () => {
     session.destroy();
   });
 
+  test('prefers HTTP/2, and rejects a client that offers no protocol that it serves', async () => {
+    const port = await start(false);
+    const negotiate = async (ALPNProtocols: string[]) => {
+      const socket = connectTls({ port, host: 'localhost', ca, ALPNProtocols });
+      await once(socket, 'secureConnect');
+      const { alpnProtocol } = socket;
+      socket.destroy();
+      return alpnProtocol;
+    };
+    assert.equal(await negotiate(['http/1.1', 'h2']), 'h2');
+    assert.equal(await negotiate([]), false);
+    await assert.rejects(negotiate(['spdy/3']), /no application protocol/);
+  });
+
   test('uses reloaded certificates for new connections', async () => {
     let valid: ServerTls = { ...serverPair, clientCa: ca };
     const port = await start(false, { current: () => valid });
