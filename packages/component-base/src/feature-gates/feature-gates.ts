@@ -6,27 +6,31 @@ import { type Feature, type FeatureSpec, KNOWN_FEATURES } from './known-features
 
 const SPECS: ReadonlyMap<string, FeatureSpec> = new Map(Object.entries(KNOWN_FEATURES));
 const STAGE_SWITCHES = { AllAlpha: 'ALPHA', AllBeta: 'BETA' } as const;
+const SWITCH_BY_STAGE = new Map<string, string>(
+  Object.entries(STAGE_SWITCHES).map(([name, stage]) => [stage, name]),
+);
 
 /** An error for a setting that matches no gate. The message names it. */
 export class FeatureGateError extends Error {}
 
 /** The enabled features: the defaults, overridden by settings such as `WatchList=false` and `AllAlpha=true`. */
 export class FeatureGates {
-  readonly #isOn: ReadonlyMap<string, boolean>;
+  readonly #wanted: ReadonlyMap<string, boolean>;
 
   constructor(settings: readonly string[] = []) {
-    const wanted = new Map(settings.map(readSetting));
-    this.#isOn = new Map(
-      [...SPECS].map(([name, { stage, isDefault, isLocked }]) => {
-        const all = Object.entries(STAGE_SWITCHES).find(([, each]) => each === stage)?.[0];
-        const byStage = all === undefined || isLocked ? undefined : wanted.get(all);
-        return [name, wanted.get(name) ?? byStage ?? isDefault];
-      }),
-    );
+    this.#wanted = new Map(settings.map(readSetting));
   }
 
   enabled(feature: Feature): boolean {
-    return this.#isOn.get(feature) === true;
+    return this.#isOn(feature);
+  }
+
+  #isOn(name: string): boolean {
+    const spec = SPECS.get(name);
+    if (spec === undefined) return false;
+    const all = SWITCH_BY_STAGE.get(spec.stage);
+    const byStage = all === undefined || spec.isLocked ? undefined : this.#wanted.get(all);
+    return this.#wanted.get(name) ?? byStage ?? spec.isDefault;
   }
 
   get metrics(): MetricFamily {
@@ -34,9 +38,9 @@ export class FeatureGates {
       name: 'kubernetes_feature_enabled',
       help: '[BETA] This metric records the data about the stage and enablement of a k8s feature.',
       type: 'gauge',
-      samples: [...this.#isOn].map(([name, isOn]) => ({
-        labels: { name, stage: SPECS.get(name)?.stage ?? '' },
-        value: isOn ? 1 : 0,
+      samples: [...SPECS].map(([name, { stage }]) => ({
+        labels: { name, stage },
+        value: this.#isOn(name) ? 1 : 0,
       })),
     };
   }
