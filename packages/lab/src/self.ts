@@ -43,20 +43,24 @@ const NODE_OPTIONS = [
   '--disable-warning=DEP0123',
 ];
 
+// Disable V8's background threads for etcd. They run at the lowest priority, so on a busy machine etcd would have to wait for them, and
+// their pending work would fill memory.
+const ETCD_OPTIONS = ['--max-semi-space-size=2', '--single-threaded-gc', '--no-concurrent-recompilation'];
+
 const OWN_OPTIONS: Readonly<Record<string, readonly string[]>> = {
   // An API server creates many short-lived objects for each request. With a larger young generation, V8's garbage collector has to copy
   // fewer of them.
   apiserver: ['--max-semi-space-size=4'],
-  // Disable V8's background threads for etcd. They run at the lowest priority, so on a busy machine etcd would have to wait for them, and
-  // their pending work would fill memory.
-  'etcd-lite': ['--max-semi-space-size=2', '--single-threaded-gc', '--no-concurrent-recompilation'],
+  'etcd-lite': ETCD_OPTIONS,
+  // Stored values count towards V8's memory limit. By default, V8 would run a full collection after every few megabytes of new values.
+  'large-etcd': [...ETCD_OPTIONS, '--heap-growing-percent=100'],
   // A larger young generation, because many nodes may be busy at once.
   'shared-process': ['--max-semi-space-size=16'],
   // Limit heap growth, because a large lab has several of these processes. By default, V8 lets a heap grow to four times its live size
   // before it collects garbage.
   'large-shared-process': ['--max-semi-space-size=4', '--heap-growing-percent=50'],
   // With hundreds of nodes, so many requests are under way that a small heap would spend a third of the time on collecting garbage.
-  'large-control-plane': ['--max-semi-space-size=32', '--heap-growing-percent=150'],
+  'large-control-plane': ['--max-semi-space-size=16', '--heap-growing-percent=150'],
 };
 
 export interface ProcessWords {

@@ -48,6 +48,13 @@ suite('lab plan', () => {
     );
   });
 
+  test('a large lab starts all its API servers at once', () => {
+    const { standby } = withoutStandby(
+      planLab({ ...request, driver: 'hollow', nodes: 101 }, allocator()).members,
+    );
+    assert.deepEqual(standby.map(({ name }) => name).toSorted(), ['controller-manager-2', 'scheduler-2']);
+  });
+
   test("kubelet flags apply to each new node, and a node's own flags take precedence", () => {
     const kubeletExtraArgs = { 'max-pods': '20', 'system-reserved': 'cpu=1,memory=1Gi' };
     const nodeSettings = [{ kubeletExtraArgs: { 'max-pods': '5' } }];

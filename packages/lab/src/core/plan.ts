@@ -240,3 +240,9 @@ export function fromHost(plan: LabPlan, member: MemberPlan, port: string): strin
     throw new Error(`port ${port} of ${member.name} is not published in lab "${plan.name}"`);
   return inside(member, port);
 }
+
+const SMALL_LAB_NODES_MAX = 100;
+
+export function isLargeLab(members: readonly MemberPlan[]): boolean {
+  return members.filter(({ kind }) => kind === 'node').length > SMALL_LAB_NODES_MAX;
+}

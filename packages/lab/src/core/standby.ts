@@ -1,5 +1,5 @@
 import { describeLab } from './description.ts';
-import type { LabPlan, MemberKind, MemberPlan } from './plan.ts';
+import { isLargeLab, type LabPlan, type MemberKind, type MemberPlan } from './plan.ts';
 
 /** A lab needs only one running member of each of these kinds. The other replicas take over if that member fails. */
 const REPLACED_BY_ANOTHER: ReadonlySet<MemberKind> = new Set([
@@ -14,9 +14,14 @@ const REPLACED_BY_ANOTHER: ReadonlySet<MemberKind> = new Set([
  */
 export function withoutStandby(members: readonly MemberPlan[]): Record<'needed' | 'standby', MemberPlan[]> {
   const isFirst = (member: MemberPlan) => members.find(({ kind }) => kind === member.kind) === member;
+  // A large lab starts all API servers at once. Otherwise the first one would take every node's connection, and keep the memory for it.
+  const sharesLoad = ({ kind }: MemberPlan) => kind === 'apiserver' && isLargeLab(members);
   // A member that runs as a static pod is never a standby replica, because its node decides when it starts.
   const isStandby = (member: MemberPlan) =>
-    REPLACED_BY_ANOTHER.has(member.kind) && !isFirst(member) && member.host === undefined;
+    REPLACED_BY_ANOTHER.has(member.kind) &&
+    !isFirst(member) &&
+    member.host === undefined &&
+    !sharesLoad(member);
   return {
     needed: members.filter((member) => !isStandby(member)),
     standby: members.filter(isStandby),

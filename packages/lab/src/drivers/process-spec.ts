@@ -1,5 +1,5 @@
 import { memberCommand } from '../core/member-command.ts';
-import { type MemberKind, type MemberPlan, membersOf } from '../core/plan.ts';
+import { isLargeLab, type MemberKind, type MemberPlan } from '../core/plan.ts';
 import { bypassProxy } from '../core/proxies.ts';
 import { upstreamProgram } from '../core/upstream.ts';
 import type { ProcessSpec } from '../processes/process-manager.ts';
@@ -7,8 +7,12 @@ import { kubelabCommand } from '../self.ts';
 import type { DriverLab } from './driver.ts';
 import { nodeProcess } from './netns/node-spec.ts';
 
-const SMALL_NODES_MAX = 100;
-const GROW_WITH_NODES: readonly MemberKind[] = ['apiserver', 'controller-manager', 'scheduler'];
+const LARGE_SIZES: Partial<Record<MemberKind, string>> = {
+  etcd: 'large-etcd',
+  apiserver: 'large-control-plane',
+  'controller-manager': 'large-control-plane',
+  scheduler: 'large-control-plane',
+};
 
 /** Returns the command that runs a member as a process on this machine (`netns` and `hollow` drivers). */
 export function processSpec(lab: DriverLab, member: MemberPlan): ProcessSpec {
@@ -26,13 +30,10 @@ export function processSpec(lab: DriverLab, member: MemberPlan): ProcessSpec {
     };
   const files = { logFile: folder.log(member.name), cutFile: folder.cutFile(member.name) };
   const { process } = member;
-  const isLarge = membersOf(plan, 'node').length > SMALL_NODES_MAX;
+  const isLarge = isLargeLab(plan.members);
   if (process === undefined)
     return {
-      ...kubelabCommand(
-        words,
-        isLarge && GROW_WITH_NODES.includes(member.kind) ? 'large-control-plane' : undefined,
-      ),
+      ...kubelabCommand(words, isLarge ? LARGE_SIZES[member.kind] : undefined),
       env: { KUBELAB_CUT_FILE: files.cutFile },
       logFile: files.logFile,
     };
