@@ -4,7 +4,7 @@ import { setFlagsFromString } from 'node:v8';
  * Keeps V8's young generation at its initial size instead of letting it grow.
  *
  * This uses much less memory, because request buffers are freed sooner. The stored data is long-lived, so it would not benefit from a
- * larger young generation. `--heap-growing-percent` would save even more memory, but it makes large range requests much slower.
+ * larger young generation. A low `--heap-growing-percent` would save more memory, but it makes large range requests much slower.
  *
  * To turn this off, set `KUBELAB_TUNING=off`.
  */

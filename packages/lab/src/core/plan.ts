@@ -243,6 +243,7 @@ export function fromHost(plan: LabPlan, member: MemberPlan, port: string): strin
 
 const SMALL_LAB_NODES_MAX = 100;
 
+/** Reports whether a lab has so many nodes that its processes need other heap sizes and another startup order. */
 export function isLargeLab(members: readonly MemberPlan[]): boolean {
   return members.filter(({ kind }) => kind === 'node').length > SMALL_LAB_NODES_MAX;
 }

@@ -14,7 +14,7 @@ const REPLACED_BY_ANOTHER: ReadonlySet<MemberKind> = new Set([
  */
 export function withoutStandby(members: readonly MemberPlan[]): Record<'needed' | 'standby', MemberPlan[]> {
   const isFirst = (member: MemberPlan) => members.find(({ kind }) => kind === member.kind) === member;
-  // A large lab starts all API servers at once. Otherwise the first one would take every node's connection, and keep the memory for it.
+  // A large lab starts all API servers at once. Otherwise no node could move off the first one, which would need memory for them all.
   const sharesLoad = ({ kind }: MemberPlan) => kind === 'apiserver' && isLargeLab(members);
   // A member that runs as a static pod is never a standby replica, because its node decides when it starts.
   const isStandby = (member: MemberPlan) =>

@@ -7,6 +7,7 @@ import { kubelabCommand } from '../self.ts';
 import type { DriverLab } from './driver.ts';
 import { nodeProcess } from './netns/node-spec.ts';
 
+/** The set of V8 flags in `self.ts` that each kind of member uses in a large lab. */
 const LARGE_SIZES: Partial<Record<MemberKind, string>> = {
   etcd: 'large-etcd',
   apiserver: 'large-control-plane',

@@ -40,7 +40,7 @@ export class Listener {
     this.#server = tls.createServer(
       {
         ...contextOf(security),
-        // Not `ALPNProtocols`, because each socket would keep a copy of that list, and with it 64 KiB of Node's buffer pool.
+        // With `ALPNProtocols`, each socket would keep a copy of the list, and that copy would keep a 64 KiB buffer pool in memory.
         ALPNCallback: ({ protocols }) => served.find((protocol) => protocols.includes(protocol)),
         requestCert: security.clientCa !== undefined,
         rejectUnauthorized: security.clientCa !== undefined && security.requireClientCert !== false,
