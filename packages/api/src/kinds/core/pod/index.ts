@@ -8,7 +8,13 @@ import { defaultPod, keepStoredPodLevelRequests } from './defaults.ts';
 import { podFields } from './fields.ts';
 import { podQuota } from './quota.ts';
 import { validatePodStatus } from './status.ts';
-import { firstPodStatus, keepToEphemeralContainers, keepToResources, mergeLabelKeys } from './strategy.ts';
+import {
+  firstPodStatus,
+  keepOmittedStatus,
+  keepToEphemeralContainers,
+  keepToResources,
+  mergeLabelKeys,
+} from './strategy.ts';
 import { podPrinter } from './table.ts';
 import { validatePod } from './validation.ts';
 
@@ -27,7 +33,11 @@ export const podRules: KindRules<Pod> = {
     keepStoredPodLevelRequests(pod, old);
   },
   statusIgnores: ['ownerReferences'],
-  subresources: { ephemeralcontainers: keepToEphemeralContainers, resize: keepToResources },
+  subresources: {
+    status: keepOmittedStatus,
+    ephemeralcontainers: keepToEphemeralContainers,
+    resize: keepToResources,
+  },
   validate: validatePod,
   validateStatus: validatePodStatus,
   warnings: onCreate((pod) => [...hostnameWarnings(pod, "the Pod's hostname"), ...podWarnings(pod, '')]),

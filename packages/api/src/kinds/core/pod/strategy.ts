@@ -1,5 +1,5 @@
 /** Changes that the server makes to a pod, and the fields that each subresource may change. */
-import type { Container, Pod, PodAffinityTerm } from '../../../generated/types.ts';
+import type { Container, Pod, PodAffinityTerm, PodCondition } from '../../../generated/types.ts';
 import { ownValue } from '../../../helpers/own-value.ts';
 import { podQosClass } from '../../../helpers/pod-resources.ts';
 import { replaceAll } from '../../shared/subresources.ts';
@@ -46,6 +46,25 @@ function mergeInto(
   });
   if (added.length === 0) return;
   term.labelSelector.matchExpressions = [...(term.labelSelector.matchExpressions ?? []), ...added];
+}
+
+/** A status write cannot clear the QoS class or an observed generation, because older clients do not send them. */
+export function keepOmittedStatus(pod: Pod, { status: before = {} }: Pod): void {
+  pod.status ??= {};
+  const { status } = pod;
+  if (!status.qosClass && before.qosClass) status.qosClass = before.qosClass;
+  // Several conditions may have the same type. They are paired in order.
+  const byType = Map.groupBy(before.conditions ?? [], ({ type }) => type);
+  keepObservedGeneration(status, before);
+  for (const condition of status.conditions ?? [])
+    keepObservedGeneration(condition, byType.get(condition.type)?.shift());
+}
+
+type Observed = Pick<PodCondition, 'observedGeneration'>;
+
+function keepObservedGeneration(target: Observed, before: Observed | undefined): void {
+  if (!target.observedGeneration && before?.observedGeneration)
+    target.observedGeneration = before.observedGeneration;
 }
 
 export function keepToEphemeralContainers(pod: Pod, old: Pod): void {
