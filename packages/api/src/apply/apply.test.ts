@@ -140,6 +140,16 @@ describe('server-side apply', () => {
     assert.deepEqual(withoutOwners(left), web({ ...expected, replicas: 1 }));
   });
 
+  test('API-4 removes a list element together with the fields that an update added to it', () => {
+    const live = apply(undefined, web(containers({ name: 'old', image: 'x' })), 'me');
+    const edited = web(containers({ name: 'old', image: 'x', env: [{ name: 'A', value: '1' }] }));
+    const updated = trackUpdate(deployments, live, edited as KubeObject, by('editor'));
+    const wanted = web(containers({ name: 'new', image: 'x' }));
+    const object = apply(updated, wanted, 'me');
+    assert.deepEqual(withoutOwners(object), wanted);
+    assert.deepEqual(ownedBy(object, 'editor'), []);
+  });
+
   test("applied list elements take the order of the apply, and other managers' elements are kept", () => {
     const live = apply(undefined, web(containers({ name: 'a' }, { name: 'x' }, { name: 'b' })), 'one');
     const object = apply(live, web(containers({ name: 'b' }, { name: 'a' })), 'two');

@@ -5,11 +5,10 @@
  *
  * Invariants
  *   API-3  after an apply the applier owns exactly the fields it applied
- *   API-4  an apply removes no field that another manager owns
+ *   API-4  an apply removes a field that another manager owns only together with the list element or map entry that contains it
  *
  * Upstream: `sigs.k8s.io/structured-merge-diff` and `k8s.io/apimachinery/pkg/util/managedfields`.
  */
-import { assert } from '@kubelab/component-base';
 import { type Decoded, typed } from '../codec/index.ts';
 import { errors } from '../errors.ts';
 import { required } from '../field-errors.ts';
@@ -84,16 +83,18 @@ export function applyServerSide(
   const merged = live === undefined ? wanted : mergeApplied(resource.schema, live, wanted);
   const gone = difference(mine?.fields ?? emptySet(), fields);
   const kept = [fields, ...others.map((owner) => owner.fields)].reduce(union);
-  const object = prune(resource.schema, merged, gone, kept);
-  assertKept(fieldsOf(resource.schema, merged), fieldsOf(resource.schema, object), others);
+  const object = prune(resource.schema, merged, mine?.fields ?? emptySet(), kept);
 
-  const contested =
-    live === undefined ? emptySet() : intersection(compare(resource.schema, live, object).changed, fields);
+  const { changed, removed } = compare(resource.schema, live ?? object, object);
+  const contested = intersection(changed, fields);
   if (!options.force && live !== undefined)
     refuseConflicts(others, difference(contested, appliedByClient(resource, live, manager)));
   const isSame = mine !== undefined && isEqual(mine.fields, fields) && isEmpty(contested) && isEmpty(gone);
   const now: Owner = { ...me, time: isSame ? mine.time : options.nowText, fields };
-  const left = others.map((owner) => ({ ...owner, fields: difference(owner.fields, contested) }));
+  const left = others.map((owner) => ({
+    ...owner,
+    fields: difference(owner.fields, union(contested, removed)),
+  }));
   const completed = canonical(resource, object);
   updateLastApplied(completed, patch as KubeObject, manager);
   return { object: withEntries(completed, writeOwners([now, ...left])), unknown };
@@ -202,13 +203,6 @@ function refuseConflicts(others: readonly Owner[], contested: FieldSet): void {
     pathsOf(intersection(owner.fields, contested)).map((path) => ({ owner, path })),
   );
   if (conflicts.length > 0) throw conflictError(conflicts);
-}
-
-/** Asserts that pruning has not removed any field that another manager owns. */
-function assertKept(merged: FieldSet, pruned: FieldSet, others: readonly Owner[]): void {
-  const owned = others.map((owner) => owner.fields).reduce(union, emptySet());
-  const lost = difference(intersection(owned, merged), pruned);
-  assert(isEmpty(lost), 'API-4', pathsOf(lost).map(pathText).join());
 }
 
 function withEntries<T extends KubeObject>(object: T, managedFields: ManagedFieldsEntry[]): T {

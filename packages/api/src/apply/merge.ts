@@ -1,7 +1,6 @@
 /** The two steps of server-side apply: merge the applied fields into the live object, and remove fields that are no longer applied. */
 import type { FieldSet } from './field-set.ts';
-import { isObject } from '../schema/index.ts';
-import { elementOf, isAssociative, partsOf, type Place } from './shape.ts';
+import { elementOf, isAssociative, type Part, partsOf, type Place } from './shape.ts';
 
 /**
  * Merges the applied object into the live object and returns a new object. Applied values replace live values, and associative lists are
@@ -66,40 +65,37 @@ function mergedOrder(live: readonly string[], applied: readonly string[]): strin
   return [...order];
 }
 
-/** Returns a copy of the object without the paths in `gone`. A value is not removed if its path, or a path below it, is in `kept`. */
+/**
+ * Returns a copy of the object without the values that the manager applied last time (`last`) and that nobody owns now (`owned`).
+ *
+ * A list element or map entry is removed with everything in it, including the fields that other managers added (API-4).
+ */
 export function prune<T extends object>(
   definitionName: string,
   object: T,
-  gone: FieldSet,
-  kept: FieldSet,
+  last: FieldSet,
+  owned: FieldSet,
 ): T {
-  return (pruneAt({ type: 'object', ref: definitionName }, object, gone, kept) ?? {}) as T;
+  return (pruneAt({ type: 'object', ref: definitionName }, object, last, owned) ?? {}) as T;
 }
 
-function pruneAt(place: Place, value: unknown, gone: FieldSet, kept: FieldSet | undefined): unknown {
-  if (gone.isMember && kept === undefined) return undefined;
-  const parts = partsOf(place, value);
-  if (parts === undefined || gone.children.size === 0) return value;
+function pruneAt(place: Place, value: unknown, last: FieldSet, owned: FieldSet | undefined): unknown {
+  const parts = last.children.size === 0 ? undefined : partsOf(place, value);
+  if (parts === undefined || parts.size === 0) return value;
   const entries: [string, unknown][] = [];
   for (const [element, part] of parts) {
-    const below = gone.children.get(element);
-    const left =
-      below === undefined ? part.value : pruneAt(part.place, part.value, below, kept?.children.get(element));
-    // As in upstream, a field that is declared in the schema is removed when it loses its last owner. This also removes any of its children
-    // that never had an owner.
-    const isAbandoned = below !== undefined && part.isDeclared && !hasOwner(kept, element);
-    const isEmptied = isContainer(left) && Object.keys(left).length === 0;
-    // Keep `metadata` even if it has lost its last owner, because an applied object always has a name.
-    if (left !== undefined && !(isAbandoned && (element !== 'f:metadata' || isEmptied)))
-      entries.push([element, left]);
+    const [applied, kept] = [last.children.get(element), owned?.children.get(element)];
+    // `metadata` always stays, because every apply includes the object's name.
+    if (covers(applied, part) && !covers(kept, part) && part.place.ref !== 'ObjectMeta') continue;
+    const left = applied === undefined ? part.value : pruneAt(part.place, part.value, applied, kept);
+    if (left !== undefined) entries.push([element, left]);
   }
-  return assemble(place, entries);
+  return entries.length === 0 ? undefined : assemble(place, entries);
 }
 
-const isContainer = (value: unknown): value is object => isObject(value) || Array.isArray(value);
-
-function hasOwner(kept: FieldSet | undefined, element: string): boolean {
-  return kept?.children.has(element) === true;
+/** Whether a node of a field set claims the whole part. Owning anything inside a declared field counts as owning that field. */
+function covers(node: FieldSet | undefined, { isDeclared }: Part): boolean {
+  return node !== undefined && (node.isMember || isDeclared);
 }
 
 /** The reverse of `partsOf`: makes a list or an object from its parts. */
