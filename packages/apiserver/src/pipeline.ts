@@ -1,12 +1,13 @@
 import { ApiError, errors } from '@kubelab/api';
 import { hasProtobuf, type ServedResource } from '@kubelab/api/server';
 import {
-  AssertionError,
   type Clock,
   errorMessage,
+  isInternalError,
   type Logger,
   parseDuration,
   type Random,
+  reportInternalError,
 } from '@kubelab/component-base';
 import type { Audit, AuditedResponse, AuditRecord } from './audit/audit.ts';
 import type { Aggregator } from './aggregation/aggregator.ts';
@@ -261,9 +262,9 @@ export class Pipeline {
         : errors.timeout(error.message, 1);
     }
     if (error instanceof StoreError) return ofStore(error);
-    // A broken invariant is a bug, and must crash the process.
-    if (error instanceof AssertionError) setImmediate(() => throwLater(error));
-    this.#deps.log.error('request failed', { err: error, method: request.method, path: request.path });
+    const fields = { method: request.method, path: request.path };
+    if (isInternalError(error)) reportInternalError(this.#deps.log, 'request', error, fields);
+    else this.#deps.log.error('request failed', { err: error, ...fields });
     return errors.internalError(errorMessage(error));
   }
 
@@ -359,8 +360,4 @@ function ofStore(error: StoreError): ApiError {
     case 'refused':
       return errors.internalError(error);
   }
-}
-
-function throwLater(error: Error): never {
-  throw error;
 }

@@ -1,5 +1,6 @@
 /**
- * Thrown when an invariant is violated. This always indicates a bug in kubelab, never bad input. The process logs the error once and exits.
+ * Thrown when an invariant is violated. This always indicates a bug in kubelab, never bad input. It fails the request or reconciliation in
+ * which it is thrown (see `internal-errors.ts`). Anywhere else, the process logs it and exits.
  */
 export class AssertionError extends Error {
   readonly invariant: string;
@@ -15,6 +16,14 @@ export class AssertionError extends Error {
 /** Checks an invariant, identified by an id such as `RAFT-4`. Assertions are also enabled in production. */
 export function assert(condition: boolean, invariant: string, message?: string): asserts condition {
   if (!condition) throw new AssertionError(invariant, message);
+}
+
+/** Thrown when state that outlives one request, such as a cache or a queue, is corrupt. Only a restart repairs that, so the process exits. */
+export class SharedStateError extends AssertionError {}
+
+/** Checks an invariant of state that many requests or reconciliations depend on. */
+export function assertShared(condition: boolean, invariant: string, message?: string): asserts condition {
+  if (!condition) throw new SharedStateError(invariant, message);
 }
 
 /** Throws an assertion error. Call it in the `default` case of an exhaustive switch. */

@@ -7,6 +7,7 @@ export * from './duration.ts';
 export * from './errors.ts';
 export * from './flags.ts';
 export { HealthMetrics, healthReport, runHealthChecks } from './health.ts';
+export * from './internal-errors.ts';
 export * from './log.ts';
 export {
   type Arguments,

@@ -1,3 +1,4 @@
+import { internalErrorsMetric } from './internal-errors.ts';
 import { KUBERNETES_VERSION } from './version.ts';
 
 /** Metrics in Prometheus' text format, for values that are computed at each scrape. */
@@ -92,5 +93,6 @@ export function processMetrics(): MetricFamily[] {
       type: 'gauge',
       samples: [{ labels: { git_version: KUBERNETES_VERSION }, value: 1 }],
     },
+    internalErrorsMetric(),
   ];
 }

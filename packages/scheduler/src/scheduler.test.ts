@@ -16,7 +16,7 @@ import {
 import { createEventRecorder, createInformerFactory, TransportError } from '@kubelab/client';
 import { failing, FakeKubeClient, startInformers } from '@kubelab/client/testing';
 import { seededRandom, silentLogger } from '@kubelab/component-base';
-import { FakeClock } from '@kubelab/component-base/testing';
+import { FakeClock, takeInternalErrors } from '@kubelab/component-base/testing';
 import { buildProfile } from './profile.ts';
 import { Scheduler, type SchedulerOptions } from './scheduler.ts';
 import { newNode, newPod } from './testing/fixtures.ts';
@@ -59,6 +59,32 @@ test('an unscheduled pod is bound at once, with the same event as upstream', asy
   assert.deepEqual(messages(), ['Scheduled: Successfully assigned default/web-x to node-1']);
   assert.equal(client.find(Pod, 'default/web-x')?.spec.nodeName, 'node-1');
   assert.equal(clock.pendingTimers, 0, 'nothing ticks at rest');
+  stop.abort();
+});
+
+test('a plugin that throws for one pod fails only that pod, which is tried again', async () => {
+  const profile = buildProfile();
+  let isBroken = true;
+  const filter: (typeof profile.filters)[number]['filter'] = ({ key }) => {
+    if (isBroken && key === 'default/bad') throw new TypeError('broken plugin');
+    return () => undefined;
+  };
+  const filters = [{ name: 'Broken', wakesOn: [], filter }, ...profile.filters];
+  const { clock, client, stop, run, bindings, scheduled, rest } = await setUp({
+    profiles: [{ ...profile, filters }],
+  });
+  client.seed(Node, newNode('node-1'));
+  client.seed(Pod, newPod('bad'));
+  client.seed(Pod, newPod('good'));
+  run();
+  await rest();
+  assert.deepEqual(bindings(), ['good>node-1']);
+  assert.equal(scheduled('bad')?.reason, 'SchedulerError');
+  assert.equal(takeInternalErrors(/broken plugin/).length, 1);
+  isBroken = false;
+  await clock.advance(1000);
+  await rest();
+  assert.deepEqual(bindings(), ['good>node-1', 'bad>node-1']);
   stop.abort();
 });
 

@@ -19,7 +19,13 @@ import {
   Origin,
   resourcePath,
 } from '@kubelab/client';
-import { assert, errorMessage, type Timer } from '@kubelab/component-base';
+import {
+  assert,
+  errorMessage,
+  isInternalError,
+  reportInternalError,
+  type Timer,
+} from '@kubelab/component-base';
 import { rememberingResults } from './core/alike-pods.ts';
 import { SchedulerCache } from './core/cache.ts';
 import { fitMessage } from './core/fit-message.ts';
@@ -108,6 +114,8 @@ export class Scheduler {
    */
   readonly #causes = new WeakMap<AnyPod, readonly Cause[]>();
   #attemptMs = 0;
+  /** The pods that the current scheduling attempt has taken from the queue. They are requeued if it throws. */
+  #inCycle: readonly QueuedPod[] = [];
 
   /**
    * Create the scheduler before starting the informers, because the constructor registers handlers with them. No pod is scheduled until
@@ -207,7 +215,13 @@ export class Scheduler {
         continue;
       }
       this.#attemptMs = this.#deps.clock.now();
-      await this.#originOf(queued.info.pod).run(() => this.#scheduleOne(queued, signal));
+      this.#inCycle = [queued];
+      try {
+        await this.#originOf(queued.info.pod).run(() => this.#scheduleOne(queued, signal));
+      } catch (error) {
+        reportInternalError(this.#deps.log, 'scheduling', error, { key: queued.info.key });
+        for (const taken of this.#inCycle) this.#retry(taken, errorMessage(error));
+      }
       // Yield to the event loop, so that watch events and responses are processed before the next pod.
       await new Promise((resolve) => setImmediate(resolve));
     }
@@ -247,6 +261,7 @@ export class Scheduler {
       tell(isPlaced ? 'scheduled' : 'unschedulable');
     } catch (error) {
       tell('error');
+      if (isInternalError(error)) throw error;
       this.#retry(queued, errorMessage(error));
     }
   }
@@ -266,6 +281,7 @@ export class Scheduler {
       (pod) => groupKeyOf(pod) === group && pod.spec.schedulerName === schedulerName,
     );
     const members = [first, ...others];
+    this.#inCycle = members;
     const state = gangStateOf(group, this.#groups ?? NO_GROUPS, members.length, this.#cache.nodes());
     if (state.is === 'no-gang') {
       for (const { info } of others) this.#queue.add(info.pod);
@@ -401,7 +417,8 @@ export class Scheduler {
       log.info('bound', { key, node: nodeName, attempts: queued.attemptCount });
     } catch (error) {
       if (signal.aborted) return;
-      log.warn('binding failed', { key, node: nodeName, err: errorMessage(error) });
+      if (isInternalError(error)) reportInternalError(log, 'binding', error, { key });
+      else log.warn('binding failed', { key, node: nodeName, err: errorMessage(error) });
       for (const plugin of this.#preBinds)
         await plugin.undo?.(pod).catch((failure: unknown) => {
           log.warn('failed to release the reservations of an unbound pod', {

@@ -1,4 +1,4 @@
-import { assert, type Clock, errorMessage, type Logger, type Timer } from '@kubelab/component-base';
+import { assertShared, type Clock, errorMessage, type Logger, type Timer } from '@kubelab/component-base';
 import { type KeyValue, prefixEnd, type Store, type StoreEvent, type StoreWatch } from '../store/store.ts';
 import { CacheEntry, encodeForStore } from './entry.ts';
 import { KeyMap, REGISTRY } from './key-map.ts';
@@ -307,7 +307,7 @@ export class WatchCache {
   }
 
   #reached(revision: number): void {
-    assert(revision >= this.#revision, 'CACHE-1');
+    assertShared(revision >= this.#revision, 'CACHE-1');
     this.#revision = revision;
     this.#advanced();
   }

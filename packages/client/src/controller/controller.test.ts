@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ConfigMap, objectKey } from '@kubelab/api';
 import { AssertionError, seededRandom, silentLogger } from '@kubelab/component-base';
-import { FakeClock, settle } from '@kubelab/component-base/testing';
+import { FakeClock, settle, takeInternalErrors } from '@kubelab/component-base/testing';
 import { createInformerFactory } from '../informer/factory.ts';
 import { FakeKubeClient } from '../testing/index.ts';
 import { type ControllerSpec, done, type Result } from '../types.ts';
@@ -131,12 +131,40 @@ test('WQ-2 different keys are processed concurrently, but the same key never is'
   await ended;
 });
 
-test('an AssertionError in reconcile stops the controller instead of being retried', async () => {
-  const { clock, client, run } = setUp(async () => {
-    throw new AssertionError('X-1');
+test('a bug in one reconciliation is counted and retried, and other keys are still reconciled', async () => {
+  const seen: string[] = [];
+  const { clock, client, stop, run } = setUp(async (key) => {
+    seen.push(key);
+    if (seen.length === 1) throw new AssertionError('X-1');
+    return done;
   });
   client.seed(ConfigMap, { metadata: { name: 'a' } });
-  const ended = assert.rejects(run(), /X-1/);
+  client.seed(ConfigMap, { metadata: { name: 'b' } });
+  const ended = run();
+  await clock.advance(100);
+  assert.deepEqual(seen, ['default/a', 'default/b', 'default/a']);
+  assert.equal(takeInternalErrors(/X-1/).length, 1);
+  stop.abort();
+  await ended;
+});
+
+test('a handler or an index that throws for one object affects no other handler or object', async () => {
+  const seen: string[] = [];
+  const { clock, client, stop, run, maps } = setUp(async () => done);
+  const nameOf = ({ metadata }: { metadata: { name: string } }) => {
+    if (metadata.name === 'a') throw new AssertionError('X-2');
+    return [metadata.name];
+  };
+  maps.addIndex('name', nameOf);
+  maps.addHandler({ onAdd: nameOf });
+  maps.addHandler({ onAdd: ({ metadata }) => seen.push(metadata.name) });
+  client.seed(ConfigMap, { metadata: { name: 'a' } });
+  client.seed(ConfigMap, { metadata: { name: 'b' } });
+  const ended = run();
   await clock.advance(10);
+  assert.deepEqual(seen, ['a', 'b']);
+  assert.equal(maps.byIndex('name', 'b').length, 1);
+  assert.equal(takeInternalErrors(/X-2/).length, 2);
+  stop.abort();
   await ended;
 });

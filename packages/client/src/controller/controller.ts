@@ -2,10 +2,11 @@ import { setMaxListeners } from 'node:events';
 import { isStatus } from '@kubelab/api';
 import type { Cause } from '@kubelab/api/trace';
 import {
-  AssertionError,
   type Clock,
+  isInternalError,
   type Logger,
   type MetricFamily,
+  reportInternalError,
   type Timer,
 } from '@kubelab/component-base';
 import { currentCauses, joinCauses, NO_CAUSES, Origin } from '../trace.ts';
@@ -84,7 +85,6 @@ export function createController(spec: ControllerSpec, deps: RuntimeDeps): Contr
       queue.addAfter(key, requeueAfterMs);
       return restMs;
     } catch (error) {
-      if (error instanceof AssertionError) throw error;
       if (stop.aborted) return undefined;
       if (error instanceof TerminalError) {
         queue.forget(key);
@@ -95,6 +95,7 @@ export function createController(spec: ControllerSpec, deps: RuntimeDeps): Contr
       queue.addRateLimited(key);
       // A conflict only means that the cache was outdated; the next pass will see the newer object.
       if (isStatus(error, 'Conflict')) context.log.debug('reconcile hit a conflict', { err: error.message });
+      else if (isInternalError(error)) reportInternalError(context.log, 'reconcile', error);
       else context.log.warn('reconcile failed', { err: error, failures: queue.failureCount(key) });
       return undefined;
     } finally {

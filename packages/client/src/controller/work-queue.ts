@@ -5,7 +5,7 @@
  *   WQ-2  a key is never processed twice at the same time; if it is added meanwhile, it is queued again after `done`
  *   WQ-3  if a key is added with a delay several times, the earliest due time applies; an immediate add cancels the delayed ones
  */
-import { assert, type Clock, type Timer } from '@kubelab/component-base';
+import { assertShared, type Clock, type Timer } from '@kubelab/component-base';
 import type { ObjectKey } from '../types.ts';
 
 export interface WorkQueueOptions {
@@ -100,7 +100,7 @@ export class WorkQueue {
   }
 
   done(key: ObjectKey): void {
-    assert(this.#processing.delete(key), 'WQ-2', `${key} was not being processed`);
+    assertShared(this.#processing.delete(key), 'WQ-2', `${key} was not being processed`);
     if (this.#dirty.has(key) && !this.#isShutDown) this.#offer(key);
   }
 
@@ -136,7 +136,7 @@ export class WorkQueue {
   }
 
   #begin(key: ObjectKey): void {
-    assert(!this.#processing.has(key), 'WQ-2', key);
+    assertShared(!this.#processing.has(key), 'WQ-2', key);
     this.#processing.add(key);
     this.#dirty.delete(key);
   }

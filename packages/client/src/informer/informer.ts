@@ -6,6 +6,7 @@
  *   INF-2  hasSynced is true only when every handler has received the whole first list
  */
 import { Indexer, type KubeObject, objectKey, type ResourceType } from '@kubelab/api';
+import { contain, type Logger, reportInternalError } from '@kubelab/component-base';
 import { Origin } from '../trace.ts';
 import type {
   DeepReadonly,
@@ -26,6 +27,7 @@ export class CachedInformer<T extends KubeObject> implements Informer<T>, Reflec
   /** The most recently stored object. The next object probably resembles it, so the two can share identical parts to save memory. */
   #newest: T | undefined;
   readonly #isOptional: boolean;
+  readonly #log: Logger;
   #isSynced = false;
   #onSynced: (() => void)[] = [];
 
@@ -35,6 +37,7 @@ export class CachedInformer<T extends KubeObject> implements Informer<T>, Reflec
     options: RuntimeDeps & { readonly scope?: ListOptions; readonly isOptional?: boolean },
   ) {
     this.#isOptional = options.isOptional === true;
+    this.#log = options.log.child({ resource: type.resource });
     this.#reflector = new Reflector(client, type, this, options);
   }
 
@@ -44,10 +47,14 @@ export class CachedInformer<T extends KubeObject> implements Informer<T>, Reflec
 
   addHandler(handlers: Handlers<T>): void {
     this.#handlers.push(handlers);
-    for (const object of this.#cache.list()) handlers.onAdd?.(readOnly(object), true);
+    for (const object of this.#cache.list())
+      this.#notify(object, (one) => one.onAdd?.(readOnly(object), true), [handlers]);
   }
   addIndex(name: string, values: (object: DeepReadonly<T>) => readonly string[]): void {
-    this.#cache.addIndex(name, (object) => values(readOnly(object)));
+    this.#cache.addIndex(
+      name,
+      (object) => contain(this.#log, 'indexing', () => values(readOnly(object))) ?? [],
+    );
   }
   hasSynced(): boolean {
     return this.#isSynced;
@@ -103,17 +110,26 @@ export class CachedInformer<T extends KubeObject> implements Informer<T>, Reflec
     shareParts(object, known ?? this.#newest);
     this.#newest = object;
     this.#cache.upsert(object);
-    for (const handlers of this.#handlers) {
-      if (known === undefined) handlers.onAdd?.(readOnly(object), inInitialList);
-      else handlers.onUpdate?.(readOnly(known), readOnly(object));
-    }
+    if (known === undefined) this.#notify(object, (one) => one.onAdd?.(readOnly(object), inInitialList));
+    else this.#notify(object, (one) => one.onUpdate?.(readOnly(known), readOnly(object)));
   }
 
   remove(object: T): void {
     const key = objectKey(object);
     if (this.#cache.get(key) === undefined) return;
     this.#cache.delete(key);
-    for (const handlers of this.#handlers) handlers.onDelete?.(readOnly(object));
+    this.#notify(object, (one) => one.onDelete?.(readOnly(object)));
+  }
+
+  /** A handler that throws misses this one event. The other handlers still get it. */
+  #notify(object: T, call: (handlers: Handlers<T>) => void, all = this.#handlers): void {
+    for (const handlers of all) {
+      try {
+        call(handlers);
+      } catch (error) {
+        reportInternalError(this.#log, 'event handler', error, { key: objectKey(object) });
+      }
+    }
   }
 
   #removeKey(key: ObjectKey): void {

@@ -10,7 +10,7 @@
  *   REFL-3  after each failure the delay grows, with jitter; a success resets it
  */
 import { isStatus, type KubeList, type KubeObject, type ResourceType } from '@kubelab/api';
-import { type Clock, type Logger, type Random } from '@kubelab/component-base';
+import { type Clock, contain, type Logger, type Random, reportInternalError } from '@kubelab/component-base';
 import { Origin } from '../trace.ts';
 import { TransportError } from '../transport/transport.ts';
 import type { KubeClient, ListOptions, RuntimeDeps, WatchEvent } from '../types.ts';
@@ -61,7 +61,7 @@ export class Reflector<T extends KubeObject> {
     this.#backoff = new Backoff(BACKOFF_FIRST_MS, BACKOFF_MAX_MS, options.random);
   }
 
-  /** Runs until `signal` is aborted. Only rejects for bugs (a handler that throws). */
+  /** Runs until `signal` is aborted. It never rejects. */
   async run(signal: AbortSignal): Promise<void> {
     // #region list-and-watch
     let resourceVersion: string | undefined;
@@ -111,20 +111,20 @@ export class Reflector<T extends KubeObject> {
     if (event.type === 'BOOKMARK') return event.resourceVersion;
     const { type, object } = event;
     const { resourceVersion } = object.metadata;
-    Origin.handling(resourceVersion, this.#clock.now(), () =>
-      type === 'DELETED' ? this.#store.remove(object) : this.#store.upsert(object),
-    );
+    const store = () => (type === 'DELETED' ? this.#store.remove(object) : this.#store.upsert(object));
+    contain(this.#log, 'watch event', () => Origin.handling(resourceVersion, this.#clock.now(), store));
     return resourceVersion;
   }
 
   async #pauseAfter(error: unknown, signal: AbortSignal): Promise<void> {
-    if (!isStatus(error) && !(error instanceof TransportError)) throw error;
     if (isStatus(error, 'NotFound')) this.#store.notServed?.();
     const delayMs = this.#backoff.nextMs();
-    // An error that is the same as the previous one is only logged at debug level.
-    const level = error.message === this.#lastTrouble ? 'debug' : 'warn';
-    this.#lastTrouble = error.message;
-    this.#log[level]('list and watch interrupted', { err: error.message, retryMs: Math.round(delayMs) });
+    if (isStatus(error) || error instanceof TransportError) {
+      // An error that is the same as the previous one is only logged at debug level.
+      const level = error.message === this.#lastTrouble ? 'debug' : 'warn';
+      this.#lastTrouble = error.message;
+      this.#log[level]('list and watch interrupted', { err: error.message, retryMs: Math.round(delayMs) });
+    } else reportInternalError(this.#log, 'list and watch', error);
     await this.#clock.sleep(delayMs, signal).catch(() => undefined);
   }
 }

@@ -1,4 +1,5 @@
 export { eventually } from './eventually.ts';
 export { FakeClock, settle } from './fake-clock.ts';
+export { INTERNAL_ERRORS_FILE, takeInternalErrors } from './internal-errors.ts';
 export { freePort, ownNumber, waitForTurn } from './ports.ts';
 export { isThorough, longTest, test } from './thorough.ts';

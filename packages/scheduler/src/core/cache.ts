@@ -6,7 +6,7 @@
  *   SCHED-3  an assumed pod reserves its resources until the watch shows it bound or deleted, or the binding is
  *            known to have failed
  */
-import { assert } from '@kubelab/component-base';
+import { assertShared } from '@kubelab/component-base';
 import { type AnyNode, NodeInfo } from './node-info.ts';
 import { type AnyPod, type PodInfo, podInfoOf } from './pod-info.ts';
 
@@ -68,7 +68,7 @@ export class SchedulerCache {
   }
 
   assume(info: PodInfo, nodeName: string): void {
-    assert(!this.#placed.has(info.key), 'SCHED-2', `${info.key} is already assigned to a node`);
+    assertShared(!this.#placed.has(info.key), 'SCHED-2', `${info.key} is already assigned to a node`);
     this.#place(info, nodeName, true);
   }
   /**

@@ -1,5 +1,5 @@
 import { type DeepReadonly, type Node, resourceAmounts, type ResourceAmounts } from '@kubelab/api';
-import { assert } from '@kubelab/component-base';
+import { assert, assertShared } from '@kubelab/component-base';
 import { hasPodAffinity, type PodInfo } from './pod-info.ts';
 
 export type AnyNode = DeepReadonly<Node>;
@@ -81,7 +81,7 @@ export class NodeInfo {
   }
 
   addPod(info: PodInfo): void {
-    assert(!this.#pods.has(info.key), 'SCHED-2', `${info.key} is already on ${this.name}`);
+    assertShared(!this.#pods.has(info.key), 'SCHED-2', `${info.key} is already on ${this.name}`);
     this.#pods.set(info.key, info);
     if (hasPodAffinity(info)) this.#withAffinity = [...this.#withAffinity, info];
     this.#count(info, 1);

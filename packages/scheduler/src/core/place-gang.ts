@@ -45,18 +45,21 @@ function placeTogether(pods: readonly QueuedPod[], profile: Profile, cluster: Cl
   const { cache, objects, nominator, random } = cluster;
   const placed: GangPlaces['placed'][number][] = [];
   const left: GangPlaces['left'][number][] = [];
-  for (const queued of pods) {
-    const now = { nodes: cache.nodes(), objects };
-    const found = findFeasible(queued.info, profile, { cluster: now, nominations: nominator.all() });
-    if (found.diagnosis !== undefined) {
-      left.push({ queued, diagnosis: found.diagnosis });
-      continue;
+  try {
+    for (const queued of pods) {
+      const now = { nodes: cache.nodes(), objects };
+      const found = findFeasible(queued.info, profile, { cluster: now, nominations: nominator.all() });
+      if (found.diagnosis !== undefined) {
+        left.push({ queued, diagnosis: found.diagnosis });
+        continue;
+      }
+      const rules = scoreByRule(queued.info, profile, now, found.feasible);
+      const node = pickBest(found.feasible, totalsOf(rules, found.feasible.length), random);
+      cache.assume(queued.info, node.name);
+      placed.push({ queued, node, comparison: { refused: found.verdicts, nodes: found.feasible, rules } });
     }
-    const rules = scoreByRule(queued.info, profile, now, found.feasible);
-    const node = pickBest(found.feasible, totalsOf(rules, found.feasible.length), random);
-    cache.assume(queued.info, node.name);
-    placed.push({ queued, node, comparison: { refused: found.verdicts, nodes: found.feasible, rules } });
+  } finally {
+    for (const { queued } of placed) cache.forget(queued.info.key, queued.info.pod.metadata.uid);
   }
-  for (const { queued } of placed) cache.forget(queued.info.key, queued.info.pod.metadata.uid);
   return { placed, left };
 }

@@ -11,7 +11,7 @@
  *   SCHQ-2  an event moves exactly those unschedulable pods that were rejected by a plugin registered for that event
  *   SCHQ-3  a pod never starves: after five minutes it is tried again without an event
  */
-import { assert } from '@kubelab/component-base';
+import { assertShared } from '@kubelab/component-base';
 import type { ClusterEvent } from './framework.ts';
 import { type AnyPod, type PodInfo, podInfoOf } from './pod-info.ts';
 
@@ -198,7 +198,7 @@ export class SchedulingQueue {
 
   #put(place: Place, queued: QueuedPod): void {
     const { key, priority } = queued.info;
-    assert(!this.#all.has(key), 'SCHQ-1', key);
+    assertShared(!this.#all.has(key), 'SCHQ-1', key);
     this.#all.set(key, { place, queued });
     this.#holderOf(place, priority).set(key, queued);
   }
@@ -210,7 +210,7 @@ export class SchedulingQueue {
     this.#all.delete(key);
     const { priority } = queued.info;
     const holder = this.#holderOf(place, priority);
-    assert(holder.delete(key), 'SCHQ-1', key);
+    assertShared(holder.delete(key), 'SCHQ-1', key);
     if (place === 'active' && holder.size === 0) this.#active.delete(priority);
   }
 

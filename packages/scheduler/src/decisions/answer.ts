@@ -1,6 +1,6 @@
 import { ConfigMap, isStatus } from '@kubelab/api';
 import type { ControllerDeps } from '@kubelab/client';
-import { errorMessage } from '@kubelab/component-base';
+import { contain, errorMessage } from '@kubelab/component-base';
 import type { PlacementTable } from './explain.ts';
 
 /**
@@ -38,8 +38,8 @@ export async function answerQuestions(deps: Deps, signal: AbortSignal): Promise<
   }
 }
 
-async function answerAll(questions: ConfigMap, { client, explain }: Deps): Promise<void> {
-  const data = answered(questions.data ?? {}, explain);
+async function answerAll(questions: ConfigMap, { client, explain, log }: Deps): Promise<void> {
+  const data = answered(questions.data ?? {}, (key) => contain(log, 'explaining', () => explain(key)));
   if (data === undefined) return;
   try {
     await client.update(ConfigMap, { ...questions, data });

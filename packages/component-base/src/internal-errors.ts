@@ -1,0 +1,57 @@
+/**
+ * Limits the damage of a bug to the request or object that triggered it. Exiting would not help: the client repeats the request, or the
+ * restarted process reads the same object again.
+ */
+import { appendFileSync } from 'node:fs';
+import { AssertionError, SharedStateError } from './assert.ts';
+import { attempt } from './errors.ts';
+import type { LogFields, Logger } from './log.ts';
+import type { MetricFamily } from './metrics-text.ts';
+
+/** The message of the log line for each internal error. */
+export const INTERNAL_ERROR = 'internal error';
+
+/** Like the `process_*` metrics, the count covers all components in the process. */
+let count = 0;
+
+/** Reports whether an error indicates a bug in kubelab, as opposed to a failed call or a rejected input. */
+export function isInternalError(error: unknown): boolean {
+  return [AssertionError, TypeError, RangeError, ReferenceError].some((type) => error instanceof type);
+}
+
+/**
+ * Logs and counts an error that no code expected, and lets the caller continue with other work. `during` names the work that failed.
+ * After a `SharedStateError`, the process exits, whatever the callers catch.
+ */
+export function reportInternalError(log: Logger, during: string, err: unknown, fields?: LogFields): void {
+  if (err instanceof SharedStateError) {
+    process.nextTick(() => {
+      throw err;
+    });
+    return;
+  }
+  count++;
+  log.error(INTERNAL_ERROR, { during, ...fields, err });
+  const file = process.env['KUBELAB_INTERNAL_ERRORS_FILE'];
+  const line = JSON.stringify({ during, err: err instanceof Error ? err.stack : String(err) });
+  if (file !== undefined) attempt(() => appendFileSync(file, `${line}\n`));
+}
+
+/** Returns the result of `work`. If it throws, reports an internal error and returns undefined. */
+export function contain<T>(log: Logger, during: string, work: () => T): T | undefined {
+  try {
+    return work();
+  } catch (error) {
+    reportInternalError(log, during, error);
+    return undefined;
+  }
+}
+
+export function internalErrorsMetric(): MetricFamily {
+  return {
+    name: 'kubelab_internal_errors_total',
+    help: 'Requests, reconciliations and other work that failed because of a bug in kubelab.',
+    type: 'counter',
+    samples: [{ value: count }],
+  };
+}
