@@ -64,6 +64,7 @@ const OWN_FLAGS = {
 
   // Storage
   'etcd-servers': { type: 'list', required: true, description: 'the URLs of the etcd members' },
+  'etcd-prefix': { type: 'string', default: '/registry', description: 'the prefix of all keys in etcd' },
   'etcd-cafile': { type: 'string', description: "the CA that verifies etcd's certificates" },
   'etcd-certfile': { type: 'string', description: 'the client certificate for etcd' },
   'etcd-keyfile': { type: 'string', description: 'the key of the client certificate for etcd' },

@@ -43,7 +43,10 @@ export async function startApiServer(context: ComponentContext<typeof FLAGS>, gu
   const { flags, clock, log, random, signal, onStop } = context;
   const files = servingFiles(flags);
   // 1. The store, and everything that does not need an open port.
-  const store = createEtcdStore({ endpoints: flags['etcd-servers'], ...etcdTls(flags), clock, log });
+  const store = createEtcdStore(
+    { endpoints: flags['etcd-servers'], ...etcdTls(flags), clock, log },
+    flags['etcd-prefix'],
+  );
   onStop(() => store.close());
   const { 'etcd-servers': endpoints, 'etcd-startup-timeout': timeoutMs } = flags;
   if (timeoutMs > 0) await waitForStore(store, { endpoints, timeoutMs }, context);

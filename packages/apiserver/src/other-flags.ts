@@ -62,11 +62,10 @@ const GROUPS: readonly Group[] = [
     flags: { 'service-account-signing-endpoint': '' },
   },
   {
-    why: 'all objects are stored as JSON under /registry, in one etcd cluster',
+    why: 'all objects are stored as JSON in one etcd cluster',
     flags: {
       'storage-backend': 'etcd3',
       'storage-media-type': 'application/json',
-      'etcd-prefix': '/registry',
       'etcd-servers-overrides': '',
     },
   },

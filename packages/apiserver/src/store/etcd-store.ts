@@ -1,3 +1,4 @@
+import { posix } from 'node:path';
 import { errorMessage } from '@kubelab/component-base';
 import { RpcError, StatusCode } from '@kubelab/rpc';
 import { EtcdClient, type EtcdClientOptions } from '@kubelab/rpc/client';
@@ -19,47 +20,58 @@ import {
   type TxnResult,
 } from './store.ts';
 
-/** Implements `Store` with any etcd v3 cluster. */
-export function createEtcdStore(options: EtcdClientOptions): Store {
-  return new EtcdStore(new EtcdClient({ ...options, batchesWrites: true }));
+const REGISTRY = '/registry';
+
+/** Implements `Store` with any etcd v3 cluster. Keys that start with `/registry` are stored under `prefix` instead. */
+export function createEtcdStore(options: EtcdClientOptions, prefix = REGISTRY): Store {
+  const root = posix.join('/', prefix).replace(/\/$/, '');
+  return new EtcdStore(new EtcdClient({ ...options, batchesWrites: true }), root);
 }
 
 class EtcdStore implements Store {
   readonly #client: EtcdClient;
+  readonly #prefix: string;
 
-  constructor(client: EtcdClient) {
+  constructor(client: EtcdClient, prefix: string) {
     this.#client = client;
+    this.#prefix = prefix;
   }
 
   async range(request: RangeRequest): Promise<RangeResult> {
     const response = await orStoreError(
       this.#client.range({
-        key: bytesOf(request.key),
-        rangeEnd: request.rangeEnd === undefined ? undefined : bytesOf(request.rangeEnd),
+        key: this.#etcdKey(request.key),
+        rangeEnd: request.rangeEnd === undefined ? undefined : this.#etcdKey(request.rangeEnd),
         limit: request.limit,
         revision: request.revision,
         countOnly: request.countOnly,
       }),
     );
-    return { revision: response.header.revision, kvs: response.kvs.map(keyValue), count: response.count };
+    return {
+      revision: response.header.revision,
+      kvs: response.kvs.map((kv) => this.#keyValue(kv)),
+      count: response.count,
+    };
   }
 
   async txn(request: TxnRequest): Promise<TxnResult> {
     const response = await orStoreError(
       this.#client.txn({
         compare: request.compare.map(({ key, modRevision }) => ({
-          key: bytesOf(key),
+          key: this.#etcdKey(key),
           target: COMPARE_MOD,
           result: COMPARE_EQUAL,
           modRevision,
         })),
-        success: request.success.map(requestOp),
-        failure: request.failure.map((key) => ({ requestRange: { key: bytesOf(key) } })),
+        success: request.success.map((op) => requestOp(this.#etcdKey(op.key), op)),
+        failure: request.failure.map((key) => ({ requestRange: { key: this.#etcdKey(key) } })),
       }),
     );
     const found = response.succeeded
       ? []
-      : response.responses.map(({ responseRange }) => responseRange?.kvs[0]).map((kv) => kv && keyValue(kv));
+      : response.responses
+          .map(({ responseRange }) => responseRange?.kvs[0])
+          .map((kv) => kv && this.#keyValue(kv));
     return { succeeded: response.succeeded, revision: response.header.revision, found };
   }
 
@@ -75,12 +87,16 @@ class EtcdStore implements Store {
   watch(request: StoreWatchRequest, handlers: StoreWatchHandlers): StoreWatch {
     return this.#client.watch(
       {
-        key: bytesOf(request.key),
-        rangeEnd: bytesOf(request.rangeEnd),
+        key: this.#etcdKey(request.key),
+        rangeEnd: this.#etcdKey(request.rangeEnd),
         startRevision: request.startRevision,
       },
       {
-        onEvents: (events, revision) => handlers.onEvents(events.map(storeEvent), revision),
+        onEvents: (events, revision) =>
+          handlers.onEvents(
+            events.map((event) => this.#event(event)),
+            revision,
+          ),
         onProgress: (revision) => handlers.onProgress(revision),
         onCreated: (revision) => handlers.onConnected?.(revision),
         onEnd: (error) => {
@@ -93,14 +109,27 @@ class EtcdStore implements Store {
   close(): void {
     this.#client.close();
   }
+
+  #etcdKey(key: string): Uint8Array {
+    return bytesOf(withPrefix(key, REGISTRY, this.#prefix));
+  }
+
+  #keyValue({ key, value, modRevision }: pb.KeyValue): KeyValue {
+    return { key: withPrefix(textOf(key), this.#prefix, REGISTRY), value, modRevision };
+  }
+
+  #event({ type, kv }: pb.Event): StoreEvent {
+    const found = this.#keyValue(kv);
+    if (type === EventType.DELETE) return { type: 'delete', key: found.key, modRevision: found.modRevision };
+    return { type: 'put', kv: found };
+  }
 }
 
 /** etcd's enums for the target and the result of a comparison. */
 const COMPARE_MOD = 2;
 const COMPARE_EQUAL = 0;
 
-function requestOp(op: StoreOp) {
-  const key = bytesOf(op.key);
+function requestOp(key: Uint8Array, op: StoreOp) {
   if (op.type === 'delete') return { requestDeleteRange: { key } };
   return { requestPut: { key, value: op.value, lease: op.lease === undefined ? 0 : leaseNumber(op.lease) } };
 }
@@ -111,15 +140,8 @@ function leaseNumber(id: LeaseId): number | bigint {
   return Number.isSafeInteger(number) ? number : BigInt(id);
 }
 
-function keyValue(kv: pb.KeyValue): KeyValue {
-  return { key: textOf(kv.key), value: kv.value, modRevision: kv.modRevision };
-}
-
-function storeEvent(event: pb.Event): StoreEvent {
-  if (event.type === EventType.DELETE) {
-    return { type: 'delete', key: textOf(event.kv.key), modRevision: event.kv.modRevision };
-  }
-  return { type: 'put', kv: keyValue(event.kv) };
+function withPrefix(key: string, from: string, to: string): string {
+  return from !== to && key.startsWith('/') && key.startsWith(from) ? to + key.slice(from.length) : key;
 }
 
 async function orStoreError<T>(call: Promise<T>): Promise<T> {
