@@ -55,6 +55,19 @@ test('plugins can be enabled, disabled and weighted for each extension point', (
   assert.deepEqual(scores, ['ImageLocality:7']);
 });
 
+test('an extension point overrides multiPoint, and an entry without a weight has weight 1', () => {
+  const plugins = {
+    multiPoint: {
+      enabled: ['NodeAffinity', 'TaintToleration', 'DefaultPreemption'].map((name) => ({ name })),
+    },
+    score: { disabled: [{ name: '*' }], enabled: [{ name: 'TaintToleration' }] },
+    postFilter: { disabled: [{ name: 'DefaultPreemption' }] },
+  };
+  assert.deepEqual(names({ plugins }).scores, ['TaintToleration:1']);
+  assert.ok(names({ plugins }).filters.includes('NodeAffinity'));
+  assert.equal(buildProfile({ plugins }).canPreempt, false);
+});
+
 test("reads a configuration file in upstream's format", async () => {
   const folder = await mkdtemp(path.join(tmpdir(), 'scheduler-'));
   const file = path.join(folder, 'config.yaml');

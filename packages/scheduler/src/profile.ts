@@ -21,7 +21,15 @@ export const defaultPlugins: PluginRegistry = {
 export const DEFAULT_SCHEDULER_NAME = 'default-scheduler';
 const PREEMPTION = 'DefaultPreemption';
 /** Upstream plugins whose behavior is built into this scheduler instead of being implemented as filter or score plugins. */
-const BUILT_IN = new Set([PREEMPTION, 'PrioritySort', 'SchedulingGates', 'DefaultBinder']);
+const BUILT_IN = new Set([
+  PREEMPTION,
+  'PrioritySort',
+  'SchedulingGates',
+  'DefaultBinder',
+  'GangScheduling',
+  'TopologyPlacementGenerator',
+  'PodGroupPodsCount',
+]);
 
 /** Builds the profile for one scheduler name: the default plugins minus the disabled ones, plus the enabled ones in configuration order. */
 export function buildProfile(config: ProfileConfig = {}, registry: PluginRegistry = defaultPlugins): Profile {
@@ -34,33 +42,30 @@ export function buildProfile(config: ProfileConfig = {}, registry: PluginRegistr
         throw new Error(`unknown scheduler plugin "${name}"`);
     }
   }
-  const isOff = (point: ExtensionPoint, name: string) =>
-    [config.plugins?.multiPoint, config.plugins?.[point]].some((set) =>
-      set?.disabled?.some((each) => each.name === name || each.name === '*'),
-    );
-  const enabledAt = (point: ExtensionPoint) =>
-    new Map(
-      [...(config.plugins?.multiPoint?.enabled ?? []), ...(config.plugins?.[point]?.enabled ?? [])].map(
-        (each) => [each.name, each],
-      ),
-    );
+  /** Returns the entry that enables the plugin, `{}` if it is on by default, or undefined if it is off. An extension point overrides `multiPoint`. */
+  const entryAt = (point: ExtensionPoint, name: string) => {
+    for (const set of [config.plugins?.[point], config.plugins?.multiPoint]) {
+      const entry = set?.enabled?.find((each) => each.name === name);
+      if (entry !== undefined) return { weight: entry.weight || 1 };
+      if (set?.disabled?.some((each) => each.name === name || each.name === '*')) return undefined;
+    }
+    return {};
+  };
 
-  const wantedFilters = enabledAt('filter');
-  const wantedScores = enabledAt('score');
   const configured = configuredPlugins(config);
   return {
     schedulerName: config.schedulerName ?? DEFAULT_SCHEDULER_NAME,
     filters: registry.filters
-      .filter(({ name }) => wantedFilters.has(name) || !isOff('filter', name))
+      .filter(({ name }) => entryAt('filter', name) !== undefined)
       .map((plugin) => configured.get(plugin.name)?.filter ?? plugin),
     scores: registry.scores
-      .filter(({ plugin: { name } }) => wantedScores.has(name) || !isOff('score', name))
+      .filter(({ plugin: { name } }) => entryAt('score', name) !== undefined)
       .map(({ plugin, weight }) => ({
         plugin: configured.get(plugin.name)?.score ?? plugin,
-        weight: wantedScores.get(plugin.name)?.weight ?? weight,
+        weight: entryAt('score', plugin.name)?.weight ?? weight,
       })),
     preemption: configured.get(PREEMPTION)?.preemption,
     percentageOfNodesToScore: config.percentageOfNodesToScore,
-    canPreempt: enabledAt('postFilter').has(PREEMPTION) || !isOff('postFilter', PREEMPTION),
+    canPreempt: entryAt('postFilter', PREEMPTION) !== undefined,
   };
 }

@@ -7,6 +7,7 @@ import {
   Event,
   Namespace,
   Node,
+  PersistentVolume,
   PersistentVolumeClaim,
   Pod,
   PodGroup,
@@ -370,6 +371,157 @@ test('preemption evicts lower-priority pods, and the preemptor takes their place
     messages().find((message) => message.startsWith('Preempted')) ?? '',
     /by pod .* on node node-1$/,
   );
+  stop.abort();
+});
+
+/** `mid` has preempted `low` on the only node, which has 4 CPUs, and waits for it to terminate. */
+async function setUpNominated() {
+  const world = await setUp();
+  const { client, run, rest } = world;
+  client.seed(Node, newNode('a'));
+  client.seed(Pod, newPod('low', { cpu: '2', spec: { nodeName: 'a' } }));
+  run();
+  client.seed(Pod, newPod('mid', { cpu: '3', spec: { priority: 10 } }));
+  await rest();
+  const nomination = () => client.find(Pod, 'default/mid')?.status?.nominatedNodeName ?? '';
+  assert.equal(nomination(), 'a');
+  return { ...world, nomination };
+}
+
+type Change = (client: FakeKubeClient) => void;
+const endsOfNominations: [string, Change, string[]][] = [
+  [
+    'a higher-priority pod takes the room',
+    (client) => client.seed(Pod, newPod('high', { cpu: '2', spec: { priority: 20 } })),
+    ['high>a', 'small>a'],
+  ],
+  [
+    'its node is cordoned',
+    (client) => client.mutate(Node, 'a', (node) => (node.spec = { unschedulable: true })),
+    [],
+  ],
+  ['its node is deleted', (client) => client.removeNow(Node, 'a'), []],
+];
+for (const [name, change, want] of endsOfNominations) {
+  test(`a nomination is cleared when ${name}`, async () => {
+    const { client, stop, rest, bindings, nomination } = await setUpNominated();
+    change(client);
+    client.seed(Pod, newPod('small', { cpu: '1' }));
+    await rest();
+    client.removeNow(Pod, 'default/low');
+    await rest();
+    assert.deepEqual([nomination(), bindings()], ['', want]);
+    stop.abort();
+  });
+}
+
+test('a preemptor clears the nominations of lower-priority pods on its node', async () => {
+  const { client, stop, rest, nomination } = await setUpNominated();
+  client.seed(Pod, newPod('high', { cpu: '4', spec: { priority: 20 } }));
+  await rest();
+  assert.deepEqual([nomination(), client.find(Pod, 'default/high')?.status?.nominatedNodeName], ['', 'a']);
+  stop.abort();
+});
+
+test('the room that a nominated pod reserved is offered to other pods when it is deleted', async () => {
+  const { client, stop, rest, bindings } = await setUpNominated();
+  client.seed(Pod, newPod('small', { cpu: '1' }));
+  await rest();
+  assert.deepEqual(bindings(), []);
+  client.removeNow(Pod, 'default/mid');
+  await rest();
+  assert.deepEqual(bindings(), ['small>a']);
+  stop.abort();
+});
+
+test('a nominated pod takes its node, even if another node scores higher', async () => {
+  const { client, stop, run, rest, bindings } = await setUp();
+  client.seed(Node, newNode('a', { cpu: '1' }), newNode('b', { cpu: '64' }));
+  client.seed(Pod, newPod('web', { cpu: '1', status: { nominatedNodeName: 'a' } }));
+  await rest();
+  run();
+  await rest();
+  assert.deepEqual(bindings(), ['web>a']);
+  stop.abort();
+});
+
+test('a pod is retried when a deletion makes preemption possible', async () => {
+  const { client, stop, run, rest } = await setUp();
+  client.seed(Node, newNode('a'));
+  for (const priority of [0, 20])
+    client.seed(Pod, newPod(`p-${priority}`, { cpu: '2', spec: { nodeName: 'a', priority } }));
+  run();
+  client.seed(Pod, newPod('mid', { cpu: '3', spec: { priority: 10 } }));
+  await rest();
+  client.removeNow(Pod, 'default/p-20');
+  await rest();
+  assert.equal(client.find(Pod, 'default/mid')?.status?.nominatedNodeName, 'a');
+  stop.abort();
+});
+
+test('a preemption that fails is tried again after a backoff', async () => {
+  const { clock, client, stop, run, rest } = await setUp();
+  client.seed(Node, newNode('a'));
+  client.seed(Pod, newPod('low', { cpu: '4', spec: { nodeName: 'a' } }));
+  client.intercept(failing({ name: 'low', subresource: 'status' }, errors.internalError(new Error('etcd'))));
+  run();
+  client.seed(Pod, newPod('high', { cpu: '1', spec: { priority: 1 } }));
+  await rest();
+  await clock.advance(1000);
+  await rest();
+  assert.notEqual(client.find(Pod, 'default/low')?.metadata.deletionTimestamp, undefined);
+  stop.abort();
+});
+
+/** Two nodes, and pods whose claims wait for their first consumer. */
+async function setUpClaims(provisioner: string, claimsOfPods: string[][], volumeCount = 0) {
+  const world = await setUp();
+  const { client, run, rest } = world;
+  client.seed(Node, newNode('a'), newNode('b'));
+  client.seed(StorageClass, {
+    metadata: { name: 'late' },
+    provisioner,
+    volumeBindingMode: 'WaitForFirstConsumer',
+  });
+  const spec = { storageClassName: 'late' };
+  for (let index = 0; index < volumeCount; index++)
+    client.seed(PersistentVolume, {
+      metadata: { name: `pv-${index}` },
+      spec,
+      status: { phase: 'Available' },
+    });
+  for (const name of new Set(claimsOfPods.flat()))
+    client.seed(PersistentVolumeClaim, { metadata: { name, namespace: 'default' }, spec });
+  for (const [index, claims] of claimsOfPods.entries()) {
+    const volumes = claims.map((name) => ({ name, persistentVolumeClaim: { claimName: name } }));
+    client.seed(Pod, newPod(`db-${index}`, { spec: { volumes } }));
+  }
+  await rest();
+  run();
+  await rest();
+  return world;
+}
+
+test('each claim gets its own volume, and a pod gets none unless all of its claims get one', async () => {
+  const claims = [['a', 'b'], ['c', 'd'], ['e']];
+  const { client, stop, scheduled } = await setUpClaims('kubernetes.io/no-provisioner', claims, 3);
+  assert.deepEqual(
+    client.objects(PersistentVolume).map(({ spec }) => spec?.claimRef?.name),
+    ['a', 'b', 'e'],
+  );
+  assert.match(scheduled('db-1')?.message ?? '', /2 node\(s\) didn't find available persistent volumes/);
+  stop.abort();
+});
+
+test('a pod is rescheduled when the provisioner removes the selected node from its claim', async () => {
+  const { clock, client, stop, rest, scheduled } = await setUpClaims('disks', [['data']]);
+  client.mutate(PersistentVolumeClaim, 'default/data', ({ metadata }) => delete metadata.annotations);
+  await clock.advance(500);
+  await rest();
+  assert.match(scheduled('db-0')?.message ?? '', /provisioning failed for PVC "data"/);
+  await clock.advance(1000);
+  await rest();
+  assert.notEqual(client.find(PersistentVolumeClaim, 'default/data')?.metadata.annotations, undefined);
   stop.abort();
 });
 

@@ -27,6 +27,7 @@ import {
   type Timer,
 } from '@kubelab/component-base';
 import { rememberingResults } from './core/alike-pods.ts';
+import { AssumedWrites } from './core/assumed-writes.ts';
 import { SchedulerCache } from './core/cache.ts';
 import { fitMessage } from './core/fit-message.ts';
 import type {
@@ -60,7 +61,8 @@ import { insufficient, withoutDevices } from './filters/node-resources-fit.ts';
 import { PARTS } from './optional/parts.ts';
 import { DEFAULT_SCHEDULER_NAME } from './profile.ts';
 import { askExtenders, type Extender } from './shell/extender.ts';
-import { defaultBinder, volumePreBind } from './shell/bind.ts';
+import { defaultBinder } from './shell/bind.ts';
+import { volumePreBind } from './shell/bind-volumes.ts';
 import { clusterObjects } from './shell/cluster-objects.ts';
 import { watchCluster } from './shell/events.ts';
 import { patchPodStatus } from './shell/pod-status.ts';
@@ -145,11 +147,15 @@ export class Scheduler {
       wake();
     };
     const parts = PARTS.map((part) => part.start(deps, happened, options));
-    this.#objects = parts.reduce((all, { objects }) => ({ ...all, ...objects }), clusterObjects(informers));
+    const assumed = new AssumedWrites();
+    this.#objects = parts.reduce(
+      (all, { objects }) => ({ ...all, ...objects }),
+      clusterObjects(informers, assumed),
+    );
     // Run the PreBind plugins of optional features before the one for volumes, because devices must be reserved before the first `await`.
     this.#preBinds = [
       ...parts.flatMap(({ preBind }) => preBind ?? []),
-      volumePreBind(client, this.#objects, clock),
+      volumePreBind(deps, this.#objects, assumed),
     ];
     this.#binder = options.binder ?? defaultBinder(client);
     this.#extenders = options.extenders ?? [];
@@ -238,7 +244,15 @@ export class Scheduler {
     const tell = (result: AttemptResult) =>
       this.#metrics?.attempted(result, profile.schedulerName, this.#deps.clock.monotonic() - startMs);
     const cluster = this.#cluster();
-    const search = { cluster, nominations: this.#nominator.all(), firstIndex: this.#nextNode };
+    const extenders = this.#extenders.filter((extender) => extender.isInterestedIn(info.pod));
+    // An extender may reject the nominated node, so it needs the other nodes too.
+    const prefersNominated = extenders.length === 0;
+    const search = {
+      cluster,
+      nominations: this.#nominator.all(),
+      firstIndex: this.#nextNode,
+      prefersNominated,
+    };
     const found = findFeasible(info, profile, search);
     if (cluster.nodes.length > 0) this.#nextNode = (this.#nextNode + found.examined) % cluster.nodes.length;
     if (found.diagnosis !== undefined) {
@@ -246,7 +260,6 @@ export class Scheduler {
       this.#fail(queued, profile, found.diagnosis);
       return;
     }
-    const extenders = this.#extenders.filter((extender) => extender.isInterestedIn(info.pod));
     // Without extenders, scheduling is synchronous, so the cluster cannot change between choosing a node and placing the pod.
     if (extenders.length === 0) {
       const rules = scoreByRule(info, profile, cluster, found.feasible);
@@ -381,8 +394,8 @@ export class Scheduler {
   }
 
   /**
-   * Reports whether the plugin may now accept the pod on a node that has changed. A plugin with `isNodeLocal` is run again to find out.
-   * Other plugins are assumed to accept the pod.
+   * Reports whether the plugin may now accept the pod on a node that has changed, possibly after preemption. A plugin with `isNodeLocal`
+   * is run again to find out. Other plugins are assumed to accept the pod.
    */
   #mayAccept(plugin: string, info: PodInfo, nodeName: string): boolean {
     const profile = this.#profileOf(info.pod);
@@ -390,7 +403,9 @@ export class Scheduler {
     const node = this.#cache.node(nodeName);
     if (rule?.isNodeLocal !== true || node === undefined) return true;
     const check = rule.filter(info, { nodes: [node], objects: this.#objects });
-    return typeof check !== 'function' || check(node) === undefined;
+    const rejection = typeof check === 'function' ? check(node) : undefined;
+    if (rejection === undefined) return true;
+    return rejection.isUnresolvable !== true && node.pods().some(({ priority }) => priority < info.priority);
   }
 
   async #bind(queued: QueuedPod, place: NodeInfo, signal: AbortSignal, binder: BindPlugin): Promise<void> {
@@ -433,7 +448,7 @@ export class Scheduler {
   }
 
   /** Requeues the pod, unless the watch has shown meanwhile that it was replaced or bound. */
-  #retry(queued: QueuedPod, message: string, nominatedNodeName?: string): void {
+  #retry(queued: QueuedPod, message: string, cleared?: ''): void {
     const { pod, key } = queued.info;
     const now = this.#pods.get(key);
     const isWaiting = now?.metadata.uid === pod.metadata.uid && (now.spec.nodeName ?? '') === '';
@@ -441,6 +456,7 @@ export class Scheduler {
       this.#queue.retry(queued, this.#deps.clock.monotonic());
       const obstacle = `The last attempt ended with an error, and will be repeated: ${message}`;
       this.#decisions.record({ info: queued.info, timeMs: this.#deps.clock.now(), obstacle });
+      const nominatedNodeName = this.#endNomination(queued.info) ?? cleared;
       reportFailure(pod, { reason: 'SchedulerError', message, nominatedNodeName }, this.#deps);
     }
     this.#wakeUp?.();
@@ -458,7 +474,7 @@ export class Scheduler {
 
     const claims = this.#objects.devices?.deallocateFor(info.pod);
     const preemption =
-      profile.canPreempt && diagnosis.nodeCount > 0 ? this.#preempt(info, profile, diagnosis) : undefined;
+      profile.canPreempt && diagnosis.nodeCount > 0 ? this.#preempt(queued, profile, diagnosis) : undefined;
     const obstacle = obstacleOf(
       diagnosis,
       new Set(profile.filters.map(({ name }) => name)),
@@ -466,26 +482,43 @@ export class Scheduler {
     );
     this.#decisions.record({ info, timeMs: this.#deps.clock.now(), obstacle });
     const message = fitMessage(diagnosis, preemption?.message, claims);
-    const failure = { reason: 'Unschedulable', message, nominatedNodeName: preemption?.nodeName } as const;
-    reportFailure(info.pod, failure, this.#deps);
+    const nominatedNodeName =
+      preemption?.nodeName ?? (preemption?.isIneligible ? undefined : this.#endNomination(info));
+    reportFailure(info.pod, { reason: 'Unschedulable', message, nominatedNodeName }, this.#deps);
+  }
+
+  /** Frees the room that a nomination reserves. Returns the new `status.nominatedNodeName`, or undefined if the pod had no nomination. */
+  #endNomination({ key, pod }: PodInfo): '' | undefined {
+    return this.#nominator.drop(key) || pod.status?.nominatedNodeName ? '' : undefined;
   }
 
   #preempt(
-    info: PodInfo,
+    queued: QueuedPod,
     profile: Profile,
     diagnosis: Diagnosis,
-  ): { readonly nodeName?: string | undefined; readonly message?: string } {
-    const { log } = this.#deps;
+  ): { readonly nodeName?: string | undefined; readonly message?: string; readonly isIneligible?: boolean } {
+    const { info } = queued;
+    const { client, log } = this.#deps;
     const cluster = this.#cluster();
     const plan = planPreemption(info, { profile, cluster, nominations: this.#nominator.all(), diagnosis });
     if (plan.nodeName === undefined) return plan;
     const { nodeName, victims } = plan;
     this.#metrics?.preempted(victims.length);
     log.info('preempting', { key: info.key, node: nodeName, victims: victims.map(({ key }) => key) });
+    // Lower-priority pods that are nominated to this node may no longer fit there, so they have to look for a node again.
+    for (const { key, pod, priority } of this.#nominator.all().get(nodeName) ?? []) {
+      if (priority >= info.priority) continue;
+      this.#nominator.drop(key);
+      patchPodStatus(client, pod, { nominatedNodeName: '' }).catch((err: unknown) =>
+        log.info('failed to clear the nomination of a pod', { key, err }),
+      );
+    }
     this.#nominator.nominate(info, nodeName);
     evictVictims(info.pod, plan, this.#deps).catch((error: unknown) => {
       log.warn('preemption failed', { key: info.key, err: errorMessage(error) });
-      this.#nominator.drop(info.key);
+      if (this.#queue.placeOf(info.key) !== 'unschedulable') return;
+      this.#queue.delete(info.key);
+      this.#retry(queued, `preemption: ${errorMessage(error)}`);
     });
     return { nodeName };
   }

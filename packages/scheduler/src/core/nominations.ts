@@ -14,12 +14,14 @@ export class Nominator {
     this.#nodeOf.set(info.key, nodeName);
     this.#byNode.set(nodeName, [...(this.#byNode.get(nodeName) ?? []), info]);
   }
-  drop(key: string): void {
+  /** Returns false if the pod was not nominated. */
+  drop(key: string): boolean {
     const nodeName = this.#nodeOf.get(key);
-    if (nodeName === undefined) return;
+    if (nodeName === undefined) return false;
     this.#nodeOf.delete(key);
     const rest = (this.#byNode.get(nodeName) ?? []).filter((info) => info.key !== key);
     if (rest.length === 0) this.#byNode.delete(nodeName);
     else this.#byNode.set(nodeName, rest);
+    return true;
   }
 }

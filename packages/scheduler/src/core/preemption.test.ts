@@ -31,6 +31,14 @@ const p = (
   startTime = '2026-01-01T00:00:00Z',
 ) => pod(name, { cpu, spec: { priority, ...spec }, status: { startTime } });
 const n = (name: string, cpu = '2') => node(name, { cpu });
+const nominated = pod('vip', { cpu: '1', spec: { priority: 10 }, status: { nominatedNodeName: 'a' } });
+const terminating = (reason: string) =>
+  pod('x', {
+    cpu: '1',
+    spec: { priority: 1 },
+    metadata: { deletionTimestamp: '2026-01-01T00:00:00Z' },
+    status: { conditions: [{ type: 'DisruptionTarget', status: 'True', reason }] },
+  });
 
 const cases: [string, PodInfo, (readonly [Node, ...PodInfo[]])[], string][] = [
   [
@@ -87,18 +95,24 @@ const cases: [string, PodInfo, (readonly [Node, ...PodInfo[]])[], string][] = [
   ],
   [
     'no more victims while earlier ones are still terminating',
-    pod('vip', { cpu: '1', spec: { priority: 10 }, status: { nominatedNodeName: 'a' } }),
-    [
-      [
-        n('a', '1'),
-        pod('x', {
-          cpu: '1',
-          spec: { priority: 1 },
-          metadata: { deletionTimestamp: '2026-01-01T00:00:00Z' },
-        }),
-      ],
-    ],
+    nominated,
+    [[n('a', '1'), terminating('PreemptionByScheduler')]],
     'not eligible due to a terminating pod on the nominated node.',
+  ],
+  [
+    'a pod that terminates for another reason does not delay preemption',
+    nominated,
+    [[n('a', '1'), terminating('EvictionByEvictionAPI')]],
+    'a: x',
+  ],
+  [
+    'a pod does not wait for victims on a node that it can no longer use',
+    nominated,
+    [
+      [node('a', { cpu: '1', spec: { unschedulable: true } }), terminating('PreemptionByScheduler')],
+      [n('b', '1'), p('y', 5)],
+    ],
+    'b: y',
   ],
 ];
 for (const [name, incoming, nodes, want] of cases) {
@@ -134,4 +148,11 @@ test('preemption avoids violating a PodDisruptionBudget if there are other victi
   assert.equal(plan(vip, nodes, under(0)), 'b: free');
   assert.equal(plan(vip, [nodes[0]], under(0)), 'a: guarded', 'a budget does not stop an important pod');
   assert.equal(plan(vip, [[n('c', '2'), web('guarded', 1), p('other', 5)]], under(0)), 'c: other');
+  assert.equal(
+    plan(vip, [[n('c', '3'), web('x', 1), web('y', 2), web('z', 3)]], {
+      disruptionBudgets: () => [{ ...budget(1), spec: { selector: {} } }],
+    }),
+    'c: x',
+    'an empty selector is ignored',
+  );
 });

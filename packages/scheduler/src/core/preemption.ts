@@ -4,6 +4,7 @@
  */
 import {
   type DeepReadonly,
+  getCondition,
   isTerminating,
   labelSelectorMatcher,
   type PodDisruptionBudget,
@@ -29,7 +30,17 @@ export interface Candidate {
   readonly violationCount: number;
 }
 
-export type PreemptionPlan = Candidate | { readonly nodeName?: undefined; readonly message: string };
+export interface NoPreemption {
+  readonly nodeName?: undefined;
+  readonly message: string;
+  /** True if the pod was not eligible to preempt. It keeps its nomination then, and loses it if no node was found. */
+  readonly isIneligible?: boolean;
+}
+
+export type PreemptionPlan = Candidate | NoPreemption;
+
+/** The reason in the `DisruptionTarget` condition of a victim. */
+export const PREEMPTED = 'PreemptionByScheduler';
 
 /**
  * Upstream's defaults for how many candidate nodes to compare. The number is limited because, on each candidate, the filters run once for
@@ -44,9 +55,9 @@ const NO_VICTIMS = { reasons: ['No preemption victims found for incoming pod'] }
 export function planPreemption(pod: PodInfo, input: PreemptionInput): PreemptionPlan {
   const { cluster, diagnosis } = input;
   if (pod.pod.spec.preemptionPolicy === 'Never')
-    return { message: 'not eligible due to preemptionPolicy=Never.' };
-  if (waitsForVictims(pod, cluster)) {
-    return { message: 'not eligible due to a terminating pod on the nominated node.' };
+    return { message: 'not eligible due to preemptionPolicy=Never.', isIneligible: true };
+  if (waitsForVictims(pod, input)) {
+    return { message: 'not eligible due to a terminating pod on the nominated node.', isIneligible: true };
   }
   const candidates: Candidate[] = [];
   const enough = candidatesWanted(cluster.nodes.length, input.profile.preemption);
@@ -55,8 +66,7 @@ export function planPreemption(pod: PodInfo, input: PreemptionInput): Preemption
     candidates.length < enough || candidates.every(({ violationCount }) => violationCount > 0);
   const verdicts: { readonly reasons: readonly string[] }[] = [];
   for (const node of cluster.nodes) {
-    const verdict = diagnosis.verdicts.get(node.name) ?? diagnosis.preFilter;
-    if (verdict?.isUnresolvable === true) verdicts.push(NOT_HELPFUL);
+    if (isHopeless(node, diagnosis)) verdicts.push(NOT_HELPFUL);
     else if (isSearching()) {
       const found = victimsOn(node, pod, input);
       if ('nodeName' in found) candidates.push(found);
@@ -74,11 +84,21 @@ function candidatesWanted(nodeCount: number, search: PreemptionSearch = {}): num
   return Math.max(share, minCandidateNodesAbsolute);
 }
 
-/** Reports whether the pod is still waiting for the victims of its earlier preemption to terminate. */
-function waitsForVictims({ pod, priority }: PodInfo, { nodes }: ClusterView): boolean {
-  const nominated = pod.status?.nominatedNodeName ?? '';
-  const node = nominated === '' ? undefined : nodes.find(({ name }) => name === nominated);
-  return node?.pods().some((other) => other.priority < priority && isTerminating(other.pod)) === true;
+/** Reports whether preempted pods are still terminating on the pod's nominated node, and the pod can use that node once they are deleted. */
+function waitsForVictims({ pod, priority }: PodInfo, { cluster, diagnosis }: PreemptionInput): boolean {
+  const node = cluster.nodes.find(({ name }) => name === pod.status?.nominatedNodeName);
+  if (node === undefined || isHopeless(node, diagnosis)) return false;
+  return node.pods().some((other) => other.priority < priority && isPreempted(other));
+}
+
+function isPreempted({ pod }: PodInfo): boolean {
+  const disruption = getCondition(pod.status?.conditions, 'DisruptionTarget');
+  return isTerminating(pod) && disruption?.status === 'True' && disruption.reason === PREEMPTED;
+}
+
+/** Reports whether the node was rejected for a reason that removing pods does not change. */
+function isHopeless({ name }: NodeInfo, { verdicts, preFilter }: Diagnosis): boolean {
+  return (verdicts.get(name) ?? preFilter)?.isUnresolvable === true;
 }
 
 /**
@@ -125,7 +145,9 @@ function splitByBudgets(pods: readonly PodInfo[], objects: ClusterObjects) {
     for (const budget of objects.disruptionBudgets(namespace)) {
       // Skip the budget if the pod is in `disruptedPods`, because its disruption has already been counted.
       const isCounted = budget.status?.disruptedPods?.[name] !== undefined;
-      if (isCounted || !labelSelectorMatcher(budget.spec?.selector).matches(labels)) continue;
+      // Unlike an eviction, preemption ignores a budget whose selector is empty.
+      const selector = labelSelectorMatcher(budget.spec?.selector);
+      if (isCounted || selector.isEmpty || !selector.matches(labels)) continue;
       const allowed = (left.get(budget) ?? budget.status?.disruptionsAllowed ?? 0) - 1;
       left.set(budget, allowed);
       if (allowed < 0) isViolating = true;

@@ -155,6 +155,12 @@ export class SchedulingQueue {
     return count;
   }
 
+  /** Requeues one pod if it is unschedulable, whichever plugins rejected it. */
+  wake(key: string, nowMs: number): void {
+    const queued = this.#unschedulable.get(key);
+    if (queued !== undefined) this.#wake(queued, nowMs);
+  }
+
   /** Returns the number of pods in each queue: active, backoff, unschedulable and gated. */
   counts(): Readonly<Record<Place, number>> {
     const counts = { active: 0, backoff: 0, unschedulable: 0, gated: 0 };

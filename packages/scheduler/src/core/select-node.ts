@@ -24,6 +24,8 @@ export interface SearchInput {
   readonly nominations: Nominations;
   /** Index at which the search begins. Each search continues where the previous one stopped. */
   readonly firstIndex?: number;
+  /** If false, the search continues even if the pod fits on its nominated node. */
+  readonly prefersNominated?: boolean;
 }
 
 export type Search =
@@ -40,12 +42,19 @@ export type Search =
 export function findFeasible(
   pod: PodInfo,
   profile: Profile,
-  { cluster, nominations, firstIndex = 0 }: SearchInput,
+  { cluster, nominations, firstIndex = 0, prefersNominated = true }: SearchInput,
 ): Search {
   const nodeCount = cluster.nodes.length;
   const filters = prepareFilters(pod, profile, cluster);
   if (!Array.isArray(filters))
     return { examined: 0, diagnosis: { nodeCount, verdicts: new Map(), preFilter: filters } };
+
+  // A nominated pod takes its node if it fits there, because other pods may have been preempted for it.
+  const nominated = pod.pod.status?.nominatedNodeName;
+  const own =
+    nominated && prefersNominated ? cluster.nodes.find(({ name }) => name === nominated) : undefined;
+  if (own !== undefined && runFiltersWithNominated(pod, own, filters, nominations) === undefined)
+    return { examined: 0, feasible: [own], verdicts: new Map() };
 
   // #region filter
   const enough = nodesToFind(nodeCount, profile.percentageOfNodesToScore);

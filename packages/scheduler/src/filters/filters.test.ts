@@ -456,6 +456,7 @@ describe('VolumeBinding', () => {
     spec: { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }] },
   });
   const nodes: Placed[] = [[node('a', { labels: { zone: 'x' } })], [node('b', { labels: { zone: 'y' } })]];
+  const bound = { annotations: { 'pv.kubernetes.io/bind-completed': 'yes' } };
   const cases: [string, PersistentVolumeClaim | undefined, Record<string, string>][] = [
     ['a missing claim is rejected', undefined, { '*': 'persistentvolumeclaim "data" not found' }],
     [
@@ -484,12 +485,17 @@ describe('VolumeBinding', () => {
     ],
     [
       'a bound claim fits only where its volume is accessible',
-      claim({ volumeName: 'pv' }),
+      claim({ volumeName: 'pv' }, bound),
       { b: "node(s) didn't match PersistentVolume's node affinity" },
     ],
     [
+      'a claim that names its volume waits until it is bound',
+      claim({ volumeName: 'pv', storageClassName: 'late' }),
+      { '*': 'pod has unbound immediate PersistentVolumeClaims' },
+    ],
+    [
       'a missing volume is rejected',
-      claim({ volumeName: 'lost' }),
+      claim({ volumeName: 'lost' }, bound),
       { '*': 'persistentvolume "lost" not found' },
     ],
   ];

@@ -1,4 +1,5 @@
 import {
+  BIND_COMPLETED,
   bytesOf,
   claimNamesOf,
   type DeepReadonly,
@@ -16,6 +17,7 @@ import { type ClusterObjects, type FilterPlugin, unresolvable } from '../core/fr
 import type { AnyNode } from '../core/node-info.ts';
 
 type AnyClaim = DeepReadonly<PersistentVolumeClaim>;
+type AnyVolume = DeepReadonly<PersistentVolume>;
 
 /**
  * Requires bound volumes to be accessible from the node. A WaitForFirstConsumer claim needs either an accessible free volume or a
@@ -28,6 +30,7 @@ export const volumeBinding: FilterPlugin = {
     const names = claimNamesOf(pod);
     if (names.length === 0) return undefined;
     const checks: ((node: AnyNode) => string | undefined)[] = [];
+    const open = new Set<AnyClaim>();
     for (const name of names) {
       const claim = objects.volumeClaim(pod.metadata.namespace ?? '', name);
       if (claim === undefined) return unresolvable(`persistentvolumeclaim "${name}" not found`);
@@ -38,13 +41,13 @@ export const volumeBinding: FilterPlugin = {
         return unresolvable(
           `persistentvolumeclaim "${name}" bound to non-existent persistentvolume "${claim.spec?.volumeName}"`,
         );
-      const volumeName = claim.spec?.volumeName ?? '';
-      if (volumeName === '') {
-        if (!waitsForConsumer(claim, objects))
-          return unresolvable('pod has unbound immediate PersistentVolumeClaims');
-        checks.push(unboundCheck(claim, objects));
+      if (waitsForConsumer(claim, objects)) {
+        open.add(claim);
         continue;
       }
+      const volumeName = claim.spec?.volumeName ?? '';
+      if (volumeName === '' || claim.metadata.annotations?.[BIND_COMPLETED] === undefined)
+        return unresolvable('pod has unbound immediate PersistentVolumeClaims');
       const volume = objects.volume(volumeName);
       if (volume === undefined) return unresolvable(`persistentvolume "${volumeName}" not found`);
       const required = volume.spec?.nodeAffinity?.required;
@@ -54,6 +57,7 @@ export const volumeBinding: FilterPlugin = {
         matches(node) ? undefined : "node(s) didn't match PersistentVolume's node affinity",
       );
     }
+    if (open.size > 0) checks.push((node) => whyUnbindable(open, node, objects));
     if (checks.length === 0) return undefined;
     return ({ node }) => {
       for (const check of checks) {
@@ -65,34 +69,46 @@ export const volumeBinding: FilterPlugin = {
   },
 };
 
-/** Returns a function that checks whether an unbound claim can get a volume that is accessible from the node. */
-function unboundCheck(claim: AnyClaim, objects: ClusterObjects): (node: AnyNode) => string | undefined {
-  const storageClass = objects.storageClass(claim.spec?.storageClassName ?? '');
-  const provisioner = storageClass?.provisioner ?? NO_PROVISIONER;
-  const selectedNode = claim.metadata.annotations?.[SELECTED_NODE];
-  return (node) => {
-    if (selectedNode !== undefined && selectedNode !== node.metadata.name)
-      return "node(s) didn't match PersistentVolume's node affinity";
-    if (volumeOnNode(claim, node, objects) !== undefined) return undefined;
-    if (provisioner === NO_PROVISIONER) return "node(s) didn't find available persistent volumes to bind";
-    if (!(storageClass?.allowedTopologies ?? [{}]).some((term) => isWithin(term, node)))
-      return "node(s) didn't find available persistent volumes to bind";
-    return hasCapacity(claim, node, provisioner, objects)
-      ? undefined
-      : 'node(s) did not have enough free storage';
-  };
-}
-
-/** Returns the free volume that the claim would be bound to on this node. */
-export function volumeOnNode(
-  claim: AnyClaim,
+/** Returns why one of the unbound claims cannot get a volume that is accessible from the node, or undefined if all can. */
+export function whyUnbindable(
+  claims: Iterable<AnyClaim>,
   node: AnyNode,
   objects: ClusterObjects,
-): DeepReadonly<PersistentVolume> | undefined {
-  return findVolume(claim, objects.volumes(), {
-    isReachable: ({ spec }) =>
-      spec?.nodeAffinity?.required === undefined || nodeSelectorMatcher(spec.nodeAffinity.required)(node),
-  });
+): string | undefined {
+  for (const [claim, volume] of volumesOnNode(claims, node, objects)) {
+    if (volume !== undefined) continue;
+    const { provisioner = NO_PROVISIONER, allowedTopologies = [] } =
+      objects.storageClass(claim.spec?.storageClassName ?? '') ?? {};
+    const isAllowed =
+      allowedTopologies.length === 0 || allowedTopologies.some((term) => isWithin(term, node));
+    const selectedNode = claim.metadata.annotations?.[SELECTED_NODE] ?? node.metadata.name;
+    if (provisioner === NO_PROVISIONER || !isAllowed || selectedNode !== node.metadata.name)
+      return "node(s) didn't find available persistent volumes to bind";
+    if (!hasCapacity(claim, node, provisioner, objects)) return 'node(s) did not have enough free storage';
+  }
+  return undefined;
+}
+
+/**
+ * Gives each claim its own free volume on this node, smallest claim first. A claim gets none if it needs a provisioner, or if provisioning
+ * has already started.
+ */
+export function volumesOnNode(
+  claims: Iterable<AnyClaim>,
+  node: AnyNode,
+  objects: ClusterObjects,
+): Map<AnyClaim, AnyVolume | undefined> {
+  const chosen = new Map<AnyClaim, AnyVolume | undefined>();
+  const volumes = new Set(objects.volumes());
+  const isReachable = ({ spec }: AnyVolume) =>
+    spec?.nodeAffinity?.required === undefined || nodeSelectorMatcher(spec.nodeAffinity.required)(node);
+  for (const claim of [...claims].sort((a, b) => storageRequest(a) - storageRequest(b))) {
+    const isProvisioning = claim.metadata.annotations?.[SELECTED_NODE] !== undefined;
+    const volume = isProvisioning ? undefined : findVolume(claim, volumes, { isReachable });
+    chosen.set(claim, volume);
+    if (volume !== undefined) volumes.delete(volume);
+  }
+  return chosen;
 }
 
 function isWithin(
@@ -122,9 +138,11 @@ function hasCapacity(claim: AnyClaim, node: AnyNode, driver: string, objects: Cl
 }
 
 /**
- * Reports whether the claim's StorageClass uses WaitForFirstConsumer, which delays binding until a pod that uses the claim is scheduled.
+ * Reports whether the claim names no volume and its StorageClass uses WaitForFirstConsumer, which delays binding until a pod that uses the
+ * claim is scheduled.
  */
 export function waitsForConsumer(claim: AnyClaim, objects: ClusterObjects): boolean {
+  if (claim.spec?.volumeName) return false;
   const className = claim.spec?.storageClassName ?? '';
   return className !== '' && objects.storageClass(className)?.volumeBindingMode === 'WaitForFirstConsumer';
 }

@@ -16,11 +16,12 @@ import {
   StorageClass,
 } from '@kubelab/api';
 import type { InformerFactory } from '@kubelab/client';
+import type { AssumedWrites } from '../core/assumed-writes.ts';
 import type { ClusterObjects } from '../core/framework.ts';
 import type { AnyPod } from '../core/pod-info.ts';
 
 /** Returns cache lookups for the objects that plugins need besides nodes and pods. */
-export function clusterObjects(informers: InformerFactory): ClusterObjects {
+export function clusterObjects(informers: InformerFactory, assumed: AssumedWrites): ClusterObjects {
   const nodes = informers.of(Node);
   const namespaces = informers.of(Namespace);
   const services = informers.of(Service);
@@ -38,9 +39,9 @@ export function clusterObjects(informers: InformerFactory): ClusterObjects {
     namespaces: () => namespaces.list(),
     ownerSelector,
     disruptionBudgets: (namespace) => budgets.byNamespace(namespace),
-    volumeClaim: (namespace, name) => claims.get(`${namespace}/${name}`),
-    volume: (name) => volumes.get(name),
-    volumes: () => volumes.list(),
+    volumeClaim: (namespace, name) => assumed.over(claims.get(`${namespace}/${name}`)),
+    volume: (name) => assumed.over(volumes.get(name)),
+    volumes: () => volumes.list().map((volume) => assumed.over(volume)),
     storageClass: (name) => storageClasses.get(name),
     // These three stubs are replaced by the optional part `csi`.
     csiNode: () => undefined,

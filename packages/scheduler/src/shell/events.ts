@@ -56,7 +56,11 @@ export function watchCluster(informers: InformerFactory, sinks: EventSinks): Inf
       cache.setNode(node);
       happenedOn(node.metadata.name, ...nodeEvents(old, node));
     },
-    onDelete: (node) => cache.removeNode(node.metadata.name),
+    onDelete(node) {
+      cache.removeNode(node.metadata.name);
+      wakeNominated(node.metadata.name);
+      sinks.wake();
+    },
   });
   const volumeChanged = anyChange(() => happened('Volume'));
   informers.of(PersistentVolumeClaim).addHandler(volumeChanged);
@@ -72,13 +76,27 @@ export function watchCluster(informers: InformerFactory, sinks: EventSinks): Inf
   function happenedOn(nodeName: string, ...events: readonly ClusterEvent[]): void {
     const mayAccept = (plugin: string, pod: PodInfo) => sinks.mayAccept(plugin, pod, nodeName);
     for (const event of events) queue.moveOn(event, sinks.nowMs(), mayAccept);
+    if (events.length > 0) wakeNominated(nodeName);
     sinks.wake();
+  }
+
+  /** A change to a node may also make it useless to the pods that are nominated to it, which then have to look for another node. */
+  function wakeNominated(nodeName: string): void {
+    for (const { key } of nominator.all().get(nodeName) ?? []) queue.wake(key, sinks.nowMs());
   }
 
   function setPod(old: AnyPod | undefined, pod: AnyPod): void {
     if (isPodTerminal(pod)) removePod(pod);
     else if (isAssigned(pod)) setAssigned(old, pod);
     else if (sinks.isOurs(pod.spec.schedulerName)) setWaiting(old, pod);
+    if (old !== undefined && !isAssigned(old))
+      leftNomination(old, pod.spec.nodeName || pod.status?.nominatedNodeName);
+  }
+
+  /** A nomination reserves room like an assigned pod, so its end may help other pods. `nodeName` is where the pod is going instead. */
+  function leftNomination({ status }: AnyPod, nodeName?: string): void {
+    const nominated = status?.nominatedNodeName;
+    if (nominated && nominated !== nodeName) happenedOn(nominated, 'AssignedPodDelete');
   }
 
   function setAssigned(old: AnyPod | undefined, pod: AnyPod): void {
@@ -114,6 +132,7 @@ export function watchCluster(informers: InformerFactory, sinks: EventSinks): Inf
     const hadPlace = cache.hasPod(key);
     cache.removePod(key);
     if (hadPlace) happenedOn(pod.spec.nodeName ?? '', 'AssignedPodDelete');
+    else leftNomination(pod);
   }
 }
 

@@ -1,7 +1,7 @@
 import { isStatus, isTerminating, Pod } from '@kubelab/api';
 import type { EventRecorder, KubeClient } from '@kubelab/client';
 import { type Clock, rfc3339 } from '@kubelab/component-base';
-import type { Candidate } from '../core/preemption.ts';
+import { type Candidate, PREEMPTED } from '../core/preemption.ts';
 import type { AnyPod } from '../core/pod-info.ts';
 import { patchPodStatus } from './pod-status.ts';
 
@@ -22,7 +22,7 @@ export async function evictVictims(
       const condition = {
         type: 'DisruptionTarget',
         status: 'True',
-        reason: 'PreemptionByScheduler',
+        reason: PREEMPTED,
         message: `${pod.spec.schedulerName ?? 'default-scheduler'}: preempting to accommodate a higher priority pod`,
         observedGeneration: victim.metadata.generation,
         lastTransitionTime: rfc3339(clock.now()),
