@@ -167,3 +167,39 @@ test('DS-4 with maxSurge a node keeps its old daemon pod until the new one is av
   await run(harness);
   assert.deepEqual(images(), ['web:2', 'web:2']);
 });
+
+test('with maxSurge, an old pod leaves a node that is no longer tolerated once the other nodes have available pods', async (t) => {
+  const tainted = (name: string) => node(name, [{ key: name, effect: 'NoSchedule' }]);
+  const harness = await start([tainted('a'), tainted('b')], {
+    tolerations: [{ key: 'a', operator: 'Exists' }],
+  });
+  t.after(harness.stop);
+  await run(harness);
+  harness.client.mutate(DaemonSet, 'default/agent', ({ spec }) => {
+    spec.updateStrategy = { type: 'RollingUpdate', rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } };
+    spec.template.spec.tolerations = [{ key: 'b', operator: 'Exists' }];
+  });
+  await harness.quiet();
+  assert.deepEqual(targets(harness), ['a', 'b']);
+  await run(harness);
+  assert.deepEqual(targets(harness), ['b']);
+});
+
+test('a terminated daemon pod is replaced even if a finalizer keeps it', async (t) => {
+  const harness = await start([node('a')]);
+  t.after(harness.stop);
+  harness.client.mutate(Pod, `default/${harness.client.objects(Pod)[0]?.metadata.name}`, (pod) => {
+    pod.metadata.finalizers = ['example.com/keep'];
+    pod.status = { phase: 'Succeeded' };
+  });
+  await harness.quiet();
+  assert.deepEqual(targets(harness), ['a', 'a']);
+});
+
+test('an unscheduled daemon pod is deleted with its node', async (t) => {
+  const harness = await start([node('a'), node('b')]);
+  t.after(harness.stop);
+  harness.client.removeNow(Node, 'a');
+  await harness.quiet();
+  assert.deepEqual(targets(harness), ['b']);
+});

@@ -2,6 +2,7 @@ import {
   type Affinity,
   isPodActive,
   isPodReady,
+  isPodTerminal,
   isTerminating,
   type Node,
   nodeAffinityMatches,
@@ -122,9 +123,18 @@ export function planDaemons(
   hash: string,
   nowMs: number,
 ): DaemonPlan {
-  const byNode = Map.groupBy(pods, targetNode);
+  // A pod that has terminated and only waits for a finalizer no longer occupies its node.
+  const byNode = Map.groupBy(
+    pods.filter((pod) => !(isTerminating(pod) && isPodTerminal(pod))),
+    targetNode,
+  );
+  const maxSurge = surgeLimit(set, nodes);
   const createOn: string[] = [];
-  const remove: CachedPod[] = [];
+  // No other component removes an unscheduled pod whose node has been deleted.
+  const names = new Set<string | undefined>(nodes.map(({ metadata }) => metadata.name));
+  const remove = pods.filter(
+    (pod) => !pod.spec.nodeName && !isTerminating(pod) && !names.has(targetNode(pod)),
+  );
   const replaced: CachedPod[] = [];
   let retryMs = Number.POSITIVE_INFINITY;
   for (const node of nodes) {
@@ -143,13 +153,14 @@ export function planDaemons(
       if (waitMs <= 0) replaced.push(pod);
       else retryMs = Math.min(retryMs, waitMs);
     }
-    // A terminating daemon pod still uses the node's ports and names, so its replacement is only created after it is gone.
-    if (fit === 'run' && here.length === 0) createOn.push(node.metadata.name);
+    // A terminating daemon pod still uses the node's ports and names, so without `maxSurge` its replacement waits until it is gone.
+    const isFree = maxSurge > 0 ? here.every(isTerminating) : here.length === 0;
+    if (fit === 'run' && isFree) createOn.push(node.metadata.name);
   }
   remove.push(...replaced);
   const isAvailable = (pod: CachedPod) => msUntilAvailable(pod, set.spec.minReadySeconds ?? 0, nowMs) === 0;
   const rollout = { set, nodes, byNode, hash, isAvailable };
-  const update = surgeLimit(set, nodes) > 0 ? surge(rollout) : { createOn: [], remove: outdated(rollout) };
+  const update = maxSurge > 0 ? surge(rollout, maxSurge) : { createOn: [], remove: outdated(rollout) };
   remove.push(...update.remove.filter((pod) => !remove.includes(pod)));
   createOn.push(...update.createOn);
   const removed = remove.slice(0, BURST_PODS_MAX);
@@ -190,23 +201,35 @@ interface Rollout {
 /**
  * Plans a rolling update with `maxSurge`: the new pod starts alongside the old pod, which is deleted once the new pod is available (DS-4).
  */
-function surge({ set, nodes, byNode, hash, isAvailable }: Rollout): Pick<DaemonPlan, 'createOn' | 'remove'> {
+function surge(
+  { set, nodes, byNode, hash, isAvailable }: Rollout,
+  maxSurge: number,
+): Pick<DaemonPlan, 'createOn' | 'remove'> {
   const remove: CachedPod[] = [];
   const broken: string[] = [];
   const working: string[] = [];
+  /** Available old pods on nodes that get no new pod. They are deleted while more pods are available than the set needs. */
+  const leaving: CachedPod[] = [];
   let surging = 0;
-  for (const node of nodes.filter((one) => fitOf(set, one) === 'run')) {
-    const { name } = node.metadata;
-    const active = (byNode.get(name) ?? []).filter(isPodActive).toSorted(byCreation);
+  let spare = 0;
+  for (const node of nodes) {
+    const fit = fitOf(set, node);
+    if (fit === 'never') continue;
+    const active = (byNode.get(node.metadata.name) ?? []).filter(isPodActive).toSorted(byCreation);
     const fresh = active.find((pod) => pod.metadata.labels?.[REVISION_HASH] === hash);
     const old = active.find((pod) => pod.metadata.labels?.[REVISION_HASH] !== hash);
+    spare += Number(active.some(isAvailable)) - Number(fit === 'run');
     if (old === undefined) continue;
-    if (fresh === undefined) (isAvailable(old) ? working : broken).push(name);
-    else if (isAvailable(fresh)) remove.push(old);
-    else surging++;
+    if (fresh !== undefined) {
+      if (isAvailable(fresh) || !isPodReady(old)) remove.push(old);
+      else surging++;
+    } else if (fit === 'stay') (isAvailable(old) ? leaving : remove).push(old);
+    else (isAvailable(old) ? working : broken).push(node.metadata.name);
   }
-  const room = Math.max(0, surgeLimit(set, nodes) - surging);
-  return { createOn: [...broken, ...working.slice(0, room)], remove };
+  return {
+    createOn: [...broken, ...working.slice(0, Math.max(0, maxSurge - surging))],
+    remove: [...remove, ...leaving.slice(0, Math.max(0, spare))],
+  };
 }
 
 /**
