@@ -48,3 +48,33 @@ test('TE-2 tolerationSeconds count from when the controller first saw the taint'
   await pass(2 * 60_000);
   assert.equal(client.objects(Pod).length, 0);
 });
+
+test('TE-2 editing tolerationSeconds does not move an eviction, but removing the limit cancels it', async (t) => {
+  const { tolerationSeconds: _, ...unlimited } = forMinutes(5);
+  for (const [edited, left] of [
+    [forMinutes(60), 0],
+    [forMinutes(0), 0],
+    [unlimited, 1],
+  ] as const) {
+    const { client, pass, stop } = await start([UNREACHABLE], [forMinutes(5)]);
+    t.after(stop);
+    await pass(60_000);
+    client.mutate(Pod, 'default/web', ({ spec }) => void (spec.tolerations = [edited]));
+    await pass(3 * 60_000);
+    assert.equal(client.objects(Pod).length, 1);
+    await pass(2 * 60_000);
+    assert.equal(client.objects(Pod).length, left);
+  }
+});
+
+test('the toleration for unreachable nodes applies as soon as a NotReady node becomes unreachable', async (t) => {
+  const key = 'node.kubernetes.io/not-ready';
+  const { client, quiet, stop } = await start(
+    [{ ...UNREACHABLE, key }],
+    [{ ...forMinutes(5), key }, forMinutes(0)],
+  );
+  t.after(stop);
+  client.mutate(Node, 'n1', ({ spec }) => void (spec.taints = [UNREACHABLE]));
+  await quiet();
+  assert.equal(client.objects(Pod).length, 0);
+});

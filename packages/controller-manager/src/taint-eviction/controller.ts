@@ -4,11 +4,12 @@
  * Invariants
  *   TE-1  a pod is deleted only while its node, as last seen, has a taint that the pod's tolerations do not cover
  *   TE-2  tolerationSeconds are counted by this process's own clock, from when it first saw both the pod and the taint;
- *         a restart resets the countdown
+ *         a restart resets the countdown, and a later change of tolerationSeconds does not move its end
  */
-import { isTerminating, Node, objectKey, Pod, semanticEqual } from '@kubelab/api';
+import { isTerminating, Node, objectKey, Pod, semanticEqual, type Taint } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done, type ObjectKey } from '@kubelab/client';
 import { assert, rfc3339 } from '@kubelab/component-base';
+import { UNREACHABLE } from '../node-lifecycle/plan.ts';
 import { indexByNode } from '../shared/node-index.ts';
 import type { Cached } from '../shared/objects.ts';
 import { evictPod } from '../shared/pod-condition.ts';
@@ -21,6 +22,14 @@ const DISRUPTION_TARGET = {
   message: 'Taint manager: deleting due to NoExecute taint',
 };
 
+/** The `tolerationSeconds` countdown of a pod. */
+interface Countdown {
+  readonly uid: string;
+  readonly sinceMs: number;
+  readonly ms: number;
+  readonly isUnreachable: boolean;
+}
+
 export function taintEvictionController({
   client,
   informers,
@@ -29,8 +38,7 @@ export function taintEvictionController({
 }: ControllerDeps): ControllerSpec {
   const nodes = informers.of(Node);
   const pods = informers.of(Pod);
-  /** For each pod, the time at which its `tolerationSeconds` countdown started. */
-  const tolerating = new Map<ObjectKey, { readonly uid: string; readonly sinceMs: number }>();
+  const tolerating = new Map<ObjectKey, Countdown>();
   const podsOn = indexByNode(pods);
 
   return {
@@ -70,7 +78,7 @@ export function taintEvictionController({
         return done;
       }
       if (stay !== 'now') {
-        const leftMs = sinceMs(key, pod) + stay.ms - clock.monotonic();
+        const leftMs = deadlineMs(pod, taints, stay.ms) - clock.monotonic();
         if (leftMs > 0) return { requeueAfterMs: leftMs };
       }
       assert(hasNoExecute(taints), 'TE-1');
@@ -82,12 +90,18 @@ export function taintEvictionController({
     },
   };
 
-  function sinceMs(key: ObjectKey, pod: CachedPod): number {
-    const known = tolerating.get(key);
-    if (known?.uid === pod.metadata.uid) return known.sinceMs;
-    const sinceMsNow = clock.monotonic();
-    tolerating.set(key, { uid: pod.metadata.uid, sinceMs: sinceMsNow });
-    return sinceMsNow;
+  /**
+   * Returns when the pod is evicted. Unlike upstream, a running countdown takes the new length `ms` when the node becomes or stops being
+   * unreachable, because labs tolerate the two states for very different times (ADR 0003).
+   */
+  function deadlineMs(pod: CachedPod, taints: readonly Cached<Taint>[], ms: number): number {
+    const { uid } = pod.metadata;
+    const isUnreachable = taints.some(({ key, effect }) => key === UNREACHABLE && effect === 'NoExecute');
+    let countdown = tolerating.get(objectKey(pod));
+    if (countdown?.uid !== uid) countdown = { uid, sinceMs: clock.monotonic(), ms, isUnreachable };
+    else if (countdown.isUnreachable !== isUnreachable) countdown = { ...countdown, ms, isUnreachable };
+    tolerating.set(objectKey(pod), countdown);
+    return countdown.sinceMs + countdown.ms;
   }
 
   function tell(pod: CachedPod, message: string): void {

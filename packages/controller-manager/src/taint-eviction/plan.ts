@@ -21,8 +21,7 @@ export function stayUnder(taints: readonly CachedTaint[], tolerations: readonly 
     if (first.tolerationSeconds !== undefined)
       shortestMs = Math.min(shortestMs, Math.max(0, first.tolerationSeconds * 1000));
   }
-  if (shortestMs === Number.POSITIVE_INFINITY) return 'forever';
-  return shortestMs === 0 ? 'now' : { ms: shortestMs };
+  return shortestMs === Number.POSITIVE_INFINITY ? 'forever' : { ms: shortestMs };
 }
 
 export function hasNoExecute(taints: readonly CachedTaint[] | undefined): boolean {
