@@ -352,3 +352,22 @@ test('a node has the unschedulable taint while it is cordoned', async (t) => {
   assert.deepEqual(await cordon(true), ['node.kubernetes.io/unschedulable:NoSchedule']);
   assert.deepEqual(await cordon(false), []);
 });
+
+test('pods stay ready when their node itself reports that it is NotReady', async (t) => {
+  const { client, clock, live, stop } = await start(['node-1', 'node-2']);
+  t.after(stop);
+  const pod = await client.create(Pod, {
+    metadata: { name: 'web', namespace: 'default' },
+    spec: { ...podSpec, tolerations: [{ operator: 'Exists' }] },
+  });
+  makeReady(client, pod, rfc3339(clock.now()));
+  await live(1_000, 'node-1', 'node-2');
+  client.mutate(
+    Node,
+    'node-1',
+    (node) => void (node.status = { conditions: [{ type: 'Ready', status: 'False' }] }),
+  );
+  await live(3_000, 'node-1', 'node-2');
+  assert.ok(taints(client, 'node-1').includes('node.kubernetes.io/not-ready:NoSchedule'));
+  assert.equal(getCondition(client.find(Pod, 'default/web')?.status?.conditions, 'Ready')?.status, 'True');
+});

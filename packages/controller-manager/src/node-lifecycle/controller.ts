@@ -220,9 +220,9 @@ export function nodeLifecycleController(
     const { name } = node.metadata;
     const ready = readiness(node);
     const wasReady = lastReadiness.get(name) === 'True';
-    // Mark the node's pods as not ready, because an unresponsive kubelet cannot do that itself. If the node reports NotReady, do this only
-    // once; its kubelet updates the pods' status after that.
-    if (ready === 'Unknown' || (ready === 'False' && wasReady)) {
+    // Mark the node's pods as not ready, because an unresponsive kubelet cannot do that itself. A kubelet that reports NotReady is
+    // still responsible for the status of its pods.
+    if (ready === 'Unknown') {
       if (wasReady) tell(node, 'NodeNotReady', `Node ${name} status is now: NodeNotReady`);
       const nowText = rfc3339(clock.now());
       await allOrThrow(
