@@ -73,3 +73,34 @@ test("when a Service's selector is removed, its remaining Endpoints are mirrored
   await quiet();
   assert.equal(addresses(client).length, 2);
 });
+
+test('a mirrored slice follows the labels and annotations of its Endpoints', async (t) => {
+  const { client, quiet, stop } = await start(undefined);
+  t.after(stop);
+  client.mutate(Endpoints, 'default/outside', (object) => {
+    object.metadata.labels = { tier: 'db' };
+    object.metadata.annotations = { k: 'v', 'kubectl.kubernetes.io/last-applied-configuration': '{}' };
+  });
+  await quiet();
+  const { labels, annotations } = client.objects(EndpointSlice)[0]?.metadata ?? {};
+  assert.deepEqual([labels?.['tier'], annotations], ['db', { k: 'v' }]);
+});
+
+test('each port is mirrored to one slice, together with the ports that have the same addresses', async (t) => {
+  const { client, quiet, stop } = await start(undefined);
+  t.after(stop);
+  const subset = (ip: string, ...ports: number[]) => ({
+    addresses: [{ ip }],
+    ports: ports.map((port) => ({ name: `p${port}`, port })),
+  });
+  client.mutate(Endpoints, 'default/outside', (object) => {
+    object.subsets = [subset('192.0.2.1', 80, 81), subset('192.0.2.2', 81, 80, 82), subset('192.0.2.1', 80)];
+  });
+  await quiet();
+  const slices = client
+    .objects(EndpointSlice)
+    .map(({ ports = [], endpoints = [] }) =>
+      [...ports.map(({ port }) => port), ...endpoints.flatMap((endpoint) => endpoint.addresses)].join(' '),
+    );
+  assert.deepEqual(new Set(slices), new Set(['80 81 192.0.2.1 192.0.2.2', '82 192.0.2.2']));
+});

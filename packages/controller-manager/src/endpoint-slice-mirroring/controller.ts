@@ -6,10 +6,8 @@
  *   EPM-1  only Endpoints of a Service without a selector are mirrored, and never those whose author manages the EndpointSlices itself
  */
 import {
-  type Endpoint,
   Endpoints,
   EndpointSlice,
-  type EndpointSubset,
   hashOf,
   newControllerRef,
   type NewObject,
@@ -21,12 +19,15 @@ import { type ControllerDeps, type ControllerSpec, done } from '@kubelab/client'
 import type { Cached } from '../shared/objects.ts';
 import { hasSelector } from '../shared/service-watch.ts';
 import { allOrThrow } from '../shared/slow-start.ts';
+import { TRIGGER_TIME } from '../shared/trigger-time.ts';
 import { enqueueSelf, onAny } from '../shared/watching.ts';
 import { deleteSeen, isNamespaceTerminating } from '../shared/writes.ts';
+import { portGroups } from './plan.ts';
 
 const MANAGED_BY = 'endpointslice.kubernetes.io/managed-by';
 const MANAGER = 'endpointslicemirroring-controller.k8s.io';
 const SKIP_MIRROR = 'endpointslice.kubernetes.io/skip-mirror';
+const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 const KEPT_BY = 'endpoints.kubernetes.io/managed-by';
 /**
  * The name of the cluster DNS controller. It writes its own EndpointSlices, so its Endpoints must not be mirrored. The SKIP_MIRROR label is
@@ -71,11 +72,11 @@ export function endpointSliceMirroringController({ client, informers }: Controll
             missing.delete(slice.metadata.name);
             if (want === undefined || want.addressType !== slice.addressType)
               await deleteSeen(client, EndpointSlice, slice);
-            else if (
-              !semanticEqual(want.endpoints, slice.endpoints) ||
-              !semanticEqual(want.ports, slice.ports)
-            ) {
-              await client.update(EndpointSlice, { ...slice, endpoints: want.endpoints, ports: want.ports });
+            else {
+              const { labels, annotations } = want.metadata;
+              const metadata = { ...slice.metadata, labels, annotations };
+              const changed = { ...slice, metadata, endpoints: want.endpoints, ports: want.ports };
+              if (!semanticEqual(changed, slice)) await client.update(EndpointSlice, changed);
             }
           }),
         );
@@ -99,14 +100,19 @@ function isMirrored(source: Cached<Endpoints>, service: Cached<Service> | undefi
 type MirrorSlice = NewObject<EndpointSlice> & { metadata: { name: string } };
 
 /**
- * Builds one EndpointSlice for each subset and address family. A slice's name is derived from the subset's index and the family, so the
- * same Endpoints object always yields the same slices.
+ * Builds one EndpointSlice for each group of ports and address family. A slice's name is derived from the group's index and the family, so
+ * the same Endpoints object always yields the same slices.
  */
 function mirror(source: Cached<Endpoints>): MirrorSlice[] {
   const { name, namespace, labels } = source.metadata;
-  return (source.subsets ?? []).flatMap((subset, index) =>
+  const {
+    [TRIGGER_TIME]: _time,
+    [LAST_APPLIED]: _applied,
+    ...annotations
+  } = source.metadata.annotations ?? {};
+  return portGroups(source.subsets ?? []).flatMap(({ ports, endpoints }, index) =>
     (['IPv4', 'IPv6'] as const).flatMap((addressType) => {
-      const found = endpointsOf(subset).filter(
+      const found = endpoints.filter(
         ({ addresses: [ip = ''] }) => ip.includes(':') === (addressType === 'IPv6'),
       );
       if (found.length === 0) return [];
@@ -117,28 +123,13 @@ function mirror(source: Cached<Endpoints>): MirrorSlice[] {
           generateName: `${name.slice(0, 57)}-`,
           namespace,
           labels: { ...labels, [SERVICE_NAME_LABEL]: name, [MANAGED_BY]: MANAGER },
+          ...(Object.keys(annotations).length > 0 && { annotations }),
           ownerReferences: [newControllerRef(source, Endpoints)],
         },
         addressType,
         endpoints: found.slice(0, ADDRESSES_MAX),
-        ports: (subset.ports ?? []).map(({ name: portName = '', ...port }) => ({ name: portName, ...port })),
+        ports: ports.map(({ name: portName = '', ...port }) => ({ name: portName, ...port })),
       };
     }),
   );
-}
-
-function endpointsOf(subset: Cached<EndpointSubset>): Endpoint[] {
-  const toEndpoint =
-    (isReady: boolean) =>
-    (address: NonNullable<Cached<EndpointSubset>['addresses']>[number]): Endpoint => ({
-      addresses: [address.ip],
-      conditions: { ready: isReady },
-      ...(address.hostname === undefined ? {} : { hostname: address.hostname }),
-      ...(address.nodeName === undefined ? {} : { nodeName: address.nodeName }),
-      ...(address.targetRef === undefined ? {} : { targetRef: { ...address.targetRef } }),
-    });
-  return [
-    ...(subset.addresses ?? []).map(toEndpoint(true)),
-    ...(subset.notReadyAddresses ?? []).map(toEndpoint(false)),
-  ];
 }

@@ -19,3 +19,18 @@ test('user-created Endpoints can exist without a Service, but are deleted when t
   assert.equal(await countAfter(client.delete(Service, metadata)), 0);
   assert.equal(await countAfter(client.create(Endpoints, own)), 1);
 });
+
+test('the headless label is not copied from a Service that has a ClusterIP', async (t) => {
+  const labels = { 'service.kubernetes.io/headless': '', tier: 'web' };
+  const { client, quiet, stop } = await startHarness((deps) => [endpointsController(deps)]);
+  t.after(stop);
+  await client.create(Service, {
+    metadata: { name: 'web', namespace: 'default', labels },
+    spec: { clusterIP: '10.96.0.9', selector: { app: 'web' }, ports: [{ port: 80 }] },
+  });
+  await quiet();
+  assert.deepEqual(Object.keys(client.objects(Endpoints)[0]?.metadata.labels ?? {}), [
+    'tier',
+    'endpoints.kubernetes.io/managed-by',
+  ]);
+});

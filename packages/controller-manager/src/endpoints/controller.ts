@@ -100,8 +100,9 @@ export function endpointsController({ client, informers, events }: ControllerDep
 }
 
 function labelsFor(service: CachedService): Record<string, string> {
+  const { [HEADLESS]: _, ...labels } = service.metadata.labels ?? {};
   return {
-    ...service.metadata.labels,
+    ...labels,
     [MANAGED_BY]: MANAGER,
     ...(isHeadless(service) ? { [HEADLESS]: '' } : {}),
   };
