@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type NewObject, Pod, PodDisruptionBudget, type Scale } from '@kubelab/api';
 import type { FakeKubeClient } from '@kubelab/client/testing';
+import { rfc3339 } from '@kubelab/component-base';
 import { podSpec, startHarness } from '../testing/harness.ts';
 import { disruptionController } from './controller.ts';
 
@@ -57,4 +58,42 @@ test("PDB-2 expected pods come from the owner's scale subresource; an unknown ow
   t.after(unknown.stop);
   const status = unknown.client.find(PodDisruptionBudget, 'default/web')?.status;
   assert.deepEqual([status?.disruptionsAllowed, status?.conditions?.[0]?.reason], [0, 'SyncFailed']);
+});
+
+test('a PDB whose pod has lost its controller reports SyncFailed and no observedGeneration', async (t) => {
+  const { client, stop } = await start((fake) => {
+    fake.seed(PodDisruptionBudget, budget({ maxUnavailable: 1 }));
+    fake.seed(Pod, pod('a', { apiVersion: 'apps/v1', kind: 'ReplicaSet' }));
+  });
+  t.after(stop);
+  const { observedGeneration, conditions } = client.find(PodDisruptionBudget, 'default/web')?.status ?? {};
+  assert.deepEqual(
+    [observedGeneration, conditions?.[0]?.message],
+    [undefined, 'found no controllers for pod "a"'],
+  );
+});
+
+test('DisruptionTarget is reset after two minutes, unless the pod has failed or its kubelet is terminating it', async (t) => {
+  const { client, clock, pass, stop } = await start(() => undefined);
+  t.after(stop);
+  const target = (name: string, phase: string, reason: string): NewObject<Pod> => {
+    const condition = {
+      type: 'DisruptionTarget',
+      status: 'True',
+      reason,
+      lastTransitionTime: rfc3339(clock.now()),
+    };
+    return { ...pod(name), status: { phase, conditions: [condition] } };
+  };
+  client.seed(
+    Pod,
+    target('a', 'Running', 'PreemptionByScheduler'),
+    target('b', 'Failed', 'PreemptionByScheduler'),
+    target('c', 'Running', 'TerminationByKubelet'),
+  );
+  const states = () => client.objects(Pod).map(({ status }) => status?.conditions?.[0]?.status);
+  await pass(110_000);
+  assert.deepEqual(states(), ['True', 'True', 'True']);
+  await pass(20_000);
+  assert.deepEqual(states(), ['False', 'True', 'True']);
 });

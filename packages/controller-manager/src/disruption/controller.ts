@@ -1,7 +1,7 @@
 /**
  * Disruption controller — writes to the status of a PodDisruptionBudget how many of its pods may be evicted now.
  * Reads: poddisruptionbudgets, pods and the controllers of pods (cache).
- * Writes: poddisruptionbudgets/status.
+ * Writes: poddisruptionbudgets/status, pods/status (`stale-conditions.ts`).
  * Invariants
  *   PDB-1  disruptionsAllowed is never more than currentHealthy - desiredHealthy; if the state is unclear, it is 0
  *   PDB-2  for a controller of any kind, the expected number of pods comes from its `scale` subresource
@@ -22,6 +22,10 @@ import { restAfter } from '../shared/rest.ts';
 import { enqueueSelf, onAny } from '../shared/watching.ts';
 import { budgetStatus, failedStatus, type CachedBudget } from './plan.ts';
 import { ownerScales } from './owner-scales.ts';
+import { pendingDisruption, resetIfStale } from './stale-conditions.ts';
+
+/** Prefix of queue keys for pods that have a `DisruptionTarget` condition. */
+const POD = 'pod:';
 
 export function disruptionController(deps: ControllerDeps): ControllerSpec {
   const { client, informers, events, clock } = deps;
@@ -35,12 +39,17 @@ export function disruptionController(deps: ControllerDeps): ControllerSpec {
     watch(enqueue) {
       enqueueSelf(budgets, enqueue);
       onAny(pods, (pod) => {
+        if (pendingDisruption(pod) !== undefined) enqueue(POD + objectKey(pod));
         for (const budget of budgets.byNamespace(pod.metadata.namespace ?? '')) {
           if (matches(budget, pod)) enqueue(objectKey(budget));
         }
       });
     },
     async reconcile(key) {
+      if (key.startsWith(POD)) {
+        const pod = pods.get(key.slice(POD.length));
+        return pod === undefined ? done : await resetIfStale(deps, pod);
+      }
       const budget = budgets.get(key);
       if (budget === undefined) return done;
       const own = pods.byNamespace(budget.metadata.namespace ?? '').filter((pod) => matches(budget, pod));

@@ -8,8 +8,11 @@ import {
   StatefulSet,
 } from '@kubelab/api';
 import type { ControllerDeps } from '@kubelab/client';
+import type { Cached } from '../shared/objects.ts';
 import type { CachedPod } from '../shared/pods.ts';
 import { ScaleClient } from '../shared/scale-client.ts';
+
+type CachedOwner = Cached<Deployment | ReplicaSet | ReplicationController | StatefulSet>;
 
 interface OwnerScale {
   readonly uid: string;
@@ -33,15 +36,18 @@ export function ownerScales({ client, informers, clock }: ControllerDeps) {
     const { namespace = '' } = pod.metadata;
     const key = `${namespace}/${ref.name}`;
     const is = ({ apiVersion, kind }: ResourceType) => ref.apiVersion === apiVersion && ref.kind === kind;
-    if (is(ReplicationController))
-      return { uid: ref.uid, replicas: replicationControllers.get(key)?.spec.replicas ?? 1 };
-    if (is(StatefulSet)) return { uid: ref.uid, replicas: statefulSets.get(key)?.spec.replicas ?? 1 };
+    const scaleOf = (owner: CachedOwner | undefined, uid: string | undefined): OwnerScale => {
+      if (owner === undefined || owner.metadata.uid !== uid)
+        throw new Error(`found no controllers for pod "${pod.metadata.name}"`);
+      return { uid, replicas: owner.spec.replicas ?? 1 };
+    };
+    if (is(ReplicationController)) return scaleOf(replicationControllers.get(key), ref.uid);
+    if (is(StatefulSet)) return scaleOf(statefulSets.get(key), ref.uid);
     if (is(ReplicaSet)) {
       const set = sets.get(key);
-      const owner = set && controllerOf(set);
-      const deployment =
-        owner?.kind === Deployment.kind ? deployments.get(`${namespace}/${owner.name}`) : undefined;
-      return { uid: deployment?.metadata.uid ?? ref.uid, replicas: (deployment ?? set)?.spec.replicas ?? 1 };
+      const owner = set?.metadata.uid === ref.uid ? controllerOf(set) : undefined;
+      if (owner?.kind !== Deployment.kind) return scaleOf(set, ref.uid);
+      return scaleOf(deployments.get(`${namespace}/${owner.name}`), owner.uid);
     }
     const type = await scales.typeOf(ref);
     if (type.isScalable !== true)

@@ -6,7 +6,7 @@ import {
   scaledValue,
   setCondition,
 } from '@kubelab/api';
-import { type Cached, timeMs } from '../shared/objects.ts';
+import { type Cached, timeMs, withoutZeros } from '../shared/objects.ts';
 import type { CachedPod } from '../shared/pods.ts';
 
 export type CachedBudget = Cached<PodDisruptionBudget>;
@@ -51,16 +51,27 @@ export function budgetStatus({ budget, pods, expectedCount, nowMs, nowText }: Bu
   };
 }
 
-/** Returns the SyncFailed status, which allows no evictions because the expected number of pods is unknown. */
-export function failedStatus({ budget, pods, nowText }: BudgetView, message: string): BudgetStatus {
-  const old = budget.status;
+/**
+ * Returns the SyncFailed status, which allows no evictions because the expected number of pods is unknown. The counts and
+ * `observedGeneration` remain those of the last successful pass.
+ */
+export function failedStatus({ budget, nowText }: BudgetView, message: string): BudgetStatus {
+  const {
+    observedGeneration = 0,
+    currentHealthy = 0,
+    desiredHealthy = 0,
+    expectedPods = 0,
+    disruptedPods,
+  } = budget.status ?? {};
+  const verdict = { status: 'False', reason: 'SyncFailed', message, observedGeneration };
   return {
-    observedGeneration: budget.metadata.generation ?? 0,
-    currentHealthy: old?.currentHealthy ?? 0,
-    desiredHealthy: old?.desiredHealthy ?? 0,
-    expectedPods: old?.expectedPods ?? pods.length,
+    ...withoutZeros({ observedGeneration }),
+    currentHealthy,
+    desiredHealthy,
+    expectedPods,
     disruptionsAllowed: 0,
-    conditions: conditionsWith({ status: 'False', reason: 'SyncFailed', message }, budget, nowText),
+    ...(disruptedPods && { disruptedPods }),
+    conditions: conditionsWith(verdict, budget, nowText),
   };
 }
 
@@ -70,7 +81,7 @@ const INSUFFICIENT = { status: 'False', reason: 'InsufficientPods', message: '' 
 function conditionsWith(verdict: typeof SUFFICIENT, { metadata, status }: CachedBudget, now: string) {
   const seen = { observedGeneration: metadata.generation ?? 0, lastTransitionTime: now };
   const old = status?.conditions?.map((condition) => ({ ...condition }));
-  return setCondition<Condition>(old, { type: 'DisruptionAllowed', ...verdict, ...seen }, now);
+  return setCondition<Condition>(old, { type: 'DisruptionAllowed', ...seen, ...verdict }, now);
 }
 
 /** Returns the `disruptedPods` entries to retain: recently allowed evictions whose pods are not yet marked for deletion. */
