@@ -218,3 +218,12 @@ test('DEP-1 a name collision with another template is resolved by incrementing c
     1,
   );
 });
+
+test('a new Deployment without replicas names its ReplicaSet in the Progressing condition', async (t) => {
+  const { client, stop } = await start({ replicas: 0 });
+  t.after(stop);
+  assert.equal(
+    getCondition(get(client).status?.conditions, 'Progressing')?.message,
+    `ReplicaSet "${client.objects(ReplicaSet)[0]?.metadata.name}" has successfully progressed.`,
+  );
+});

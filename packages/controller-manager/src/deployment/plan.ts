@@ -74,7 +74,7 @@ export function planDeployment(view: DeploymentView, nowMs: number): DeploymentP
     if (fresh !== undefined) status = noteFound(status, fresh.set, nowMs);
     create = isRolling(deployment) ? planRollingUpdate(view, fresh, old) : planRecreate(view, fresh, old);
     if (create !== undefined) status = noteCreated(status, create.metadata.name, nowMs);
-    status = withProgress(deployment, status, newSet, sets, nowMs);
+    status = withProgress(deployment, status, newSet ?? create, sets, nowMs);
   }
 
   const mayForget = isPaused || isComplete(deployment, status);

@@ -1,10 +1,12 @@
 import { type DeploymentCondition, type DeploymentStatus, getCondition, transitionTime } from '@kubelab/api';
 import { rfc3339 } from '@kubelab/component-base';
-import { sum, timeMs, withoutZeros } from '../shared/objects.ts';
+import { type Named, sum, timeMs, withoutZeros } from '../shared/objects.ts';
 import type { CachedSet } from './draft.ts';
 import { progressDeadlineMs, rolloutLimits, type CachedDeployment, wantedReplicas } from './limits.ts';
 
 type Conditions = readonly DeploymentCondition[];
+/** The ReplicaSet with the current template, which may be about to be created. */
+type NewSet = Named & Pick<CachedSet, 'status'>;
 
 export const reasons = {
   newSetCreated: 'NewReplicaSetCreated',
@@ -98,7 +100,7 @@ function isProgressing(deployment: CachedDeployment, status: DeploymentStatus): 
 export function withProgress(
   deployment: CachedDeployment,
   status: DeploymentStatus,
-  newSet: CachedSet | undefined,
+  newSet: NewSet | undefined,
   sets: readonly CachedSet[],
   nowMs: number,
 ): DeploymentStatus {
@@ -128,7 +130,7 @@ export function withProgress(
 
 function withReplicaFailure(
   conditions: Conditions,
-  newSet: CachedSet | undefined,
+  newSet: NewSet | undefined,
   sets: readonly CachedSet[],
   nowMs: number,
 ): DeploymentCondition[] {

@@ -369,3 +369,29 @@ test('index ranges survive a format and parse round trip', () => {
 test('two consecutive indexes are not formatted as a range', () => {
   assert.equal(rangesText(new Set([0, 1, 3, 4, 5, 7])), '0,1,3-5,7');
 });
+
+test('a suspended Job that needs no completions is Complete and not Suspended', async (t) => {
+  const harness = await start({ suspend: true, completions: 0 });
+  t.after(harness.stop);
+  assert.deepEqual(
+    status(harness)?.conditions?.map(({ type }) => type),
+    ['SuccessCriteriaMet', 'Complete'],
+  );
+});
+
+test('JOB-1 an adopted pod gets the tracking finalizer and is counted', async (t) => {
+  const harness = await start({ completions: 1 }, (client) => {
+    client.seed(Pod, { metadata: { name: 'orphan', namespace: 'default', labels }, spec: podSpec });
+  });
+  t.after(harness.stop);
+  await finish(harness, running(harness)[0], 'Succeeded');
+  assert.deepEqual([status(harness)?.succeeded, harness.client.objects(Pod).length], [1, 1]);
+});
+
+test('with podReplacementPolicy Failed, a terminating pod that was never scheduled has not failed yet', async (t) => {
+  const harness = await start({ completions: 1, podReplacementPolicy: 'Failed' });
+  t.after(harness.stop);
+  await harness.client.delete(Pod, { namespace: 'default', name: running(harness)[0]?.metadata.name ?? '' });
+  await harness.quiet();
+  assert.deepEqual([status(harness)?.failed, status(harness)?.terminating], [undefined, 1]);
+});

@@ -54,6 +54,7 @@ export function jobController(deps: ControllerDeps): ControllerSpec {
   const ownedPods = new OwnedPods(deps, {
     type: Job,
     owners: jobs,
+    finalizer: TRACKING,
     matcherOf: ({ spec: { selector } }) =>
       selector === undefined ? nothing : labelSelectorMatcher(selector),
   });
@@ -129,7 +130,9 @@ export function jobController(deps: ControllerDeps): ControllerSpec {
     const times = { lastProbeTime: now, lastTransitionTime: now };
     const old = plan.status.conditions ?? [];
     const outcomes = plan.outcomes.map((outcome) => ({ ...outcome, status: 'True', ...times }));
-    const conditions = withSuspended(job, [...old, ...outcomes], now);
+    // Suspending or resuming has no effect on a Job whose result is decided.
+    const isDecided = outcomes.length > 0 || decidedCondition(job) !== undefined;
+    const conditions = isDecided ? [...old, ...outcomes] : withSuspended(job, old, now);
     const end = plan.outcomes.find(({ type }) => type === 'Complete' || type === 'Failed');
     const completion = end?.type === 'Complete' ? { completionTime: now } : {};
     const status = { ...plan.status, ...completion, conditions };
@@ -187,7 +190,6 @@ const INDEX_VARIABLE = 'JOB_COMPLETION_INDEX';
 const GENERATED_PREFIX_MAX = 58;
 
 function withSuspended(job: CachedJob, conditions: JobCondition[], now: string): JobCondition[] {
-  if (decidedCondition(job) !== undefined) return conditions;
   const old = getCondition(conditions, 'Suspended');
   const isSuspended = job.spec.suspend === true;
   if (isSuspended === (old?.status === 'True') || (old === undefined && !isSuspended)) return conditions;

@@ -31,9 +31,7 @@ export function replacesOnlyEnded({ spec }: Cached<Job>): boolean {
 
 export function hasFailed(job: Cached<Job>, pod: CachedPod): boolean {
   if (isPodTerminal(pod)) return pod.status?.phase === 'Failed';
-  if (!isTerminating(pod)) return false;
-  // An unscheduled pod that is terminating always counts as failed, because no kubelet will report its termination.
-  return !replacesOnlyEnded(job) || (pod.spec.nodeName ?? '') === '';
+  return isTerminating(pod) && !replacesOnlyEnded(job);
 }
 
 function countsAsFailed(job: Cached<Job>, pod: CachedPod): boolean {

@@ -152,3 +152,28 @@ test('scaling down a ReplicationController deletes unready pods before ready one
     [ready.metadata.name],
   );
 });
+
+test("RS-1 adoption replaces the set's existing reference instead of adding a second one", async (t) => {
+  const { client, quiet, stop } = await start(1);
+  t.after(stop);
+  const [pod] = client.objects(Pod);
+  client.mutate(Pod, `default/${pod?.metadata.name}`, ({ metadata }) => {
+    metadata.ownerReferences = (metadata.ownerReferences ?? []).map((ref) => ({ ...ref, controller: false }));
+  });
+  await quiet();
+  assert.deepEqual(
+    client.objects(Pod).map(({ metadata }) => metadata.ownerReferences),
+    [pod?.metadata.ownerReferences],
+  );
+});
+
+test("a ReplicationController's status has no terminatingReplicas", async (t) => {
+  const { metadata, spec } = webSet(1);
+  const { client, stop } = await startHarness((deps) => [replicationController(deps)], {
+    prepare: (fake) =>
+      void fake.seed(ReplicationController, { metadata, spec: { ...spec, selector: labels } }),
+  });
+  t.after(stop);
+  const { status = { replicas: 0 } } = client.find(ReplicationController, 'default/web') ?? {};
+  assert.deepEqual([status.replicas, 'terminatingReplicas' in status], [1, false]);
+});

@@ -86,7 +86,9 @@ export function replicaStatus(
     fullyLabeledReplicas: active.filter((pod) => templateLabels.matches(pod.metadata.labels)).length,
     readyReplicas: active.filter(isPodReady).length,
     availableReplicas: waits.length - pending.length,
-    terminatingReplicas: owned.filter((pod) => isTerminating(pod) && !isPodTerminal(pod)).length,
+    ...(owner.kind !== 'ReplicationController' && {
+      terminatingReplicas: owned.filter((pod) => isTerminating(pod) && !isPodTerminal(pod)).length,
+    }),
     observedGeneration: owner.metadata.generation ?? 0,
     ...(conditions.length === 0 ? {} : { conditions }),
   };

@@ -2,7 +2,7 @@ import {
   controllerOf,
   type KubeObject,
   newControllerRef,
-  type OwnerReference,
+  type NewMeta,
   type ResourceType,
 } from '@kubelab/api';
 import type { ControllerDeps } from '@kubelab/client';
@@ -20,12 +20,13 @@ export type Claimer<T> = (
 
 /**
  * Returns a function that adopts and releases objects for an owner. Must be called before the informers start, because it adds an index of
- * orphaned objects.
+ * orphaned objects. Adopted objects get the `finalizer`, if one is given.
  */
 export function claimer<T extends KubeObject>(
   { client, informers }: Pick<ControllerDeps, 'client' | 'informers'>,
   ownerType: ResourceType,
   type: ResourceType<T>,
+  finalizer?: string,
 ): Claimer<T> {
   const objects = informers.of(type);
   objects.addIndex(ORPHANS, (object) =>
@@ -43,24 +44,29 @@ export function claimer<T extends KubeObject>(
    */
   async function carryOut(owner: Cached<KubeObject>, plan: ClaimPlan<Cached<T>>): Promise<Cached<T>[]> {
     const { owned, toAdopt, toRelease } = plan;
+    const otherOwners = ({ metadata }: Cached<KubeObject>) =>
+      metadata.ownerReferences?.filter(({ uid }) => uid !== owner.metadata.uid) ?? [];
     if (toAdopt.length > 0) await assertOwnerLives(owner);
     for (const object of toAdopt as readonly Cached<KubeObject>[]) {
-      const owners = [...(object.metadata.ownerReferences ?? []), newControllerRef(owner, ownerType)];
-      const adopted = await writeOwners(object, owners);
+      const adopted = await writeMetadata(object, {
+        ownerReferences: [...otherOwners(object), newControllerRef(owner, ownerType)],
+        ...(finalizer !== undefined && {
+          finalizers: [...new Set(object.metadata.finalizers).add(finalizer)],
+        }),
+      });
       if (adopted !== undefined) owned.push(adopted as Cached<T>);
     }
     await allOrThrow(
-      (toRelease as readonly Cached<KubeObject>[]).map((object) => {
-        const others = object.metadata.ownerReferences?.filter(({ uid }) => uid !== owner.metadata.uid) ?? [];
-        return writeOwners(object, others);
-      }),
+      (toRelease as readonly Cached<KubeObject>[]).map((object) =>
+        writeMetadata(object, { ownerReferences: otherOwners(object) }),
+      ),
     );
     return owned;
   }
 
-  /** Patches the object's `ownerReferences`. Returns undefined if the object has already been deleted. */
-  function writeOwners(object: Cached<KubeObject>, ownerReferences: readonly Cached<OwnerReference>[]) {
-    return ifThere(() => patchSeen(client, type, object, { metadata: { ownerReferences } }));
+  /** Returns undefined if the object has already been deleted. */
+  function writeMetadata(object: Cached<KubeObject>, metadata: Cached<NewMeta>) {
+    return ifThere(() => patchSeen(client, type, object, { metadata }));
   }
 
   async function assertOwnerLives(owner: Cached<KubeObject>): Promise<void> {

@@ -25,6 +25,8 @@ export interface PodOwners<O extends KubeObject> {
   readonly type: ResourceType<O>;
   readonly owners: Informer<O>;
   readonly matcherOf: (owner: Cached<O>) => LabelMatcher;
+  /** A finalizer to add to adopted pods. */
+  readonly finalizer?: string;
 }
 
 /**
@@ -48,7 +50,7 @@ export class OwnedPods<O extends KubeObject> {
     this.#of = of;
     this.#pods = deps.informers.of(Pod);
     this.#expectations = new Expectations(deps.clock);
-    this.#claim = claimer(deps, of.type, Pod);
+    this.#claim = claimer(deps, of.type, Pod, of.finalizer);
   }
 
   /** Queues owners when their pods change, or when there are orphans that they may adopt. */

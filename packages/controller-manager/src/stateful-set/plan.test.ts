@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { StatefulSet } from '@kubelab/api';
-import { planStatefulSet } from './plan.ts';
+import { planStatefulSet, statefulStatus } from './plan.ts';
 import { type CachedStatefulSet, REVISION_HASH } from './pod.ts';
 
 const meta = (name: string) => ({ name, uid: name, resourceVersion: '1', creationTimestamp: '' });
@@ -59,3 +59,11 @@ for (const { pods, want, parallel = false, max, partition = 0 } of cases) {
     );
   });
 }
+
+test('a failed pod is neither ready nor available, whatever its Ready condition says', () => {
+  const set = { metadata: meta('db'), spec: { selector: {}, template: { spec: { containers: [] } } } };
+  const failed = pod(0, 'o', true);
+  failed.status.phase = 'Failed';
+  const { status } = statefulStatus(set, [failed, pod(1, 'o', true)], { current: 'o', update: 'o' }, 0);
+  assert.deepEqual([status.replicas, status.readyReplicas, status.availableReplicas], [2, 1, 1]);
+});

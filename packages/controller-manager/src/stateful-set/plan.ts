@@ -1,4 +1,11 @@
-import { isPodReady, isPodTerminal, isTerminating, scaledValue, type StatefulSetStatus } from '@kubelab/api';
+import {
+  isPodActive,
+  isPodReady,
+  isPodTerminal,
+  isTerminating,
+  scaledValue,
+  type StatefulSetStatus,
+} from '@kubelab/api';
 import { assert } from '@kubelab/component-base';
 import { conditionsOf } from '../shared/objects.ts';
 import { msUntilAvailable, type CachedPod } from '../shared/pods.ts';
@@ -38,7 +45,7 @@ export function planStatefulSet(
   const { members, surplus } = split(set, pods);
   const minReadySeconds = set.spec.minReadySeconds ?? 0;
   const isHealthy = (pod: CachedPod) =>
-    !isTerminating(pod) && msUntilAvailable(pod, minReadySeconds, nowMs) === 0;
+    isPodActive(pod) && msUntilAvailable(pod, minReadySeconds, nowMs) === 0;
 
   const plan = { create: [] as StatefulPlan['create'][number][], remove: [] as CachedPod[] };
   for (const { ordinal, pod } of members) {
@@ -155,25 +162,25 @@ export function statefulStatus(
 ): StatefulStatus {
   const present = pods.filter((pod) => ordinalOf(set, pod) !== undefined);
   const minReadySeconds = set.spec.minReadySeconds ?? 0;
-  const waits = present
+  const ready = present.filter((pod) => pod.status?.phase === 'Running' && isPodReady(pod));
+  const waits = ready
     .map((pod) => msUntilAvailable(pod, minReadySeconds, nowMs))
     .filter((ms) => ms !== undefined);
   const pending = waits.filter((ms) => ms > 0);
   const alive = present.filter((pod) => !isTerminating(pod));
   const updated = alive.filter((pod) => revisionOfPod(pod) === revisions.update).length;
-  const ready = present.filter(isPodReady).length;
   const wanted = set.spec.replicas ?? 1;
   // A rollout is complete when every pod has the new revision and is ready. The new revision then becomes the current one.
   const isOver =
     set.spec.updateStrategy?.type !== 'OnDelete' &&
     updated === wanted &&
     present.length === wanted &&
-    ready === wanted;
+    ready.length === wanted;
   const currentRevision = isOver ? revisions.update : revisions.current;
   const status: StatefulSetStatus = {
     observedGeneration: set.metadata.generation ?? 0,
     replicas: present.length,
-    readyReplicas: ready,
+    readyReplicas: ready.length,
     availableReplicas: waits.length - pending.length,
     currentReplicas: alive.filter((pod) => revisionOfPod(pod) === currentRevision).length,
     updatedReplicas: updated,
