@@ -248,6 +248,18 @@ export const errors = {
     return failure(413, 'RequestEntityTooLarge', `Request entity too large: ${why}`);
   },
 
+  /** A 500 error without a reason or a prefix, which is how upstream reports an error that it has not classified. */
+  unclassified(message: string): ApiError {
+    return new ApiError({
+      kind: 'Status',
+      apiVersion: 'v1',
+      metadata: {},
+      status: 'Failure',
+      message,
+      code: 500,
+    });
+  },
+
   internalError(err: unknown): ApiError {
     const text = errorMessage(err);
     return failure(500, 'InternalError', `Internal error occurred: ${text}`, { causes: [{ message: text }] });

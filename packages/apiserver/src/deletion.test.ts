@@ -150,6 +150,6 @@ test('evictions are rejected with 429 once the PodDisruptionBudget is exhausted'
   await api.ask(`PUT ${budgets}/b/status`, { body: { ...spent, status: { ...spent.status, conditions } } });
   assert.match(
     (await evict('e2')).json.details.causes[0].message,
-    /could not be counted: jobs.batch does not/,
+    /because it failed sync: jobs.batch does not/,
   );
 });

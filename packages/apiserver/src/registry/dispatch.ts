@@ -28,23 +28,23 @@ const NO_WATCH_LIST = forbidden(
 
 /** Finds the handler for a request: either a special handler, or the generic one for stored resources. */
 export async function dispatch(call: Call, registry: Registry, handlers: Handlers): Promise<Outcome> {
-  const { resource, subresource, info } = call;
-  checkWriteOptions(info.verb, call.query, call.request.headers['content-type']);
+  const { info } = call;
   const special = handlers[handlerKey(call)];
-  if (special !== undefined) {
-    const handler = special[info.verb];
-    if (handler === undefined) throw errors.methodNotAllowed();
-    return handler(call);
-  }
+  const handler = special?.[info.verb];
+  if (special === undefined ? !allowsStoredVerb(call) : handler === undefined)
+    throw errors.methodNotAllowed();
+  checkWriteOptions(info.verb, call.query, call.request.headers['content-type']);
+  return handler === undefined ? dispatchStored(call, registry) : handler(call);
+}
+
+function allowsStoredVerb({ resource, subresource, info }: Call): boolean {
   const verbs = subresource === undefined ? resource.verbs : subresource.verbs;
   // A create request must use the collection's path, and a request that changes an object must use the object's path.
   const isWrongPath =
     subresource === undefined &&
     (((info.name === '') !== ON_COLLECTION.has(info.verb) && !MAY_SELECT.has(info.verb)) ||
       (resource.namespaced && info.namespace === '' && IN_ONE_NAMESPACE.has(info.verb)));
-  if (isWrongPath) throw errors.methodNotAllowed();
-  if (!resource.isStored || !verbs.includes(info.verb)) throw errors.methodNotAllowed();
-  return dispatchStored(call, registry);
+  return !isWrongPath && resource.isStored && verbs.includes(info.verb);
 }
 
 async function dispatchStored(call: Call, registry: Registry): Promise<Outcome> {

@@ -21,6 +21,8 @@ export async function bindPod(call: Call, registry: Registry): Promise<Outcome> 
   const { objects, admission } = registry;
   const binding = await bodyAs<Binding & KubeObject>(call, 'Binding');
   const name = call.resource.resource === 'pods' ? call.info.name : (binding.metadata?.name ?? '');
+  if (binding.metadata?.name && binding.metadata.name !== name)
+    throw errors.badRequest('name in URL does not match name in Binding object');
   const { kind, name: node } = binding.target ?? {};
   if ((kind && kind !== 'Node' && kind !== 'Minion') || !node) {
     const field = node ? notSupported('target.kind', kind, ['Node', '<empty>']) : required('target.name');
@@ -37,12 +39,12 @@ export async function bindPod(call: Call, registry: Registry): Promise<Outcome> 
   await objects.updateFor(call, served(Pod), `${call.info.namespace}/${name}`, (current) => {
     if (current === undefined) throw errors.notFound(Pod, name);
     const pod = current.copy() as Pod;
-    checkBindable(pod, binding, node);
+    checkBindable(pod, binding);
     pod.spec.nodeName = node;
     if (binding.metadata?.annotations)
       pod.metadata.annotations = { ...pod.metadata.annotations, ...binding.metadata.annotations };
     if (binding.metadata?.labels)
-      pod.metadata.labels = { ...binding.metadata.labels, ...pod.metadata.labels };
+      pod.metadata.labels = { ...pod.metadata.labels, ...binding.metadata.labels };
     const condition = { type: 'PodScheduled', status: 'True' };
     // Clear `nominatedNodeName`, which is irrelevant once the pod is bound.
     const { nominatedNodeName: _, ...status } = pod.status ?? {};
@@ -55,19 +57,16 @@ export async function bindPod(call: Call, registry: Registry): Promise<Outcome> 
   return { kind: 'object', code: 201, object: successStatus(undefined, 201) };
 }
 
-function checkBindable(pod: Pod, binding: Binding & KubeObject, node: string): void {
+function checkBindable(pod: Pod, binding: Binding & KubeObject): void {
   const { name, uid, deletionTimestamp } = pod.metadata;
-  const conflict = (why?: string) => errors.conflict({ group: '', resource: 'pods/binding' }, name, why);
-  if (binding.metadata?.uid && binding.metadata.uid !== uid) {
-    throw conflict(
-      `Precondition failed: UID in precondition: ${binding.metadata.uid}, UID in object meta: ${uid}`,
-    );
-  }
-  if (
-    binding.metadata?.resourceVersion &&
-    binding.metadata.resourceVersion !== pod.metadata.resourceVersion
-  ) {
-    throw conflict();
+  const conflict = (why: string) => errors.conflict({ group: '', resource: 'pods/binding' }, name, why);
+  for (const [field, asked, found] of [
+    ['UID', binding.metadata?.uid, uid],
+    ['ResourceVersion', binding.metadata?.resourceVersion, pod.metadata.resourceVersion],
+  ]) {
+    if (!asked || asked === found) continue;
+    const why = `Precondition failed: ${field} in precondition: ${asked}, ${field} in object meta: ${found}`;
+    throw errors.conflict(Pod, name, why);
   }
   if (deletionTimestamp !== undefined)
     throw conflict(`pod ${name} is being deleted, cannot be assigned to a host`);
@@ -75,6 +74,6 @@ function checkBindable(pod: Pod, binding: Binding & KubeObject, node: string): v
     throw conflict(`pod ${name} is already assigned to node "${pod.spec.nodeName}"`);
   }
   if ((pod.spec.schedulingGates ?? []).length > 0) {
-    throw conflict(`pod ${name} has non-empty .spec.schedulingGates, cannot be assigned to ${node}`);
+    throw conflict(`pod ${name} has non-empty .spec.schedulingGates`);
   }
 }

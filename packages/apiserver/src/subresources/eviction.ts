@@ -50,20 +50,20 @@ export async function evictPod(call: Call, registry: Registry, lookup: Lookup): 
   await registry.admission.validate(attributes);
   const pod = await podOf(lookup, call.info);
   checkDeletionOptions(options);
-  checkPreconditions(call, pod, options);
-  if (!isExemptFromBudgets(pod)) {
-    const budget = budgetOf(pod, lookup);
-    if (budget !== undefined) {
-      const mayGoUnready = !isPodReady(pod) && unreadyMayGo(budget);
-      if (!mayGoUnready) await spend(budget, pod, registry, isDry);
-      // An unready pod is evicted without using the disruption budget. Require the same resourceVersion, so that the deletion fails if the
-      // pod has become ready.
-      else
-        options.preconditions = { ...options.preconditions, resourceVersion: pod.metadata.resourceVersion };
-    }
+  const budget = isExemptFromBudgets(pod) ? undefined : budgetOf(pod, lookup);
+  const goesUnready = budget !== undefined && !isPodReady(pod) && unreadyMayGo(budget);
+  // An unready pod is evicted without using the disruption budget. Require the same resourceVersion, so that the deletion fails if the pod
+  // has become ready.
+  const { uid, resourceVersion } = pod.metadata;
+  const preconditions = { uid, ...(goesUnready && { resourceVersion }), ...options.preconditions };
+  try {
+    if (budget !== undefined && !goesUnready) await spend(budget, pod, registry, isDry);
+    await deletePod(call, registry, { ...options, preconditions }, isDry);
+  } catch (error) {
+    if (isStatus(error, 'Conflict') && goesUnready && options.preconditions?.resourceVersion === undefined)
+      throw stillProcessing(budget);
+    throw error;
   }
-  options.preconditions = { uid: pod.metadata.uid, ...options.preconditions };
-  await deletePod(call, registry, options, isDry);
   return { kind: 'object', code: 201, object: successStatus(undefined, 201) };
 }
 
@@ -78,16 +78,9 @@ async function deletePod(
     subresource: undefined,
     info: { ...call.info, subresource: '', verb: 'delete' },
   };
-  try {
-    const marked = isDry ? { ...options, dryRun: ['All'] } : await markDisrupted(call, registry, options);
-    // As in upstream, admission only runs for the eviction, and not again for the deletion.
-    const admitted = { ...registry, admission: new Admission([]) };
-    await deleteByKey(asDelete, admitted, keyOfCall(call), marked);
-  } catch (error) {
-    if (isStatus(error, 'Conflict'))
-      throw errors.tooManyRequests('Cannot evict pod as it was modified concurrently.', RETRY_SECONDS);
-    throw error;
-  }
+  const marked = isDry ? { ...options, dryRun: ['All'] } : await markDisrupted(call, registry, options);
+  // As in upstream, admission only runs for the eviction, and not again for the deletion.
+  await deleteByKey(asDelete, { ...registry, admission: new Admission([]) }, keyOfCall(call), marked);
 }
 
 const EVICTED = {
@@ -133,7 +126,7 @@ function budgetOf(pod: Pod, lookup: Lookup): PodDisruptionBudget | undefined {
       ({ spec }) => spec?.selector && labelSelectorMatcher(spec.selector).matches(pod.metadata.labels ?? {}),
     );
   if (budgets.length > 1) {
-    throw errors.internalError(
+    throw errors.unclassified(
       'This pod has more than one PodDisruptionBudget, which the eviction subresource does not support.',
     );
   }
@@ -143,6 +136,25 @@ function budgetOf(pod: Pod, lookup: Lookup): PodDisruptionBudget | undefined {
 function unreadyMayGo({ spec, status }: PodDisruptionBudget): boolean {
   if (spec?.unhealthyPodEvictionPolicy === 'AlwaysAllow') return true;
   return (status?.currentHealthy ?? 0) >= (status?.desiredHealthy ?? 0) && (status?.desiredHealthy ?? 0) > 0;
+}
+
+function violation({ metadata }: PodDisruptionBudget, why: string, retrySeconds?: number): Error {
+  const message = `The disruption budget ${metadata.name} ${why}`;
+  return errors.tooManyRequests(VIOLATION, retrySeconds, [{ reason: 'DisruptionBudget', message }]);
+}
+
+function stillProcessing(budget: PodDisruptionBudget): Error {
+  return violation(budget, 'is still being processed by the server.', RETRY_SECONDS);
+}
+
+function whyExhausted({ status }: PodDisruptionBudget): string {
+  const { desiredHealthy = 0, currentHealthy = 0, conditions } = status ?? {};
+  const denial = conditions?.find((one) => one.type === SPENT.type && one.status === 'False' && one.message);
+  const text = 'does not allow evicting pods currently';
+  if (denial?.reason === 'SyncFailed') return `${text} because it failed sync: ${denial.message}`;
+  if (currentHealthy <= desiredHealthy)
+    return `needs ${desiredHealthy} healthy pods and has ${currentHealthy} currently`;
+  return denial === undefined ? text : `${text} (${denial.reason}): ${denial.message}`;
 }
 
 const SPENT = { type: 'DisruptionAllowed', status: 'False', reason: 'InsufficientPods', message: '' };
@@ -159,23 +171,10 @@ async function spend(
     if (current === undefined) return { type: 'none' };
     const changed = current.copy() as PodDisruptionBudget;
     const { status } = changed;
-    const tooMany = (message: string, retrySeconds?: number) =>
-      errors.tooManyRequests(VIOLATION, retrySeconds, [{ reason: 'DisruptionBudget', message }]);
-    if (status === undefined || (status.observedGeneration ?? 0) < (changed.metadata.generation ?? 0)) {
-      const message = `The disruption budget ${name} is still being processed by the server.`;
-      throw tooMany(message, RETRY_SECONDS);
-    }
+    if (status === undefined || (status.observedGeneration ?? 0) < (changed.metadata.generation ?? 0))
+      throw stillProcessing(changed);
     const disrupted = status.disruptedPods ?? {};
     const left = status.disruptionsAllowed ?? 0;
-    if (left <= 0) {
-      const { desiredHealthy, currentHealthy } = status;
-      const failed = status.conditions?.find(({ reason }) => reason === 'SyncFailed');
-      const message =
-        failed === undefined
-          ? `The disruption budget ${name} needs ${desiredHealthy} healthy pods and has ${currentHealthy} currently`
-          : `The disruption budget ${name} does not allow evictions, because its pods could not be counted: ${failed.message}`;
-      throw tooMany(message);
-    }
     if (Object.keys(disrupted).length > DISRUPTED_PODS_MAX) {
       throw errors.forbidden(
         PodDisruptionBudget,
@@ -183,6 +182,7 @@ async function spend(
         `DisruptedPods map too big - too many evictions not confirmed by PDB controller`,
       );
     }
+    if (left <= 0) throw violation(changed, whyExhausted(changed));
     if (isDry) return { type: 'none' };
     status.disruptionsAllowed = left - 1;
     const nowText = rfc3339(objects.clock.now());

@@ -1,0 +1,56 @@
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+import { Harness } from '../testing/harness.ts';
+
+const PODS = '/api/v1/namespaces/default/pods';
+let api: Harness;
+before(async () => {
+  api = await Harness.start({ flags: { 'disable-admission-plugins': 'ServiceAccount' } });
+});
+after(() => api.stop());
+
+async function unreadyPod(name: string, budgets: readonly string[]): Promise<void> {
+  await api.make(PODS, {
+    metadata: { name, labels: { name } },
+    spec: { nodeName: 'n', containers: [{ name, image: 'x' }] },
+  });
+  await api.ask(`PATCH ${PODS}/${name}/status`, {
+    body: { status: { phase: 'Running' } },
+    type: 'application/merge-patch+json',
+  });
+  const spec = { selector: { matchLabels: { name } }, unhealthyPodEvictionPolicy: 'AlwaysAllow' };
+  for (const budget of budgets)
+    await api.make('/apis/policy/v1/namespaces/default/poddisruptionbudgets', {
+      metadata: { name: budget },
+      spec,
+    });
+  await api.server.objects.upToDate();
+}
+
+const evict = (name: string, preconditions?: object) =>
+  api.ask(`POST ${PODS}/${name}/eviction`, {
+    body: { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name }, deleteOptions: { preconditions } },
+  });
+
+test('a wrong UID is a conflict, unless an unready pod bypasses its budget', async () => {
+  await unreadyPod('free', []);
+  assert.equal((await evict('free', { uid: 'other' })).code, 409);
+  await unreadyPod('guarded', ['one']);
+  assert.equal((await evict('guarded', { uid: 'other' })).code, 429);
+  assert.equal((await evict('guarded', { resourceVersion: '1' })).code, 409);
+});
+
+test('a pod with two budgets cannot be evicted', async () => {
+  await unreadyPod('twice', ['first', 'second']);
+  const { code, json } = await evict('twice');
+  assert.deepEqual([code, json.reason], [500, undefined]);
+  assert.match(json.message, /^This pod has more than one PodDisruptionBudget/);
+});
+
+test('an unsupported verb is rejected before its options are checked', async () => {
+  const answer = await api.ask(`PATCH ${PODS}/any/eviction`, {
+    body: {},
+    type: 'application/apply-patch+yaml',
+  });
+  assert.equal(answer.code, 405);
+});
