@@ -1,0 +1,35 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { realClock, silentLogger } from '@kubelab/component-base';
+import { eventually, freePort } from '@kubelab/component-base/testing';
+import { startStore } from '../testing/lab.ts';
+import { createEtcdStore } from './etcd-store.ts';
+import type { Store } from './store.ts';
+
+test('with --etcd-prefix, objects are stored under that prefix only', async (t) => {
+  const folder = await mkdtemp(join(tmpdir(), 'kubelab-prefix-'));
+  const url = `http://127.0.0.1:${await freePort()}`;
+  const etcd = startStore(folder, url, await freePort());
+  const options = { endpoints: [url], clock: realClock, log: silentLogger };
+  const [plain, prefixed] = [createEtcdStore(options), createEtcdStore(options, 'other/')];
+  t.after(async () => {
+    plain.close();
+    prefixed.close();
+    etcd.kill();
+    await once(etcd, 'exit');
+    await rm(folder, { recursive: true });
+  });
+  const keys = async (store: Store, top: string) =>
+    (await store.range({ key: `${top}/`, rangeEnd: `${top}0` })).kvs.map(({ key }) => key);
+  await eventually('etcd answers', () => keys(plain, '/registry'));
+
+  const put = { type: 'put', key: '/registry/pods/a', value: Buffer.from('{}') } as const;
+  await prefixed.txn({ compare: [], success: [put], failure: [] });
+  assert.deepEqual(await keys(prefixed, '/registry'), ['/registry/pods/a']);
+  assert.deepEqual(await keys(plain, '/registry'), []);
+  assert.deepEqual(await keys(plain, '/other'), ['/other/pods/a']);
+});
