@@ -34,7 +34,12 @@ export { atomicPaths } from './apply/shape.ts';
 export { cronError } from './kinds/batch/cron-job.ts';
 export { validateBinding } from './kinds/core/binding.ts';
 export { nodePortRangeError, takenNodePortError } from './kinds/core/service/ports.ts';
-export { needsClusterIP, needsHealthCheck, needsNodePort } from './kinds/core/service/strategy.ts';
+export {
+  needsClusterIP,
+  needsHealthCheck,
+  allowsNodePorts,
+  needsNodePort,
+} from './kinds/core/service/strategy.ts';
 export { ageOf, humanDuration } from './kinds/shared/age.ts';
 export {
   because,

@@ -14,7 +14,7 @@ import { Impersonation } from './authn/impersonation.ts';
 import type { AuthorizerEntry } from './authz/configuration.ts';
 import { createAuthorizer } from './authz/create-authorizer.ts';
 import { escalationGuard } from './authz/escalation.ts';
-import { wantedAuthentication, wantedBasics } from './bootstrap/basics.ts';
+import { wantedAuthentication, wantedBasics, wantedServiceCidr } from './bootstrap/basics.ts';
 import { ensureAll } from './bootstrap/ensure.ts';
 import { advertiseAddress, MasterService } from './bootstrap/kubernetes-service.ts';
 import { wantedPolicy } from './bootstrap/policy.ts';
@@ -151,6 +151,7 @@ function createParts(flags: ApiServerFlags, deps: Required<ApiServerDeps>, relea
     clusterIP,
     address,
     port: flags['secure-port'],
+    serviceCidr: () => wantedServiceCidr(base),
     keepsEndpoints: flags['endpoint-reconciler-type'] === 'lease',
   });
   const workers = [

@@ -51,7 +51,8 @@ export function wantedNamespace(name: string): Wanted {
   return wanted(Namespace, named(Namespace, name));
 }
 
-function wantedServiceCidr({ flags, clock }: Context<ApiServerFlags>): Wanted {
+/** Returns the default ServiceCIDR. An existing one keeps its ranges, but it gets a second one when the cluster becomes dual-stack. */
+export function wantedServiceCidr({ flags, clock }: Context<ApiServerFlags>): Wanted {
   const ready = {
     type: 'Ready',
     status: 'True',
@@ -59,12 +60,17 @@ function wantedServiceCidr({ flags, clock }: Context<ApiServerFlags>): Wanted {
     message: 'Kubernetes default Service CIDR is ready',
     lastTransitionTime: rfc3339(clock.now()),
   };
+  const cidrs = splitList(flags['service-cluster-ip-range']);
   const object: ServiceCIDR = {
     ...named(ServiceCIDR, DEFAULT_SERVICE_CIDR),
-    spec: { cidrs: splitList(flags['service-cluster-ip-range']) },
+    spec: { cidrs },
     status: { conditions: [ready] },
   };
-  return wanted(ServiceCIDR, object);
+  return wanted(ServiceCIDR, object, (stored) =>
+    cidrs.length === 2 && semanticEqual(stored.spec?.cidrs, cidrs.slice(0, 1))
+      ? { ...stored, spec: { cidrs } }
+      : undefined,
+  );
 }
 
 export interface Authorities {

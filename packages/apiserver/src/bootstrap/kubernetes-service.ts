@@ -17,7 +17,7 @@ import { served } from '../registry/lookup.ts';
 import { ClaimTakenError, type Objects } from '../registry/objects.ts';
 import type { ServiceAllocator } from '../services/allocator.ts';
 import { prefixEnd, type Store } from '../store/store.ts';
-import { ensureOne } from './ensure.ts';
+import { ensureAll, ensureOne, type Wanted } from './ensure.ts';
 
 const NAME = 'kubernetes';
 const NAMESPACE = 'default';
@@ -33,6 +33,7 @@ export interface MasterServiceOptions {
   readonly address: string;
   readonly port: number;
   readonly keepsEndpoints: boolean;
+  readonly serviceCidr: () => Wanted;
   readonly store: Store;
   readonly objects: Objects;
   readonly allocator: ServiceAllocator;
@@ -54,12 +55,10 @@ export class MasterService {
     this.#options = options;
   }
 
-  /** Creates the Service, and then keeps its endpoints up to date. */
+  /** Creates the Service and the default ServiceCIDR whenever they are missing, and keeps the endpoints up to date. */
   async start(): Promise<void> {
-    const { keepsEndpoints } = this.#options;
-    this.#isRunning = keepsEndpoints;
-    await this.#ensureService();
-    if (keepsEndpoints) await this.#reconcileForever();
+    this.#isRunning = true;
+    await this.#reconcileForever();
   }
 
   async stop(): Promise<void> {
@@ -68,6 +67,7 @@ export class MasterService {
     if (!this.#isRunning) return;
     this.#isRunning = false;
     this.#timer?.cancel();
+    if (!this.#options.keepsEndpoints) return;
     await this.#options.store.txn({
       compare: [],
       success: [{ type: 'delete', key: this.#leaseKey }],
@@ -88,19 +88,26 @@ export class MasterService {
     } catch (error) {
       // Ignore AlreadyExists, which means that another API server created the Service first.
       if (isStatus(error, 'AlreadyExists')) return;
-      if (!(error instanceof ClaimTakenError)) throw error;
-      log.error('the cluster IP of the kubernetes Service is already allocated', { clusterIP });
+      if (!(error instanceof ClaimTakenError) && !isStatus(error, 'Invalid')) throw error;
+      log.error('the cluster IP of the kubernetes Service is already allocated or in no ServiceCIDR', {
+        clusterIP,
+      });
     }
   }
 
   async #reconcileForever(): Promise<void> {
     let pauseMs = RECONCILE_MS;
     try {
-      await this.#renew();
-      await this.#writeEndpoints(await this.#alive());
+      const { objects, serviceCidr, keepsEndpoints } = this.#options;
+      await ensureAll(objects, [serviceCidr()]);
+      await this.#ensureService();
+      if (keepsEndpoints && this.#isRunning) {
+        await this.#renew();
+        await this.#writeEndpoints(await this.#alive());
+      }
     } catch (error) {
       pauseMs = RETRY_MS;
-      this.#options.log.warn('failed to reconcile the kubernetes Service endpoints', {
+      this.#options.log.warn('failed to reconcile the kubernetes Service', {
         err: errorMessage(error),
       });
     }

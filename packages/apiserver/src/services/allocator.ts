@@ -1,5 +1,6 @@
 import { errors, type FieldError, invalid, type KubeObject, Service, type ServiceSpec } from '@kubelab/api';
 import {
+  allowsNodePorts,
   needsClusterIP,
   needsHealthCheck,
   needsNodePort,
@@ -8,7 +9,7 @@ import {
   takenNodePortError,
 } from '@kubelab/api/server';
 import type { Clock, Random } from '@kubelab/component-base';
-import { formatIp, type IpFamily, ipFamilyOf, parseIp } from '@kubelab/component-base/ip';
+import { formatIp, type IpFamily, parseIp } from '@kubelab/component-base/ip';
 import { encodeForStore } from '../cache/entry.ts';
 import type { Allocator } from '../registry/allocator.ts';
 import type { Lookup } from '../registry/lookup.ts';
@@ -56,7 +57,7 @@ export class ServiceAllocator implements Allocator {
     const service = object as Service;
     const before = old === undefined ? new Set<string>() : claimsOf((old as Service).spec);
     this.#giveAddresses(service, old as Service | undefined, before, avoid);
-    this.#givePorts(service, before, avoid);
+    this.#givePorts(service, old === undefined, before, avoid);
     const after = claimsOf(service.spec);
     const value = claimValue(service);
     const taken = [...after].filter((key) => !before.has(key));
@@ -106,7 +107,7 @@ export class ServiceAllocator implements Allocator {
     const asked = spec.clusterIPs ?? (spec.clusterIP ? [spec.clusterIP] : []);
     const addresses = (spec.ipFamilies as IpFamily[]).map((family, index) => {
       const address = asked[index];
-      if (!address) return this.#pickAddress(family, avoid);
+      if (!address) return this.#pickAddress(metadata.name, family, avoid);
       if (!before.has(ipKey(address)) && !this.#deps.ips.contains(address))
         throw this.#outOfRange(metadata.name, asked, address);
       return address;
@@ -115,32 +116,39 @@ export class ServiceAllocator implements Allocator {
     spec.clusterIP = addresses[0];
   }
 
-  #pickAddress(family: IpFamily, avoid: ReadonlySet<string>): string {
+  #pickAddress(name: string, family: IpFamily, avoid: ReadonlySet<string>): string {
     const address = this.#deps.ips.pick(
       family,
       // Also skip addresses that are already known to have an IPAddress object, because a user may have created one manually.
       (candidate) => this.#isTaken(ipKey(candidate), avoid) || avoid.has(ipAddressKey(candidate)),
       this.#deps.random,
     );
-    if (address === undefined) throw errors.internalError(`failed to allocate a serviceIP: range is full`);
+    if (address === undefined)
+      throw errors.internalError(`failed to allocate a serviceIP for Service "${name}": range is full`);
     return address;
   }
 
   #outOfRange(name: string, asked: readonly string[], address: string): Error {
-    const valid = this.#deps.ips.describe(ipFamilyOf(address));
-    const why = `the provided IP is not in the valid range. The range of valid IPs is ${valid}`;
-    const detail = `failed to allocate IP ${address}: ${why}`;
+    const detail = `failed to allocate IP ${address}: the provided network does not match the current range`;
     return this.#invalid(name, invalid('spec.clusterIPs', asked, detail));
   }
 
-  #givePorts(service: Service, before: ReadonlySet<string>, avoid: ReadonlySet<string>): void {
+  #givePorts(
+    service: Service,
+    isNew: boolean,
+    before: ReadonlySet<string>,
+    avoid: ReadonlySet<string>,
+  ): void {
     const { spec, metadata } = service;
-    if (needsNodePort(spec)) {
-      for (const [index, port] of (spec.ports ?? []).entries()) {
-        // Two protocols of one Service may share a node port, but only if the user requests it explicitly.
-        port.nodePort ||= this.#pickPort(spec, avoid);
-        this.#checkPort(metadata.name, `spec.ports[${index}].nodePort`, port.nodePort, before);
+    const ports = allowsNodePorts(spec) ? (spec.ports ?? []) : [];
+    for (const [index, port] of ports.entries()) {
+      if (!port.nodePort && needsNodePort(spec)) {
+        // In a new Service, all protocols of a port number share one node port. A port that is added later gets its own.
+        const twin = isNew ? ports.find((other) => other.port === port.port && other.nodePort) : undefined;
+        port.nodePort = twin?.nodePort ?? this.#pickPort(spec, avoid);
       }
+      if (port.nodePort)
+        this.#checkPort(metadata.name, `spec.ports[${index}].nodePort`, port.nodePort, before);
     }
     if (!needsHealthCheck(spec)) return;
     spec.healthCheckNodePort ||= this.#pickPort(spec, avoid);

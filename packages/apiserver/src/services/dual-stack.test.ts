@@ -73,7 +73,7 @@ suite('dual-stack Services', () => {
         { clusterIP: '10.96.0.7', clusterIPs: ['10.96.0.7', '10.96.0.8'], ipFamilyPolicy: 'PreferDualStack' },
         /spec\.clusterIPs: .*no more than one IP for each IP family/,
       ],
-      [{ clusterIP: 'fd00::1' }, /fd00::1: the provided IP is not in the valid range.*fd00:10:96::\/112/],
+      [{ clusterIP: 'fd00::1' }, /fd00::1: the provided network does not match the current range/],
     ];
     for (const [spec, message] of cases) {
       const refused = await api.ask(`POST ${PATH}`, { body: service('wrong', spec) });

@@ -1,12 +1,12 @@
-import { isConditionTrue, ServiceCIDR } from '@kubelab/api';
+import { getCondition, ServiceCIDR } from '@kubelab/api';
 import { attempt, oncePer, type Random } from '@kubelab/component-base';
 import { type IpFamily, splitList } from '@kubelab/component-base/ip';
 import type { Lookup } from '../registry/lookup.ts';
 import { IpRange } from './ip-range.ts';
 
 /**
- * The IP ranges for Services. `--service-cluster-ip-range` provides one range for each IP family. ServiceCIDR objects add more ranges if
- * they are ready and not being deleted.
+ * The IP ranges for Services, which are those of the ServiceCIDRs that are ready and not being deleted. `--service-cluster-ip-range` only
+ * sets the IP families, and the ranges of the default ServiceCIDR when that is created.
  */
 export class ServiceRanges {
   /** The ranges from `--service-cluster-ip-range`. The first is the default for Services. */
@@ -29,13 +29,6 @@ export class ServiceRanges {
     return this.#all().some((range) => range.contains(address));
   }
 
-  /** Formats an IP family's ranges for use in messages. */
-  describe(family: IpFamily): string {
-    return this.#all(family)
-      .map(({ text }) => text)
-      .join(', ');
-  }
-
   pick(family: IpFamily, isTaken: (address: string) => boolean, random: Random): string | undefined {
     for (const range of this.#all(family)) {
       const address = range.pick(isTaken, random);
@@ -45,13 +38,15 @@ export class ServiceRanges {
   }
 
   #all(family?: IpFamily): IpRange[] {
-    const ranges = new Map(this.own.map((range) => [range.text, range]));
-    for (const object of this.#lookup.list(ServiceCIDR)) {
-      const isReady = isConditionTrue(object.status?.conditions, 'Ready');
-      if (!isReady || object.metadata.deletionTimestamp !== undefined) continue;
-      for (const range of rangesOf(object)) if (!ranges.has(range.text)) ranges.set(range.text, range);
-    }
-    return [...ranges.values()].filter((range) => family === undefined || range.family === family);
+    const objects = this.#lookup.list(ServiceCIDR);
+    const usable = objects.filter(
+      ({ metadata, status }) =>
+        metadata.deletionTimestamp === undefined &&
+        (getCondition(status?.conditions, 'Ready')?.status ?? 'True') === 'True',
+    );
+    // The server accepts requests shortly before it has created the default ServiceCIDR.
+    const ranges = objects.length === 0 ? this.own : usable.flatMap((object) => rangesOf(object));
+    return ranges.filter((range) => family === undefined || range.family === family);
   }
 }
 

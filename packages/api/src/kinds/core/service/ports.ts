@@ -50,13 +50,11 @@ function* validatePort(port: ServicePort, isNameNeeded: boolean, names: Set<stri
 
 /** Keeps the allocated node ports when an update omits them. Ports are matched by name, so a renamed port gets a new node port. */
 export function keepNodePorts(spec: ServiceSpec, old: ServiceSpec): void {
-  const used = new Set((spec.ports ?? []).map((port) => `${port.protocol}/${port.nodePort ?? 0}`));
+  const used = new Set((spec.ports ?? []).map((port) => port.nodePort));
   for (const port of spec.ports ?? []) {
     if (port.nodePort) continue;
     const before = old.ports?.find((p) => (p.name ?? '') === (port.name ?? ''));
-    if (!before?.nodePort || used.has(`${port.protocol}/${before.nodePort}`)) continue;
-    port.nodePort = before.nodePort;
-    used.add(`${port.protocol}/${port.nodePort}`);
+    if (before?.nodePort && !used.has(before.nodePort)) port.nodePort = before.nodePort;
   }
 }
 

@@ -11,8 +11,8 @@ export function prepareService({ spec }: Service): void {
 }
 
 export function prepareServiceUpdate(service: Service, old: Service): void {
-  normalizeClusterIPs(service.spec, old.spec);
   keepAllocated(service.spec, old.spec);
+  normalizeClusterIPs(service.spec, old.spec);
   dropWhatTypeNoLongerHas(service.spec, old.spec);
   if (service.spec.type !== 'LoadBalancer') service.status = { ...service.status, loadBalancer: {} };
 }
@@ -23,6 +23,7 @@ export function prepareServiceUpdate(service: Service, old: Service): void {
 function normalizeClusterIPs(spec: ServiceSpec, old: ServiceSpec): void {
   const isCleared = old.clusterIP && !spec.clusterIP;
   const isChanged = spec.clusterIP !== old.clusterIP;
+  if (!isChanged && !spec.clusterIPs?.length && old.clusterIPs) spec.clusterIPs = old.clusterIPs;
   const isListSame = semanticEqual(spec.clusterIPs, old.clusterIPs);
   if (isCleared && isListSame) delete spec.clusterIPs;
   else if (isChanged && isListSame && spec.clusterIP) spec.clusterIPs = [spec.clusterIP];
@@ -30,13 +31,8 @@ function normalizeClusterIPs(spec: ServiceSpec, old: ServiceSpec): void {
 
 function keepAllocated(spec: ServiceSpec, old: ServiceSpec): void {
   if (needsClusterIP(spec) && needsClusterIP(old)) {
-    if (!spec.clusterIP && old.clusterIP) {
-      spec.clusterIP = old.clusterIP;
-      spec.clusterIPs ??= old.clusterIPs;
-    }
-    if ((spec.clusterIPs ?? []).length === 0 && spec.clusterIP === old.clusterIP)
-      spec.clusterIPs = old.clusterIPs;
-    spec.ipFamilies ??= old.ipFamilies;
+    spec.clusterIP ||= old.clusterIP;
+    if (!spec.clusterIPs?.length) spec.clusterIPs = old.clusterIPs;
     spec.ipFamilyPolicy ??= old.ipFamilyPolicy;
   }
   if (needsNodePort(spec) && needsNodePort(old)) keepNodePorts(spec, old);
@@ -45,13 +41,18 @@ function keepAllocated(spec: ServiceSpec, old: ServiceSpec): void {
 
 /** Removes the fields that the Service's new type does not use. If the user changed such a field, it is left for validation to check. */
 function dropWhatTypeNoLongerHas(spec: ServiceSpec, old: ServiceSpec): void {
-  if (needsClusterIP(old) && !needsClusterIP(spec) && spec.clusterIP === old.clusterIP) {
-    for (const field of ['clusterIP', 'clusterIPs', 'ipFamilies', 'ipFamilyPolicy'] as const)
-      delete spec[field];
+  if (needsClusterIP(old) && !needsClusterIP(spec)) {
+    if (spec.clusterIP === old.clusterIP && semanticEqual(spec.clusterIPs, old.clusterIPs)) {
+      delete spec.clusterIP;
+      delete spec.clusterIPs;
+    }
+    for (const field of ['ipFamilies', 'ipFamilyPolicy'] as const)
+      if (semanticEqual(spec[field], old[field])) delete spec[field];
   }
-  if (needsNodePort(old) && !needsNodePort(spec)) {
-    const before = new Set((old.ports ?? []).map((port) => port.nodePort));
-    for (const port of spec.ports ?? []) if (before.has(port.nodePort)) delete port.nodePort;
+  if (allowsNodePorts(old) && !allowsNodePorts(spec)) {
+    const { ports = [] } = spec;
+    if (ports.every(({ nodePort }) => !nodePort || old.ports?.some((port) => port.nodePort === nodePort)))
+      for (const port of ports) delete port.nodePort;
   }
   if (
     needsHealthCheck(old) &&
@@ -74,6 +75,11 @@ export function needsClusterIP(spec: ServiceSpec): boolean {
   return spec.type === 'ClusterIP' || spec.type === 'NodePort' || spec.type === 'LoadBalancer';
 }
 
+export function allowsNodePorts({ type }: ServiceSpec): boolean {
+  return type === 'NodePort' || type === 'LoadBalancer';
+}
+
+/** Whether ports without a node port get one. */
 export function needsNodePort(spec: ServiceSpec): boolean {
   if (spec.type === 'NodePort') return true;
   return spec.type === 'LoadBalancer' && spec.allocateLoadBalancerNodePorts !== false;
