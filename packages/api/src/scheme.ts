@@ -11,6 +11,8 @@ import { groupVersion, type KubeObject, type ResourceType } from './meta.ts';
 export interface ServedResource extends ResourceType {
   /** The singular name, such as `pod`, which kubectl also accepts. */
   readonly singular: string;
+  /** The kind of a list. By default, it is the kind followed by `List`. */
+  readonly listKind?: string | undefined;
   /** The name of the definition in the schema table, used for decoding, patches and OpenAPI. */
   readonly schema: string;
   readonly verbs: readonly string[];

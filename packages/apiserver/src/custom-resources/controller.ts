@@ -126,13 +126,8 @@ export class CustomResources {
     if (this.#shown.get(entry.name)?.served === served) return;
     const prefix = `/registry/${spec.group}/${spec.names.plural}`;
     this.#deps.objects.open(prefix);
-    const kind = servedKind(crd, entry.revision, this.#deps.callWebhook);
-    // Remove the `create` verb while the CRD is being deleted.
-    const resources = isBeingDeleted
-      ? kind.resources.map((one) => ({ ...one, verbs: one.verbs.filter((verb) => verb !== 'create') }))
-      : kind.resources;
     this.#shown.set(entry.name, { served, prefix });
-    this.#deps.served.set(entry.name, { ...kind, resources });
+    this.#deps.served.set(entry.name, servedKind(crd, entry.revision, this.#deps.callWebhook));
   }
 
   #hide(name: string): void {

@@ -43,7 +43,7 @@ export function converterOf(
 }
 
 function inShape(schema: Schema, object: KubeObject): KubeObject {
-  const shaped = shape(schema, object as unknown as Json).object;
+  const shaped = shape(schema, object as unknown as Json, { isStored: true }).object;
   applySchemaDefaults(schema, shaped);
   return shaped as unknown as KubeObject;
 }

@@ -412,7 +412,7 @@ suite('custom resources', () => {
     await eventually(
       async () => (await api.ask(`GET ${path}/g`)).json.metadata.deletionTimestamp as string | undefined,
     );
-    assert.equal((await api.ask(`POST ${path}`, { body: { ...tab('h'), kind: 'Gadget' } })).code, 405);
+    assert.equal((await api.ask(`POST ${path}`, { body: { ...tab('h'), kind: 'Gadget' } })).code, 403);
     await api.ask(`PATCH ${path}/g`, { body: { metadata: { finalizers: null } }, type });
     await eventually(async () => (await api.ask(`GET ${CRDS}/gadgets.stable.example.com`)).code === 404);
     assert.equal((await api.ask(`GET ${path}`)).code, 404);

@@ -1,4 +1,5 @@
 import { isIPv4, isIPv6 } from 'node:net';
+import { dns1123LabelErrors, dns1123SubdomainErrors, ownValue } from '@kubelab/api';
 
 type Test = (value: string) => boolean;
 
@@ -23,7 +24,6 @@ const FORMATS: Readonly<Record<string, Test>> = {
   byte: (value) => value.length % 4 === 0 && /^[A-Za-z0-9+/]*={0,2}$/.test(value),
   cidr: isCidr,
   date: (value) => /^\d{4}-\d\d-\d\d$/.test(value) && !Number.isNaN(Date.parse(value)),
-  'date-time': isDateTime,
   datetime: isDateTime,
   duration: matching(
     /^-?((\d+(\.\d*)?|\.\d+)(ns|us|µs|ms|s|m|h|d|w))+$|^0$|^\d+ ?(days?|weeks?|hours?|minutes?|seconds?)$/,
@@ -32,6 +32,8 @@ const FORMATS: Readonly<Record<string, Test>> = {
   hostname: matching(/^(?=.{1,255}$)[A-Za-z0-9]([A-Za-z0-9-]{0,62})(\.[A-Za-z0-9][A-Za-z0-9-]{0,62})*\.?$/),
   ipv4: (value) => isIPv4(value),
   ipv6: (value) => isIPv6(value),
+  k8slongname: (value) => dns1123SubdomainErrors(value).length === 0,
+  k8sshortname: (value) => dns1123LabelErrors(value).length === 0,
   mac: matching(/^([\da-fA-F]{2}[:-]){5}[\da-fA-F]{2}$/),
   uri: (value) => value.startsWith('/') || URL.canParse(value),
   uuid: matching(/^[\da-f]{8}-?[\da-f]{4}-?[\da-f]{4}-?[\da-f]{4}-?[\da-f]{12}$/i),
@@ -42,14 +44,12 @@ const FORMATS: Readonly<Record<string, Test>> = {
 
 /** Returns true if `value` is invalid for the format. */
 export function formatError(format: string, value: string): boolean {
-  return Object.hasOwn(FORMATS, format) && FORMATS[format]?.(value) === false;
+  return ownValue(FORMATS, format.replaceAll('-', ''))?.(value) === false;
 }
 
 /** Formats that Kubernetes recognizes, but that are not validated here. */
 const OTHER_FORMATS = new Set(
-  'bsonobjectid creditcard hexcolor isbn isbn10 isbn13 k8slongname k8sshortname password rgbcolor ssn'.split(
-    ' ',
-  ),
+  'bsonobjectid creditcard hexcolor isbn isbn10 isbn13 password rgbcolor ssn'.split(' '),
 );
 
 /** Returns whether Kubernetes recognizes the format. Dashes in the format name are ignored. */

@@ -17,9 +17,13 @@ export function openapiSchema(schema: Schema, gvk: Kind, fields: Json): Json {
 }
 
 /** Builds the OpenAPI schema for the list kind. `id` is the OpenAPI name of the item kind. */
-export function openapiList(id: string, gvk: Kind, plural: string, fields: Json): Json {
+export function openapiList(
+  id: string,
+  gvk: Kind,
+  { plural, listKind }: Readonly<Record<'plural' | 'listKind', string>>,
+  fields: Json,
+): Json {
   const { apiVersion, kind, listMetadata } = objectDescriptions();
-  const listKind = { ...gvk, kind: `${gvk.kind}List` };
   return {
     type: 'object',
     description: `A list of objects of the kind ${gvk.kind}.`,
@@ -30,7 +34,7 @@ export function openapiList(id: string, gvk: Kind, plural: string, fields: Json)
       kind: { ...TYPE_FIELD, description: kind },
       metadata: reference('ListMeta', listMetadata),
     },
-    'x-kubernetes-group-version-kind': [listKind],
+    'x-kubernetes-group-version-kind': [{ ...gvk, kind: listKind }],
     ...fields,
   };
 }

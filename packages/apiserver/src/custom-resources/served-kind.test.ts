@@ -9,6 +9,9 @@ const schema = {
   'x-kubernetes-validations': [{ rule: "!has(self.name) || self.name != 'ab'", message: 'not ab' }],
   properties: {
     name: { type: 'string', maxLength: 3, minLength: 2, pattern: '^a' },
+    metadata: { type: 'object', properties: { name: { type: 'string', maxLength: 5 } } },
+    id: { type: 'string', format: 'k8s-short-name' },
+    tags: { type: 'array', 'x-kubernetes-list-type': 'set', items: { type: 'string' } },
     count: { type: 'integer', format: 'int32' },
     inner: {
       type: 'object',
@@ -22,6 +25,7 @@ const version = (name: string, more: object = {}): object => ({
   served: true,
   storage: name === 'v1',
   schema: { openAPIV3Schema: schema },
+  subresources: { scale: { specReplicasPath: '.count', statusReplicasPath: '.status.count' } },
   ...more,
 });
 const { resources } = servedKind(
@@ -30,7 +34,7 @@ const { resources } = servedKind(
     spec: {
       group: 'example.com',
       scope: 'Cluster',
-      names: { plural: 'boxes', kind: 'Box' },
+      names: { plural: 'boxes', kind: 'Box', listKind: 'Crate' },
       versions: [
         version('v1'),
         version('v2beta1'),
@@ -42,10 +46,11 @@ const { resources } = servedKind(
   1,
   () => Promise.reject(new Error('no webhook')),
 );
-const errorsOf = (object: object): string[] =>
-  [...(resources[0]?.rules.validate?.(object as KubeObject, undefined, undefined, {}) ?? [])].map(
-    fieldErrorMessage,
-  );
+const errorsOf = (object: object, old?: object): string[] =>
+  [
+    ...(resources[0]?.rules.validate?.(object as KubeObject, old as KubeObject | undefined, undefined, {}) ??
+      []),
+  ].map(fieldErrorMessage);
 
 test('CEL rules run despite other errors, unless a value may have the wrong type', () => {
   const metadata = { name: 'a' };
@@ -53,7 +58,6 @@ test('CEL rules run despite other errors, unless a value may have the wrong type
     '<nil>: Invalid value: null: some validation rules were not checked because the object was invalid; correct the existing errors to complete validation';
   assert.deepEqual(errorsOf({ metadata, name: 'b' }), [
     'name: Invalid value: "b": name in body should be at least 2 chars long',
-    'name: Invalid value: "b": name in body should match \'^a\'',
   ]);
   assert.deepEqual(errorsOf({ metadata, name: 'ab' }), ['<nil>: Invalid value: not ab']);
   assert.deepEqual(errorsOf({ metadata, name: 'abcd' }), [
@@ -62,6 +66,7 @@ test('CEL rules run despite other errors, unless a value may have the wrong type
   ]);
   assert.deepEqual(errorsOf({ metadata, count: 2 ** 31 }), [
     '<nil>: Invalid value: "": Checked value must be of type integer with format int32 in count',
+    '.count: Invalid value: 2147483648: should be less than or equal to 2147483647',
   ]);
   assert.deepEqual(errorsOf({ metadata, inner: { kind: 'Pod' } }), [
     'inner.apiVersion: Required value',
@@ -78,4 +83,26 @@ test('a deprecation warning recommends the best newer version', () => {
 
 test('updating a custom resource requires a resourceVersion', () => {
   assert.deepEqual(resources.map(allowsUnconditionalUpdate), [false, false, false, false]);
+});
+
+test("the schema applies to the object's name, and the replica count must fit into a Scale", () => {
+  assert.equal(
+    errorsOf({ metadata: { name: 'longer' } })[0],
+    'metadata.name: Too long: may not be more than 5 bytes',
+  );
+  assert.deepEqual(
+    errorsOf({ metadata: { name: 'longer' }, count: 1 }, { metadata: { name: 'longer' } }),
+    [],
+  );
+  assert.deepEqual(errorsOf({ count: -1 }), ['.count: Invalid value: -1: should be a non-negative integer']);
+  assert.match(errorsOf({ id: 'No_Name' })[0] ?? '', /must be of type k8s-short-name/);
+});
+
+test('a duplicate is reported once, and only if the stored object has none', () => {
+  assert.deepEqual(errorsOf({ tags: ['a', 'a', 'a'] }), ['tags[1]: Duplicate value: "a"']);
+  assert.deepEqual(errorsOf({ tags: ['b', 'b'] }, { tags: ['a', 'a'] }), []);
+});
+
+test('lists have the kind that the definition names', () => {
+  assert.equal(resources[0]?.listKind, 'Crate');
 });

@@ -1,10 +1,10 @@
 /** Creates the resources that an established definition serves: one for each version, with rules from the version's schema. */
 import {
   type CustomResourceDefinition,
+  type CustomResourceDefinitionNames,
   type CustomResourceDefinitionVersion,
-  type FieldError,
+  errors,
   groupVersion,
-  invalid,
   type KubeObject,
 } from '@kubelab/api';
 import {
@@ -21,13 +21,11 @@ import {
 import { printerOf } from './columns.ts';
 import { converterOf } from './conversion.ts';
 import type { CallWebhook } from './conversion-webhook.ts';
-import { embeddedErrors } from './embedded.ts';
 import { parseJsonPath, textOf } from './json-path.ts';
 import { type Kind, openapiList, openapiSchema, selectableFieldsOf } from './openapi.ts';
-import { checkRules, hasRules } from './rules.ts';
-import { itemsOf, type Json, preservesUnknown, type Schema, shownPath, valuesOf } from './schema.ts';
+import { isEmbedded, itemsOf, type Json, preservesUnknown, type Schema, valuesOf } from './schema.ts';
 import { applySchemaDefaults, shape } from './shape.ts';
-import { duplicatesIn, validateValue } from './validate.ts';
+import { validatorOf } from './validate-object.ts';
 
 const VERBS = ['delete', 'deletecollection', 'get', 'list', 'patch', 'create', 'update', 'watch'];
 const VIEW_VERBS = ['get', 'patch', 'update'];
@@ -69,7 +67,7 @@ function servedVersion(
   // after `kubelab reset`.
   const schemaName = `${apiVersion}/${names.kind}@${crd.metadata.uid}:${revision}`;
   const kind = { group, version: version.name, kind: names.kind };
-  defineKind(definitions, schemaName, kind, schema, names.plural, selectableFieldsOf(version));
+  defineKind(definitions, schemaName, kind, schema, names, selectableFieldsOf(version));
   const subresources: ServedSubresource[] = [];
   if (version.subresources?.status !== undefined) {
     subresources.push({ name: 'status', ...kind, schema: schemaName, verbs: VIEW_VERBS });
@@ -90,6 +88,7 @@ function servedVersion(
     apiVersion,
     resource: names.plural,
     kind: names.kind,
+    listKind: names.listKind,
     namespaced: scope === 'Namespaced',
     singular: names.singular ?? names.kind.toLowerCase(),
     schema: schemaName,
@@ -101,7 +100,7 @@ function servedVersion(
     isStored: true,
     hasStatus: version.subresources?.status !== undefined,
     hasScale: version.subresources?.scale !== undefined,
-    rules: rulesOf(version, schema),
+    rules: rulesOf(crd, version, schema),
     conversion: converterOf(crd, version.name, schema, revision, callWebhook),
     ...(version.deprecated === true
       ? { deprecation: version.deprecationWarning ?? deprecationOf(crd, version.name) }
@@ -123,39 +122,15 @@ export function schemaOf(version: CustomResourceDefinitionVersion): Schema {
   return version.schema?.openAPIV3Schema ?? { type: 'object', 'x-kubernetes-preserve-unknown-fields': true };
 }
 
-/** Validation errors that prevent CEL rules from running, because a value may not have the type that the rules expect. */
-const BLOCKING: ReadonlySet<FieldError['type']> = new Set([
-  'FieldValueNotSupported',
-  'FieldValueRequired',
-  'FieldValueTooLong',
-  'FieldValueTooMany',
-  'FieldValueTypeInvalid',
-] as const);
-const NOT_CHECKED = invalid(
-  shownPath(''),
-  null,
-  'some validation rules were not checked because the object was invalid; correct the existing errors to complete validation',
-);
-
 type WithStatus = KubeObject & { status?: unknown };
 
-function rulesOf(version: CustomResourceDefinitionVersion, schema: Schema): KindRules {
+function rulesOf(
+  crd: CustomResourceDefinition,
+  version: CustomResourceDefinitionVersion,
+  schema: Schema,
+): KindRules {
   const hasStatus = version.subresources?.status !== undefined;
-  const validate: NonNullable<KindRules['validate']> = (object, old, _subresource, { warn }) => {
-    const { metadata: _, ...rest } = object;
-    const before: Json = { ...old };
-    const found = validateValue(schema, { ...rest, metadata: {} }, '', old && { ...before, metadata: null });
-    if (found.length === 0) found.push(...embeddedErrors(schema, rest, ''));
-    found.push(...duplicatesIn(schema, rest, ''));
-    if (!hasRules(schema)) return found;
-    // CEL rules can only be evaluated if all values match the schema's types.
-    return [
-      ...found,
-      ...(found.some(({ type }) => BLOCKING.has(type))
-        ? [NOT_CHECKED]
-        : checkRules(schema, object, old, warn)),
-    ];
-  };
+  const validate = validatorOf(schema, version.subresources?.scale);
   return {
     isCustom: true,
     hasMergeKeys: false,
@@ -165,6 +140,11 @@ function rulesOf(version: CustomResourceDefinitionVersion, schema: Schema): Kind
     // Any change outside `metadata` increments the generation. That includes the status, unless the CRD has a status subresource.
     desiredState: (object) => ({ ...object, metadata: null }),
     prepareForCreate: (object: WithStatus) => {
+      if (crd.metadata.deletionTimestamp !== undefined) {
+        const resource = { group: crd.spec.group, resource: crd.spec.names.plural };
+        const why = 'create not allowed while custom resource definition is terminating';
+        throw errors.forbidden(resource, object.metadata.name, why);
+      }
       if (hasStatus) delete object.status;
     },
     subresources: { status: keepMetadata },
@@ -223,10 +203,11 @@ function defineKind(
   name: string,
   gvk: Kind,
   schema: Schema,
-  plural: string,
+  { plural, listKind = `${gvk.kind}List` }: CustomResourceDefinitionNames,
   selectable: Json,
 ): void {
-  const id = `${gvk.group.split('.').toReversed().join('.')}.${gvk.version}.${gvk.kind}`;
+  const prefix = `${gvk.group.split('.').toReversed().join('.')}.${gvk.version}`;
+  const id = `${prefix}.${gvk.kind}`;
   definitions.set(name, () => ({
     ...objectDefinition(definitions, name, schema, true),
     id,
@@ -234,13 +215,15 @@ function defineKind(
     conform: (object) => shape(schema, object),
     openapi: () => ({ schema: openapiSchema(schema, gvk, selectable), uses: ['ObjectMeta'] }),
   }));
-  const listKind = { ...gvk, kind: `${gvk.kind}List` };
   definitions.set(`${name}List`, () => ({
     ...EMPTY,
     name: `${name}List`,
-    id: `${id}List`,
-    gvk: listKind,
-    openapi: () => ({ schema: openapiList(id, gvk, plural, selectable), uses: [name, 'ListMeta'] }),
+    id: `${prefix}.${listKind}`,
+    gvk: { ...gvk, kind: listKind },
+    openapi: () => ({
+      schema: openapiList(id, gvk, { plural, listKind }, selectable),
+      uses: [name, 'ListMeta'],
+    }),
   }));
 }
 
@@ -320,9 +303,9 @@ function fieldOf(definitions: Map<string, () => Definition>, name: string, schem
   if (values !== undefined)
     return { ...SCALAR, type: 'map', items: fieldOf(definitions, `${name}{}`, values), mapType };
   // If the schema has no properties, the value is treated as a map.
-  if (schema.properties === undefined)
+  if (schema.properties === undefined && !isEmbedded(schema))
     return preservesUnknown(schema) ? { ...SCALAR, type: 'map', items: ANY, mapType } : SCALAR;
-  const make = (): Definition => objectDefinition(definitions, name, schema, false);
+  const make = (): Definition => objectDefinition(definitions, name, schema, isEmbedded(schema));
   addDefinition(name, make);
   // Record the definition, so that it is removed together with the kind's other definitions.
   definitions.set(name, make);

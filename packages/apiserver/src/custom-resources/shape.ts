@@ -1,6 +1,7 @@
 /** Makes a custom object conform to its schema: prunes unknown fields and checks the metadata. */
-import { ownValue } from '@kubelab/api';
-import { conform, type Conformed, isObject } from '@kubelab/api/server';
+import { fieldErrorMessage, invalid, ownValue } from '@kubelab/api';
+import { conform, type Conformed, DecodeError, isObject } from '@kubelab/api/server';
+import { attempt, errorMessage } from '@kubelab/component-base';
 import {
   childPath,
   indexPath,
@@ -16,53 +17,81 @@ import {
 const UNKNOWN_MAX = 100;
 const TYPE_FIELDS = new Set(['apiVersion', 'kind']);
 
+/** The messages about unknown fields, in the three groups in which upstream reports them. */
+interface Walk {
+  readonly inMetadata: string[];
+  readonly pruned: string[];
+  readonly inEmbeddedMetadata: string[];
+  readonly isStored: boolean;
+}
+
 /**
- * Returns a deep copy of the object without unknown fields, and a list of those fields. Throws DecodeError if a metadata field has the
- * wrong type.
+ * Returns a deep copy of the object without unknown fields, and a list of those fields. Throws DecodeError if `apiVersion`, `kind` or a
+ * metadata field has the wrong type. In a stored object, such a field is dropped instead, so that the object can still be read.
  */
-export function shape(schema: Schema, object: Readonly<Json>): Conformed {
-  const unknown: string[] = [];
-  return { object: shapeObject(schema, object, '', true, unknown), unknown };
+export function shape(schema: Schema, object: Readonly<Json>, { isStored = false } = {}): Conformed {
+  const walk: Walk = { inMetadata: [], pruned: [], inEmbeddedMetadata: [], isStored };
+  const shaped = shapeObject(schema, object, '', preservesUnknown(schema), walk);
+  const unknown = [...walk.inMetadata, ...walk.pruned.sort(), ...walk.inEmbeddedMetadata.sort()];
+  return { object: shaped, unknown: unknown.slice(0, UNKNOWN_MAX) };
 }
 
 function shapeObject(
-  schema: Schema | undefined,
+  schema: Schema,
   value: Readonly<Json>,
   path: string,
-  isResource: boolean,
-  unknown: string[],
+  keepsUnknown: boolean,
+  walk: Walk,
 ): Json {
   const result: Json = {};
+  const isResource = path === '' || isEmbedded(schema);
   for (const [name, item] of Object.entries(value)) {
     if (name === '__proto__') continue;
     const at = childPath(path, name);
-    if (isResource && name === 'metadata') {
-      const metadata = isObject(item) ? conform('ObjectMeta', item) : { object: {}, unknown: [] };
-      unknown.push(...metadata.unknown.map((text) => text.replace('"', `"${at}.`)));
-      result[name] = metadata.object;
-      continue;
-    }
-    const property = schema === undefined ? undefined : (propertyOf(schema, name) ?? valuesOf(schema));
-    const isKnown =
-      property !== undefined ||
-      (schema?.additionalProperties ?? false) !== false ||
-      (isResource && TYPE_FIELDS.has(name));
-    if (isKnown) result[name] = shapeValue(property, item, at, unknown);
-    else if (schema !== undefined && preservesUnknown(schema)) result[name] = structuredClone(item);
-    else if (unknown.length < UNKNOWN_MAX) unknown.push(`unknown field "${at}"`);
+    const property = propertyOf(schema, name) ?? valuesOf(schema);
+    if (isResource && name === 'metadata') result[name] = shapeMetadata(item ?? {}, at, walk);
+    else if (isResource && TYPE_FIELDS.has(name)) {
+      if (typeof item === 'string') result[name] = item;
+      else if (path !== '' && item !== null && !walk.isStored)
+        throw new DecodeError(fieldErrorMessage(invalid(at, item, 'must be a string')));
+    } else if (property !== undefined || (schema.additionalProperties ?? false) !== false)
+      result[name] = shapeValue(property ?? {}, item, at, false, walk);
+    else if (keepsUnknown) result[name] = structuredClone(item);
+    else walk.pruned.push(`unknown field "${at}"`);
   }
   return result;
 }
 
-function shapeValue(schema: Schema | undefined, value: unknown, path: string, unknown: string[]): unknown {
-  if (Array.isArray(value)) {
-    const items = schema === undefined ? undefined : itemsOf(schema);
-    if (items === undefined && schema !== undefined && preservesUnknown(schema))
-      return structuredClone(value);
-    return value.map((item, i) => shapeValue(items, item, indexPath(path, i), unknown));
+/** `isInKeptList` is true for the items of a list that preserves unknown fields, because that also applies to its items. */
+function shapeValue(
+  schema: Schema,
+  value: unknown,
+  path: string,
+  isInKeptList: boolean,
+  walk: Walk,
+): unknown {
+  const keepsUnknown = isInKeptList || preservesUnknown(schema);
+  if (isObject(value)) return shapeObject(schema, value, path, keepsUnknown, walk);
+  if (!Array.isArray(value)) return value;
+  const items = itemsOf(schema) ?? {};
+  return value.map((item, i) => shapeValue(items, item, indexPath(path, i), keepsUnknown, walk));
+}
+
+function shapeMetadata(metadata: unknown, path: string, walk: Walk): Json {
+  const isOwn = path === 'metadata';
+  try {
+    const { object, unknown } = conform('ObjectMeta', metadata);
+    const messages = unknown.map((text) => text.replace('"', () => `"${path}.`));
+    (isOwn ? walk.inMetadata : walk.inEmbeddedMetadata).push(...messages);
+    return object;
+  } catch (error) {
+    if (!(error instanceof DecodeError) || (isOwn && !walk.isStored)) throw error;
+    if (!walk.isStored)
+      throw new DecodeError(fieldErrorMessage(invalid(path, metadata, errorMessage(error))));
+    const fields = Object.entries(isObject(metadata) ? metadata : {});
+    const readable = fields.filter(([name, item]) => attempt(() => conform('ObjectMeta', { [name]: item })));
+    return conform('ObjectMeta', Object.fromEntries(readable)).object;
   }
-  if (!isObject(value)) return value;
-  return shapeObject(schema, value, path, schema !== undefined && isEmbedded(schema), unknown);
 }
 
 /** Sets the schema's defaults for missing fields in place. A null counts as missing if the field is not nullable. */
@@ -77,18 +106,17 @@ export function applySchemaDefaults(schema: Schema, value: unknown): void {
     return;
   }
   if (!isObject(value)) return;
-  for (const [name, property] of Object.entries(schema.properties ?? {})) {
-    if (property.default === undefined) {
-      // Remove a null if the field is not nullable and has no default.
-      if (ownValue(value, name) === null && property.nullable !== true) delete value[name];
-    } else if (isMissing(property, ownValue(value, name))) value[name] = structuredClone(property.default);
-  }
+  for (const [name, { default: fallback }] of Object.entries(schema.properties ?? {}))
+    if (fallback !== undefined && ownValue(value, name) === undefined)
+      value[name] = structuredClone(fallback);
   const values = valuesOf(schema);
   for (const [name, item] of Object.entries(value)) {
     const property = propertyOf(schema, name) ?? values;
     if (property === undefined) continue;
-    if (item === null && isMissing(property, item) && property.default !== undefined)
-      value[name] = structuredClone(property.default);
+    if (isMissing(property, item)) {
+      if (property.default === undefined) delete value[name];
+      else value[name] = structuredClone(property.default);
+    }
     applySchemaDefaults(property, value[name]);
   }
 }

@@ -7,6 +7,7 @@ import {
   ownValue,
   required,
   semanticEqual,
+  tooLong,
   tooMany,
   typeInvalid,
 } from '@kubelab/api';
@@ -76,16 +77,10 @@ function* checkText(schema: Schema, value: string, path: string): Generator<Fiel
   const { minLength, maxLength, pattern, format } = schema;
   const length = minLength === undefined && maxLength === undefined ? 0 : Array.from(value).length;
   const wrong = (detail: string): FieldError => invalid(shownPath(path), value, `${path} in body ${detail}`);
-  if (maxLength !== undefined && length > maxLength) {
-    yield {
-      type: 'FieldValueTooLong',
-      field: shownPath(path),
-      detail: `may not be more than ${maxLength} bytes`,
-    };
-  }
-  if (minLength !== undefined && length < minLength)
+  if (maxLength !== undefined && length > maxLength) yield tooLong(shownPath(path), maxLength);
+  else if (minLength !== undefined && length < minLength)
     yield wrong(`should be at least ${minLength} chars long`);
-  if (pattern !== undefined && !compilePattern(pattern).matcher(value).find())
+  else if (pattern !== undefined && !compilePattern(pattern).matcher(value).find())
     yield wrong(`should match '${pattern}'`);
   if (format !== undefined && formatError(format, value)) yield wrongType(path, format, value);
 }
@@ -200,13 +195,14 @@ export function* duplicatesIn(schema: Schema, value: unknown, path: string): Gen
   if (Array.isArray(value)) {
     const type = schema['x-kubernetes-list-type'];
     const items = itemsOf(schema);
-    const seen = new Set<string>();
+    const counts = new Map<string, number>();
     for (const [i, item] of value.entries()) {
       if (type === 'set' || type === 'map') {
-        const key = type === 'set' ? JSON.stringify(item) : keysOf(schema, item);
-        if (seen.has(key))
+        const key = type === 'set' ? JSON.stringify(item, withSortedKeys) : keysOf(schema, item);
+        counts.set(key, (counts.get(key) ?? 0) + 1);
+        // Each value is reported once, at its second occurrence.
+        if (counts.get(key) === 2)
           yield duplicate(indexPath(path, i), type === 'set' ? item : shownKeys(schema, item));
-        seen.add(key);
       }
       if (items !== undefined) yield* duplicatesIn(items, item, indexPath(path, i));
     }
@@ -218,6 +214,12 @@ export function* duplicatesIn(schema: Schema, value: unknown, path: string): Gen
       else if (values !== undefined) yield* duplicatesIn(values, item, keyPath(path, name));
     }
   }
+}
+
+function withSortedKeys(_key: string, value: unknown): unknown {
+  return isObject(value)
+    ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)))
+    : value;
 }
 
 function shownKeys(schema: Schema, item: unknown): Json {

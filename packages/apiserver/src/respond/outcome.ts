@@ -75,7 +75,8 @@ async function respondList(
   projection: Projection,
 ): Promise<AnyBodyResponse> {
   const { output, resource } = projection;
-  const head = { kind: `${resource.kind}List`, apiVersion: resource.apiVersion, metadata: meta };
+  const { listKind = `${resource.kind}List` } = resource;
+  const head = { kind: listKind, apiVersion: resource.apiVersion, metadata: meta };
   if (output.format === 'protobuf')
     return body(200, output.contentType, await protobufList(entries, meta, projection));
   switch (output.as) {
