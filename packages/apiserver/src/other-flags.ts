@@ -50,10 +50,6 @@ const GROUPS: readonly Group[] = [
     },
   },
   {
-    why: 'all asymmetric algorithms that issuers use are accepted',
-    flags: { 'oidc-signing-algs': '' },
-  },
-  {
     why: 'a token is always invalid once its ServiceAccount is deleted',
     flags: { 'service-account-lookup': 'true' },
   },

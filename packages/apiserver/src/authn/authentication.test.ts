@@ -268,6 +268,17 @@ test("S3 a legacy token is valid only while its Secret contains it, and only for
     body: { spec: { token, audiences: ['vault'] } },
   });
   assert.notEqual(review.json.status.authenticated, true);
-  await api.ask('DELETE /api/v1/namespaces/ns/secrets/old-token');
+  const secret = '/api/v1/namespaces/ns/secrets/old-token';
+  const { labels } = (await api.ask(`GET ${secret}`)).json.metadata;
+  assert.match(labels['kubernetes.io/legacy-token-last-used'], /^\d{4}-\d\d-\d\d$/);
+  for (const [since, code] of [
+    ['2020-01-01', 401],
+    [null, 201],
+  ] as const) {
+    const body = { metadata: { labels: { 'kubernetes.io/legacy-token-invalid-since': since } } };
+    await api.ask(`PATCH ${secret}`, { body, type: 'application/merge-patch+json' });
+    assert.equal(await codeWith({ token }), code);
+  }
+  await api.ask(`DELETE ${secret}`);
   assert.equal(await codeWith({ token }), 401);
 });

@@ -1,5 +1,5 @@
 import { errors } from '@kubelab/api';
-import type { Clock } from '@kubelab/component-base';
+import type { Clock, MetricFamily } from '@kubelab/component-base';
 import type { ApiRequest, ClientCertificate } from '../core/messages.ts';
 import { anonymous, authenticated, type User } from '../core/user.ts';
 import { bearerToken } from './bearer.ts';
@@ -16,10 +16,11 @@ export interface FoundToken {
    * only for the API server.
    */
   readonly audiences: readonly string[] | undefined;
+  /** A warning for the client that sent the token. */
+  readonly warning?: string | undefined;
 }
 
-export interface AuthenticatedToken {
-  readonly user: User;
+export interface AuthenticatedToken extends FoundToken {
   /** The requested audiences for which the token is valid. */
   readonly audiences: readonly string[];
 }
@@ -49,6 +50,8 @@ export class Authenticator {
   readonly audiences: readonly string[];
   /** The token authenticators, in the order in which they are tried. */
   readonly tokens: TokenAuthenticator[] = [];
+  /** Functions that return the current metrics of the token authenticators. */
+  readonly metrics: (() => MetricFamily[])[] = [];
   frontProxy: FrontProxy | undefined;
   anonymous: AnonymousRule = { enabled: false };
   readonly #clock: Clock;
@@ -60,6 +63,7 @@ export class Authenticator {
 
   async authenticate(
     request: Pick<ApiRequest, 'peer' | 'headers' | 'valuesOf' | 'isUpgrade' | 'path'>,
+    warnings?: Set<string>,
   ): Promise<User> {
     const proxied = this.frontProxy?.userOf(request);
     if (proxied !== undefined) return authenticated(proxied);
@@ -73,6 +77,7 @@ export class Authenticator {
     }
     const found = await this.token(token, this.audiences);
     if (found === undefined) throw errors.unauthorized();
+    if (found.warning !== undefined) warnings?.add(found.warning);
     return authenticated(found.user);
   }
 
@@ -91,13 +96,13 @@ export class Authenticator {
       const found = await authenticator.authenticate(token, wanted);
       if (found === undefined) continue;
       const good = found.audiences ?? wanted.filter((audience) => this.audiences.includes(audience));
-      return good.length === 0 ? undefined : { user: found.user, audiences: good };
+      return good.length === 0 ? undefined : { ...found, audiences: good };
     }
     return undefined;
   }
 }
 
-const CREDENTIAL_ID = 'authentication.kubernetes.io/credential-id';
+export const CREDENTIAL_ID = 'authentication.kubernetes.io/credential-id';
 
 /** Derives the user from the certificate's subject: CN is the name, and each O a group. The chain was verified in the handshake. */
 export function userOfCertificate(certificate: ClientCertificate, nowMs: number): User {

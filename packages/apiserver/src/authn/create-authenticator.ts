@@ -2,13 +2,13 @@ import { readFileSync } from 'node:fs';
 import type { Context } from '../context.ts';
 import type { ApiServerFlags } from '../flags.ts';
 import { PARTS } from '../optional/parts.ts';
-import type { Lookup } from '../registry/lookup.ts';
+import type { Storage } from '../registry/create-storage.ts';
 import { Authenticator } from './authenticator.ts';
 import { LegacyServiceAccountTokens } from './legacy-token.ts';
 import { ServiceAccountTokens } from './service-account.ts';
 
 /** Creates the authenticator. Client certificates and service account tokens are always supported; `optional/` adds other methods. */
-export function createAuthenticator(context: Context<ApiServerFlags> & { readonly lookup: Lookup }) {
+export function createAuthenticator(context: Context<ApiServerFlags> & Storage) {
   const { flags, clock } = context;
   const issuer = flags['service-account-issuer'];
   const audiences = flags['api-audiences'] ?? [issuer];

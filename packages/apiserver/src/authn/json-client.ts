@@ -6,19 +6,27 @@ import { parse } from '../parse-yaml.ts';
 import { readAnswer } from '../read-answer.ts';
 
 /** The URL and credentials of a token or authorization webhook, from a kubeconfig's current context. */
-export interface Remote {
+export interface Remote extends Credentials {
   readonly url: string;
   readonly ca?: string | Buffer | undefined;
-  readonly cert?: string | Buffer | undefined;
-  readonly key?: string | Buffer | undefined;
-  readonly token?: string | undefined;
   readonly serverName?: string | undefined;
 }
 
+export interface Credentials {
+  readonly cert?: string | Buffer | undefined;
+  readonly key?: string | Buffer | undefined;
+  readonly token?: string | undefined;
+  /** `user:password` for basic authentication. */
+  readonly auth?: string | undefined;
+}
+
+type Fields = Readonly<Record<string, string>>;
+type ReadFile = (path: string) => Buffer;
+
 interface Named {
   readonly name: string;
-  readonly cluster?: Readonly<Record<string, string>>;
-  readonly user?: Readonly<Record<string, string>>;
+  readonly cluster?: Fields;
+  readonly user?: Fields;
   readonly context?: { readonly cluster?: string; readonly user?: string };
 }
 
@@ -26,29 +34,37 @@ interface Named {
  * Reads the server URL and credentials from a kubeconfig, using `readFile` for the files that it references. Throws an Error if the
  * kubeconfig contains no server.
  */
-export function remoteOf(kubeconfig: string, readFile: (path: string) => Buffer): Remote {
-  const config = parse(kubeconfig) as Record<string, unknown> | null;
-  const list = (name: string) => (config?.[name] ?? []) as readonly Named[];
-  const context = list('contexts').find(({ name }) => name === config?.['current-context'])?.context;
-  const cluster =
-    (list('clusters').find(({ name }) => name === context?.cluster) ?? list('clusters')[0])?.cluster ?? {};
-  const user = (list('users').find(({ name }) => name === context?.user) ?? list('users')[0])?.user ?? {};
-  const content = (from: Readonly<Record<string, string>>, field: string) => {
-    const data = from[`${field}-data`];
-    if (data !== undefined) return Buffer.from(data, 'base64');
-    const path = from[field];
-    return path === undefined ? undefined : readFile(path);
-  };
+export function remoteOf(kubeconfig: string, readFile: ReadFile): Remote {
+  const { clusters, users, context } = readKubeconfig(kubeconfig);
+  const cluster = (clusters.find(({ name }) => name === context?.cluster) ?? clusters[0])?.cluster ?? {};
+  const user = (users.find(({ name }) => name === context?.user) ?? users[0])?.user ?? {};
   const url = cluster['server'];
   if (url === undefined) throw new Error('the kubeconfig does not specify a server');
+  const ca = contentOf(cluster, 'certificate-authority', readFile);
+  return { url, ca, ...credentialsOf(user, readFile), serverName: cluster['tls-server-name'] };
+}
+
+/** Returns the clusters, the users and the current context of a kubeconfig. */
+export function readKubeconfig(text: string) {
+  const config = parse(text) as Record<string, unknown> | null;
+  const list = (name: string) => (config?.[name] ?? []) as readonly Named[];
+  const context = list('contexts').find(({ name }) => name === config?.['current-context'])?.context;
+  return { clusters: list('clusters'), users: list('users'), context };
+}
+
+export function credentialsOf(user: Fields, readFile: ReadFile): Credentials {
   return {
-    url,
-    ca: content(cluster, 'certificate-authority'),
-    cert: content(user, 'client-certificate'),
-    key: content(user, 'client-key'),
-    token: user['token'],
-    serverName: cluster['tls-server-name'],
+    cert: contentOf(user, 'client-certificate', readFile),
+    key: contentOf(user, 'client-key', readFile),
+    token: user['token'] ?? contentOf(user, 'tokenFile', readFile)?.toString().trim(),
+    ...(user['username'] !== undefined && { auth: `${user['username']}:${user['password'] ?? ''}` }),
   };
+}
+
+function contentOf(from: Fields, field: string, readFile: ReadFile): Buffer | undefined {
+  const [data, path] = [from[`${field}-data`], from[field]];
+  if (data !== undefined) return Buffer.from(data, 'base64');
+  return path === undefined ? undefined : readFile(path);
 }
 
 export function remoteOfFile(path: string): Remote {
@@ -115,6 +131,7 @@ export class JsonClient {
         ...(text === undefined ? {} : { 'content-type': 'application/json' }),
         ...(this.#remote.token === undefined ? {} : { authorization: `Bearer ${this.#remote.token}` }),
       },
+      auth: this.#remote.auth,
       signal: AbortSignal.timeout(timeoutMs),
       maxHeaderSize: HEADER_BYTES_MAX,
     };

@@ -1,14 +1,19 @@
 import { createPublicKey } from 'node:crypto';
-import { Secret, ServiceAccount } from '@kubelab/api';
-import type { Clock } from '@kubelab/component-base';
+import { type KubeObject, objectKey, Secret, ServiceAccount } from '@kubelab/api';
+import { type Clock, rfc3339 } from '@kubelab/component-base';
 import { serviceAccountGroups, serviceAccountUserName } from '../core/user.ts';
-import type { Lookup } from '../registry/lookup.ts';
+import { type Lookup, served } from '../registry/lookup.ts';
+import type { Objects } from '../registry/objects.ts';
 import type { FoundToken, TokenAuthenticator } from './authenticator.ts';
 import { type VerificationKey, verificationKey, verifyToken } from './token-keys.ts';
 
 const ISSUER = 'kubernetes/serviceaccount';
 const CLAIM = 'kubernetes.io/serviceaccount/';
 const TOKEN_KEY = 'token';
+const LAST_USED = 'kubernetes.io/legacy-token-last-used';
+const INVALID_SINCE = 'kubernetes.io/legacy-token-invalid-since';
+const AUTO_GENERATED =
+  'Use tokens from the TokenRequest API or manually created secret-based tokens instead of auto-generated secret-based tokens.';
 
 export interface LegacyTokensOptions {
   /** Public keys (PEM) to verify tokens. */
@@ -16,6 +21,7 @@ export interface LegacyTokensOptions {
   /** The API server's own audiences. Legacy tokens contain no audiences, and are valid for these. */
   readonly audiences: readonly string[];
   readonly lookup: Lookup;
+  readonly objects: Objects;
   readonly clock: Clock;
 }
 
@@ -64,10 +70,30 @@ export class LegacyServiceAccountTokens implements TokenAuthenticator {
     const account = await lookup.fresh(
       ServiceAccount,
       `${namespace}/${name}`,
-      ({ metadata }) => metadata.uid === uid,
+      ({ metadata }) => metadata.uid === uid && metadata.deletionTimestamp === undefined,
     );
     if (secret === undefined || account === undefined) return undefined;
+    await this.#recordUse(secret);
+    if (secret.metadata.labels?.[INVALID_SINCE]) return undefined;
     const groups = serviceAccountGroups(namespace);
-    return { user: { name: user, uid, groups, extra: {} }, audiences: good };
+    const isGenerated = account.secrets?.some((listed) => listed.name === secret.metadata.name) === true;
+    const warning = isGenerated ? AUTO_GENERATED : undefined;
+    return { user: { name: user, uid, groups, extra: {} }, audiences: good, warning };
+  }
+
+  /** Labels the Secret with today's date, so that administrators can find the tokens that are no longer used. */
+  async #recordUse(secret: Secret): Promise<void> {
+    const { objects, clock } = this.#options;
+    const today = rfc3339(clock.now()).slice(0, 10);
+    const isRecorded = ({ metadata }: KubeObject) => (metadata.labels?.[LAST_USED] ?? '') >= today;
+    if (isRecorded(secret)) return;
+    const updating = objects.update(served(Secret), objectKey(secret), (current) => {
+      if (current === undefined || isRecorded(current.object)) return { type: 'none' };
+      const object = current.copy();
+      object.metadata.labels = { ...object.metadata.labels, [LAST_USED]: today };
+      return { type: 'put', object };
+    });
+    // The token is valid even if the label cannot be written.
+    await updating.catch((err: unknown) => objects.log.warn('cannot record the use of a token', { err }));
   }
 }

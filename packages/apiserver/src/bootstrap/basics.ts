@@ -34,7 +34,7 @@ const PRIORITY_CLASSES = [
 /** The name of the ServiceCIDR object for `--service-cluster-ip-range`. */
 const DEFAULT_SERVICE_CIDR = 'kubernetes';
 
-/** Returns the objects that every cluster needs: namespaces, priority classes, priority levels and the ServiceCIDR. */
+/** Returns the objects that every cluster needs: namespaces, priority classes, priority levels and so on. */
 export function wantedBasics(context: Context<ApiServerFlags>): Wanted[] {
   return [
     ...SYSTEM_NAMESPACES.map(wantedNamespace),
@@ -44,6 +44,7 @@ export function wantedBasics(context: Context<ApiServerFlags>): Wanted[] {
       wanted(PriorityClass, { ...named(PriorityClass, name), ...rest, globalDefault: false }),
     ),
     wantedServiceCidr(context),
+    wantedTokenTracking(context),
   ];
 }
 
@@ -71,6 +72,13 @@ export function wantedServiceCidr({ flags, clock }: Context<ApiServerFlags>): Wa
       ? { ...stored, spec: { cidrs } }
       : undefined,
   );
+}
+
+/** Returns the ConfigMap that records since when the use of legacy service account tokens has been tracked. */
+function wantedTokenTracking({ clock }: Context<unknown>): Wanted {
+  const object = named(ConfigMap, 'kube-apiserver-legacy-service-account-token-tracking');
+  const data = { since: rfc3339(clock.now()).slice(0, 10) };
+  return wanted(ConfigMap, { ...object, metadata: { ...object.metadata, namespace: 'kube-system' }, data });
 }
 
 export interface Authorities {

@@ -1,5 +1,6 @@
 import { metricsText } from '@kubelab/component-base';
 import type { AdmissionMetrics } from '../admission/metrics.ts';
+import type { Authenticator } from '../authn/authenticator.ts';
 import type { Context } from '../context.ts';
 import type { FlowController } from '../flow-control/flow-controller.ts';
 import { RequestMetrics } from '../metrics.ts';
@@ -8,6 +9,7 @@ import type { Storage } from '../registry/create-storage.ts';
 interface MetricsDeps extends Context<unknown>, Storage {
   readonly limiter: FlowController;
   readonly admissionMetrics: AdmissionMetrics;
+  readonly authenticator: Authenticator;
 }
 
 /** Creates all metrics that `/metrics` exposes. */
@@ -17,6 +19,7 @@ export function createMetrics({
   features,
   limiter,
   admissionMetrics,
+  authenticator,
 }: MetricsDeps): RequestMetrics {
   const metrics = new RequestMetrics(({ group, version, resource, subresource }) => {
     const found = served.find(group, version, resource);
@@ -26,6 +29,7 @@ export function createMetrics({
     );
   });
   metrics.append(admissionMetrics);
+  metrics.append({ text: () => metricsText(authenticator.metrics.flatMap((read) => read())) });
   metrics.append({ text: () => metricsText([features.metrics]) });
   metrics.gauge('apiserver_current_inflight_requests', 'Requests under way.', () => ({
     'request_kind="readOnly"': limiter.readOnly,

@@ -1,4 +1,5 @@
-import { UsageError } from '@kubelab/component-base';
+import { readFileSync } from 'node:fs';
+import { errorMessage, UsageError } from '@kubelab/component-base';
 import { parse } from '../../parse-yaml.ts';
 import type { Authenticator } from '../../authn/authenticator.ts';
 import type { Context } from '../../context.ts';
@@ -6,27 +7,47 @@ import { followFile, ofFlag, readIfGiven, readText } from '../../flag-files.ts';
 import type { OidcFlags } from './flags.ts';
 import { type Authentication, authenticationOf } from './jwt-config.ts';
 import type { JwtIssuer } from './jwt-issuer.ts';
-import { OidcIssuers } from './oidc.ts';
+import { ConfigurationMetrics } from './metrics.ts';
+import { ALGORITHMS, OidcIssuers } from './oidc.ts';
+
+const RETRY_MS = 10_000;
 
 /** Makes the authenticator accept ID tokens from the configured issuers, and reloads `--authentication-config` when it changes. */
 export function addIssuers(authenticator: Authenticator, context: Context<OidcFlags>): void {
-  const { flags } = context;
+  const { flags, clock, log, signal } = context;
   const issuers = new OidcIssuers(context);
   const anonymousByFlag = authenticator.anonymous;
   const use = ({ jwtIssuers, anonymous }: Authentication) => {
     if (jwtIssuers.some(({ issuer }) => 'egressSelectorType' in issuer))
-      context.log.warn('egressSelectorType has no effect in kubelab: issuers are reached directly');
+      log.warn('egressSelectorType has no effect in kubelab: issuers are reached directly');
     issuers.use(jwtIssuers);
     authenticator.anonymous = anonymous ?? anonymousByFlag;
   };
   use(ofFlag('authentication-config', () => readAuthentication(flags)));
   authenticator.tokens.push(issuers);
+  authenticator.metrics.push(() => issuers.metrics);
   const path = flags['authentication-config'];
   if (path === undefined) return;
-  followFile(
-    { path, what: 'authentication configuration', apply: () => use(readAuthentication(flags)) },
-    context,
-  );
+
+  const metrics = new ConfigurationMetrics(readFileSync(path, 'utf8'), clock);
+  authenticator.metrics.push(() => metrics.families);
+  // A configuration is only used once its new issuers respond, so that a typo in a URL cannot lock users out.
+  const apply = async (text: string) => {
+    const config = await metrics.countingFailure(() => readAuthentication(flags));
+    let problem = await metrics
+      .countingFailure(() => issuers.discover(config.jwtIssuers))
+      .catch(errorMessage);
+    if (problem !== undefined)
+      log.error('a new issuer does not respond, keeping the previous ones', { err: problem });
+    while (problem !== undefined) {
+      await clock.sleep(RETRY_MS, signal);
+      if (readFileSync(path, 'utf8') !== text) throw new Error(problem);
+      problem = await issuers.discover(config.jwtIssuers).catch(errorMessage);
+    }
+    use(config);
+    metrics.reloaded(text);
+  };
+  followFile({ path, what: 'authentication configuration', apply }, context);
 }
 
 function readAuthentication(flags: OidcFlags): Authentication {
@@ -58,8 +79,12 @@ function issuerOfFlags(flags: OidcFlags): JwtIssuer | undefined {
   // default.
   const prefix = flags['oidc-username-prefix'] || (claim === 'email' ? '-' : `${url}#`);
   const groups = flags['oidc-groups-claim'];
+  const algorithms = flags['oidc-signing-algs'];
+  const unknown = algorithms?.find((name) => !ALGORITHMS.includes(name));
+  if (unknown !== undefined)
+    throw new UsageError(`oidc: unsupported signing alg: ${JSON.stringify(unknown)}`);
   return {
-    issuer: { url, audiences: [clientId], certificateAuthority },
+    issuer: { url, audiences: [clientId], certificateAuthority, algorithms },
     claimValidationRules: flags['oidc-required-claim'].map((pair) => {
       const equals = pair.indexOf('=');
       if (equals < 1) throw new Error(`oidc-required-claim: expected key=value, got ${JSON.stringify(pair)}`);

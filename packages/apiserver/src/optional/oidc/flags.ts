@@ -22,6 +22,10 @@ export const FLAGS = {
   },
   'oidc-groups-claim': { type: 'string', description: "the claim with the user's groups" },
   'oidc-groups-prefix': { type: 'string', default: '', description: 'the prefix of group names' },
+  'oidc-signing-algs': {
+    type: 'list',
+    description: 'the accepted signature algorithms, such as RS256; by default all asymmetric ones',
+  },
   'oidc-required-claim': {
     type: 'list',
     default: [],

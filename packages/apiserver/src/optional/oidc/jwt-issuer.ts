@@ -6,6 +6,8 @@ export interface JwtIssuer {
     readonly certificateAuthority?: string | undefined;
     readonly audiences: readonly string[];
     readonly audienceMatchPolicy?: string | undefined;
+    /** The accepted signature algorithms, from `--oidc-signing-algs`. By default, all asymmetric ones are accepted. */
+    readonly algorithms?: readonly string[] | undefined;
   };
   readonly claimValidationRules?: readonly {
     readonly claim?: string;

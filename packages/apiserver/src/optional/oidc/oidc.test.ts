@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { test, type TestContext } from 'node:test';
+import { eventually, FakeClock } from '@kubelab/component-base/testing';
 import { createAuthority, issueCertificate } from '@kubelab/pki';
 import { exportJWK, generateKeyPair, SignJWT } from 'jose';
 import { fileWith } from '../../testing/files.ts';
@@ -140,4 +142,47 @@ test('an AuthenticationConfiguration maps claims with expressions, and errors na
 test('--oidc-issuer-url and --oidc-client-id must be set together', async () => {
   for (const name of ['oidc-issuer-url', 'oidc-client-id'])
     await assert.rejects(Harness.start({ flags: { [name]: 'x' } }), /must be specified together/);
+});
+
+test('--oidc-signing-algs limits the algorithms, and the ID of a token is recorded', async (t) => {
+  const { url, ca, sign } = await startIssuer(t);
+  const whoWith = async (algorithm: string) => {
+    const flags = { 'oidc-issuer-url': url, 'oidc-client-id': 'lab', 'oidc-ca-file': fileWith(ca) };
+    const api = await Harness.start({ flags: { ...flags, 'oidc-signing-algs': algorithm } });
+    t.after(() => api.stop());
+    return whoIs(api, { token: await sign({ sub: 'ann', jti: '7' }) });
+  };
+  assert.equal(await whoWith('RS256'), 401);
+  assert.deepEqual((await whoWith('ES256')).extra, {
+    'authentication.kubernetes.io/credential-id': ['JTI=7'],
+  });
+});
+
+test('a changed configuration is not used while its new issuer does not respond, and reloads are counted', async (t) => {
+  const { url, ca, sign } = await startIssuer(t);
+  const configOf = (issuerUrl: string, prefix: string) =>
+    JSON.stringify({
+      apiVersion: 'apiserver.config.k8s.io/v1',
+      kind: 'AuthenticationConfiguration',
+      jwt: [
+        {
+          issuer: { url: issuerUrl, certificateAuthority: ca, audiences: ['lab'] },
+          claimMappings: { username: { claim: 'sub', prefix } },
+        },
+      ],
+    });
+  const [file, clock] = [fileWith(configOf(url, 'old:')), new FakeClock(Date.now())];
+  const api = await Harness.start({ flags: { 'authentication-config': file }, clock });
+  t.after(() => api.stop());
+  const nameAfter = async (config: string, status: string) => {
+    writeFileSync(file, config);
+    await eventually(`a reload with the status ${status}`, async () => {
+      await clock.advance(10_000);
+      return new RegExp(`reloads_total{.*status="${status}"} 1`).test((await api.ask('GET /metrics')).text);
+    });
+    return (await whoIs(api, { token: await sign({ sub: 'ann' }) })).username;
+  };
+  assert.equal(await nameAfter(configOf(`${url}/typo`, 'new:'), 'failure'), 'old:ann');
+  assert.equal(await nameAfter(configOf(url, 'new:'), 'success'), 'new:ann');
+  assert.match((await api.ask('GET /metrics')).text, /jwks_fetch_last_key_set_info{.*} 1/);
 });

@@ -1,19 +1,32 @@
+import { semanticEqual } from '@kubelab/api';
 import { EvaluationError, fromJson, type Program, toJson } from '@kubelab/cel';
-import { type Clock, errorMessage, type Logger } from '@kubelab/component-base';
+import { type Clock, errorMessage, type Logger, type MetricFamily } from '@kubelab/component-base';
 import type { JSONWebKeySet, JWTPayload } from 'jose';
 import type { Context } from '../../context.ts';
 import type { User } from '../../core/user.ts';
-import type { FoundToken, TokenAuthenticator } from '../../authn/authenticator.ts';
+import { CREDENTIAL_ID, type FoundToken, type TokenAuthenticator } from '../../authn/authenticator.ts';
 import { JsonClient } from '../../authn/json-client.ts';
 import type { ClaimOrExpression, JwtIssuer } from './jwt-issuer.ts';
 import { CLAIMS, USER } from './jwt-problems.ts';
+import { hashOf, metric } from './metrics.ts';
 
 const TIMEOUT_MS = 10_000;
 /** The minimum interval between fetches of the issuer's keys, even if tokens contain unknown key IDs. */
 const REFETCH_PAUSE_MS = 10_000;
 /** How far the issuer's clock may be ahead, as in upstream. */
 const NOT_BEFORE_LEEWAY_SECONDS = 300;
-const ALGORITHMS = ['RS256', 'RS384', 'RS512', 'ES256', 'ES384', 'ES512', 'PS256', 'PS384', 'PS512', 'EdDSA'];
+export const ALGORITHMS = [
+  'RS256',
+  'RS384',
+  'RS512',
+  'ES256',
+  'ES384',
+  'ES512',
+  'PS256',
+  'PS384',
+  'PS512',
+  'EdDSA',
+];
 
 type OidcDeps = Pick<Context<unknown>, 'clock' | 'log'>;
 
@@ -28,7 +41,22 @@ export class OidcIssuers implements TokenAuthenticator {
 
   /** Replaces the issuers. Throws an Error if an expression does not compile, in which case the previous issuers stay in use. */
   use(issuers: readonly JwtIssuer[]): void {
-    this.#issuers = issuers.map((issuer) => new OidcTokens(issuer, this.#deps));
+    this.#issuers = issuers.map((issuer) => this.#inUse(issuer) ?? new OidcTokens(issuer, this.#deps));
+  }
+
+  /** Throws an Error if the discovery document of an issuer that is not in use yet cannot be read. */
+  async discover(issuers: readonly JwtIssuer[]): Promise<void> {
+    const isNew = ({ issuer }: JwtIssuer) =>
+      !this.#issuers.some(({ config }) => semanticEqual(config.issuer, issuer));
+    await Promise.all(issuers.filter(isNew).map((issuer) => new OidcTokens(issuer, this.#deps).keysUrl()));
+  }
+
+  get metrics(): MetricFamily[] {
+    return this.#issuers.flatMap((issuer) => issuer.metrics);
+  }
+
+  #inUse(issuer: JwtIssuer): OidcTokens | undefined {
+    return this.#issuers.find(({ config }) => semanticEqual(config, issuer));
   }
 
   async authenticate(token: string): Promise<FoundToken | undefined> {
@@ -46,17 +74,20 @@ export class OidcIssuers implements TokenAuthenticator {
  *   S1 only signatures by the issuer's published keys are accepted, and only with asymmetric algorithms
  */
 export class OidcTokens implements TokenAuthenticator {
-  readonly #config: JwtIssuer;
+  readonly config: JwtIssuer;
   readonly #client: JsonClient;
   readonly #clock: Clock;
   readonly #log: Logger;
   readonly #mapping: Mapping;
   #keys: Promise<JSONWebKeySet> | undefined;
   #fetchedMs = Number.NEGATIVE_INFINITY;
+  #keysHash: string | undefined;
+  /** The times of the last successful and the last failed fetch of the keys, in seconds since 1970. */
+  readonly #fetches = new Map<'success' | 'failure', number>();
 
   /** Throws an Error if an expression does not compile. */
   constructor(config: JwtIssuer, { clock, log }: OidcDeps) {
-    this.#config = config;
+    this.config = config;
     this.#client = new JsonClient({ url: config.issuer.url, ca: config.issuer.certificateAuthority });
     this.#clock = clock;
     this.#log = log;
@@ -67,7 +98,7 @@ export class OidcTokens implements TokenAuthenticator {
     const { decodeJwt, errors } = await import('jose');
     try {
       // Ignore a token from another issuer. This check does not contact the configured issuer.
-      if (decodeJwt(token).iss !== this.#config.issuer.url) return undefined;
+      if (decodeJwt(token).iss !== this.config.issuer.url) return undefined;
       const payload = await this.#verify(token);
       return { user: this.#mapping.userOf(payload), audiences: undefined };
     } catch (error) {
@@ -80,7 +111,7 @@ export class OidcTokens implements TokenAuthenticator {
       )
         throw error;
       this.#log.debug('rejected an ID token', {
-        issuer: this.#config.issuer.url,
+        issuer: this.config.issuer.url,
         reason: errorMessage(error),
       });
       return undefined;
@@ -102,11 +133,11 @@ export class OidcTokens implements TokenAuthenticator {
 
   async #verifyWithKeys(token: string): Promise<JWTPayload> {
     const { createLocalJWKSet, errors, jwtVerify } = await import('jose');
-    const { url, audiences } = this.#config.issuer;
+    const { url, audiences, algorithms = ALGORITHMS } = this.config.issuer;
     const demands = {
       issuer: url,
       audience: [...audiences],
-      algorithms: ALGORITHMS,
+      algorithms: [...algorithms],
       requiredClaims: ['exp'],
       currentDate: new Date(this.#clock.now()),
       clockTolerance: NOT_BEFORE_LEEWAY_SECONDS,
@@ -140,20 +171,48 @@ export class OidcTokens implements TokenAuthenticator {
   }
 
   async #fetchKeys(): Promise<JSONWebKeySet> {
-    const { url, discoveryURL } = this.#config.issuer;
     try {
-      const at = discoveryURL ?? `${url.replace(/\/$/, '')}/.well-known/openid-configuration`;
-      const found = (await this.#client.ask(TIMEOUT_MS, undefined, at)) as {
-        issuer?: string;
-        jwks_uri?: string;
-      };
-      if (found.issuer !== url)
-        throw new Error(`the discovery document has the wrong issuer ${JSON.stringify(found.issuer)}`);
-      return (await this.#client.ask(TIMEOUT_MS, undefined, found.jwks_uri)) as JSONWebKeySet;
+      const text = await this.#client.send(TIMEOUT_MS, undefined, await this.keysUrl());
+      const keys = JSON.parse(text) as JSONWebKeySet;
+      this.#keysHash = hashOf(text);
+      this.#fetches.set('success', this.#clock.now() / 1000);
+      return keys;
     } catch (error) {
-      this.#log.warn('failed to fetch the keys of the OIDC issuer', { issuer: url, err: error });
+      this.#fetches.set('failure', this.#clock.now() / 1000);
+      this.#log.warn('failed to fetch the keys of the OIDC issuer', {
+        issuer: this.config.issuer.url,
+        err: error,
+      });
       throw new ClaimError('the keys of the issuer are not available');
     }
+  }
+
+  /** Reads the URL of the issuer's keys from its discovery document. */
+  async keysUrl(): Promise<string | undefined> {
+    const { url, discoveryURL } = this.config.issuer;
+    const at = discoveryURL ?? `${url.replace(/\/$/, '')}/.well-known/openid-configuration`;
+    const found = (await this.#client.ask(TIMEOUT_MS, undefined, at)) as {
+      issuer?: string;
+      jwks_uri?: string;
+    };
+    if (found.issuer !== url)
+      throw new Error(`the discovery document has the wrong issuer ${JSON.stringify(found.issuer)}`);
+    return found.jwks_uri;
+  }
+
+  get metrics(): MetricFamily[] {
+    const issuer = { jwt_issuer_hash: hashOf(this.config.issuer.url) };
+    const times = [...this.#fetches].map(([result, value]) => ({ labels: { ...issuer, result }, value }));
+    const keys =
+      this.#keysHash === undefined ? [] : [{ labels: { hash: this.#keysHash, ...issuer }, value: 1 }];
+    return [
+      metric(
+        'jwt_authenticator_jwks_fetch_last_timestamp_seconds',
+        'When the keys were last fetched.',
+        times,
+      ),
+      metric('jwt_authenticator_jwks_fetch_last_key_set_info', 'The hash of the keys in use.', keys),
+    ];
   }
 }
 
@@ -188,18 +247,20 @@ class Mapping {
       if (!holds) throw new ClaimError(message ?? `claim ${claim ?? expression} failed validation`);
     }
     const name = this.#text(claimMappings.username, claims);
-    if (!name) throw new ClaimError('the token has no user name');
+    if (name === '' && claimMappings.username.expression) throw new ClaimError('the user name is empty');
     const isVerified = claims['email_verified'] ?? true;
     if (claimMappings.username.claim === 'email' && isVerified !== true)
       throw new ClaimError('the e-mail address is not verified');
-    const uid = claimMappings.uid && this.#text(claimMappings.uid, claims);
+    const { uid: ofUid } = claimMappings;
+    const uid = ofUid?.claim || ofUid?.expression ? this.#text(ofUid, claims) : undefined;
     const groups = claimMappings.groups === undefined ? [] : this.#texts(claimMappings.groups, claims);
-    const extra = Object.fromEntries(
-      (claimMappings.extra ?? []).map(({ key, valueExpression }) => [
-        key,
-        textsOf(this.#value(valueExpression, claims)),
-      ]),
-    );
+    const extra: Record<string, string[]> = {};
+    if (typeof claims['jti'] === 'string' && claims['jti'] !== '')
+      extra[CREDENTIAL_ID] = [`JTI=${claims['jti']}`];
+    for (const { key, valueExpression } of claimMappings.extra ?? []) {
+      const values = textsOf(this.#value(valueExpression, claims));
+      if (values.length > 0) extra[key] = values;
+    }
     const user: User = { name, uid, groups, ...(Object.keys(extra).length === 0 ? {} : { extra }) };
     const seen = { username: name, uid: uid ?? '', groups, extra };
     for (const { expression, message } of userValidationRules) {
@@ -210,9 +271,8 @@ class Mapping {
   }
 
   /** Returns the prefixed value of a claim or expression. Throws a ClaimError if the value is not a single string. */
-  #text({ claim, prefix = '', expression }: ClaimOrExpression, claims: Claims): string | undefined {
+  #text({ claim, prefix = '', expression }: ClaimOrExpression, claims: Claims): string {
     const found = expression ? this.#value(expression, claims) : claims[claim ?? ''];
-    if (found === undefined || found === null || found === '') return undefined;
     if (typeof found !== 'string') throw new ClaimError(`${claim ?? expression} is not a string`);
     return prefix + found;
   }
@@ -230,5 +290,5 @@ class Mapping {
 
 function textsOf(value: unknown): string[] {
   if (typeof value === 'string') return value === '' ? [] : [value];
-  return Array.isArray(value) ? value.filter((one) => typeof one === 'string') : [];
+  return Array.isArray(value) ? value.filter((one) => typeof one === 'string' && one !== '') : [];
 }
