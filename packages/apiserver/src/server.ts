@@ -107,7 +107,7 @@ function createParts(flags: ApiServerFlags, deps: Required<ApiServerDeps>, relea
 
   // 5. Handlers for resource verbs, and support for custom resources.
   const handlers = {
-    ...reviewHandlers({ authenticator, authorizer }),
+    ...reviewHandlers({ authenticator, authorizer, admission }),
     ...componentStatusHandlers(base),
     ...subresourceHandlers({ ...base, registry, kubelets, tokens, audiences: authenticator.audiences }),
   };
@@ -121,7 +121,7 @@ function createParts(flags: ApiServerFlags, deps: Required<ApiServerDeps>, relea
 
   // 6. Observability: health, discovery, metrics, the audit log and traces.
   const address = advertiseAddress(flags);
-  const metrics = createMetrics({ ...base, limiter, admissionMetrics });
+  const metrics = createMetrics({ ...base, limiter, admissionMetrics, authenticator });
   const routes = nonResourceRoutes({ ...base, address, state, metrics, limiter, tokens, aggregator });
   const audit = createAudit(base);
   const ring = flags.tracing ? new TraceRing(clock.now().toString(36)) : undefined;
@@ -277,7 +277,7 @@ export class ApiServer {
     const { store, objects, masterService, aggregator, workers, state, signal, log } = this.#parts;
     await ensureAll(objects, [
       ...wantedBasics(this.#parts),
-      ...wantedPolicy(),
+      ...wantedPolicy(this.lookup),
       ...wantedAuthentication(this.authorities),
     ]);
     state.done.add('defaultObjects');

@@ -40,13 +40,12 @@ export async function changeThrough(view: Attributes, patched: KubeObject): Prom
  * version.
  */
 async function converted(
-  { resource: from, subresource, operation }: Attributes,
+  attributes: Attributes,
   object: KubeObject | undefined,
   to: ServedResource,
 ): Promise<KubeObject | undefined> {
-  const view = from.subresources.find(({ name }) => name === subresource);
-  const isOwnKind = operation !== 'CONNECT' && (view === undefined || view.schema === from.schema);
-  if (object === undefined || !isOwnKind) return object;
+  const from = attributes.resource;
+  if (object === undefined || !hasOwnKind(attributes)) return object;
   const copy = structuredClone(object);
   const stored = from.conversion === undefined ? copy : await from.conversion.toStored(copy);
   return to.conversion === undefined ? stored : (await to.conversion.fromStored([stored]))[0];
@@ -55,12 +54,17 @@ async function converted(
 /**
  * Canonicalizes the object that a webhook or policy returned and applies defaults. Then overwrites the request's object with it, in place.
  */
-function changeTo({ object, resource, subresource }: Attributes, patched: KubeObject): void {
+function changeTo(attributes: Attributes, patched: KubeObject): void {
+  const { object, resource } = attributes;
   if (object === undefined) return;
-  const view = resource.subresources.find(({ name }) => name === subresource);
-  const isOwnKind = view?.schema === undefined || view.schema === resource.schema;
-  const shaped = isOwnKind ? conformObject(resource, patched).object : patched;
-  if (isOwnKind) applyDefaults(resource, shaped);
+  const shaped = hasOwnKind(attributes) ? conformObject(resource, patched).object : patched;
+  if (hasOwnKind(attributes)) applyDefaults(resource, shaped);
   for (const key of Object.keys(object)) delete (object as unknown as Record<string, unknown>)[key];
   Object.assign(object, shaped);
+}
+
+/** Whether the request's body is an object of the resource's kind, as opposed to a Scale or the options of a connection. */
+function hasOwnKind({ resource, subresource, operation }: Attributes): boolean {
+  const view = resource.subresources.find(({ name }) => name === subresource);
+  return operation !== 'CONNECT' && (view === undefined || view.schema === resource.schema);
 }

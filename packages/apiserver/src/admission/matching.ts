@@ -34,6 +34,11 @@ export function isExempt({ resource }: Attributes): boolean {
   return resource.group === 'admissionregistration.k8s.io';
 }
 
+/** Whether the request is a review of a token or of permissions. Policies do not apply to those, because a mistake could lock everyone out. */
+export function isReview({ resource }: Attributes): boolean {
+  return resource.group === 'authentication.k8s.io' || resource.group === 'authorization.k8s.io';
+}
+
 /**
  * Returns the API version of the resource that matches the rules: the requested version or an equivalent one. Returns undefined if none
  * matches. Throws 404 if the namespace selector needs a namespace that does not exist.

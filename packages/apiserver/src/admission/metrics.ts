@@ -1,5 +1,7 @@
+import { metricsText } from '@kubelab/component-base';
 import { Histogram } from '../core/histogram.ts';
 import type { Attributes } from './plugin.ts';
+import { PodSecurityMetrics } from './pod-security/metrics.ts';
 
 const BUCKETS_SECONDS = [0.005, 0.025, 0.1, 0.5, 1, 2.5, 10, 25];
 const PREFIX = 'apiserver';
@@ -11,6 +13,7 @@ export type RejectionCause = 'no_error' | 'calling_webhook_error' | 'apiserver_i
 
 /** Metrics for webhook calls, webhook rejections and policy results, with upstream's names. */
 export class AdmissionMetrics {
+  readonly podSecurity = new PodSecurityMetrics();
   readonly #counters = new Map<string, Map<string, number>>();
   readonly #durations = new Map<string, Histogram>();
 
@@ -74,7 +77,7 @@ export class AdmissionMetrics {
     );
   }
 
-  /** Returns the metrics in the Prometheus text format, or an empty string if nothing has been recorded yet. */
+  /** Returns the metrics in the Prometheus text format. */
   text(): string {
     const lines: string[] = [];
     for (const [name, samples] of this.#counters) {
@@ -88,7 +91,7 @@ export class AdmissionMetrics {
     if (this.#durations.size > 0)
       lines.push(`# HELP ${duration} Webhook call latency in seconds.`, `# TYPE ${duration} histogram`);
     for (const [labels, series] of this.#durations) lines.push(series.text(duration, labels));
-    return lines.length === 0 ? '' : `${lines.join('\n')}\n`;
+    return [...lines, metricsText(this.podSecurity.families)].join('\n');
   }
 
   #count(name: string, labels: string): void {

@@ -1,5 +1,6 @@
 import { errors, Namespace } from '@kubelab/api';
 import type { Lookup } from '../registry/lookup.ts';
+import { isReview } from './matching.ts';
 import { type AdmissionPlugin, type Attributes, isCore, refused } from './plugin.ts';
 
 /** Namespaces that the cluster needs, and that cannot be deleted. */
@@ -17,7 +18,7 @@ export function namespaceLifecycle(lookup: Lookup): AdmissionPlugin {
         }
         return;
       }
-      if (!resource.namespaced || operation !== 'CREATE') return;
+      if (!resource.namespaced || operation !== 'CREATE' || isReview(attributes)) return;
       const found = lookup.get(Namespace, namespace) ?? (await lookup.fresh(Namespace, namespace));
       if (found === undefined) throw errors.notFound(Namespace, namespace);
       if (found.metadata.deletionTimestamp !== undefined) throw terminating(attributes);

@@ -2,6 +2,7 @@ import { type ApiError, errors, type KubeObject, type Pod, type StatusCause } fr
 import type { ServedResource } from '@kubelab/api/server';
 import type { User } from '../core/user.ts';
 import type { Amendment } from '../registry/objects.ts';
+import type { ManagedFields } from '../registry/ownership.ts';
 import type { RequestTracer } from '../trace/request-tracer.ts';
 import { Round } from './round.ts';
 
@@ -32,6 +33,8 @@ export interface Attributes {
   /** The original request, if these attributes were converted to another version of the resource. */
   readonly requested?: Attributes;
   readonly tracer?: RequestTracer | undefined;
+  /** Access to the managed fields that the write will store, which are not part of `object`. */
+  owners?: { entries(): ManagedFields; replace(entries: ManagedFields): void };
 }
 
 /**

@@ -89,7 +89,9 @@ export const PLUGINS: readonly Entry[] = [
   off('ImagePolicyWebhook', ({ clock, configuration }) =>
     imagePolicyWebhook(clock, configuration.imagePolicy),
   ),
-  on('PodSecurity', ({ lookup, configuration }) => podSecurity(lookup, configuration.podSecurity)),
+  on('PodSecurity', ({ lookup, configuration, admissionMetrics }) =>
+    podSecurity(lookup, configuration.podSecurity, admissionMetrics.podSecurity),
+  ),
   off('PodNodeSelector', ({ lookup }) => podNodeSelector(lookup)),
   on('Priority', ({ lookup }) => priorityAdmission(lookup)),
   on('DefaultTolerationSeconds', ({ flags }) => defaultTolerationSeconds(flags)),
@@ -128,9 +130,13 @@ export const PLUGINS: readonly Entry[] = [
   },
   on('PodResizeValidator', ({ lookup }) => podResizeValidator(lookup)),
   { ...on('MutatingAdmissionPolicy', mutatingPolicies), feature: 'MutatingAdmissionPolicy' },
-  on('MutatingAdmissionWebhook', mutatingWebhooks),
+  on('MutatingAdmissionWebhook', (deps) =>
+    mutatingWebhooks({ ...deps, credentials: deps.configuration.mutatingCredentials }),
+  ),
   on('ValidatingAdmissionPolicy', validatingPolicies),
-  on('ValidatingAdmissionWebhook', validatingWebhooks),
+  on('ValidatingAdmissionWebhook', (deps) =>
+    validatingWebhooks({ ...deps, credentials: deps.configuration.validatingCredentials }),
+  ),
   on('ResourceQuota', resourceQuotaAdmission),
   off('AlwaysDeny', () => alwaysDeny),
 ];

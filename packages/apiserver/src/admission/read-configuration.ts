@@ -5,6 +5,7 @@ import { type EventLimit, eventLimitsOf } from './event-rate-limit.ts';
 import { type ImagePolicyConfig, imagePolicyConfigOf } from './image-policy-webhook.ts';
 import type { PodSecurityDefaults } from './pod-security/policy.ts';
 import { type PodTolerationDefaults, podTolerationDefaultsOf } from './pod-toleration-restriction.ts';
+import { type WebhookCredentials, webhookCredentialsOf } from './webhooks/credentials.ts';
 
 /** Per-plugin configuration from `--admission-control-config-file`. */
 export interface AdmissionConfiguration {
@@ -12,6 +13,8 @@ export interface AdmissionConfiguration {
   readonly eventLimits?: readonly EventLimit[] | undefined;
   readonly imagePolicy?: ImagePolicyConfig | undefined;
   readonly podTolerations?: PodTolerationDefaults | undefined;
+  readonly mutatingCredentials?: WebhookCredentials | undefined;
+  readonly validatingCredentials?: WebhookCredentials | undefined;
 }
 
 interface Plugin {
@@ -26,8 +29,10 @@ type Read = (value: unknown, readFile: (path: string) => Buffer) => AdmissionCon
 const READERS: Readonly<Record<string, Read>> = {
   EventRateLimit: (value) => ({ eventLimits: eventLimitsOf(value) }),
   ImagePolicyWebhook: (value, readFile) => ({ imagePolicy: imagePolicyConfigOf(value, readFile) }),
+  MutatingAdmissionWebhook: (...given) => ({ mutatingCredentials: webhookCredentialsOf(...given) }),
   PodSecurity: (value) => ({ podSecurity: podSecurityOf(value) }),
   PodTolerationRestriction: (value) => ({ podTolerations: podTolerationDefaultsOf(value) }),
+  ValidatingAdmissionWebhook: (...given) => ({ validatingCredentials: webhookCredentialsOf(...given) }),
 };
 
 /**

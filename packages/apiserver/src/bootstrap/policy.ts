@@ -14,6 +14,7 @@ import { type BootstrapRole, group } from '../authz/policy/rule.ts';
 import { RBAC_GROUP } from '../authz/rbac.ts';
 import { uncovered } from '../authz/rules.ts';
 import { GROUP_MASTERS } from '../core/user.ts';
+import type { Lookup } from '../registry/lookup.ts';
 import { wanted, type Wanted } from './ensure.ts';
 
 const BOOTSTRAPPING_LABEL = { 'kubernetes.io/bootstrapping': 'rbac-defaults' };
@@ -27,7 +28,7 @@ type BindingLike = KubeObject & { roleRef: RoleRef; subjects?: Subject[] };
  * Returns the bootstrap roles and bindings. When one of them already exists in the cluster, bootstrapping adds its missing rules or
  * subjects and removes nothing.
  */
-export function wantedPolicy(): Wanted[] {
+export function wantedPolicy(lookup: Lookup): Wanted[] {
   const list: Wanted[] = [];
   for (const role of bootstrapRoles) {
     list.push(wanted<RoleLike>(ClusterRole, clusterRole(role), completeRole));
@@ -35,7 +36,8 @@ export function wantedPolicy(): Wanted[] {
     if (subjects === undefined) continue;
     const roleRef = { apiGroup: RBAC_GROUP, kind: 'ClusterRole', name: role.name };
     const bound = binding('ClusterRoleBinding', role.name, roleRef, subjects);
-    list.push(wanted<BindingLike>(ClusterRoleBinding, bound, completeBinding));
+    const first = role.name === 'system:public-info-viewer' ? likeDiscovery(bound, lookup) : bound;
+    list.push(wanted<BindingLike>(ClusterRoleBinding, first, (stored) => completeBinding(stored, bound)));
   }
   for (const { namespace, name, rules, subjects } of namespaceRoles) {
     const role = { ...base('Role', name, undefined), rules: [...rules] };
@@ -44,6 +46,18 @@ export function wantedPolicy(): Wanted[] {
     list.push(wanted<BindingLike>(RoleBinding, inNamespace(bound, namespace), completeBinding));
   }
   return list;
+}
+
+/** The binding was split off from `system:discovery`, so it inherits any restrictions that an administrator has made there. */
+function likeDiscovery(bound: BindingLike, lookup: Lookup): BindingLike {
+  const discovery = lookup.get(ClusterRoleBinding, 'system:discovery');
+  if (discovery === undefined) return bound;
+  const { labels, annotations } = discovery.metadata;
+  return {
+    ...bound,
+    metadata: { ...bound.metadata, labels, annotations },
+    subjects: discovery.subjects ?? [],
+  };
 }
 
 function clusterRole(role: BootstrapRole): RoleLike {

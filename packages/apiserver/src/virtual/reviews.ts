@@ -6,12 +6,14 @@ import {
   type SubjectAccessReviewSpec,
   type TokenReview,
 } from '@kubelab/api';
+import type { Admission } from '../admission/plugin.ts';
 import type { Authenticator } from '../authn/authenticator.ts';
 import type { AccessRequest, UnionAuthorizer } from '../authz/authorizer.ts';
 import { fieldSelectorText, labelSelectorText } from '../authz/selectors.ts';
 import { authenticated, type User, userInfo } from '../core/user.ts';
 import type { Outcome } from '../core/messages.ts';
 import { objectOfBody } from '../registry/body.ts';
+import { attributesOf } from '../registry/create.ts';
 import type { Call } from '../registry/call.ts';
 import type { Handlers } from '../registry/dispatch.ts';
 import { type ReviewKind, reviewProblems } from './review-problems.ts';
@@ -20,11 +22,21 @@ import { type ReviewKind, reviewProblems } from './review-problems.ts';
 export function reviewHandlers(deps: {
   readonly authenticator: Authenticator;
   readonly authorizer: UnionAuthorizer;
+  readonly admission: Admission;
 }): Handlers {
-  const { authenticator, authorizer } = deps;
+  const { authenticator, authorizer, admission } = deps;
+
+  /** Decodes a review and runs admission for it, because webhooks may match reviews although they are not stored. */
+  async function admitted(call: Call): Promise<object> {
+    const review = await objectOfBody(call, call.resource);
+    const attributes = attributesOf(call, 'CREATE', review, undefined);
+    await admission.admit(attributes);
+    await admission.validate(attributes);
+    return review;
+  }
 
   async function accessReview(call: Call, kind: ReviewKind): Promise<Outcome> {
-    const review = (await objectOfBody(call, call.resource)) as SubjectAccessReview;
+    const review = (await admitted(call)) as SubjectAccessReview;
     if (call.info.namespace !== '')
       review.metadata = { ...review.metadata, namespace: review.metadata?.namespace || call.info.namespace };
     const problems = [...reviewProblems(review, kind)];
@@ -40,7 +52,7 @@ export function reviewHandlers(deps: {
   }
 
   async function tokenReview(call: Call): Promise<Outcome> {
-    const review = (await objectOfBody(call, call.resource)) as TokenReview;
+    const review = (await admitted(call)) as TokenReview;
     if (!review.spec.token) throw errors.badRequest('token is required for TokenReview in authentication');
     const found = await authenticator.token(review.spec.token, review.spec.audiences ?? []);
     const status =
@@ -51,12 +63,12 @@ export function reviewHandlers(deps: {
   }
 
   async function whoAmI(call: Call): Promise<Outcome> {
-    const review = (await objectOfBody(call, call.resource)) as SelfSubjectReview;
+    const review = (await admitted(call)) as SelfSubjectReview;
     return created({ ...review, status: { userInfo: userInfo(call.user) } });
   }
 
   async function rulesReview(call: Call): Promise<Outcome> {
-    const review = (await objectOfBody(call, call.resource)) as SelfSubjectRulesReview;
+    const review = (await admitted(call)) as SelfSubjectRulesReview;
     const namespace = review.spec.namespace ?? '';
     if (namespace === '') throw errors.badRequest('no namespace on request');
     const { rules, problem } = authorizer.listRules(call.user, namespace);

@@ -13,6 +13,7 @@ import type { Lookup } from '../../registry/lookup.ts';
 import { type AdmissionPlugin, type Attributes, isCore, refused } from '../plugin.ts';
 import type { PodLike, Violation } from './check.ts';
 import { detailText, reasonText, violationsOf } from './evaluate.ts';
+import type { PodSecurityMetrics } from './metrics.ts';
 import {
   compareLevels,
   isPrivileged,
@@ -30,8 +31,12 @@ const PODS_TO_CHECK_MAX = 3000;
  * Enforces the Pod Security Standards set by the namespace's labels. Rejects violating pods, and warns about workloads that would create
  * such pods.
  */
-export function podSecurity(lookup: Lookup, defaults?: PodSecurityDefaults): AdmissionPlugin {
-  const settings: Settings = { lookup, defaults };
+export function podSecurity(
+  lookup: Lookup,
+  defaults?: PodSecurityDefaults,
+  metrics?: PodSecurityMetrics,
+): AdmissionPlugin {
+  const settings: Settings = { lookup, defaults, metrics };
   return {
     name: 'PodSecurity',
     async validate(attributes) {
@@ -51,9 +56,10 @@ export function podSecurity(lookup: Lookup, defaults?: PodSecurityDefaults): Adm
 interface Settings {
   readonly lookup: Lookup;
   readonly defaults: PodSecurityDefaults | undefined;
+  readonly metrics: PodSecurityMetrics | undefined;
 }
 
-function isExempted(attributes: Attributes, spec: Pod['spec'], { defaults }: Settings): boolean {
+function isExempted(attributes: Attributes, spec: Pod['spec'], { defaults, metrics }: Settings): boolean {
   if (defaults === undefined) return false;
   const { usernames, namespaces, runtimeClasses } = defaults.exemptions;
   const why = namespaces.includes(attributes.namespace)
@@ -63,8 +69,10 @@ function isExempted(attributes: Attributes, spec: Pod['spec'], { defaults }: Set
       : runtimeClasses.includes(spec.runtimeClassName ?? '')
         ? 'runtimeClass'
         : undefined;
-  if (why !== undefined) attributes.annotate(`${AUDIT_PREFIX}exempt`, why);
-  return why !== undefined;
+  if (why === undefined) return false;
+  attributes.annotate(`${AUDIT_PREFIX}exempt`, why);
+  metrics?.exempted(attributes);
+  return true;
 }
 
 /** When a namespace's enforced level becomes stricter, warns about existing pods that violate the new level. */
@@ -128,12 +136,14 @@ async function checkPod(attributes: Attributes, settings: Settings): Promise<voi
   const found = await namespacePolicy(attributes, settings);
   if (found.wrong === undefined && isPrivileged(found.policy)) {
     attributes.annotate(`${AUDIT_PREFIX}enforce-policy`, 'privileged:latest');
+    settings.metrics?.evaluated(attributes, 'enforce', found.policy.enforce, true);
     return;
   }
   if (attributes.operation === 'UPDATE' && !hasNewImages(pod, attributes.old as Pod)) return;
   attributes.annotate(`${AUDIT_PREFIX}enforce-policy`, levelText(found.policy.enforce));
   const violations = violationsOf(podLike(pod), found.policy.enforce);
-  report(attributes, found, podLike(pod), violations.length === 0);
+  settings.metrics?.evaluated(attributes, 'enforce', found.policy.enforce, violations.length === 0);
+  report(attributes, { ...found, ...settings }, podLike(pod), violations.length === 0);
   if (violations.length === 0) return;
   throw refused(
     attributes,
@@ -152,7 +162,7 @@ async function checkWorkload(attributes: Attributes, settings: Settings): Promis
     found.policy.audit.level === 'privileged'
   )
     return;
-  report(attributes, found, podLike(template), true);
+  report(attributes, { ...found, ...settings }, podLike(template), true);
 }
 
 interface NamespacePolicy {
@@ -173,7 +183,7 @@ async function namespacePolicy(
 /** Reports violations of the `audit` and `warn` modes. */
 function report(
   attributes: Attributes,
-  { policy, wrong }: NamespacePolicy,
+  { policy, wrong, metrics }: NamespacePolicy & Settings,
   pod: PodLike,
   warns: boolean,
 ): void {
@@ -184,6 +194,8 @@ function report(
   if (audited.length > 0) attributes.annotate(`${AUDIT_PREFIX}audit-violations`, tell(policy.audit, audited));
   const warned = warns ? violationsOf(pod, policy.warn) : [];
   if (warned.length > 0) attributes.warn(tell(policy.warn, warned));
+  if (audited.length > 0) metrics?.evaluated(attributes, 'audit', policy.audit, false);
+  if (warned.length > 0) metrics?.evaluated(attributes, 'warn', policy.warn, false);
 }
 
 /**

@@ -170,3 +170,20 @@ test('Pod Security labels on a namespace enforce their level, and warn about wor
   assert.equal(warned.code, 201);
   assert.match(warned.warnings[0] ?? '', /^would violate PodSecurity "baseline:latest": privileged/);
 });
+
+test('decisions are counted in a metric', async (t) => {
+  const api = await Harness.start();
+  t.after(() => api.stop());
+  const labels = { 'pod-security.kubernetes.io/enforce': 'restricted' };
+  await api.namespace('strict');
+  await api.ask('PATCH /api/v1/namespaces/strict', {
+    body: { metadata: { labels } },
+    type: 'application/merge-patch+json',
+  });
+  assert.equal((await api.ask('POST /api/v1/namespaces/strict/pods', { body: pod('a') })).code, 403);
+  const { text } = await api.ask('GET /metrics');
+  assert.match(
+    text,
+    /^pod_security_evaluations_total{decision="deny",mode="enforce",policy_level="restricted",.*} 1$/m,
+  );
+});

@@ -13,7 +13,9 @@ import { changeThrough } from '../equivalents.ts';
 import type { AdmissionPlugin, Attributes } from '../plugin.ts';
 import { CallError, callWebhook, Denial } from './call.ts';
 import type { WebhookClient } from './client.ts';
+import type { WebhookCredentials } from './credentials.ts';
 import { type Hook, hooksOf, matchingView } from './hook.ts';
+import { takeBackManagedFields, wholeObject } from './managed-fields.ts';
 import { timeLeftMs } from './time-left.ts';
 import type { RejectionCause, AdmissionMetrics } from '../metrics.ts';
 
@@ -22,6 +24,7 @@ export interface WebhookDeps extends MatchingDeps {
   readonly clock: Clock;
   readonly random: Random;
   readonly webhooks: WebhookClient;
+  readonly credentials?: WebhookCredentials | undefined;
   readonly admissionMetrics: AdmissionMetrics;
 }
 
@@ -72,7 +75,7 @@ async function mutate(
 }
 
 async function applyPatch(name: string, attributes: Attributes, patch: readonly unknown[]): Promise<boolean> {
-  const { object } = attributes;
+  const object = wholeObject(attributes);
   if (object === undefined) {
     const why = 'attempted to modify the object, which is not supported for this operation';
     throw errors.internalError(`admission webhook ${JSON.stringify(name)} ${why}`);
@@ -87,7 +90,7 @@ async function applyPatch(name: string, attributes: Attributes, patch: readonly 
     throw errors.internalError(errorMessage(cause));
   }
   if (semanticEqual(patched, object)) return false;
-  await changeThrough(attributes, patched);
+  await changeThrough(attributes, takeBackManagedFields(attributes, patched));
   return true;
 }
 

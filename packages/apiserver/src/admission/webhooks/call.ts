@@ -2,6 +2,7 @@ import { type ApiError, apiErrorFrom, errors, qualifiedNameErrors, type Status }
 import { type Clock, errorMessage, type Random } from '@kubelab/component-base';
 import type { Attributes } from '../plugin.ts';
 import type { WebhookClient } from './client.ts';
+import type { WebhookCredentials } from './credentials.ts';
 import type { AnyWebhook } from './hook.ts';
 import { ResponseError } from './response-error.ts';
 import { timeLeftMs } from './time-left.ts';
@@ -39,6 +40,7 @@ export async function callWebhook(
   attributes: Attributes,
   deps: {
     readonly webhooks: WebhookClient;
+    readonly credentials?: WebhookCredentials | undefined;
     readonly random: Random;
     readonly clock: Clock;
     readonly isMutating: boolean;
@@ -58,7 +60,7 @@ export async function callWebhook(
   let answer: unknown;
   try {
     const body = reviewOf(attributes, version, uid);
-    answer = await deps.webhooks.post(webhook.clientConfig, body, timeoutMs / 1000);
+    answer = await deps.webhooks.post(webhook.clientConfig, body, timeoutMs / 1000, deps.credentials);
   } catch (error) {
     throw new CallError(name, errorMessage(error), error instanceof ResponseError ? error.code : undefined);
   }

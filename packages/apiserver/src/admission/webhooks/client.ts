@@ -3,8 +3,10 @@ import { type Agent, request as httpsRequest } from 'node:https';
 import type { WebhookClientConfig } from '@kubelab/api';
 import { type Clock, errorMessage } from '@kubelab/component-base';
 import { HEADER_BYTES_MAX } from '@kubelab/component-base/http';
+import type { Credentials } from '../../authn/json-client.ts';
 import { readAnswer } from '../../read-answer.ts';
 import { SERVICE_PORT_DEFAULT } from './client-config.ts';
+import type { WebhookCredentials } from './credentials.ts';
 import { responseError } from './response-error.ts';
 import { type DialService, ServiceAgent, TrustingAgent } from '../../services/service-agent.ts';
 
@@ -22,7 +24,12 @@ export class WebhookClient {
   }
 
   /** Posts the body to a webhook. Error messages match those of Go's HTTP client, which users know from Kubernetes. */
-  async post(config: WebhookClientConfig, body: string, timeoutSeconds: number): Promise<unknown> {
+  async post(
+    config: WebhookClientConfig,
+    body: string,
+    timeoutSeconds: number,
+    credentials?: WebhookCredentials,
+  ): Promise<unknown> {
     const url = urlOf(config);
     // Remove duplicate and trailing slashes, as Go's client does. envtest relies on this, because it uses URLs such as
     // https://host//validate.
@@ -36,7 +43,7 @@ export class WebhookClient {
     let response: IncomingMessage;
     let text: string;
     try {
-      [response, text] = await this.#send(url, config, body, signal);
+      [response, text] = await this.#send(url, config, body, { ...credentials?.(url), signal });
     } catch (error) {
       throw failed(signal.aborted ? 'context deadline exceeded' : goText(error, url));
     }
@@ -60,13 +67,20 @@ export class WebhookClient {
     this.#agents.clear();
   }
 
-  #send(url: URL, config: WebhookClientConfig, body: string, signal: AbortSignal) {
+  #send(
+    url: URL,
+    config: WebhookClientConfig,
+    body: string,
+    { token, ...given }: Credentials & { readonly signal: AbortSignal },
+  ) {
+    const { signal } = given;
     const headers = {
       'content-type': 'application/json',
       accept: 'application/json',
       'content-length': Buffer.byteLength(body),
+      ...(token !== undefined && { authorization: `Bearer ${token}` }),
     };
-    const options = { method: 'POST', headers, signal, maxHeaderSize: HEADER_BYTES_MAX };
+    const options = { ...given, method: 'POST', headers, maxHeaderSize: HEADER_BYTES_MAX };
     const send = () => httpsRequest(url, { ...options, agent: this.#agentFor(config) }).end(body);
     const limits = { signal, bytesMax: ANSWER_BYTES_MAX, tooLarge: 'http: response body too large' };
     return readAnswer(send, limits);

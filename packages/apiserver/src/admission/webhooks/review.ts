@@ -2,6 +2,7 @@
 import type { Status } from '@kubelab/api';
 import type { Attributes } from '../plugin.ts';
 import { admissionRequest } from '../request.ts';
+import { wholeObject } from './managed-fields.ts';
 
 const GROUP = 'admission.k8s.io';
 export const REVIEW_VERSIONS = ['v1', 'v1beta1'];
@@ -25,7 +26,7 @@ export function reviewOf(attributes: Attributes, version: string, uid: string): 
   const request = {
     uid,
     ...admissionRequest(attributes),
-    object: attributes.object ?? null,
+    object: wholeObject(attributes) ?? null,
     oldObject: attributes.old ?? null,
   };
   return JSON.stringify({ kind: 'AdmissionReview', apiVersion: `${GROUP}/${version}`, request });

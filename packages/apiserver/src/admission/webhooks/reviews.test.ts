@@ -228,7 +228,10 @@ suite('webhook requests and responses', () => {
     await having('mutating', slow, never, async () => {
       const { code, json } = await create({ name: 'late' }, '?timeout=300ms');
       assert.equal(code, 504);
-      assert.equal(json.message, 'Timeout: request did not complete within requested timeout');
+      assert.equal(
+        json.message,
+        'Timeout: the server was unable to return a response in the time allotted, but may still be processing the request',
+      );
       assert.equal(hooks.seen.length, 1);
     });
   });

@@ -3,6 +3,8 @@ import { type Clock, parseDuration } from '@kubelab/component-base';
 import type { Attributes } from '../plugin.ts';
 
 const REQUEST_MS_MAX = 60_000;
+const TIMED_OUT =
+  'the server was unable to return a response in the time allotted, but may still be processing the request';
 
 /** Deadlines, keyed by the original request. The timeout starts at the request's first webhook call. */
 const deadlines = new WeakMap<Attributes, number>();
@@ -20,6 +22,6 @@ export function timeLeftMs(attributes: Attributes, clock: Clock): number {
     deadline = nowMs + (wantedMs > 0 ? Math.min(wantedMs, REQUEST_MS_MAX) : REQUEST_MS_MAX);
     deadlines.set(write, deadline);
   }
-  if (deadline <= nowMs) throw errors.timeout('request did not complete within requested timeout');
+  if (deadline <= nowMs) throw errors.timeout(TIMED_OUT);
   return deadline - nowMs;
 }

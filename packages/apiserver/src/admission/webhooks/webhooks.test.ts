@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { after, before, suite, test } from 'node:test';
 import { EndpointSlice } from '@kubelab/api';
 import { served } from '../../registry/lookup.ts';
+import { fileWith } from '../../testing/files.ts';
 import { Harness } from '../../testing/harness.ts';
 import { patch, type Respond, WebhookServer } from '../../testing/webhook-server.ts';
 
@@ -52,6 +53,41 @@ suite('admission webhooks', () => {
     api.ask(`POST /api/v1/namespaces/default-ns/configmaps${query}`, {
       body: { metadata: { name, labels } },
     });
+
+  test('webhooks are called for reviews', async () => {
+    const reviews = [
+      { ...rules[0], apiGroups: ['authentication.k8s.io'], resources: ['selfsubjectreviews'] },
+    ];
+    await having('validating', [webhook({ rules: reviews })], async () => {
+      hooks.respond = () => ({ allowed: false });
+      const asked = await api.ask('POST /apis/authentication.k8s.io/v1/selfsubjectreviews', { body: {} });
+      assert.equal(asked.code, 400);
+    });
+  });
+
+  test('a webhook gets the credentials of the user that is named after its host', async (t) => {
+    const users = [
+      { name: '*', user: { token: 'for-all' } },
+      { name: `127.0.0.1:${port}`, user: { token: 'for-guard' } },
+    ];
+    const configuration = { kubeConfigFile: fileWith({ users }) };
+    const plugins = [{ name: 'ValidatingAdmissionWebhook', configuration }];
+    const file = fileWith({ kind: 'AdmissionConfiguration', plugins });
+    const own = await Harness.start({ flags: { 'admission-control-config-file': file } });
+    t.after(() => own.stop());
+    const sent: unknown[] = [];
+    hooks.respond = () => (response) => {
+      sent.push(response.req.headers.authorization);
+      response.end();
+    };
+    for (const kind of ['mutating', 'validating']) {
+      const path = `${GROUP}/${kind}webhookconfigurations`;
+      await own.make(path, { metadata: { name: 'guard' }, webhooks: [webhook({ failurePolicy: 'Ignore' })] });
+      await own.ask(`GET ${path}`);
+    }
+    await own.make('/api/v1/namespaces/default/configmaps', { metadata: { name: 'a' } });
+    assert.deepEqual(sent, [undefined, 'Bearer for-guard']);
+  });
 
   test('a validating webhook receives the request, and can deny it with a message, warn, and add audit annotations', async () => {
     await having('validating', [webhook()], async () => {
