@@ -22,6 +22,7 @@ import {
   ownName,
   ROOT,
 } from './support/lab.ts';
+import { noteLoggedErrors } from './support/logged-errors.ts';
 import type { Node, Pod } from './support/objects.ts';
 import { checkReset } from './support/reset-steps.ts';
 import { prerequisite, test } from './support/story.ts';
@@ -341,7 +342,9 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 1_500_000 }, (
 
   test('down -v leaves no container, network or volume', async (t) => {
     const kept = folderForLogs(PROJECT);
-    await writeFile(join(kept, 'compose.log'), await composed('logs').catch(String));
+    const log = await composed('logs').catch(String);
+    noteLoggedErrors(log);
+    await writeFile(join(kept, 'compose.log'), log);
     const recorded = await tryKubelab('record', join(kept, 'run.html'));
     t.after(() =>
       assert.match(recorded.stdout, /is recorded in .* \(revisions \d+ to \d{3,}/, recorded.stderr),

@@ -41,3 +41,13 @@ describe('a test process that does not exit', { concurrency: true }, () => {
     assert.match((await runFile(t, source)).lines, /1 passed, 0 failed/);
   });
 });
+
+test('a test process fails if a process that it started has reported an internal error', async (t) => {
+  const module = JSON.stringify(import.meta.resolve('../../packages/component-base/src/internal-errors.ts'));
+  const child = `(await import(${module})).contain({ error() {} }, 'a request', () => null.field);`;
+  const source = `import { execFileSync } from 'node:child_process';
+    test('passes', () => execFileSync(process.execPath, ['--input-type=module', '-e', ${JSON.stringify(child)}]));`;
+  const { hasPassed, output } = await runFile(t, source);
+  assert.equal(hasPassed, false);
+  assert.match(output, /reported internal errors:[^]*TypeError/);
+});

@@ -17,6 +17,7 @@ export interface ProcessOptions {
 }
 
 const BATCH = join(import.meta.dirname, 'batch.ts');
+const FAIL_ON_INTERNAL_ERRORS = join(ROOT, 'packages/component-base/src/testing/internal-errors.ts');
 /** Matches the totals that Node's test runner prints. They are dropped, because `Summary` prints its own. */
 const TOTAL = /^(tests|suites|pass|fail|cancelled|skipped|todo|duration_ms) [\d.]+$/;
 /**
@@ -48,7 +49,13 @@ async function* eventsOf(files: readonly string[], options: ProcessOptions) {
     ...(isBatch ? { files: [BATCH], argv: paths } : { files: paths }),
     ...(pattern === undefined ? {} : { testNamePatterns: [new RegExp(pattern)] }),
     cwd: ROOT,
-    env: { ...process.env, KUBELAB_TEST_THOROUGH: isThorough ? '1' : '0' },
+    execArgv: ['--import', FAIL_ON_INTERNAL_ERRORS],
+    // Each test process collects its own internal errors.
+    env: {
+      ...process.env,
+      KUBELAB_TEST_THOROUGH: isThorough ? '1' : '0',
+      KUBELAB_INTERNAL_ERRORS_FILE: undefined,
+    },
     signal: stopping.signal,
   });
   for await (const event of events) {

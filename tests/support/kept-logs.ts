@@ -25,7 +25,7 @@ if (process.argv[1]?.endsWith('.test.ts') === true)
 export function folderForLogs(lab: string): string {
   const folder = mkdtempSync(join(tmpdir(), `kubelab-logs-${lab}-`));
   process.once('exit', (code) => {
-    if (code === 0) rmSync(folder, { recursive: true, force: true });
+    if (code === 0 && !process.exitCode) rmSync(folder, { recursive: true, force: true });
     else
       writeSync(
         2,

@@ -25,6 +25,7 @@ export const apiserver: ComponentOptions<typeof FLAGS> = {
   name: 'apiserver',
   summary: 'Serves the Kubernetes API over REST and gRPC, and stores all objects in etcd.',
   flags: { ...OTHER_FLAGS, ...FLAGS },
+  survivesErrors: true,
   readArguments: async (argv) => (argv.includes('--envtest') ? withoutOtherReleasesGates(argv) : undefined),
   async start(context) {
     await startApiServer(context);

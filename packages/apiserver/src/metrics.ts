@@ -1,3 +1,4 @@
+import { internalErrorsMetric, metricsText } from '@kubelab/component-base';
 import { Histogram } from './core/histogram.ts';
 import type { RequestInfo } from './core/request-info.ts';
 
@@ -19,7 +20,7 @@ export class RequestMetrics {
     { readonly help: string; readonly read: () => number | Readonly<Record<string, number>> }
   >();
 
-  readonly #others: { text(): string }[] = [];
+  readonly #others: { text(): string }[] = [{ text: () => metricsText([internalErrorsMetric()]) }];
 
   constructor(isServed: (info: RequestInfo) => boolean) {
     this.#isServed = isServed;

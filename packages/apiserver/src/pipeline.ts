@@ -344,7 +344,9 @@ function checkScope(resource: ServedResource, info: RequestInfo): void {
   if (!resource.namespaced && info.namespace !== '' && !isNamespaceItself) throw errors.noSuchPath();
   const isOne =
     info.verb === 'get' || info.verb === 'update' || info.verb === 'patch' || info.verb === 'delete';
-  if (resource.namespaced && info.namespace === '' && isOne) throw errors.noSuchPath();
+  const needsNamespace =
+    isOne || (resource.rules.isCustom === true && info.verb !== 'list' && info.verb !== 'watch');
+  if (resource.namespaced && info.namespace === '' && needsNamespace) throw errors.noSuchPath();
 }
 
 function ofStore(error: StoreError): ApiError {

@@ -1,6 +1,6 @@
 /**
- * Thrown when an invariant is violated. This always indicates a bug in kubelab, never bad input. It fails the request or reconciliation in
- * which it is thrown (see `internal-errors.ts`). Anywhere else, the process logs it and exits.
+ * Thrown when an invariant is violated. This always indicates a bug in kubelab, never bad input. It fails only the request or
+ * reconciliation in which it is thrown (see `internal-errors.ts`). In etcd, it ends the process.
  */
 export class AssertionError extends Error {
   readonly invariant: string;
@@ -18,7 +18,7 @@ export function assert(condition: boolean, invariant: string, message?: string):
   if (!condition) throw new AssertionError(invariant, message);
 }
 
-/** Thrown when state that outlives one request, such as a cache or a queue, is corrupt. Only a restart repairs that, so the process exits. */
+/** Thrown when shared state, such as a cache or a queue, is corrupt. Only a restart repairs that, so the process exits. */
 export class SharedStateError extends AssertionError {}
 
 /** Checks an invariant of state that many requests or reconciliations depend on. */

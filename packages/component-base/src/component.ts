@@ -11,8 +11,8 @@ const STOP_TIMEOUT_MS = 30_000;
  * Runs a component in its own process, and handles `--help` and signals. The exit code is 0 after a requested shutdown, 1 after a fatal
  * error and 2 after a usage error.
  *
- * On an unhandled rejection or a violated invariant, the process logs the error once and exits. Components are designed to recover by
- * restarting.
+ * On an error that nothing catches, the process logs the error once and exits, unless the component sets `survivesErrors`. Components
+ * are designed to recover by restarting.
  */
 export async function runComponent<const S extends FlagSpecs>(
   member: ComponentOptions<S>,
@@ -29,8 +29,8 @@ export async function runComponent<const S extends FlagSpecs>(
   const { flags, log, signal, env } = prepared.context;
   const stop = (): void => void prepared.stop().then(() => process.exit(0));
   signal.addEventListener('abort', () => setTimeout(() => process.exit(1), STOP_TIMEOUT_MS).unref());
-  process.on('uncaughtException', (err) => fatal('uncaught exception', err));
-  process.on('unhandledRejection', (err) => fatal('unhandled rejection', err));
+  process.on('uncaughtException', (err) => prepared.onUncaught('uncaught exception', err));
+  process.on('unhandledRejection', (err) => prepared.onUncaught('unhandled rejection', err));
   process.on('SIGTERM', stop);
   process.on('SIGINT', stop);
   followCutFile(env['KUBELAB_CUT_FILE'], log);

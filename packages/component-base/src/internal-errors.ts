@@ -4,9 +4,8 @@
  */
 import { appendFileSync } from 'node:fs';
 import { AssertionError, SharedStateError } from './assert.ts';
-import { attempt } from './errors.ts';
+import { attempt, errorMessage } from './errors.ts';
 import type { LogFields, Logger } from './log.ts';
-import type { MetricFamily } from './metrics-text.ts';
 
 /** The message of the log line for each internal error. */
 export const INTERNAL_ERROR = 'internal error';
@@ -16,6 +15,8 @@ let count = 0;
 
 /** Reports whether an error indicates a bug in kubelab, as opposed to a failed call or a rejected input. */
 export function isInternalError(error: unknown): boolean {
+  // `fetch` reports a network error as a TypeError with a cause.
+  if (error instanceof TypeError && error.cause !== undefined) return false;
   return [AssertionError, TypeError, RangeError, ReferenceError].some((type) => error instanceof type);
 }
 
@@ -37,6 +38,12 @@ export function reportInternalError(log: Logger, during: string, err: unknown, f
   if (file !== undefined) attempt(() => appendFileSync(file, `${line}\n`));
 }
 
+/** Logs an error of work that can fail for ordinary reasons, such as a lost connection. An internal error is reported as one instead. */
+export function logFailure(log: Logger, msg: string, error: unknown, fields?: LogFields): void {
+  if (isInternalError(error)) reportInternalError(log, msg, error, fields);
+  else log.warn(msg, { ...fields, err: errorMessage(error) });
+}
+
 /** Returns the result of `work`. If it throws, reports an internal error and returns undefined. */
 export function contain<T>(log: Logger, during: string, work: () => T): T | undefined {
   try {
@@ -47,11 +54,6 @@ export function contain<T>(log: Logger, during: string, work: () => T): T | unde
   }
 }
 
-export function internalErrorsMetric(): MetricFamily {
-  return {
-    name: 'kubelab_internal_errors_total',
-    help: 'Requests, reconciliations and other work that failed because of a bug in kubelab.',
-    type: 'counter',
-    samples: [{ value: count }],
-  };
+export function internalErrorCount(): number {
+  return count;
 }

@@ -1,7 +1,9 @@
 import { readFileSync } from 'node:fs';
+import { SharedStateError } from './assert.ts';
 import type { Clock } from './clock.ts';
 import { errorMessage } from './errors.ts';
 import { type Flags, type FlagSpecs, helpText, parseFlags, UsageError } from './flags.ts';
+import { reportInternalError } from './internal-errors.ts';
 import { createLogger, type LogFields, type Logger } from './log.ts';
 import type { Random } from './random.ts';
 import { realClock } from './real-clock.ts';
@@ -42,6 +44,11 @@ export interface ComponentOptions<S extends FlagSpecs> {
   readonly name: string;
   readonly summary: string;
   readonly flags: S;
+  /**
+   * If true, an error that nothing catches is reported as an internal error, and the component keeps running. Such an error comes from one
+   * connection, timer or background call. The component must then call `fatal` when one of its main loops ends, and use `assertShared`.
+   */
+  readonly survivesErrors?: boolean;
   /** Creates the component's logger. The default writes JSON lines to stderr, including debug lines at `--v=4` and higher. */
   logger?(flags: Flags<S>): Logger;
   /** Parses the contents of the `--config` file. The default parses JSON with flag names as keys. */
@@ -113,6 +120,8 @@ export interface PreparedMember<S extends FlagSpecs> {
   readonly stop: () => Promise<void>;
   /** Runs the remaining `onStop` functions, but not the `beforeStop` functions. */
   readonly stopParts: (reason: unknown) => Promise<void>;
+  /** Handles an uncaught exception or an unhandled rejection in the component's code. */
+  readonly onUncaught: Surroundings['fatal'];
 }
 
 /**
@@ -175,7 +184,11 @@ export async function prepareMember<S extends FlagSpecs>(
     stop: () => void stop(),
     hasOwnProcess: false,
   };
-  return { context, stop, stopParts };
+  const onUncaught = (msg: string, err: unknown): void =>
+    member.survivesErrors === true && !stopper.signal.aborted && !(err instanceof SharedStateError)
+      ? reportInternalError(log, msg, err)
+      : context.fatal(msg, err);
+  return { context, stop, stopParts, onUncaught };
 }
 
 function usualArguments<S extends FlagSpecs>(

@@ -1,4 +1,4 @@
-import { internalErrorsMetric } from './internal-errors.ts';
+import { internalErrorCount } from './internal-errors.ts';
 import { KUBERNETES_VERSION } from './version.ts';
 
 /** Metrics in Prometheus' text format, for values that are computed at each scrape. */
@@ -95,4 +95,13 @@ export function processMetrics(): MetricFamily[] {
     },
     internalErrorsMetric(),
   ];
+}
+
+export function internalErrorsMetric(): MetricFamily {
+  return {
+    name: 'kubelab_internal_errors_total',
+    help: 'Requests, reconciliations and other work that failed because of a bug in kubelab.',
+    type: 'counter',
+    samples: [{ value: internalErrorCount() }],
+  };
 }

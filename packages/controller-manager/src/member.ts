@@ -37,6 +37,7 @@ export const controllerManager: ComponentOptions<typeof flagSpecs> = {
   name: 'controller-manager',
   summary: 'Runs the controllers of the cluster.',
   flags: flagSpecs,
+  survivesErrors: true,
   start,
 };
 

@@ -41,6 +41,7 @@ export const dns: ComponentOptions<typeof flags> = {
   name: 'dns',
   summary: 'Answers DNS queries for Services and pods on one node, and forwards all others.',
   flags,
+  survivesErrors: true,
   async start(context) {
     const { flags, log, clock, signal, onStop } = context;
     // 1. Fill the caches of Services, EndpointSlices and Namespaces.

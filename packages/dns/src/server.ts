@@ -2,7 +2,7 @@ import { createSocket, type Socket as UdpSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { decode, encode, type Packet, RECURSION_DESIRED } from 'dns-packet';
-import { errorMessage, listen, type Logger, realClock } from '@kubelab/component-base';
+import { errorMessage, listen, logFailure, type Logger, realClock } from '@kubelab/component-base';
 import { encodeAnswer } from './core/fit.ts';
 import { answerFromHosts, formatError, type RespondOptions, respond, serverFailure } from './core/respond.ts';
 import type { ClusterView } from './core/zone.ts';
@@ -104,7 +104,7 @@ export class DnsServer {
       const packet = await this.#resolve(query, message, transport);
       return packet instanceof Uint8Array ? packet : encodeAnswer(packet, query, transport);
     } catch (error) {
-      log.error('failed to answer query', { err: errorMessage(error) });
+      logFailure(log, 'failed to answer query', error);
       return encodeAnswer(serverFailure(query), query, transport);
     }
   }

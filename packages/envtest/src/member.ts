@@ -17,6 +17,7 @@ export const envtestApiserver: ComponentOptions<typeof flagSpecs> = {
   summary:
     'The API server of "kubelab envtest --controllers": its process also runs the scheduler, the controllers and hollow nodes.',
   flags: flagSpecs,
+  survivesErrors: true,
   readArguments: async (argv) => withoutOtherReleasesGates(argv),
   async start(context) {
     const { flags, clock, onStop } = context;

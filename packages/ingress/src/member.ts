@@ -16,6 +16,7 @@ export const ingress: ComponentOptions<typeof flags> = {
   name: 'ingress',
   summary: 'Routes HTTP requests from outside the cluster according to Ingresses and Gateways.',
   flags,
+  survivesErrors: true,
   async start(context) {
     const { flags, log, clock, random, onStop } = context;
     // 1. Connect to the API server, and create the default IngressClass.

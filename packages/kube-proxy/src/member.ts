@@ -23,6 +23,7 @@ export const kubeProxy: ComponentOptions<typeof flags> = {
   name: 'kube-proxy',
   summary: "Programs this node's packet rules from Services and EndpointSlices.",
   flags,
+  survivesErrors: true,
   readConfig: configReader({
     kind: 'KubeProxyConfiguration',
     flags,

@@ -10,6 +10,7 @@ export const networkPolicies: ComponentOptions<typeof flags> = {
   name: 'network-policies',
   summary: 'Enforces NetworkPolicies for the pods of this node.',
   flags,
+  survivesErrors: true,
   async start(context) {
     const deps = await connect(context);
     const { flags, log, clock, signal, onStop, client, informers } = deps;

@@ -1,4 +1,11 @@
-import { type Clock, errorMessage, type Logger, type Timer } from '@kubelab/component-base';
+import {
+  type Clock,
+  errorMessage,
+  isInternalError,
+  type Logger,
+  reportInternalError,
+  type Timer,
+} from '@kubelab/component-base';
 import { diffScript, fullScript, isEmpty, removalScript, type RuleSet } from './core/ruleset.ts';
 
 export interface TableKeeperOptions<Rules> {
@@ -74,7 +81,8 @@ export class TableKeeper<Rules> {
       log.debug('rules applied', { table });
     } catch (error) {
       this.#applied = undefined;
-      log.error('failed to apply rules', { table, err: errorMessage(error) });
+      if (isInternalError(error)) reportInternalError(log, 'applying rules', error, { table });
+      else log.error('failed to apply rules', { table, err: errorMessage(error) });
       this.#schedule(RETRY_MS);
     }
   }

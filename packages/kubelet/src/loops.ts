@@ -1,4 +1,4 @@
-import type { Clock } from '@kubelab/component-base';
+import { type Clock, logFailure, type Logger } from '@kubelab/component-base';
 
 /**
  * Runs `work` immediately and then after each interval, until the signal is aborted. Errors are passed to `onError` and do not end the
@@ -15,9 +15,9 @@ export async function repeat(
   }
 }
 
-/** Runs `work` after each interval, until the signal is aborted. */
+/** Runs `work` after each interval, until the signal is aborted. A failure is logged, and does not end the loop. */
 export async function every(
-  clock: Clock,
+  { clock, log }: { readonly clock: Clock; readonly log: Logger },
   ms: number,
   signal: AbortSignal,
   work: () => Promise<void>,
@@ -25,7 +25,7 @@ export async function every(
   for (;;) {
     await clock.sleep(ms, signal).catch(() => undefined);
     if (signal.aborted) return;
-    await work();
+    await work().catch((error: unknown) => logFailure(log, 'a periodic task failed', error));
   }
 }
 

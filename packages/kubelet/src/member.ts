@@ -25,6 +25,7 @@ export const kubelet: Member = {
   name: 'kubelet',
   summary: 'The node agent, which runs the containers of the pods assigned to its node.',
   flags: kubeletFlags,
+  survivesErrors: true,
   readConfig: readKubeletConfig,
   readArguments: async (argv) =>
     argv.includes('--version') ? `Kubernetes ${KUBERNETES_VERSION}\n` : undefined,

@@ -30,6 +30,7 @@ export const scheduler: ComponentOptions<typeof flagSpecs> = {
   name: 'scheduler',
   summary: 'Assigns unscheduled pods to nodes.',
   flags: flagSpecs,
+  survivesErrors: true,
   start,
 };
 

@@ -1,4 +1,5 @@
 import type { KubeObject } from '@kubelab/api';
+import { contain, type Logger, reportInternalError, silentLogger } from '@kubelab/component-base';
 import { CacheEntry, type WatchEventType } from './entry.ts';
 import { type CacheEvent, History } from './history.ts';
 import { SortedKeys } from './sorted-keys.ts';
@@ -26,6 +27,11 @@ export class ResourceCache {
   /** Entries that this server has written, but whose watch events have not arrived yet. */
   readonly #written = new Map<string, CacheEntry>();
   #version = 0;
+  readonly #log: Logger;
+
+  constructor(log = silentLogger) {
+    this.#log = log;
+  }
 
   /** Increases with each change, so that values derived from an earlier version can be recognized as outdated. */
   get version(): number {
@@ -180,7 +186,8 @@ export class ResourceCache {
     // requires parsing each old object version again.
     const topic = filter.indexed && topicOf(filter.indexed.index, filter.indexed.value);
     for (const event of missed)
-      if (topic === undefined || event.topics?.includes(topic) === true) watcher.offer(new Change(event));
+      if (topic === undefined || event.topics?.includes(topic) === true)
+        this.#offer(watcher, new Change(event));
     return watcher;
   }
 
@@ -229,17 +236,28 @@ export class ResourceCache {
     this.#history.push(event);
     const change = new Change(event);
     for (const topic of new Set(event.topics).add(EVERY_CHANGE))
-      for (const watcher of this.#watchersByTopic.get(topic) ?? []) watcher.offer(change);
+      for (const watcher of this.#watchersByTopic.get(topic) ?? []) this.#offer(watcher, change);
     event.previous?.release();
     // Free the parsed object, because the server rarely reads an object again before its next change.
     event.entry.releaseObject();
+  }
+
+  /** If a watch's selectors cannot be evaluated for an object, only that watch ends. */
+  #offer(watcher: Watcher, change: Change): void {
+    try {
+      watcher.offer(change);
+    } catch (error) {
+      reportInternalError(this.#log, 'watch', error, { key: change.entry.key });
+      watcher.close('stopped');
+    }
   }
 
   /** Adds the entry to all indexes and returns its topics. A topic combines an index name with one of the entry's values for that index. */
   #addToIndexes(entry: CacheEntry): readonly string[] {
     const topics: string[] = [];
     for (const [name, values] of this.#indexFunctions)
-      for (const value of values(entry.object)) topics.push(topicOf(name, value));
+      for (const value of contain(this.#log, 'indexing', () => values(entry.object)) ?? [])
+        topics.push(topicOf(name, value));
     for (const topic of topics) addTo(this.#keysByTopic, topic, entry.key);
     // Store a copy of the array. The original has spare capacity from growing, which takes up most of its memory.
     if (topics.length > 0) this.#topicsByKey.set(entry.key, topics.slice());

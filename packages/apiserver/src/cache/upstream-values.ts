@@ -21,8 +21,6 @@ export function inOwnForm(kv: KeyValue): KeyValue {
   try {
     return { ...kv, value: encodeForStore(canonical(fromOldDefinition(decoded(Buffer.from(value))))) };
   } catch (error) {
-    if (!(error instanceof DecodeError || error instanceof SyntaxError || error instanceof TypeError))
-      throw error;
     // A value without the `k8s` prefix that fails to decode is not an API object. Return it unchanged; the cache skips it.
     if (!hasEnvelope(value)) return kv;
     return {

@@ -1,6 +1,6 @@
 import { mkdir, readdir, rename, rm, stat, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
-import { errorMessage } from '@kubelab/component-base';
+import { errorMessage, logFailure } from '@kubelab/component-base';
 import type { KubeletContext } from '../context.ts';
 import { containerLogPath, podUidOfFolder } from '../core/names.ts';
 import { isStaticPod } from '../core/static-pod.ts';
@@ -43,7 +43,7 @@ export class LogFiles {
 
   async run(signal: AbortSignal): Promise<void> {
     const { clock, log } = this.#options;
-    const warn = (err: unknown) => log.warn('failed to sync log files', { err: errorMessage(err) });
+    const warn = (err: unknown) => logFailure(log, 'failed to sync log files', err);
     await repeat({ clock, intervalMs: SYNC_MS, signal }, () => this.sync(), warn);
     for (const copy of this.#copies.values()) copy.stop();
   }

@@ -41,7 +41,7 @@ export async function watchManifests(options: ManifestOptions, signal: AbortSign
   }
   if (url !== undefined) {
     await readUrl(options, url, found);
-    void every(options.clock, httpCheckMs, signal, async () => {
+    void every(options, httpCheckMs, signal, async () => {
       if (await readUrl(options, url, found)) publish();
     });
   }
@@ -145,7 +145,7 @@ function followFolder(
   } catch (error) {
     log.info('cannot watch the manifest folder, falling back to polling', { path, err: errorMessage(error) });
   }
-  void every(clock, flags['file-check-frequency'], signal, () => look(true));
+  void every({ clock, log }, flags['file-check-frequency'], signal, () => look(true));
 }
 
 async function readUrl(

@@ -1,5 +1,5 @@
 import { ignoring, isStatus, objectKey, Pod } from '@kubelab/api';
-import { errorMessage } from '@kubelab/component-base';
+import { logFailure } from '@kubelab/component-base';
 import type { KubeletContext } from '../context.ts';
 import { isStaticPod, mirroredUid, mirrorOf } from '../core/static-pod.ts';
 import type { PodObject } from '../core/types.ts';
@@ -70,7 +70,7 @@ export class MirrorPods {
       try {
         await this.#reconcile();
       } catch (err) {
-        this.#options.log.warn('failed to sync mirror pods', { err: errorMessage(err) });
+        logFailure(this.#options.log, 'failed to sync mirror pods', err);
         this.#isAsked = true;
         await this.#options.clock.sleep(RETRY_MS);
       }

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { isDeepStrictEqual } from 'node:util';
-import { attempt } from '@kubelab/component-base';
+import { attempt, logFailure } from '@kubelab/component-base';
 import { type IpFamily, ipFamilyOf, splitList } from '@kubelab/component-base/ip';
 import type { KubeletContext } from '../context.ts';
 import {
@@ -72,7 +72,7 @@ export class NodeNetwork {
     const { clock, log } = this.#options;
     while (!signal.aborted) {
       await this.#reconcile().catch((err: unknown) =>
-        log.warn('failed to reconcile the node network', { err }),
+        logFailure(log, 'failed to reconcile the node network', err),
       );
       await this.#pause.take(clock, RESYNC_MS, signal);
     }

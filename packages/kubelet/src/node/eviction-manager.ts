@@ -5,7 +5,7 @@
  * A new pod that is rejected while the node is short of these resources also gets the reason `Evicted`: `pods/admit-pod.ts`.
  * Evictions by other components, such as for taints and preemption, are listed in `core/why/eviction.ts` of `inspect`.
  */
-import { errorMessage } from '@kubelab/component-base';
+import { logFailure } from '@kubelab/component-base';
 import type { KubeletContext } from '../context.ts';
 import {
   evictionMessage,
@@ -56,7 +56,7 @@ export class EvictionManager {
 
   async run(signal: AbortSignal): Promise<void> {
     const { clock, log } = this.#options;
-    const warn = (err: unknown) => log.warn('failed to measure node pressure', { err: errorMessage(err) });
+    const warn = (err: unknown) => logFailure(log, 'failed to measure node pressure', err);
     await repeat({ clock, intervalMs: MEASURE_MS, signal }, () => this.#pass(), warn);
   }
 

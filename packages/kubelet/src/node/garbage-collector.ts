@@ -1,4 +1,4 @@
-import { errorMessage } from '@kubelab/component-base';
+import { errorMessage, logFailure } from '@kubelab/component-base';
 import type { KubeletContext } from '../context.ts';
 import type { Measurement } from '../core/eviction-thresholds.ts';
 import {
@@ -42,13 +42,13 @@ export class GarbageCollector {
 
   async run(signal: AbortSignal): Promise<void> {
     const { clock, flags, log, runtime } = this.#options;
-    await every(clock, COLLECT_MS, signal, async () => {
+    await every({ clock, log }, COLLECT_MS, signal, async () => {
       try {
         await this.#removeDeadContainers();
         const disk = await diskSignals((await runtime.imagePath()) ?? flags['root-dir']);
         if (disk !== undefined) await this.#removeImages(disk.bytes);
       } catch (err) {
-        log.warn('garbage collection failed', { err: errorMessage(err) });
+        logFailure(log, 'garbage collection failed', err);
       }
     });
   }

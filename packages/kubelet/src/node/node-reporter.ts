@@ -8,7 +8,7 @@ import {
   semanticEqual,
   type Taint,
 } from '@kubelab/api';
-import { errorMessage, KUBERNETES_VERSION } from '@kubelab/component-base';
+import { errorMessage, KUBERNETES_VERSION, logFailure } from '@kubelab/component-base';
 import { splitList } from '@kubelab/component-base/ip';
 import type { KubeletContext } from '../context.ts';
 import type { Pressure } from '../core/eviction.ts';
@@ -134,7 +134,7 @@ export class NodeReporter {
         return;
       } catch (err) {
         if (signal.aborted) throw err;
-        log.warn('failed to register the node', { err: errorMessage(err) });
+        logFailure(log, 'failed to register the node', err);
         await clock.sleep(retryMs, signal);
       }
     }
@@ -150,7 +150,7 @@ export class NodeReporter {
       try {
         await this.#reportOnce();
       } catch (err) {
-        log.warn('failed to update the node status', { err: errorMessage(err) });
+        logFailure(log, 'failed to update the node status', err);
         // NotFound means that someone deleted the Node on purpose. Do not register it again until the kubelet restarts or someone else
         // creates the Node.
         if (isStatus(err, 'NotFound')) {

@@ -1,3 +1,4 @@
+import { logFailure } from '@kubelab/component-base';
 import type { KubeletContext } from '../context.ts';
 import type { PodListing, RuntimeEvent, StateEntry } from '../runtime/types.ts';
 
@@ -38,7 +39,7 @@ export async function runPleg(options: PlegOptions, signal: AbortSignal): Promis
       throw new Error('the connection to the container runtime ended');
     } catch (err) {
       if (wasUp) {
-        log.warn('container runtime is down', { err });
+        logFailure(log, 'container runtime is down', err);
         options.onDown(err);
       }
       wasUp = false;

@@ -1,5 +1,6 @@
 import { isMirrorPod, MEMBERS_SCHEDULER, objectKey, Pod, Service } from '@kubelab/api';
 import type { DeepReadonly, Informer } from '@kubelab/client';
+import { logFailure, contain } from '@kubelab/component-base';
 import { Semaphore } from '@kubelab/component-base/semaphore';
 import { Backoff } from '../core/backoff.ts';
 import { withPlaceholder } from '../core/built-in-container.ts';
@@ -131,14 +132,18 @@ export class PodManager {
       if (expected.length !== actual.length || expected.some((id) => !actual.includes(id)))
         worker.invalidate();
     }
-    if (states.some(({ podUid }) => !this.#workers.has(podUid))) void this.#findOrphans();
+    if (states.some(({ podUid }) => !this.#workers.has(podUid)))
+      this.#findOrphans().catch((err: unknown) =>
+        logFailure(this.#deps.log, 'failed to look for orphaned pods', err),
+      );
   }
 
   #begin(): void {
     if (!this.#deps.workers.hasSynced || this.#known === undefined) return; // MANAGER-1
-    for (const pod of this.#pods.list()) this.#update(pod);
+    const { log } = this.#deps;
+    for (const pod of this.#pods.list()) contain(log, 'adding a pod', () => this.#update(pod));
     for (const [uid, runtime] of this.#known) if (!this.#workers.has(uid)) this.#removeOrphan(uid, runtime);
-    void this.#removeOldFolders();
+    this.#removeOldFolders().catch((err: unknown) => logFailure(log, 'failed to clean up old pods', err));
   }
 
   #update(pod: DeepReadonly<Pod>): void {

@@ -1,7 +1,7 @@
 import { ignoring, isPodTerminal, Pod } from '@kubelab/api';
 import { ENDED_BY_RESET } from '@kubelab/api/reset';
 import { currentCauses, Origin, resourcePath } from '@kubelab/client';
-import { errorMessage, type Logger } from '@kubelab/component-base';
+import { errorMessage, logFailure, type Logger } from '@kubelab/component-base';
 import type { Refusal } from '../core/admission.ts';
 import { planPod, type PodPlan } from '../core/plan-pod.ts';
 import {
@@ -184,7 +184,7 @@ export class PodWorker implements WorkerHandle {
       this.#view.runtime = undefined;
       // Do not schedule a retry if the runtime is down, because all workers are woken when it recovers.
       if (!(error instanceof RuntimeError && error.reason === 'down')) {
-        this.#log.warn('failed to sync pod', { err: error });
+        logFailure(this.#log, 'failed to sync pod', error);
         this.#waker.failed(PASS);
       }
     }

@@ -1,5 +1,5 @@
 import { Origin } from '@kubelab/client';
-import { Tally, type Timer } from '@kubelab/component-base';
+import { logFailure, Tally, type Timer } from '@kubelab/component-base';
 import type { KubeletContext } from '../context.ts';
 import type { ProbeResults } from '../core/plan-pod.ts';
 import { type ContainerSpec, podContainers, type PodObject, type PodRuntime } from '../core/types.ts';
@@ -135,9 +135,11 @@ export class Prober implements ProbeResults {
   #schedule(probed: Probed, verdict: Verdict, delayMs: number): void {
     if (probed.isStopped) return;
     verdict.timer = this.#options.clock.setTimer(delayMs, () => {
-      void this.#probe(probed, verdict).then((continues) => {
-        if (continues) this.#schedule(probed, verdict, (verdict.spec.periodSeconds ?? 10) * 1000);
-      });
+      void this.#probe(probed, verdict)
+        .catch((error: unknown) => logFailure(this.#options.log, 'failed to run a probe', error))
+        .then((continues) => {
+          if (continues !== false) this.#schedule(probed, verdict, (verdict.spec.periodSeconds ?? 10) * 1000);
+        });
     });
   }
 

@@ -1,5 +1,5 @@
 import { getCondition, isStatus, Pod, semanticEqual } from '@kubelab/api';
-import { Tally } from '@kubelab/component-base';
+import { logFailure, Tally } from '@kubelab/component-base';
 import type { KubeletContext } from '../context.ts';
 import { isOwnCondition, mergeConditions } from '../core/pod-conditions.ts';
 import { newTerminations } from '../core/terminations.ts';
@@ -110,7 +110,9 @@ export class StatusWriter {
         entry.written = text;
       } catch (error) {
         if (isStatus(error, 'NotFound', 'Conflict')) return; // the pod was deleted, or replaced by one of the same name
-        this.#deps.log.warn('failed to update the pod status', { pod: entry.pod.metadata.name, err: error });
+        logFailure(this.#deps.log, 'failed to update the pod status', error, {
+          pod: entry.pod.metadata.name,
+        });
         await this.#deps.clock.sleep(RETRY_MS);
       }
     }

@@ -6,6 +6,7 @@ import { isDeepStrictEqual } from 'node:util';
 import {
   errorMessage,
   listen,
+  logFailure,
   METRICS_CONTENT_TYPE,
   metricsText,
   runHealthChecks,
@@ -100,13 +101,14 @@ function reloadOnChange(server: Server, options: KubeletServerOptions, first: ob
 
 async function serve(options: Endpoints, request: IncomingMessage, response: ServerResponse): Promise<void> {
   try {
-    const url = new URL(request.url ?? '/', 'https://kubelet');
+    const url = URL.parse(request.url ?? '/', 'https://kubelet');
+    if (url === null) throw new HttpError(400, '400 Bad Request');
     countRequest(options.requests, request.method, url.pathname);
     await options.authorizer.authorize(request);
     await route(options, url, response);
   } catch (error) {
     const code = error instanceof HttpError ? error.status : 500;
-    if (code === 500) options.log.warn('request failed', { path: request.url?.split('?')[0], err: error });
+    if (code === 500) logFailure(options.log, 'request failed', error, { path: request.url?.split('?')[0] });
     if (response.headersSent) response.destroy();
     else sendText(response, code, errorMessage(error));
   }

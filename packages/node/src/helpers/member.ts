@@ -45,6 +45,7 @@ export const helpers: ComponentOptions<typeof flags> = {
   name: 'node-helpers',
   summary: "Runs a node's kube-proxy, DNS and ingress in one process.",
   flags,
+  survivesErrors: true,
   async start(context) {
     const { flags } = context;
     await Promise.all([

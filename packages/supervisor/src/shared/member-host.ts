@@ -50,12 +50,12 @@ export class MemberHost {
   }
 
   /**
-   * Installs process-wide handlers for SIGUSR2 and uncaught errors. An uncaught error stops only the member that threw it. Errors that
+   * Installs process-wide handlers for SIGUSR2 and uncaught errors. An uncaught error affects only the member that threw it. Errors that
    * belong to no member go to `fatal`.
    */
   takeOverProcess(fatal: MemberScope['fatal']): void {
     process.on('SIGUSR2', () => this.readCutFiles());
-    const end = (msg: string) => (err: unknown) => (MemberScope.current()?.fatal ?? fatal)(msg, err);
+    const end = (msg: string) => (err: unknown) => (MemberScope.current()?.onUncaught ?? fatal)(msg, err);
     process.removeAllListeners('uncaughtException').on('uncaughtException', end('uncaught exception'));
     process.removeAllListeners('unhandledRejection').on('unhandledRejection', end('unhandled rejection'));
   }
@@ -127,6 +127,7 @@ class HostedMember implements RunningProcess {
     if (typeof prepared === 'string')
       throw new UsageError('cannot start the component: its arguments only print its help or version');
     if (this.#isEnding) return;
+    this.#scope.onUncaught = prepared.onUncaught;
     this.#stop = () => void prepared.stop().then(() => this.#endAs('exit 0'));
     this.#stopParts = () => prepared.stopParts(new Error('the component has exited'));
     this.readCutFile();

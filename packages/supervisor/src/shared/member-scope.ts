@@ -16,6 +16,8 @@ export class MemberScope implements SocketGuard {
   /** The member's clock. Its timers do not fire while the member is paused or after it has exited. */
   readonly clock: Clock;
   readonly fatal: (msg: string, err?: unknown) => void;
+  /** Handles an error that the member's code did not catch. */
+  onUncaught: MemberScope['fatal'];
   readonly #sockets = new Set<Socket>();
   readonly #servers = new Set<Server>();
   readonly #timers = new Set<Timer>();
@@ -28,6 +30,7 @@ export class MemberScope implements SocketGuard {
     if (!isGuarded) guardSockets(MemberScope.current);
     isGuarded = true;
     this.fatal = fatal;
+    this.onUncaught = fatal;
     this.clock = {
       now: () => clock.now(),
       monotonic: () => clock.monotonic(),

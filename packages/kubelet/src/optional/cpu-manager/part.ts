@@ -91,7 +91,7 @@ function cpuManager(
         ? 'Resize is infeasible for Guaranteed Pods alongside CPU Manager static policy'
         : undefined,
     async run(signal) {
-      await every(clock, flags['cpu-manager-reconcile-period'], signal, async () => {
+      await every({ clock, log }, flags['cpu-manager-reconcile-period'], signal, async () => {
         for (const podUid of topology.endedPods()) await topology.release(podUid);
         await reconcile();
       });

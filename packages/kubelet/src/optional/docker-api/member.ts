@@ -33,6 +33,7 @@ export const dockerApi: ComponentOptions<typeof flags> = {
   name: 'docker-api',
   summary: 'Serves the Docker API on a node that runs containerd, until its standard input is closed.',
   flags,
+  survivesErrors: true,
   start,
 };
 

@@ -50,6 +50,11 @@ suite('the Docker API server', () => {
     assert.deepEqual(await response.json(), { name: 'me/app:1' });
   });
 
+  test('a path with an invalid escape fails only its own request', async () => {
+    const response = await fetch(`http://127.0.0.1:${port()}/images/%zz/json`);
+    assert.deepEqual([response.status, await response.json()], [500, { message: 'URI malformed' }]);
+  });
+
   test('a long upload does not time out', () => assert.equal(server.requestTimeout, 0));
 
   test('an unknown path returns 404 with the path in the message', async () => {

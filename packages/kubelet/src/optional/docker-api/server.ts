@@ -57,11 +57,11 @@ export function dockerServer(engine: NodeEngine, routes: readonly Route[]): Serv
     response: ServerResponse,
     upgrade?: Upgrade,
   ): Promise<void> {
-    const url = new URL(request.url ?? '/', 'http://docker');
-    const path = decodeURIComponent(url.pathname).replace(/^\/v\d+\.\d+(?=\/)/, '');
     const gone = new AbortController();
     (upgrade?.socket ?? response).once('close', () => gone.abort());
     try {
+      const url = new URL(request.url ?? '/', 'http://docker');
+      const path = decodeURIComponent(url.pathname).replace(/^\/v\d+\.\d+(?=\/)/, '');
       for (const { expression, handle } of table) {
         const match = expression.exec(`${request.method} ${path}`);
         if (match === null) continue;
