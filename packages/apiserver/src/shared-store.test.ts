@@ -1,6 +1,7 @@
 /** Tests with etcd data that other programs have changed: restored from a snapshot, or written by upstream's API server. */
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
+import type { KubeObject } from '@kubelab/api';
 import { protobufOf } from '@kubelab/api/server';
 import { must } from '@kubelab/component-base';
 import { eventually } from '@kubelab/component-base/testing';
@@ -54,6 +55,49 @@ test('after an etcd restore, the server serves the restored state and expires wa
   );
   await api.make(CM, { metadata: { name: 'two' } });
   assert.equal((await api.ask(`GET ${CM}/two`)).code, 200);
+});
+
+test("when etcd's data is swapped for an empty directory and back, the server serves all of it again", async (t) => {
+  const api = await start(t);
+  const { cache } = api.server.objects;
+  await api.make(CM, { metadata: { name: 'old' } });
+  const other = new MemoryStore();
+  api.store.swapData(other);
+  await eventually('the cache is empty', () => cache.isSynced && cache.revision === api.store.revision);
+  await api.make('/api/v1/namespaces', { metadata: { name: 'meanwhile' } });
+  await api.server.objects.upToDate();
+
+  api.store.swapData(other);
+  await eventually('the old object is back', async () => (await api.ask(`GET ${CM}/old`)).code === 200);
+  const names = async (path: string) =>
+    (await api.ask(`GET ${path}`)).json.items.map(({ metadata }: KubeObject) => metadata.name);
+  assert.ok(
+    (await names('/apis/rbac.authorization.k8s.io/v1/clusterrolebindings')).includes('cluster-admin'),
+  );
+  assert.ok(!(await names('/api/v1/namespaces')).includes('meanwhile'));
+});
+
+test('a restore is noticed even if etcd has passed the lost revisions when the watch reconnects', async (t) => {
+  const api = await start(t);
+  await api.make(CM, { metadata: { name: 'lost' } });
+  const other = await start(t);
+  for (const name of ['a', 'b', 'c', 'd']) await other.make(CM, { metadata: { name } });
+  api.store.swapData(other.store);
+  const names = async () =>
+    (await api.ask(`GET ${CM}`)).json.items?.map(({ metadata }: KubeObject) => metadata.name).join();
+  await eventually('the cache has the new data', async () => (await names()) === 'a,b,c,d');
+});
+
+test('reconnecting to the same data ends no watch', async (t) => {
+  const api = await start(t);
+  await api.make(CM, { metadata: { name: 'one' } });
+  await api.ask(`DELETE ${CM}/one`);
+  const watch = await api.raw(`GET ${CM}?watch=1`);
+  assert.equal(watch.kind, 'watch');
+  api.store.reconnectWatches();
+  await api.make(CM, { metadata: { name: 'two' } });
+  await watch.watcher.wait();
+  assert.deepEqual([watch.watcher.take().length, watch.watcher.ended], [1, undefined]);
 });
 
 test('a server that starts after an etcd restore returns 410 for a watch from a revision lost in the restore', async (t) => {

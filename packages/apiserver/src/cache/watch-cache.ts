@@ -1,6 +1,16 @@
-import { assertShared, type Clock, errorMessage, type Logger, type Timer } from '@kubelab/component-base';
+import {
+  assertShared,
+  type Clock,
+  contain,
+  errorMessage,
+  logFailure,
+  type Logger,
+  SharedStateError,
+  type Timer,
+} from '@kubelab/component-base';
 import { type KeyValue, prefixEnd, type Store, type StoreEvent, type StoreWatch } from '../store/store.ts';
 import { CacheEntry, encodeForStore } from './entry.ts';
+import { followStore } from './follow-store.ts';
 import { KeyMap, REGISTRY } from './key-map.ts';
 import { ResourceCache } from './resource-cache.ts';
 import { inOwnForm } from './upstream-values.ts';
@@ -55,7 +65,7 @@ export class WatchCache {
 
   /** Adds a cache for the keys with a prefix, such as `/registry/pods/`. Existing objects are moved from `#rest` into it immediately. */
   add(prefix: string): ResourceCache {
-    const cache = new ResourceCache();
+    const cache = new ResourceCache(this.#log);
     this.#keys.add(prefix, cache);
     this.#caches.add(cache);
     const entries: CacheEntry[] = [];
@@ -118,7 +128,7 @@ export class WatchCache {
         await this.#load();
         return;
       } catch (error) {
-        this.#log.warn('failed to load the watch cache, retrying', { err: errorMessage(error) });
+        logFailure(this.#log, 'failed to load the watch cache, retrying', error);
         await this.#clock.sleep(RELOAD_PAUSE_MS);
       }
     }
@@ -148,17 +158,18 @@ export class WatchCache {
   async storeRevision(): Promise<number> {
     const before = this.#revision;
     const { revision } = await this.#store.range({ key: PROBE_KEY, countOnly: true });
-    if (this.#synced && revision < Math.min(before, this.#revision)) {
-      this.#log.warn('etcd was restored to an earlier revision, reloading the watch cache', {
-        from: before,
-        to: revision,
-      });
-      this.#lostRevision = this.#revision;
-      this.#synced = false;
-      this.#watch?.close();
-      void this.#reload();
-    }
+    if (revision < Math.min(before, this.#revision))
+      this.#replaced('etcd was restored to an earlier revision, reloading the watch cache');
     return revision;
+  }
+
+  #replaced(msg: string): void {
+    if (!this.#synced) return;
+    this.#log.warn(msg, { from: this.#revision });
+    this.#lostRevision = this.#revision;
+    this.#synced = false;
+    this.#watch?.close();
+    void this.#reload();
   }
 
   /** Returns whether the revision was lost when etcd was restored from a snapshot. */
@@ -199,10 +210,12 @@ export class WatchCache {
     const unreadable: KeyValue[] = [];
     let key = REGISTRY;
     let revision: number | undefined;
+    let newest: KeyValue | undefined;
     for (;;) {
       const page = await this.#store.range({ key, rangeEnd, limit: PAGE_KEYS, revision });
       revision ??= page.revision;
       for (const stored of page.kvs) {
+        if (stored.modRevision > (newest?.modRevision ?? 0)) newest = stored;
         if (this.#keys.find(stored.key) === undefined) {
           this.#leave(stored);
           continue;
@@ -221,7 +234,7 @@ export class WatchCache {
     this.#revision = revision;
     this.#synced = true;
     this.#log.info('watch cache loaded', { revision });
-    this.#openWatch(revision + 1);
+    this.#openWatch(revision + 1, newest);
     this.#advanced();
   }
 
@@ -243,20 +256,22 @@ export class WatchCache {
     else list.push(entry);
   }
 
-  #openWatch(startRevision: number): void {
-    this.#watch = this.#store.watch(
-      { key: REGISTRY, rangeEnd: prefixEnd(REGISTRY), startRevision },
+  #openWatch(startRevision: number, newest: KeyValue | undefined): void {
+    this.#watch = followStore(
+      { store: this.#store, clock: this.#clock },
+      { key: REGISTRY, rangeEnd: prefixEnd(REGISTRY), startRevision, newest },
       {
         onEvents: (events, revision) => {
-          for (const event of events) this.#apply(event);
+          try {
+            for (const event of events) this.#apply(event);
+          } catch (error) {
+            throw new SharedStateError('CACHE-2', error instanceof Error ? error.stack : String(error));
+          }
           this.#reached(Math.max(revision, this.#revision));
         },
         onProgress: (revision) => this.#reached(Math.max(revision, this.#revision)),
-        onConnected: (revision) => {
-          // If etcd reports a lower revision than the cache has, the etcd member may simply be lagging. Check the revision with a
-          // linearizable read. If that read fails, the next reader of the cache retries it.
-          if (revision < this.#revision) this.storeRevision().catch(() => undefined);
-        },
+        onReplaced: () =>
+          this.#replaced('the data in etcd may have been replaced, reloading the watch cache'),
         onClosed: (reason, error) => {
           this.#log.warn('the etcd watch ended, reloading the watch cache', { reason, err: error?.message });
           this.#synced = false;
@@ -297,7 +312,8 @@ export class WatchCache {
     try {
       return read();
     } catch (error) {
-      if (!(error instanceof SyntaxError || error instanceof TypeError)) throw error;
+      if (!(error instanceof SyntaxError || error instanceof TypeError || error instanceof RangeError))
+        throw error;
       this.#log.error('a value in etcd is not an API object', {
         key: storeKey,
         err: errorMessage(error),
@@ -314,7 +330,7 @@ export class WatchCache {
 
   #advanced(): void {
     for (const waiter of this.#waiters) if (waiter.revision <= this.#revision) waiter.resolve(true);
-    for (const listener of this.#listeners) listener();
+    for (const listener of this.#listeners) contain(this.#log, 'cache listener', listener);
   }
 
   #requestProgressAfter(delayMs: number): void {

@@ -88,8 +88,9 @@ export class MemoryStore implements Store {
     const watch: MemoryWatch = { request, handlers, next: request.startRevision };
     this.#watches.add(watch);
     this.#soon(() => {
-      if (request.startRevision <= this.compactedRevision) this.#end(watch);
-      else this.#deliver(watch);
+      if (request.startRevision <= this.compactedRevision) return this.#end(watch);
+      handlers.onConnected?.(this.revision);
+      this.#deliver(watch);
     });
     return {
       requestProgress: () =>
@@ -113,7 +114,22 @@ export class MemoryStore implements Store {
   restore(revision: number): void {
     this.#changes.length = this.#changes.findLastIndex((change) => change.revision <= revision) + 1;
     this.revision = revision;
-    for (const { handlers } of this.#watches) this.#soon(() => handlers.onConnected?.(revision));
+    this.reconnectWatches();
+  }
+
+  /** Exchanges the data with another store, like an etcd that restarts with another data directory. Each watch reconnects. */
+  swapData(other: MemoryStore): void {
+    other.#changes.push(...this.#changes.splice(0, Infinity, ...other.#changes.splice(0)));
+    [this.revision, other.revision] = [other.revision, this.revision];
+    this.reconnectWatches();
+  }
+
+  reconnectWatches(): void {
+    for (const watch of this.#watches)
+      this.#soon(() => {
+        watch.handlers.onConnected?.(this.revision);
+        this.#deliver(watch);
+      });
   }
 
   /** Ends every watch, as a compaction would. */
