@@ -34,6 +34,8 @@ const EXTENSION_POINTS = [
   'preBind',
   'bind',
   'postBind',
+  'placementGenerate',
+  'placementScore',
   'multiPoint',
 ] as const;
 export type ExtensionPoint = (typeof EXTENSION_POINTS)[number];
