@@ -79,7 +79,7 @@ const BAD: [Place, object, RegExp][] = [
     /a wildcard DNS-1123 subdomain/,
   ],
   [INGRESS_CLASSES, { spec: { controller: 'web' } }, /must be a domain-prefixed path/],
-  [INGRESS_CLASSES, { spec: { controller: 'a.b/c', parameters: { name: 'c' } } }, /kind is required/],
+  [INGRESS_CLASSES, { spec: { controller: 'a.b/c', parameters: { name: 'c' } } }, /kind: Required value/],
   [POLICIES, peer({ cidr: '10.0.0.0/8', except: ['11.0.0.0/16'] }), /must be a strict subset of `cidr`/],
   [POLICIES, port({ port: 'web', endPort: 90 }), /may not be specified when `port` is non-numeric/],
   [

@@ -142,7 +142,7 @@ test('the mandatory flow schemas and priority levels cannot be changed', () => {
     /^spec: .*spec of 'catch-all' must equal the fixed value$/,
   );
   assert.equal(level('exempt', { type: 'Exempt', exempt: { nominalConcurrencyShares: 7 } }), '');
-  assert.match(level('exempt', { type: 'Limited', limited }), /type must be 'Exempt' if and only if name is/);
+  assert.match(level('exempt', { type: 'Limited', limited }), /must be 'Exempt' if and only if/);
   const schema = { matchingPrecedence: 10_000, priorityLevelConfiguration: { name: 'catch-all' } };
   assert.match(
     problems(FLOWS, { metadata: { name: 'catch-all' }, spec: schema }),

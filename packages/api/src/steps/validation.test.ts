@@ -523,7 +523,7 @@ test('changes to immutable fields are rejected', () => {
         'storageclasses',
         good('storageclasses'),
         { provisioner: 'example.com/x', parameters: { a: 'b' } },
-        /^parameters: Forbidden: updates to parameters are forbidden\.$/,
+        /^parameters: Invalid value: .*: field is immutable$/,
       ],
     ];
   for (const [name, resource, before, after, want] of cases) {

@@ -83,7 +83,8 @@ function* specErrors({ spec }: CustomResourceDefinition, old: CustomResourceDefi
     yield invalid('spec.versions', shown, 'must have exactly one version marked as storage version');
   yield* nameErrors(names);
   for (const { field, shared = field, check } of PARTS.filter((part) => !own.includes(part)))
-    if (first !== undefined) yield* check(first, `spec.${shared}`, old);
+    if (first !== undefined)
+      yield* check(field === 'schema' ? (versions.find(hasStatus) ?? first) : first, `spec.${shared}`, old);
   yield* conversionErrors(spec, old);
 }
 
@@ -136,10 +137,11 @@ function* schemaErrors(version: Version, path: string, old: CustomResourceDefini
   const schema = version.schema?.openAPIV3Schema;
   if (schema === undefined) return;
   const at = `${path}.openAPIV3Schema`;
-  // Skip validation if the schema is unchanged, because the limits may have become stricter since it was stored.
   const before = old?.spec.versions.find(({ name }) => name === version.name);
-  if (before !== undefined && semanticEqual(before.schema, version.schema)) return;
-  if (version.subresources?.status !== undefined) yield* statusRootErrors(schema, at);
+  // An unchanged schema is not validated again, because the limits may have become stricter since it was stored.
+  const isUnchanged = before !== undefined && semanticEqual(before.schema, version.schema);
+  if (hasStatus(version) && !(isUnchanged && hasStatus(before))) yield* statusRootErrors(schema, at);
+  if (isUnchanged) return;
   const found = validateSchema(schema, at);
   if (found.length === 0) return;
   // Ignore errors that the old schema already had, so that users can still change other parts of the schema.
@@ -147,6 +149,8 @@ function* schemaErrors(version: Version, path: string, old: CustomResourceDefini
   const had = new Set(known === undefined ? [] : validateSchema(known, at).map(({ detail }) => detail));
   yield* found.filter(({ detail }) => !had.has(detail));
 }
+
+const hasStatus = ({ subresources }: Version): boolean => subresources?.status !== undefined;
 
 function* statusRootErrors(schema: Schema, at: string): Errors {
   const beside = 'if the status subresource is enabled';

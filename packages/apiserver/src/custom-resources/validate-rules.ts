@@ -7,7 +7,7 @@ import {
   type ValidationRule,
 } from '@kubelab/api';
 import { celTypeOf, REQUEST_BYTES_MAX } from './cel-types.ts';
-import { compileRules } from './rules.ts';
+import { checkRules, compileRules, hasRules } from './rules.ts';
 import { isEmbedded, type Schema } from './schema.ts';
 import { innerOf, rootPlace, schemaAt, type SchemaPlace } from './schema-places.ts';
 
@@ -20,7 +20,23 @@ const REASONS = ['FieldValueDuplicate', 'FieldValueForbidden', 'FieldValueInvali
 export function validateRules(schema: Schema, path: string): FieldError[] {
   const rules = new RuleCheck();
   rules.check(schema, rootPlace(path));
-  return rules.finish(path);
+  const found = rules.finish(path);
+  return found.length > 0 ? found : [...defaultErrors(schema, rootPlace(path))];
+}
+
+/** Checks that every default passes the CEL rules, both in a new object and in an update that keeps it. */
+function* defaultErrors(schema: Schema, place: SchemaPlace): Generator<FieldError> {
+  if (!hasRules(schema)) return;
+  if (schema.default !== undefined) {
+    const [parent, value] = [
+      { type: 'object', properties: { default: schema } },
+      { default: schema.default },
+    ];
+    const ofCreate = checkRules(parent, value, undefined);
+    for (const error of ofCreate.length > 0 ? ofCreate : checkRules(parent, value, value))
+      yield { ...error, field: `${place.path}.${error.field}` };
+  }
+  for (const [inner, at] of innerOf(schema, place)) yield* defaultErrors(inner, at);
 }
 
 class RuleCheck {

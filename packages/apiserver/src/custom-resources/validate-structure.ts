@@ -6,6 +6,7 @@ import {
   notSupported,
   required,
   semanticEqual,
+  withPaths,
 } from '@kubelab/api';
 import type { Errors } from '@kubelab/api/server';
 import { compilePattern } from '@kubelab/cel';
@@ -35,6 +36,7 @@ const UNSUPPORTED = [
   'definitions',
   'dependencies',
   '$ref',
+  '$schema',
 ] as const;
 const PRESERVE = 'x-kubernetes-preserve-unknown-fields';
 const EMBEDDED = 'x-kubernetes-embedded-resource';
@@ -66,11 +68,12 @@ function* rootErrors(schema: Schema, path: string): Errors {
   if (schema.nullable === true) yield forbidden(`${path}.nullable`, 'nullable cannot be true at the root');
   if (schema.additionalProperties !== undefined)
     yield forbidden(`${path}.additionalProperties`, 'must not be used at the root');
+  for (const [inner, at] of junctorsOf(schema, path)) yield* undeclaredErrors(inner, at, schema, path);
   const metadata = propertyOf(schema, 'metadata');
   if (metadata === undefined) return;
-  const { type: _type, properties = {}, description: _description, default: _default, ...rest } = metadata;
+  const { type: _type, properties = {}, default: _default, ...rest } = metadata;
   const isPlain = Object.keys(properties).every((name) => name === 'name' || name === 'generateName');
-  if (!isPlain || Object.keys(rest).length > 0) {
+  if (!isPlain || Object.values(rest).some((value) => value !== '' && value !== false)) {
     const detail =
       'must not specify anything other than name and generateName, but metadata is implicitly specified';
     yield forbidden(`${path}.properties[metadata]`, detail);
@@ -96,17 +99,39 @@ function* defaultErrors(schema: Schema, { path, noDefaults, metaPath }: SchemaPl
   yield* below(at, validateValue(schema, value, ''));
 }
 
-/** Schemas below `allOf` and similar keywords may only restrict values, not declare fields. */
+/** Yields the schemas below `allOf`, `anyOf`, `oneOf` and `not`, each with its path. */
+function* junctorsOf(schema: Schema, path: string): Generator<[Schema, string]> {
+  for (const name of ['allOf', 'anyOf', 'oneOf'] as const) yield* withPaths(schema[name], `${path}.${name}`);
+  if (schema.not !== undefined) yield [schema.not, `${path}.not`];
+}
+
+/** Schemas below `allOf` and similar keywords may only restrict values, not declare fields. The exception is "integer or string". */
 function* junctorErrors(schema: Schema, path: string): Errors {
-  const { allOf = [], anyOf = [], oneOf = [], not } = schema;
-  const isSpelledOut = (list: unknown) => isIntOrString(schema) && semanticEqual(list, INT_OR_STRING);
-  for (const [name, list] of Object.entries({ allOf, anyOf: isSpelledOut(anyOf) ? [] : anyOf, oneOf })) {
-    for (const [i, inner] of list.entries()) {
-      const isFirst = name === 'allOf' && i === 0 && isSpelledOut(inner.anyOf);
-      if (!isFirst) yield* restrictionErrors(inner, `${path}.${name}[${i}]`);
-    }
+  const allOf = schema.allOf?.map((inner, i) => (i === 0 ? withoutIntOrString(inner) : inner));
+  for (const [inner, at] of junctorsOf({ ...withoutIntOrString(schema), allOf }, path))
+    yield* restrictionErrors(inner, at);
+}
+
+function withoutIntOrString(schema: Schema): Schema {
+  return semanticEqual(schema.anyOf, INT_OR_STRING) ? { ...schema, anyOf: undefined } : schema;
+}
+
+/** Checks that `declared` has every field that `restriction` mentions. As in upstream, this only applies to the root's restrictions. */
+function* undeclaredErrors(
+  restriction: Schema,
+  at: string,
+  declared: Schema | undefined,
+  path: string,
+): Errors {
+  if (declared === undefined) return yield required(path, `because it is defined in ${at}`);
+  for (const [inner, innerAt] of junctorsOf(restriction, at))
+    yield* undeclaredErrors(inner, innerAt, declared, path);
+  const items = itemsOf(restriction);
+  if (items !== undefined) yield* undeclaredErrors(items, `${at}.items`, itemsOf(declared), `${path}.items`);
+  for (const [name, property] of Object.entries(restriction.properties ?? {})) {
+    const step = `.properties[${name}]`;
+    yield* undeclaredErrors(property, at + step, propertyOf(declared, name), path + step);
   }
-  if (not !== undefined) yield* restrictionErrors(not, `${path}.not`);
 }
 
 function* restrictionErrors(schema: Schema, path: string): Errors {
@@ -122,7 +147,8 @@ function* restrictionErrors(schema: Schema, path: string): Errors {
     if ((schema[name] ?? []).length > 0) yield no(name, 'empty');
   if (propertyOf(schema, 'metadata') !== undefined)
     yield forbidden(`${path}.properties[metadata]`, 'must not be specified in a nested context');
-  yield* junctorErrors(schema, path);
+  yield* keywordErrors(schema, path);
+  for (const [inner, at] of junctorsOf(schema, path)) yield* restrictionErrors(inner, at);
   for (const [name, property] of Object.entries(schema.properties ?? {}))
     yield* restrictionErrors(property, `${path}.properties[${name}]`);
   const items = itemsOf(schema);
@@ -158,7 +184,8 @@ function* keywordErrors(schema: Schema, path: string): Errors {
   if (schema.type === 'null')
     yield forbidden(`${path}.type`, 'type cannot be set to null, use nullable as an alternative');
   for (const name of UNSUPPORTED)
-    if (schema[name] !== undefined) yield forbidden(`${path}.${name}`, `${name} is not supported`);
+    if (schema[name] !== undefined && schema[name] !== '')
+      yield forbidden(`${path}.${name}`, `${name} is not supported`);
   if (schema.uniqueItems === true) {
     yield forbidden(
       `${path}.uniqueItems`,

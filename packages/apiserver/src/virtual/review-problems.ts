@@ -4,12 +4,15 @@ import {
   type FieldSelectorAttributes,
   forbidden,
   invalid,
+  labelKeyErrors,
   type LabelSelectorAttributes,
+  labelValueErrors,
   type ObjectMeta,
   required,
   type SubjectAccessReview,
   withPaths,
 } from '@kubelab/api';
+import { because } from '@kubelab/api/server';
 
 export type ReviewKind = 'SubjectAccessReview' | 'SelfSubjectAccessReview' | 'LocalSubjectAccessReview';
 
@@ -26,8 +29,8 @@ export function* reviewProblems(review: SubjectAccessReview, kind: ReviewKind): 
   }
   if (kind !== 'SelfSubjectAccessReview' && !spec.user && !spec.groups?.length)
     yield invalid('spec.user', spec.user ?? '', 'at least one of user or group must be specified');
-  yield* selectorProblems(resource?.fieldSelector, 'spec.resourceAttributes.fieldSelector');
-  yield* selectorProblems(resource?.labelSelector, 'spec.resourceAttributes.labelSelector');
+  yield* selectorProblems(resource?.fieldSelector, 'spec.resourceAttributes.fieldSelector', fieldProblems);
+  yield* selectorProblems(resource?.labelSelector, 'spec.resourceAttributes.labelSelector', labelProblems);
 
   const metadata: Partial<ObjectMeta> = review.metadata ?? {};
   const { namespace } = metadata;
@@ -51,6 +54,7 @@ export function* reviewProblems(review: SubjectAccessReview, kind: ReviewKind): 
 function* selectorProblems(
   selector: FieldSelectorAttributes | LabelSelectorAttributes | undefined,
   at: string,
+  ownProblems: (key: string, values: readonly string[], at: string) => Iterable<FieldError>,
 ): Iterable<FieldError> {
   if (selector === undefined) return;
   const { rawSelector, requirements = [] } = selector;
@@ -59,11 +63,21 @@ function* selectorProblems(
   if (!rawSelector && requirements.length === 0)
     yield required(`${at}.requirements`, `when ${at} is specified, requirements or rawSelector is required`);
   for (const [{ key, operator, values = [] }, each] of withPaths(requirements, `${at}.requirements`)) {
-    if (!key) yield required(`${each}.key`);
+    yield* ownProblems(key, values, each);
     if ((operator === 'In' || operator === 'NotIn') && values.length === 0)
       yield required(`${each}.values`, "must be specified when `operator` is 'In' or 'NotIn'");
     const takesNone = operator === 'Exists' || operator === 'DoesNotExist';
     if (takesNone && values.length > 0)
       yield forbidden(`${each}.values`, "may not be specified when `operator` is 'Exists' or 'DoesNotExist'");
   }
+}
+
+function* fieldProblems(key: string, _values: readonly string[], at: string): Iterable<FieldError> {
+  if (!key) yield required(`${at}.key`, 'must be specified');
+}
+
+function* labelProblems(key: string, values: readonly string[], at: string): Iterable<FieldError> {
+  yield* because(`${at}.key`, key, labelKeyErrors(key));
+  for (const [value, each] of withPaths(values, `${at}.values`))
+    yield* because(each, value, labelValueErrors(value));
 }

@@ -1,3 +1,4 @@
+import { invalid, withPaths } from '../../field-errors.ts';
 import type {
   MatchResources,
   MutatingAdmissionPolicy,
@@ -5,6 +6,8 @@ import type {
   ValidatingAdmissionPolicy,
 } from '../../generated/types.ts';
 import { CLIENT_METADATA, type KindRules } from '../../kind-rules.ts';
+import { type Errors, present } from '../shared/checks.ts';
+import { validateConditions } from '../shared/conditions.ts';
 import { UNSET, withNameAndAge } from '../shared/table.ts';
 
 /**
@@ -29,11 +32,24 @@ export const mutatingPolicyRules: KindRules<MutatingAdmissionPolicy> = {
 export const validatingPolicyRules: KindRules<ValidatingAdmissionPolicy> = {
   ...policyRules,
   statusIgnores: CLIENT_METADATA,
+  validateStatus: validatePolicyStatus,
   printer: withNameAndAge(['Name', 'Validations:integer', 'ParamKind', 'Age'], ({ spec }) => [
     (spec?.validations ?? []).length,
     kindText(spec?.paramKind),
   ]),
 };
+
+function* validatePolicyStatus({ status }: ValidatingAdmissionPolicy): Errors {
+  const path = 'status.typeChecking.expressionWarnings';
+  for (const [{ warning, fieldRef }, at] of withPaths(status?.typeChecking?.expressionWarnings, path)) {
+    yield* present(`${at}.warning`, warning);
+    yield* present(`${at}.fieldRef`, fieldRef.trim());
+    const index = /\[([a-z]\w*)\]/i.exec(fieldRef)?.[1];
+    if (index !== undefined)
+      yield invalid(`${at}.fieldRef`, fieldRef, `invalid JSONPath: invalid array index ${index}`);
+  }
+  yield* validateConditions(status?.conditions, 'status.conditions');
+}
 
 function kindText(kind: ParamKind | undefined): string {
   return kind === undefined ? UNSET : `${kind.apiVersion}/${kind.kind}`;

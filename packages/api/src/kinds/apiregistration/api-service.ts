@@ -1,9 +1,15 @@
-import { invalid, required } from '../../field-errors.ts';
+import { invalid, required, validateEach } from '../../field-errors.ts';
 import type { APIService } from '../../generated/types.ts';
 import { CLIENT_METADATA, type KindRules } from '../../kind-rules.ts';
-import { dns1035LabelErrors, dns1123SubdomainErrors } from '../../names.ts';
-import type { Errors } from '../shared/checks.ts';
+import {
+  dns1035LabelErrors,
+  dns1123SubdomainErrors,
+  pathSegmentErrors,
+  portNumberErrors,
+} from '../../names.ts';
+import { type Errors, optionalOneOf } from '../shared/checks.ts';
 import { finalizerWarnings } from '../shared/metadata.ts';
+import { newErrors } from '../shared/new-errors.ts';
 import { withNameAndAge } from '../shared/table.ts';
 
 const GROUP_PRIORITY_MAX = 20_000;
@@ -17,7 +23,12 @@ export const apiServiceRules: KindRules<APIService> = {
   applyDefaults: ({ spec }) => {
     if (spec?.service !== undefined) spec.service.port ??= HTTPS_PORT;
   },
-  validate: validateApiService,
+  nameErrors: pathSegmentErrors,
+  validate: (service, old) => newErrors(service, old, validateApiService),
+  validateStatus: ({ status }) =>
+    validateEach(status?.conditions, 'status.conditions', (condition, at) =>
+      optionalOneOf(`${at}.status`, condition.status, ['True', 'False', 'Unknown']),
+    ),
   warnings: finalizerWarnings,
   printer: withNameAndAge(['Name', 'Service', 'Available', 'Age'], ({ spec, status }) => {
     const service = spec?.service;
@@ -32,11 +43,11 @@ export const apiServiceRules: KindRules<APIService> = {
   }),
 };
 
-function* validateApiService({ metadata, spec }: APIService, old: APIService | undefined): Errors {
+function* validateApiService({ metadata, spec }: APIService): Errors {
   if (spec === undefined) return yield required('spec');
   const { group = '', version = '', service, caBundle, insecureSkipTLSVerify } = spec;
   const name = `${version}.${group}`;
-  if (old === undefined && metadata.name !== name) {
+  if (metadata.name !== name) {
     yield invalid(
       'metadata.name',
       metadata.name,
@@ -71,6 +82,8 @@ function* validateApiService({ metadata, spec }: APIService, old: APIService | u
   }
   if (!service.namespace) yield required('spec.service.namespace');
   if (!service.name) yield required('spec.service.name');
+  for (const why of portNumberErrors(service.port ?? HTTPS_PORT))
+    yield invalid('spec.service.port', service.port, `port is not valid: ${why}`);
   if (insecureSkipTLSVerify === true && caBundle) {
     yield invalid('spec.insecureSkipTLSVerify', true, 'may not be true if caBundle is present');
   }

@@ -3,6 +3,7 @@ import type { ControllerRevision } from '../../generated/types.ts';
 import { controllerOf } from '../../helpers/owners.ts';
 import type { KindRules } from '../../kind-rules.ts';
 import { parseGroupVersion } from '../../meta.ts';
+import { isObject } from '../../schema/values.ts';
 import { type Errors, immutable, nonNegative } from '../shared/checks.ts';
 import { NONE, withNameAndAge } from '../shared/table.ts';
 
@@ -15,9 +16,11 @@ export const controllerRevisionRules: KindRules<ControllerRevision> = {
 };
 
 function* validateControllerRevision(revision: ControllerRevision, old?: ControllerRevision): Errors {
-  if (revision.data === undefined) yield required('data', 'data is mandatory');
+  const { data } = revision;
   yield* nonNegative('revision', revision.revision);
-  if (old !== undefined) yield* immutable('data', revision.data, old.data);
+  if (old !== undefined) yield* immutable('data', data, old.data);
+  else if (data === undefined || data === null) yield required('data', 'data is mandatory');
+  else if (!isObject(data)) yield required('data', 'data must be a valid JSON object');
 }
 
 /** Formats the revision's controller, such as `statefulset.apps/web`. */

@@ -66,12 +66,18 @@ function defaultDeployment(deployment: Deployment): void {
   spec.progressDeadlineSeconds ??= 600;
 }
 
-function* validateDeployment({ spec }: Deployment, old?: Deployment): Errors {
+/** Holds the `spec.rollbackTo` field of the removed beta API versions. */
+const ROLLBACK_TO = 'deprecated.deployment.rollback.to';
+
+function* validateDeployment({ metadata, spec }: Deployment, old?: Deployment): Errors {
   yield* nonNegative('spec.replicas', spec.replicas);
   yield* validateReplicaTemplate(spec);
   yield* validateStrategy(spec.strategy ?? {}, 'spec.strategy');
   yield* nonNegative('spec.minReadySeconds', spec.minReadySeconds);
   yield* nonNegative('spec.revisionHistoryLimit', spec.revisionHistoryLimit);
+  const rollback = metadata.annotations?.[ROLLBACK_TO];
+  if (rollback !== old?.metadata.annotations?.[ROLLBACK_TO])
+    yield* nonNegative('spec.rollback.version', Number(rollback));
   const deadline = spec.progressDeadlineSeconds;
   yield* nonNegative('spec.progressDeadlineSeconds', deadline);
   if (deadline !== undefined && deadline <= (spec.minReadySeconds ?? 0)) {

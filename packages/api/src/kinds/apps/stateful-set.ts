@@ -6,6 +6,7 @@ import { dns1123LabelErrors } from '../../names.ts';
 import { defaultPersistentVolumeClaim } from '../core/persistent-volume-claim/index.ts';
 import { dnsLabel, type Errors, intOrPercent, nonNegative, notMoreThanAll, oneOf } from '../shared/checks.ts';
 import { storageWarnings, validateClaimSpec } from '../shared/claim-spec.ts';
+import { newErrors } from '../shared/new-errors.ts';
 import { defaultPodTemplate } from '../shared/pod-template/defaults.ts';
 import { containerCells, withNameAndAge } from '../shared/table.ts';
 import { onNewSpec } from '../shared/warnings.ts';
@@ -58,8 +59,8 @@ function defaultStatefulSet(set: StatefulSet): void {
   spec.serviceName ??= '';
   spec.revisionHistoryLimit ??= 10;
   for (const claim of spec.volumeClaimTemplates ?? []) {
-    claim.apiVersion ||= 'v1';
-    claim.kind ||= 'PersistentVolumeClaim';
+    claim.apiVersion = 'v1';
+    claim.kind = 'PersistentVolumeClaim';
     defaultPersistentVolumeClaim(claim);
   }
 }
@@ -99,16 +100,22 @@ function* validateStatefulSet({ spec }: StatefulSet, old?: StatefulSet): Errors 
   yield* nonNegative('spec.replicas', spec.replicas);
   yield* nonNegative('spec.minReadySeconds', spec.minReadySeconds);
   yield* nonNegative('spec.ordinals.start', spec.ordinals?.start);
-  const isUsable = yield* validateWorkloadSelector(spec.selector, 'statefulset', 'spec.selector');
-  const claims = (spec.volumeClaimTemplates ?? []).map(({ metadata }) => metadata?.name ?? '');
-  const owner = { kind: 'StatefulSet', selector: spec.selector, claims };
-  if (isUsable) yield* validateLongRunningTemplate(spec.template, owner, 'spec.template');
-  else yield invalid('spec.selector', spec.selector, '');
+  yield* newErrors(spec, old?.spec, validateTemplate);
   if (old !== undefined && !semanticEqual(withoutMutable(spec), withoutMutable(old.spec))) {
     const quoted = MUTABLE.map((field) => `'${field}'`);
     const list = `${quoted.slice(0, -1).join(', ')} and ${quoted.at(-1)}`;
     yield forbidden('spec', `updates to statefulset spec for fields other than ${list} are forbidden`);
   }
+}
+
+function* validateTemplate({ selector, template, volumeClaimTemplates = [] }: StatefulSetSpec): Errors {
+  const isUsable = yield* validateWorkloadSelector(selector, 'statefulset', 'spec.selector');
+  const claims = volumeClaimTemplates.map(({ metadata }) => metadata?.name ?? '');
+  const owner = { kind: 'StatefulSet', selector, claims };
+  // The controller replaces the host name and subdomain in each pod, so their values do not matter.
+  const spec = { ...template.spec, hostname: undefined, subdomain: undefined };
+  if (isUsable) yield* validateLongRunningTemplate({ ...template, spec }, owner, 'spec.template');
+  else yield invalid('spec.selector', selector, '');
 }
 
 type UpdateStrategy = NonNullable<StatefulSetSpec['updateStrategy']>;
@@ -139,8 +146,8 @@ function* validateRollingUpdate({ rollingUpdate }: UpdateStrategy, path: string)
 }
 
 /**
- * Returns the immutable part of the spec, for comparison on update. Claim templates are reduced to their metadata and spec, because the
- * client did not set their other fields.
+ * Returns the immutable part of the spec, for comparison on update. Fields that the server fills in may be missing from a stored
+ * object, so they are left out or set to their defaults.
  */
 function withoutMutable(spec: StatefulSetSpec): Partial<StatefulSetSpec> {
   const rest: Partial<StatefulSetSpec> = { ...spec, serviceName: spec.serviceName ?? '' };
@@ -148,6 +155,7 @@ function withoutMutable(spec: StatefulSetSpec): Partial<StatefulSetSpec> {
   rest.volumeClaimTemplates = spec.volumeClaimTemplates?.map((claim) => ({
     metadata: claim.metadata,
     spec: claim.spec,
+    status: { phase: 'Pending', ...claim.status },
   }));
   return rest;
 }

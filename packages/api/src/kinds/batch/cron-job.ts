@@ -7,11 +7,12 @@ import { dns1123SubdomainErrors } from '../../names.ts';
 import { formatLabelSelector } from '../../selectors/labels.ts';
 import { ageOf } from '../shared/age.ts';
 import { type Errors, nonNegative, oneOf } from '../shared/checks.ts';
+import { newErrors } from '../shared/new-errors.ts';
 import { boolText, containerCells, NONE, withNameAndAge } from '../shared/table.ts';
 import { hostnameWarnings, onNewSpec } from '../shared/warnings.ts';
 import { WIDE } from '../shared/workloads.ts';
 import { defaultJobSpec, jobWarnings } from './job/index.ts';
-import { validateJobSpec } from './job/validation.ts';
+import { validateIndexedOnly, validateJobSpec } from './job/validation.ts';
 
 /** Job names are derived from the CronJob's name, and pod names from the Job's name, so the name must leave room for suffixes. */
 const CRON_JOB_NAME_MAX = 52;
@@ -26,10 +27,7 @@ export const cronJobRules: KindRules<CronJob> = {
   applyDefaults: defaultCronJob,
   desiredState: ({ spec }) => spec,
   validate: validateCronJob,
-  warnings: onNewSpec((job, isNew) => [
-    ...(isNew ? hostnameWarnings(job) : []),
-    ...jobWarnings(job.spec?.jobTemplate.spec, 'spec.jobTemplate.spec'),
-  ]),
+  warnings: cronJobWarnings,
   printer: withNameAndAge(
     ['Name', 'Schedule', 'Timezone', 'Suspend:boolean', 'Active:integer', 'Last Schedule', 'Age', ...WIDE],
     ({ spec, status }, nowMs) => [
@@ -43,6 +41,19 @@ export const cronJobRules: KindRules<CronJob> = {
     ],
   ),
 };
+
+const specWarnings = onNewSpec<CronJob>((job, isNew) => [
+  ...(isNew ? hostnameWarnings(job) : []),
+  ...jobWarnings(job.spec?.jobTemplate.spec, 'spec.jobTemplate.spec'),
+]);
+
+function* cronJobWarnings(job: CronJob, old?: CronJob): Iterable<string> {
+  yield* specWarnings(job, old);
+  if (!job.spec.schedule?.includes('TZ')) return;
+  const page = 'https://kubernetes.io/docs/concepts/workloads/controllers/cron-jobs/';
+  // The repeated `spec` is intentional: it matches upstream's text.
+  yield `cannot use TZ or CRON_TZ in spec.spec.schedule, use timeZone instead, see ${page} for more details`;
+}
 
 function defaultCronJob(cronJob: CronJob): void {
   const spec = cronJob.spec;
@@ -66,7 +77,9 @@ function* validateCronJob({ spec }: CronJob, old?: CronJob): Errors {
     yield required('spec.jobTemplate.spec');
     return;
   }
-  yield* validateJobSpec(template, 'spec.jobTemplate.spec');
+  const path = 'spec.jobTemplate.spec';
+  yield* validateJobSpec(template, path);
+  yield* newErrors(template, old?.spec.jobTemplate.spec, (job) => validateIndexedOnly(job, path));
   if (template.selector !== undefined)
     yield invalid('spec.jobTemplate.spec.selector', template.selector, '`selector` will be auto-generated');
   if (template.manualSelector === true)
@@ -108,7 +121,7 @@ function* validateTimeZone(timeZone: string | undefined): Errors {
 const ABBREVIATED = [
   /^(CET|EET|MET|WET|EST|HST|MST|EST5EDT|CST6CDT|MST7MDT|PST8PDT)$/,
   /^(PRC|ROC|ROK|GB(-Eire)?|NZ(-CHAT)?|W-SU|Australia\/(ACT|LHI|NSW))$/,
-  /^(Etc\/)?(UTC|UCT|GMT([+-]?0)?)$/,
+  /^(Etc\/)?(UTC|UCT|GMT([+-]?0)?|Greenwich|Universal|Zulu)$/,
 ];
 const WORDS = /^(US|[A-Z][a-z]{3,})(\/[A-Z][a-z][\w-]*)*$/;
 

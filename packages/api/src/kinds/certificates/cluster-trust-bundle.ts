@@ -15,6 +15,7 @@ const TRUST_BUNDLE_BYTES_MAX = 1024 * 1024;
 export const clusterTrustBundleRules: KindRules<ClusterTrustBundle> = {
   // Only check that the name is a valid path segment. `trustBundleNameErrors` checks the rest, which depends on the signer.
   nameErrors: pathSegmentErrors,
+  allowsUnconditionalUpdate: false,
   validate: validateClusterTrustBundle,
   fields: signerFields,
   printer: {

@@ -7,6 +7,9 @@ import { withNameAndAge } from '../shared/table.ts';
 import { STRATEGIES, validateStrategy } from './lease.ts';
 
 export const leaseCandidateRules: KindRules<LeaseCandidate> = {
+  acceptsAnyFinalizer: true,
+  allowsCreateOnUpdate: true,
+  allowsUnconditionalUpdate: false,
   nameErrors: configMapKeyErrors,
   validate: validateLeaseCandidate,
   printer: withNameAndAge(['Name', 'LeaseName', 'BinaryVersion', 'EmulationVersion', 'Age'], ({ spec }) => [

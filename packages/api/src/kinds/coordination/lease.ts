@@ -8,6 +8,7 @@ import { withNameAndAge } from '../shared/table.ts';
 export const STRATEGIES = ['OldestEmulationVersion'];
 
 export const leaseRules: KindRules<Lease> = {
+  acceptsAnyFinalizer: true,
   allowsCreateOnUpdate: true,
   allowsUnconditionalUpdate: false,
   validate: validateLease,

@@ -6,15 +6,13 @@ import {
   required,
   tooMany,
   unique,
-  validateEach,
   withPaths,
 } from '../../field-errors.ts';
 import type { Endpoint, EndpointHints, EndpointSlice } from '../../generated/types.ts';
 import { semanticEqual } from '../../helpers/semantic-equal.ts';
 import type { KindRules } from '../../kind-rules.ts';
-import type { KubeObject } from '../../meta.ts';
 import { dns1123SubdomainErrors, labelValueErrors } from '../../names.ts';
-import { ipAddress, ipWarnings, reachableIp } from '../shared/addresses.ts';
+import { canonicalIp, ipAddress, reachableIp } from '../shared/addresses.ts';
 import {
   atMostItems,
   because,
@@ -29,6 +27,7 @@ import {
 } from '../shared/checks.ts';
 import { validateLabels } from '../shared/labels.ts';
 import { shortened, UNSET, withNameAndAge } from '../shared/table.ts';
+import { onCreate } from '../shared/warnings.ts';
 
 export const endpointSliceRules: KindRules<EndpointSlice> = {
   applyDefaults: defaultEndpointSlice,
@@ -41,7 +40,9 @@ export const endpointSliceRules: KindRules<EndpointSlice> = {
   prepareForCreate: dropTopology,
   prepareForUpdate: dropTopology,
   validate: validateEndpointSlice,
-  warnings: sliceWarnings,
+  warnings: onCreate(({ addressType }) =>
+    addressType === 'FQDN' ? ['spec.addressType: FQDN endpoints are deprecated'] : [],
+  ),
   printer: withNameAndAge(
     ['Name', 'AddressType', 'Ports', 'Endpoints', 'Age'],
     ({ addressType, ports, endpoints }) => [
@@ -145,14 +146,17 @@ function* validateDomain(path: string, name: string): Errors {
   if (domain === '') yield required(path);
   else if (!domain.includes('.'))
     yield invalid(path, domain, 'should be a domain with at least two segments separated by dots');
-  else yield* dnsSubdomain(path, domain);
+  else {
+    const found = [...dnsSubdomain(path, domain)];
+    yield* found.length > 0 ? found : domain.split('.').flatMap((label) => [...dnsLabel(path, label)]);
+  }
 }
 
 function* validateTypedAddress(type: string, address: string, path: string, index: number): Errors {
   const at = `${path}[${index}]`;
   if (type === 'FQDN') yield* validateDomain(at, address);
   if (type !== 'IPv4' && type !== 'IPv6') return;
-  const found = ipAddress(at, address);
+  const found = type === 'IPv6' ? canonicalIp(at, address) : ipAddress(at, address);
   if (found !== NONE) {
     yield* found;
     return;
@@ -173,14 +177,4 @@ function* validateSlicePorts({ ports }: EndpointSlice): Errors {
     else if (!PROTOCOLS.includes(protocol)) yield notSupported(`${at}.protocol`, protocol, PROTOCOLS);
     if (appProtocol !== undefined) yield* qualifiedName(`${at}.appProtocol`, appProtocol);
   }
-}
-
-function* sliceWarnings(
-  { addressType, endpoints }: EndpointSlice,
-  old: KubeObject | undefined,
-): Iterable<string> {
-  if (addressType === 'FQDN' && old === undefined) yield 'spec.addressType: FQDN endpoints are deprecated';
-  if (addressType !== 'IPv6') return;
-  for (const [index, { addresses }] of (endpoints ?? []).entries())
-    yield* validateEach(addresses, `endpoints[${index}].addresses`, ipWarnings);
 }

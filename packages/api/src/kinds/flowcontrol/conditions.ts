@@ -8,6 +8,6 @@ export function* validateConditionTypes({ status }: FlowSchema | PriorityLevelCo
   for (const [index, { type = '' }] of (status?.conditions ?? []).entries()) {
     const at = `status.conditions[${index}].type`;
     yield* unique(at, type, types);
-    if (type === '') yield required(at, 'must not be empty');
+    if (type === '') yield required(at);
   }
 }

@@ -1,4 +1,4 @@
-import { forbidden, invalid, notSupported, required } from '../../field-errors.ts';
+import { forbidden, invalid, required } from '../../field-errors.ts';
 import type {
   LimitedPriorityLevelConfiguration,
   PriorityLevelConfiguration,
@@ -56,10 +56,21 @@ const CATCH_ALL_LEVEL: PriorityLevelConfiguration['spec'] = {
   limited: { nominalConcurrencyShares: 5, lendablePercent: 0, limitResponse: { type: 'Reject' } },
 };
 
-function* validatePriorityLevel({ metadata, spec }: PriorityLevelConfiguration): Errors {
+/** Reserved for the conversion from the removed `v1beta3` API. */
+const ZERO_SHARES = 'flowcontrol.k8s.io/v1beta3-preserve-zero-concurrency-shares';
+
+function* validatePriorityLevel(
+  { metadata, spec }: PriorityLevelConfiguration,
+  old?: PriorityLevelConfiguration,
+): Errors {
+  if (
+    metadata.annotations?.[ZERO_SHARES] !== undefined &&
+    old?.metadata.annotations?.[ZERO_SHARES] === undefined
+  )
+    yield forbidden('metadata.annotations', `annotation '${ZERO_SHARES}' is forbidden`);
   const { type, limited, exempt } = spec ?? {};
   if ((metadata.name === 'exempt') !== (type === 'Exempt'))
-    yield invalid('spec.type', type ?? '', "type must be 'Exempt' if and only if name is 'exempt'");
+    yield invalid('spec.type', type ?? '', "must be 'Exempt' if and only if `name` is 'exempt'");
   if (type === 'Exempt') {
     if (limited !== undefined) yield forbidden('spec.limited', 'must be nil if the type is not Limited');
     yield* validateShares(exempt, 'spec.exempt');
@@ -67,7 +78,7 @@ function* validatePriorityLevel({ metadata, spec }: PriorityLevelConfiguration):
     if (exempt !== undefined) yield forbidden('spec.exempt', 'must be nil if the type is Limited');
     if (limited === undefined) yield required('spec.limited', 'must not be empty when type is Limited');
     else yield* validateLimited(limited, 'spec.limited');
-  } else yield notSupported('spec.type', type ?? '', ['Exempt', 'Limited']);
+  } else yield* oneOf('spec.type', type, ['Exempt', 'Limited']);
   yield* validateMandatoryLevel(metadata.name, spec);
 }
 

@@ -6,7 +6,7 @@ import type {
   TypedLocalObjectReference,
 } from '../../generated/types.ts';
 import type { KindRules } from '../../kind-rules.ts';
-import { dns1123SubdomainErrors, regexError } from '../../names.ts';
+import { dns1123SubdomainErrors, regexError, SUBDOMAIN_CHARACTERS_MAX } from '../../names.ts';
 import { ipAddress, isAddress } from '../shared/addresses.ts';
 import {
   because,
@@ -19,6 +19,7 @@ import {
   requiredAs,
 } from '../shared/checks.ts';
 import { balancerAddresses, reportedAddresses, validateHostname } from '../shared/load-balancer.ts';
+import { newErrors } from '../shared/new-errors.ts';
 import { NONE, shortened, withNameAndAge } from '../shared/table.ts';
 import { onCreate } from '../shared/warnings.ts';
 
@@ -27,7 +28,7 @@ const OLD_CLASS = 'kubernetes.io/ingress.class';
 export const ingressRules: KindRules<Ingress> = {
   desiredState: ({ spec }) => spec,
   firstStatus: () => ({ loadBalancer: {} }),
-  validate: validateIngress,
+  validate: (ingress, old) => newErrors(ingress, old, (one) => validateIngress(one, old === undefined)),
   validateStatus: validateIngressStatus,
   warnings: onCreate(ingressWarnings),
   printer: withNameAndAge(['Name', 'Class', 'Hosts', 'Address', 'Ports', 'Age'], ({ spec, status }) => {
@@ -41,7 +42,7 @@ export const ingressRules: KindRules<Ingress> = {
   }),
 };
 
-function* validateIngress({ metadata, spec }: Ingress, old?: Ingress): Errors {
+function* validateIngress({ metadata, spec }: Ingress, isNew: boolean): Errors {
   const { rules = [], defaultBackend, tls = [], ingressClassName } = spec ?? {};
   if (rules.length === 0 && defaultBackend === undefined)
     yield invalid('spec', rules, 'either `defaultBackend` or `rules` must be specified');
@@ -52,16 +53,14 @@ function* validateIngress({ metadata, spec }: Ingress, old?: Ingress): Errors {
     if (http.paths.length === 0) yield required(`${at}.http.paths`);
     yield* validateEach(http.paths, `${at}.http.paths`, validatePath);
   }
-  const known = old?.spec?.tls?.map(({ secretName }) => secretName);
   for (const [{ hosts = [], secretName }, at] of withPaths(tls, 'spec.tls')) {
     yield* validateEach(hosts, `${at}.hosts`, validateHostName);
-    if (secretName && known?.includes(secretName) !== true)
-      yield* dnsSubdomain(`${at}.secretName`, secretName);
+    if (secretName) yield* dnsSubdomain(`${at}.secretName`, secretName);
   }
   if (ingressClassName !== undefined) yield* dnsSubdomain('spec.ingressClassName', ingressClassName);
   const named = metadata.annotations?.[OLD_CLASS];
   const isOther = named !== undefined && ingressClassName !== undefined && named !== ingressClassName;
-  if (old === undefined && isOther) {
+  if (isNew && isOther) {
     const why = 'must match `ingressClassName` when both are specified';
     yield invalid(`annotations.${OLD_CLASS}`, named, why);
   }
@@ -82,6 +81,8 @@ const WILDCARD_SENTENCE =
 /** Validates a host name, which may be a wildcard. The `*` in `*.example.com` matches exactly one DNS label. */
 function* validateHostName(host: string, path: string): Errors {
   if (!host.includes('*')) yield* because(path, host, dns1123SubdomainErrors(host));
+  else if (host.length > SUBDOMAIN_CHARACTERS_MAX)
+    yield invalid(path, host, `must be no more than ${SUBDOMAIN_CHARACTERS_MAX} characters`);
   else if (!RE_WILDCARD.test(host))
     yield invalid(path, host, regexError(WILDCARD_SENTENCE, WILDCARD, '*.example.com'));
 }
@@ -124,7 +125,7 @@ function* validateBackend({ service, resource }: IngressBackend, path: string): 
 export function* validateReference(reference: TypedLocalObjectReference, path: string): Errors {
   if (reference.apiGroup !== undefined) yield* dnsSubdomain(`${path}.apiGroup`, reference.apiGroup);
   for (const field of ['kind', 'name'] as const) {
-    yield* requiredAs(pathSegment, `${path}.${field}`, reference[field], `${field} is required`);
+    yield* requiredAs(pathSegment, `${path}.${field}`, reference[field]);
   }
 }
 

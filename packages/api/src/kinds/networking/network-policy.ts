@@ -6,12 +6,13 @@ import { formatLabelSelector } from '../../selectors/labels.ts';
 import { cidr, cidrWarnings } from '../shared/addresses.ts';
 import { type Errors, optionalOneOf, portNumber, portNumberOrName } from '../shared/checks.ts';
 import { validateLabelSelector } from '../shared/labels.ts';
+import { newErrors } from '../shared/new-errors.ts';
 import { withNameAndAge } from '../shared/table.ts';
 
 export const networkPolicyRules: KindRules<NetworkPolicy> = {
   applyDefaults: defaultNetworkPolicy,
   desiredState: ({ spec }) => spec,
-  validate: validateNetworkPolicy,
+  validate: (policy, old) => newErrors(policy, old, validateNetworkPolicy),
   warnings: policyWarnings,
   printer: withNameAndAge(['Name', 'Pod-Selector', 'Age'], ({ spec }) => [
     formatLabelSelector(spec?.podSelector ?? {}),

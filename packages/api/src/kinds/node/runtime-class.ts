@@ -1,14 +1,16 @@
 import { duplicate } from '../../field-errors.ts';
 import type { RuntimeClass } from '../../generated/types.ts';
 import type { KindRules } from '../../kind-rules.ts';
-import { dnsLabel, type Errors, immutable } from '../shared/checks.ts';
+import { dnsLabel, type Errors, immutable, requiredAs } from '../shared/checks.ts';
 import { validateLabels } from '../shared/labels.ts';
+import { newErrors } from '../shared/new-errors.ts';
 import { oldLabel } from '../shared/node-labels.ts';
 import { validateTolerations } from '../shared/pod-template/affinity.ts';
 import { validateRequirements } from '../shared/resources.ts';
 import { withNameAndAge } from '../shared/table.ts';
 
 export const runtimeClassRules: KindRules<RuntimeClass> = {
+  acceptsAnyFinalizer: true,
   allowsCreateOnUpdate: true,
   allowsUnconditionalUpdate: false,
   validate: validateRuntimeClass,
@@ -17,17 +19,16 @@ export const runtimeClassRules: KindRules<RuntimeClass> = {
 };
 
 function* validateRuntimeClass(runtimeClass: RuntimeClass, old?: RuntimeClass): Errors {
-  const { handler = '', overhead, scheduling } = runtimeClass as Partial<RuntimeClass>;
-  if (old !== undefined) {
-    yield* immutable('handler', handler, old.handler);
-    return;
-  }
-  yield* dnsLabel('handler', handler);
+  yield* newErrors(runtimeClass, old, validateFields);
+  if (old !== undefined) yield* immutable('handler', runtimeClass.handler, old.handler);
+}
+
+function* validateFields({ handler, overhead, scheduling }: RuntimeClass): Errors {
+  yield* requiredAs(dnsLabel, 'handler', handler);
   yield* validateRequirements({ limits: overhead?.podFixed }, 'overhead');
   yield* validateLabels(scheduling?.nodeSelector, 'scheduling.nodeSelector');
   const tolerations = scheduling?.tolerations ?? [];
-  // The repeated `tolerations` is intentional: it matches upstream's field path.
-  yield* validateTolerations(tolerations, 'scheduling.tolerations.tolerations');
+  yield* validateTolerations(tolerations, 'scheduling.tolerations');
   const seen = new Set<string>();
   for (const [index, toleration] of tolerations.entries()) {
     const { key = '', operator = '', value = '', effect = '' } = toleration;

@@ -1,12 +1,15 @@
 import { invalid } from '../../field-errors.ts';
 import type { PodDisruptionBudget } from '../../generated/types.ts';
 import type { KindRules } from '../../kind-rules.ts';
+import { pathSegmentErrors } from '../../names.ts';
 import { type Errors, intOrPercent, nonNegative, notMoreThanAll, optionalOneOf } from '../shared/checks.ts';
 import { validateConditions } from '../shared/conditions.ts';
 import { validateLabelSelector } from '../shared/labels.ts';
 import { withNameAndAge } from '../shared/table.ts';
 
 export const podDisruptionBudgetRules: KindRules<PodDisruptionBudget> = {
+  nameErrors: pathSegmentErrors,
+  acceptsAnyFinalizer: true,
   allowsUnconditionalUpdate: false,
   desiredState: ({ spec }) => spec,
   firstStatus: () => ({ currentHealthy: 0, desiredHealthy: 0, disruptionsAllowed: 0, expectedPods: 0 }),

@@ -11,6 +11,10 @@ import * as check from './checks.ts';
 const POOLS_MAX = 1000;
 
 export const resourcePoolStatusRequestRules: KindRules<ResourcePoolStatusRequest> = {
+  allowsUnconditionalUpdate: false,
+  applyDefaults: ({ spec }) => {
+    spec.limit ??= 100;
+  },
   deletion: { answersWithObject: true },
   subresources: { status: keepMetadata },
   validate: validatePoolStatusRequest,
@@ -70,7 +74,7 @@ function* validatePoolStatusRequest(
     return;
   }
   yield* check.driverName(spec?.driver, 'spec.driver');
-  if (spec?.poolName) yield* check.poolName(spec.poolName, 'spec.poolName');
+  if (spec?.poolName !== undefined) yield* check.poolName(spec.poolName, 'spec.poolName');
   const { limit } = spec ?? {};
   if (limit !== undefined && limit < 1) yield invalid('spec.limit', limit, 'must be at least 1');
   if (limit !== undefined && limit > POOLS_MAX)

@@ -1,7 +1,7 @@
 import { forbidden, invalid } from '../../field-errors.ts';
 import type { PriorityClass } from '../../generated/types.ts';
 import type { KindRules } from '../../kind-rules.ts';
-import { type Errors, optionalOneOf } from '../shared/checks.ts';
+import { type Errors, oneOf } from '../shared/checks.ts';
 import { withNameAndAge } from '../shared/table.ts';
 
 export const priorityClassRules: KindRules<PriorityClass> = {
@@ -29,20 +29,31 @@ function defaultPriorityClass(priorityClass: PriorityClass): void {
 }
 
 const USER_PRIORITY_MAX = 1_000_000_000;
-const SYSTEM_CLASSES = new Set(['system-node-critical', 'system-cluster-critical']);
+const SYSTEM_CLASSES = new Map([
+  ['system-node-critical', 2_000_001_000],
+  ['system-cluster-critical', 2_000_000_000],
+]);
+
+/** Returns the reason why a class cannot have its `system-` name, or undefined if it is one of the built-in classes. */
+function systemClassProblem({ metadata: { name }, value, globalDefault }: PriorityClass): string | undefined {
+  const fixed = SYSTEM_CLASSES.get(name);
+  if (fixed === undefined) return `${name} is not a known system priority class`;
+  if (value !== fixed) return `value of ${name} PriorityClass must be ${fixed}`;
+  return globalDefault === true ? `globalDefault of ${name} PriorityClass must be false` : undefined;
+}
+
+function* validateNewClass(priorityClass: PriorityClass): Errors {
+  if (priorityClass.metadata.name?.startsWith('system-')) {
+    const problem = systemClassProblem(priorityClass);
+    const why = "priority class names with 'system-' prefix are reserved for system use only";
+    if (problem !== undefined) yield forbidden('metadata.name', `${why}. error: ${problem}`);
+  } else if ((priorityClass.value ?? 0) > USER_PRIORITY_MAX)
+    yield forbidden('value', `maximum allowed value of a user defined priority is ${USER_PRIORITY_MAX}`);
+  yield* oneOf('preemptionPolicy', priorityClass.preemptionPolicy, ['PreemptLowerPriority', 'Never']);
+}
 
 function* validatePriorityClass(priorityClass: PriorityClass, old?: PriorityClass): Errors {
-  const { name } = priorityClass.metadata;
-  if (name?.startsWith('system-') && !SYSTEM_CLASSES.has(name)) {
-    yield forbidden(
-      'metadata.name',
-      "priority class names with 'system-' prefix are reserved for system use only",
-    );
-  } else if ((priorityClass.value ?? 0) > USER_PRIORITY_MAX && !SYSTEM_CLASSES.has(name)) {
-    yield forbidden('value', `maximum allowed value of a user defined priority is ${USER_PRIORITY_MAX}`);
-  }
-  yield* optionalOneOf('preemptionPolicy', priorityClass.preemptionPolicy, ['PreemptLowerPriority', 'Never']);
-  if (old === undefined) return;
+  if (old === undefined) return yield* validateNewClass(priorityClass);
   if ((priorityClass.value ?? 0) !== (old.value ?? 0))
     yield forbidden('value', 'may not be changed in an update.');
   if (priorityClass.preemptionPolicy !== old.preemptionPolicy) {

@@ -1,13 +1,21 @@
-import { duplicate, withPaths } from '../../field-errors.ts';
+import { duplicate, invalid, withPaths } from '../../field-errors.ts';
 import type { CSIDriver } from '../../generated/types.ts';
+import { semanticEqual } from '../../helpers/semantic-equal.ts';
 import type { KindRules } from '../../kind-rules.ts';
 import { type Errors, immutable, optionalOneOf, tokenSeconds } from '../shared/checks.ts';
+import { newErrors } from '../shared/new-errors.ts';
 import { NONE, UNSET, withNameAndAge } from '../shared/table.ts';
 
 export const csiDriverRules: KindRules<CSIDriver> = {
   allowsUnconditionalUpdate: false,
   applyDefaults: defaultCsiDriver,
+  desiredState: ({ spec }) => spec,
+  // A CSIDriver has no generation until its spec first changes.
+  prepareForCreate: ({ metadata }) => {
+    delete metadata.generation;
+  },
   validate: validateCsiDriver,
+  warnings: tokenWarnings,
   deletion: { answersWithObject: true },
   printer: withNameAndAge(
     [
@@ -51,10 +59,32 @@ function* validateCsiDriver({ spec }: CSIDriver, old?: CSIDriver): Errors {
   yield* validateTokenRequests(spec.tokenRequests ?? []);
   for (const mode of spec.volumeLifecycleModes ?? [])
     yield* optionalOneOf('spec.volumeLifecycleModes', mode, LIFECYCLE_MODES);
+  yield* newErrors(spec, old?.spec, validateKubeletSettings);
   if (old === undefined) return;
   // The misspelling `attachedRequired` is intentional, because upstream's error has it too.
   yield* immutable('spec.attachedRequired', spec.attachRequired, old.spec.attachRequired);
   yield* immutable('spec.volumeLifecycleModes', spec.volumeLifecycleModes, old.spec.volumeLifecycleModes);
+}
+
+const UPDATE_PERIOD_SECONDS_MIN = 10;
+
+function* validateKubeletSettings(spec: CSIDriver['spec']): Errors {
+  const { nodeAllocatableUpdatePeriodSeconds: period, serviceAccountTokenInSecrets: inSecrets } = spec;
+  if (period !== undefined && period < UPDATE_PERIOD_SECONDS_MIN) {
+    const why = `must be greater than or equal to ${UPDATE_PERIOD_SECONDS_MIN} seconds`;
+    yield invalid('spec.nodeAllocatableUpdatePeriodSeconds', period, why);
+  }
+  if (inSecrets !== undefined && !spec.tokenRequests?.length) {
+    const why = 'serviceAccountTokenInSecrets is set but no tokenRequests are specified';
+    yield invalid('spec.serviceAccountTokenInSecrets', inSecrets, why);
+  }
+}
+
+function* tokenWarnings({ spec }: CSIDriver, old?: CSIDriver): Iterable<string> {
+  if (!spec.tokenRequests?.length || spec.serviceAccountTokenInSecrets !== undefined) return;
+  if (semanticEqual(spec.tokenRequests, old?.spec.tokenRequests)) return;
+  const advice = 'set to true to prevent possible logging of tokens in volume attributes';
+  yield `spec.serviceAccountTokenInSecrets is unset; if supported by this CSI driver, ${advice}`;
 }
 
 function* validateTokenRequests(requests: NonNullable<CSIDriver['spec']['tokenRequests']>): Errors {

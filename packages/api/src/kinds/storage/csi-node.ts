@@ -30,7 +30,8 @@ function* validateCsiNode({ spec }: CSINode, old?: CSINode): Errors {
       yield* qualifiedName(at, key);
     }
   }
-  for (const before of old?.spec.drivers ?? [])
-    for (const driver of spec.drivers)
-      if (driver.name === before.name) yield* immutable('CSINodeDriver', driver, before);
+  // Only the volume limit of a registered driver can change.
+  for (const { allocatable: _before, ...before } of old?.spec.drivers ?? [])
+    for (const { allocatable: _now, ...driver } of spec.drivers)
+      if (driver.name === before.name) yield* immutable('spec.drivers', driver, before);
 }

@@ -21,14 +21,15 @@ export const csiStorageCapacityRules: KindRules<CSIStorageCapacity> = {
 };
 
 function* validateCsiStorageCapacity(capacity: CSIStorageCapacity, old?: CSIStorageCapacity): Errors {
-  if (old !== undefined) {
+  if (old === undefined) {
+    yield* validateLabelSelector(capacity.nodeTopology, 'nodeTopology');
+    yield* dnsSubdomain('storageClassName', capacity.storageClassName);
+  } else {
     yield* immutable('nodeTopology', capacity.nodeTopology, old.nodeTopology);
     yield* immutable('storageClassName', capacity.storageClassName, old.storageClassName);
-    return;
   }
-  yield* validateLabelSelector(capacity.nodeTopology, 'nodeTopology');
-  yield* dnsSubdomain('storageClassName', capacity.storageClassName);
-  if (capacity.capacity !== undefined) yield* validateAmount('storage', capacity.capacity, 'capacity');
+  if (capacity.capacity !== undefined && capacity.capacity !== old?.capacity)
+    yield* validateAmount('storage', capacity.capacity, 'capacity');
 }
 
 function* capacityWarnings({ nodeTopology }: CSIStorageCapacity): Iterable<string> {

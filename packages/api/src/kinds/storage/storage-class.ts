@@ -1,10 +1,11 @@
-import { duplicate, forbidden, invalid, required, tooLong } from '../../field-errors.ts';
+import { duplicate, invalid, required, tooLong } from '../../field-errors.ts';
 import type { StorageClass } from '../../generated/types.ts';
 import { semanticEqual } from '../../helpers/semantic-equal.ts';
 import type { KindRules } from '../../kind-rules.ts';
 import { labelKeyErrors } from '../../names.ts';
 import { ageOf } from '../shared/age.ts';
 import { because, type Errors, immutable, oneOf, optionalOneOf, qualifiedName } from '../shared/checks.ts';
+import { newErrors } from '../shared/new-errors.ts';
 import { oldLabel } from '../shared/node-labels.ts';
 import { columns } from '../shared/table.ts';
 
@@ -45,22 +46,16 @@ const PARAMETERS_MAX = 512;
 const PARAMETER_BYTES_MAX = 256 * 1024;
 
 function* validateStorageClass(storageClass: StorageClass, old?: StorageClass): Errors {
-  if (old !== undefined) {
-    yield* validateFixed(storageClass, old, ['parameters', 'provisioner', 'reclaimPolicy']);
-    yield* immutable('volumeBindingMode', storageClass.volumeBindingMode, old.volumeBindingMode);
-  }
   yield* validateDriver('provisioner', storageClass.provisioner);
   yield* validateParameters(storageClass.parameters);
   if (storageClass.reclaimPolicy)
     yield* optionalOneOf('reclaimPolicy', storageClass.reclaimPolicy, ['Delete', 'Retain']);
   yield* oneOf('volumeBindingMode', storageClass.volumeBindingMode, ['Immediate', 'WaitForFirstConsumer']);
-  yield* validateTopologies(storageClass.allowedTopologies ?? []);
-}
-
-export function* validateFixed<Kind>(now: Kind, old: Kind, fields: readonly (keyof Kind & string)[]): Errors {
-  for (const field of fields)
-    if (!semanticEqual(now[field] ?? {}, old[field] ?? {}))
-      yield forbidden(field, `updates to ${field} are forbidden.`);
+  yield* newErrors(storageClass, old, ({ allowedTopologies = [] }) => validateTopologies(allowedTopologies));
+  if (old === undefined) return;
+  yield* immutable('parameters', storageClass.parameters ?? {}, old.parameters ?? {});
+  for (const field of ['provisioner', 'reclaimPolicy', 'volumeBindingMode'] as const)
+    yield* immutable(field, storageClass[field], old[field]);
 }
 
 export function* validateDriver(field: string, name: string | undefined): Errors {
@@ -81,7 +76,8 @@ export function* validateParameters(parameters: Readonly<Record<string, string>>
 
 /** Validates `allowedTopologies`. The terms must be unique, and a key may appear only once in each term. */
 function* validateTopologies(terms: NonNullable<StorageClass['allowedTopologies']>): Errors {
-  const places: Record<string, string[]>[] = [];
+  // As in upstream, a term without expressions is reported as a duplicate.
+  const places: Record<string, string[]>[] = [{}];
   for (const [index, { matchLabelExpressions = [] }] of terms.entries()) {
     const at = `allowedTopologies[${index}].matchLabelExpressions`;
     const place: Record<string, string[]> = {};

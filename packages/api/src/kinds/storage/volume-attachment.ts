@@ -1,4 +1,4 @@
-import { forbidden, required, tooLong } from '../../field-errors.ts';
+import { forbidden, invalid, required, tooLong } from '../../field-errors.ts';
 import type { VolumeAttachment } from '../../generated/types.ts';
 import { CLIENT_METADATA, type KindRules } from '../../kind-rules.ts';
 import { validateInlineVolume } from '../core/persistent-volume/validation.ts';
@@ -29,21 +29,24 @@ export const volumeAttachmentRules: KindRules<VolumeAttachment> = {
 
 function* validateVolumeAttachment(attachment: VolumeAttachment, old?: VolumeAttachment): Errors {
   const { spec, status } = attachment;
-  if (!spec.attacher) yield required('spec.attacher');
+  yield* validateCsiDriverName(spec.attacher, 'spec.attacher');
   yield* validateAttached(spec.source, 'spec.source');
   yield* dnsSubdomain('spec.nodeName', spec.nodeName);
   const metadata = Object.entries(status?.attachmentMetadata ?? {}).flat();
   if (Buffer.byteLength(metadata.join('')) > METADATA_BYTES_MAX)
     yield tooLong('status.attachmentMetadata', METADATA_BYTES_MAX);
-  for (const field of ['attachError', 'detachError'] as const)
+  for (const field of ['attachError', 'detachError'] as const) {
+    const code = status?.[field]?.errorCode ?? 0;
+    if (code < 0 && code !== old?.status?.[field]?.errorCode)
+      yield invalid(`status.${field}.errorCode`, code, 'must be between 0 and 2147483647, inclusive');
     if (Buffer.byteLength(status?.[field]?.message ?? '') > ERROR_BYTES_MAX)
       // As in upstream, the error message states the size limit for metadata, although this field has a different limit.
       yield tooLong(`status.${field}.message`, METADATA_BYTES_MAX);
+  }
   if (old !== undefined) {
     yield* immutable('spec', spec, old.spec);
     return;
   }
-  yield* validateCsiDriverName(spec.attacher, 'spec.attacher');
   const { persistentVolumeName: name } = spec.source;
   if (name !== undefined) yield* dnsSubdomain('spec.source.persistentVolumeName', name);
 }

@@ -63,7 +63,7 @@ test("an invalid policy is rejected with upstream's field path and message", () 
   assert.deepEqual(errorsOf({ paramKind: { apiVersion: 'a/b/c', kind: 'My Kind' } }).length, 2);
   assert.deepEqual(errorsOf({ validations: [{ expression: ' ', message: ' ', reason: 'Why' }] }), [
     'spec.validations[0].expression: Required value: expression is not specified',
-    'spec.validations[0].message: Invalid value: " ": message must be non-empty if specified',
+    'spec.validations[0].message: Invalid value: " ": must be non-empty if specified',
     'spec.validations[0].reason: Unsupported value: "Why": supported values: "Forbidden", "Invalid", "RequestEntityTooLarge"',
   ]);
   assert.deepEqual(errorsOf({ variables: [{ name: 'for', expression: '1' }] }), [

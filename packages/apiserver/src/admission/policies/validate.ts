@@ -26,7 +26,7 @@ import { conditionErrors, expressionErrors, matchErrors } from './validate-match
 const AUDIT_ANNOTATIONS_MAX = 20;
 const VALUE_EXPRESSION_BYTES_MAX = 5 * 1024;
 const REASONS = ['Forbidden', 'Invalid', 'RequestEntityTooLarge'];
-const MUTATING_OPERATIONS = ['CREATE', 'UPDATE'];
+const MUTATING_OPERATIONS = ['*', 'CONNECT', 'CREATE', 'UPDATE'];
 const WORDS_OF_CEL = new Set(
   'true false null in as break const continue else for function if import let loop package namespace return var void while'.split(
     ' ',
@@ -94,9 +94,9 @@ export function* validatingPolicyErrors({ metadata, spec }: ValidatingAdmissionP
         kinds: ['string'],
       });
     if (message !== '' && message.trim() === '')
-      yield invalid(`${at}.message`, message, 'message must be non-empty if specified');
+      yield invalid(`${at}.message`, message, 'must be non-empty if specified');
     else if (/[\n\r]/.test(message.trim()))
-      yield invalid(`${at}.message`, message, 'message must not contain line breaks');
+      yield invalid(`${at}.message`, message, 'must not contain line breaks');
     yield* optionalOneOf(`${at}.reason`, reason, REASONS);
   }
   if (auditAnnotations.length > AUDIT_ANNOTATIONS_MAX) {
@@ -168,7 +168,7 @@ function withVariables(
     const at = `spec.variables[${i}]`;
     if (!name?.trim()) problems.push(required(`${at}.name`, 'name is not specified'));
     else if (!/^[A-Za-z_]\w*$/.test(name) || WORDS_OF_CEL.has(name))
-      problems.push(invalid(`${at}.name`, name, 'name is not a valid CEL identifier'));
+      problems.push(invalid(`${at}.name`, name, 'must be a valid CEL identifier'));
     const environment = environmentOf({ ...scope, variables: known });
     const missing = 'expression is not specified';
     const found = [...expressionErrors(environment, expression, `${at}.expression`, { missing })];

@@ -19,6 +19,7 @@ import {
   pathSegment,
   requiredAs,
 } from '../../shared/checks.ts';
+import { newErrors } from '../../shared/new-errors.ts';
 import { validateAmount, validateContainerResourceName } from '../../shared/resources.ts';
 
 export function* validateHorizontalPodAutoscaler(
@@ -32,12 +33,13 @@ export function* validateHorizontalPodAutoscaler(
   const least = options.allowsScaleToZero === true || old?.spec.minReplicas === 0 ? 0 : 1;
   if (minReplicas !== undefined && minReplicas < least)
     yield invalid('spec.minReplicas', minReplicas, `must be greater than or equal to ${least}`);
-  if (maxReplicas < 1) yield invalid('spec.maxReplicas', maxReplicas, 'must be greater than 0');
+  if (maxReplicas === 0) yield required('spec.maxReplicas', 'must be set and greater than 0');
+  if (maxReplicas < 0) yield invalid('spec.maxReplicas', maxReplicas, 'must be greater than or equal to 1');
   if (minReplicas !== undefined && maxReplicas < minReplicas)
     yield invalid('spec.maxReplicas', maxReplicas, 'must be greater than or equal to `minReplicas`');
-  yield* validateReference(spec.scaleTargetRef, 'spec.scaleTargetRef');
+  yield* newErrors(spec, old?.spec, (one) => validateReference(one.scaleTargetRef, 'spec.scaleTargetRef'));
   yield* validateTargetGroup(spec.scaleTargetRef, old?.spec.scaleTargetRef);
-  yield* validateEach(metrics, 'spec.metrics', validateMetric);
+  yield* newErrors(spec, old?.spec, (one) => validateEach(one.metrics, 'spec.metrics', validateMetric));
   // Only Object and External metrics can trigger a scale-up from zero pods.
   const canScaleFromZero = metrics.some(({ type }) => type === 'Object' || type === 'External');
   if (minReplicas === 0 && !canScaleFromZero) {

@@ -1,4 +1,4 @@
-import { invalid } from '../../../field-errors.ts';
+import { invalid, required } from '../../../field-errors.ts';
 import type { Job } from '../../../generated/types.ts';
 import { ownValue } from '../../../helpers/own-value.ts';
 import { labelSelectorMatcher } from '../../../selectors/labels.ts';
@@ -8,10 +8,10 @@ import { validateLabelSelector } from '../../shared/labels.ts';
 /** Returns the labels that a job uses to select its pods, including two legacy labels for older clients. */
 function generatedLabels({ name, uid }: Job['metadata']): Record<string, string> {
   return {
-    'batch.kubernetes.io/controller-uid': uid,
-    'batch.kubernetes.io/job-name': name,
     'controller-uid': uid,
     'job-name': name,
+    'batch.kubernetes.io/controller-uid': uid,
+    'batch.kubernetes.io/job-name': name,
   };
 }
 
@@ -38,12 +38,13 @@ export function generateJobSelector(job: Job): void {
 
 /** Validates a job whose selector the server generates: the user may not extend the selector or override the generated labels. */
 export function* validateGeneratedSelector({ metadata, spec }: Job): Errors {
-  if (spec.selector === undefined) return;
+  if (spec.manualSelector === true || spec.selector === undefined) return;
   const generated = generatedLabels(metadata);
   const labels = spec.template?.metadata?.labels ?? {};
   for (const [key, value] of Object.entries(generated)) {
-    if (ownValue(labels, key) !== value)
-      yield invalid(`spec.template.metadata.labels[${key}]`, labels, `must be '${value}'`);
+    const [at, found] = [`spec.template.metadata.labels[${key}]`, ownValue(labels, key)];
+    if (found === undefined) yield required(at, `must be '${value}'`);
+    else if (found !== value) yield invalid(at, labels, `must be '${value}'`);
   }
   const isValid = [...validateLabelSelector(spec.selector, '')].length === 0;
   if (isValid && !labelSelectorMatcher(spec.selector).matches(generated))

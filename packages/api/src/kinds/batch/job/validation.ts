@@ -2,8 +2,16 @@ import { invalid, notSupported, required, tooLong } from '../../../field-errors.
 import type { Container, Job, JobSpec } from '../../../generated/types.ts';
 import { semanticEqual } from '../../../helpers/semantic-equal.ts';
 import { dns1123LabelErrors } from '../../../names.ts';
-import { domainPrefixedPath, type Errors, immutable, nonNegative, oneOf } from '../../shared/checks.ts';
+import {
+  domainPrefixedPath,
+  type Errors,
+  immutable,
+  nonNegative,
+  oneOf,
+  optionalOneOf,
+} from '../../shared/checks.ts';
 import { validateLabelSelector } from '../../shared/labels.ts';
+import { newErrors } from '../../shared/new-errors.ts';
 import { validatePodTemplateSpec } from '../../shared/pod-template/spec.ts';
 import { validateTemplateLabels } from '../../shared/workloads.ts';
 import { validateFailurePolicy, validateSuccessPolicy } from './policies.ts';
@@ -14,13 +22,14 @@ const MANAGER_BYTES_MAX = 63;
 
 export function* validateJob(job: Job, old?: Job): Errors {
   const { spec } = job;
-  if (old === undefined && spec.manualSelector !== true) yield* validateGeneratedSelector(job);
+  yield* newErrors(job, old, validateGeneratedSelector);
   yield* validateJobSpec(spec, 'spec');
-  yield* validatePodNames(job);
+  yield* validateIndexedOnly(spec, 'spec');
   if (spec.selector === undefined) yield required('spec.selector');
   else yield* validateLabelSelector(spec.selector, 'spec.selector');
   if (spec.template !== undefined)
     yield* validateTemplateLabels(spec.template, spec.selector, 'spec.template');
+  yield* validatePodNames(job);
   if (old !== undefined) yield* validateJobUpdate(job, old);
 }
 
@@ -71,8 +80,7 @@ function* validateRestartPolicy({ template, podFailurePolicy }: JobSpec, path: s
 }
 
 function* validateCompletionMode(spec: JobSpec, path: string): Errors {
-  if (spec.completionMode === undefined) return;
-  yield* oneOf(`${path}.completionMode`, spec.completionMode, ['NonIndexed', 'Indexed']);
+  yield* optionalOneOf(`${path}.completionMode`, spec.completionMode, ['NonIndexed', 'Indexed']);
   if (spec.completionMode === 'Indexed') {
     if (spec.completions === undefined)
       yield required(`${path}.completions`, 'when completion mode is Indexed');
@@ -81,12 +89,15 @@ function* validateCompletionMode(spec: JobSpec, path: string): Errors {
       yield invalid(`${path}.parallelism`, spec.parallelism, why);
     }
     yield* validateIndexCounts(spec, path);
-  } else {
-    for (const field of ['backoffLimitPerIndex', 'maxFailedIndexes'] as const) {
-      if (spec[field] !== undefined)
-        yield invalid(`${path}.${field}`, spec[field], 'requires indexed completion mode');
-    }
   }
+}
+
+/** Rejects the fields that only an indexed job can have. */
+export function* validateIndexedOnly(spec: JobSpec, path: string): Errors {
+  if (spec.completionMode === 'Indexed') return;
+  for (const field of ['backoffLimitPerIndex', 'maxFailedIndexes'] as const)
+    if (spec[field] !== undefined)
+      yield invalid(`${path}.${field}`, spec[field], 'requires indexed completion mode');
 }
 
 const FAILED_INDEXES_MAX = 100_000;

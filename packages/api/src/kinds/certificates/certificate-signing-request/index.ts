@@ -1,5 +1,6 @@
 import type { CertificateSigningRequest } from '../../../generated/types.ts';
 import type { KindRules } from '../../../kind-rules.ts';
+import { pathSegmentErrors } from '../../../names.ts';
 import { humanDuration } from '../../shared/age.ts';
 import { replaceAll } from '../../shared/subresources.ts';
 import { NONE, withNameAndAge } from '../../shared/table.ts';
@@ -8,6 +9,7 @@ import { validateCertificateSigningRequest } from './validation.ts';
 
 export const certificateSigningRequestRules: KindRules<CertificateSigningRequest> = {
   needsSpec: true,
+  nameErrors: pathSegmentErrors,
   // Ignore changes to the spec on update, because the request may already have been approved.
   prepareForUpdate: (csr, old) => {
     csr.spec = old.spec;

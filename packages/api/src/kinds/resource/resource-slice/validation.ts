@@ -91,6 +91,9 @@ const ONE_PLACE =
 
 function* validatePlaces(spec: ResourceSliceSpec): Errors {
   const found = yield* nodeSelectionFields(spec, 'spec', 'must be either unset or set to a non-empty string');
+  const terms = spec.nodeSelector?.nodeSelectorTerms;
+  if (terms !== undefined && terms.length !== 1)
+    yield invalid('spec.nodeSelector.nodeSelectorTerms', terms, 'must have exactly one node selector term');
   if (spec.perDeviceNodeSelection === true) found.push('`perDeviceNodeSelection`');
   else if (spec.perDeviceNodeSelection === false)
     yield invalid('spec.perDeviceNodeSelection', false, 'must be either unset or set to true');
@@ -133,14 +136,6 @@ function* nodeSelectionFields(
   if (nodeSelector !== undefined) {
     found.push('`nodeSelector`');
     yield* validateNodeSelector(nodeSelector, `${path}.nodeSelector`);
-    const terms = nodeSelector.nodeSelectorTerms ?? [];
-    // The node selectors of several devices can only be combined if each has exactly one term.
-    if (terms.length !== 1)
-      yield invalid(
-        `${path}.nodeSelector.nodeSelectorTerms`,
-        terms,
-        'must have exactly one node selector term',
-      );
   }
   if (allNodes === true) found.push('`allNodes`');
   else if (allNodes === false)
@@ -276,11 +271,11 @@ function* validateRange(
     return;
   }
   if (isMore(min, total)) yield invalid(`${path}.min`, min, `min is larger than capacity value: ${total}`);
-  if (isMore(min, standard)) yield invalid(`${path}.default`, standard, `default is less than min: ${min}`);
+  if (isMore(min, standard)) yield invalid(`${path}.min`, standard, `default is less than min: ${min}`);
   if (max !== undefined) {
     if (isMore(min, max)) yield invalid(`${path}.max`, min, `min is larger than max: ${max}`);
     if (isMore(max, total)) yield invalid(`${path}.max`, max, `max is larger than capacity value: ${total}`);
-    if (isMore(standard, max)) yield invalid(`${path}.default`, standard, `default is more than max: ${max}`);
+    if (isMore(standard, max)) yield invalid(`${path}.max`, standard, `default is more than max: ${max}`);
   }
   if (step === undefined) return;
   const nanos = (amount: Quantity) => parseQuantity(amount).nanos;
