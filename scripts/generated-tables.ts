@@ -1,9 +1,8 @@
 /** Tables that `npm run weave` generates from the sources. A document shows one between `<!-- table: NAME -->` and `<!-- /table -->`. */
-import { resources } from '@kubelab/api/server';
+import { definitionNames, definitionOf } from '@kubelab/api/server';
 import { type Feature, FEATURE_GAPS, KNOWN_FEATURES } from '@kubelab/component-base/feature-gates';
 import { parse } from 'yaml';
 import { conditionText, GAPS } from '../packages/apiserver/src/unimplemented/gaps.ts';
-import { POD_FIELDS } from '../packages/apiserver/src/versions/gated-rules.ts';
 import { read } from './excerpts.ts';
 import { flagReference } from './flag-reference.ts';
 
@@ -26,12 +25,15 @@ function listedAs(key: string): Rows {
 }
 
 function droppedFields(): Rows {
-  const kinds = resources.map(({ kind, rules }) => [kind, rules.gatedFields ?? {}] as const);
-  const rows = [['PodSpec', POD_FIELDS] as const, ...kinds].flatMap(([type, gated]) =>
-    Object.entries<readonly string[]>(gated)
-      .filter(([gate]) => !KNOWN_FEATURES[gate as Feature].isDefault)
-      .map(([gate, paths]) => [type, codes(paths), codes([gate])]),
-  );
+  const isOff = (gate: string) => gate in KNOWN_FEATURES && !KNOWN_FEATURES[gate as Feature].isDefault;
+  const rows = definitionNames()
+    .map(definitionOf)
+    .filter(({ id }) => /\.v\d+\.\w+$/.test(id))
+    .flatMap(({ name, gates = {} }) =>
+      [...Map.groupBy(Object.keys(gates), (field) => gates[field]?.find(isOff))].flatMap(([gate, fields]) =>
+        gate === undefined ? [] : [[name, codes(fields), codes([gate])]],
+      ),
+    );
   return [['Type', 'Field', 'Feature gate'], ...rows];
 }
 

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { suite, test } from 'node:test';
+import { definitionNames, definitionOf } from '@kubelab/api/server';
 import { KNOWN_FEATURES } from '@kubelab/component-base/feature-gates';
 import { modeTests } from './tidy/modes.ts';
 import { importsOf, readSourceFiles } from './tidy/source-files.ts';
@@ -248,18 +249,23 @@ suite('tidy', () => {
   });
 
   test('the code checks a feature gate if and only if the gate is documented as having an effect', () => {
-    // Collect the feature gates that the code uses. A gate can appear in an `enabled()` call, in a `feature` field, or as a key in a kind's
-    // `gatedFields`. In a file that uses the `Feature` type, table keys count too.
+    // Collect the feature gates that the code uses. A gate can appear in an `enabled()` call or in a `feature` field.
+    // In a file that uses the `Feature` type, table keys count too.
     const asked = sources
       .filter(({ pkg }) => pkg !== 'component-base')
       .flatMap(({ text }) => [
         ...text.matchAll(/(?:\benabled\(\s*|\bfeature: )'(\w+)'/g),
         ...(/\bFeature\b/.test(text) ? text.matchAll(/^ +(\w+): [[{]/gm) : []),
-        ...(text.includes('gatedFields: {') ? text.matchAll(/\b([A-Z]\w+): /g) : []),
       ])
       .map(([, name]) => name);
+    // Dropping a gate's fields counts as an effect too, but has its own table in the manual.
+    const ofFields = definitionNames().flatMap((name) =>
+      Object.values(definitionOf(name).gates ?? {}).flat(),
+    );
     const wrong = Object.entries(KNOWN_FEATURES)
-      .filter(([name, { switches }]) => asked.includes(name) !== (switches !== undefined))
+      .filter(([name, { switches }]) =>
+        switches === undefined ? asked.includes(name) : ![...asked, ...ofFields].includes(name),
+      )
       .map(([name]) => `${name} ${asked.includes(name) ? 'has no text' : 'is never asked for'}`);
     assert.deepEqual(wrong, []);
   });

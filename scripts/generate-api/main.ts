@@ -2,14 +2,15 @@
  * Generates `packages/api/src/generated` from the published Kubernetes OpenAPI spec. The output is committed, but
  * the spec is not.
  *
- *   node scripts/generate-api/main.ts [folder with swagger-v1.35.json] [folder with upstream's generated.proto files]
+ *   node scripts/generate-api/main.ts <folder with swagger-v1.35.json> <folder with upstream's API types>
  *
- * The second folder holds the proto files of the repositories api, apimachinery, apiextensions-apiserver and kube-aggregator.
- * Enums are read from the Go files next to them. If that folder is omitted, the protobuf and enum tables are left unchanged.
+ * The second folder holds the repositories api, apimachinery, apiextensions-apiserver and kube-aggregator, as `staging/src/k8s.io` does in
+ * the Kubernetes repository. Their `generated.proto` files and Go types are read.
  */
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { readEnums } from './enums.ts';
+import { enumTable } from './enums.ts';
+import { readGoTypes } from './go-types.ts';
 import { shortNames } from './names.ts';
 import { readProtoFiles } from './proto-files.ts';
 import { protobufTable } from './protobuf.ts';
@@ -23,10 +24,13 @@ const ROOT = path.resolve(import.meta.dirname, '../..');
 const OUTPUT = path.join(ROOT, 'packages/api/src/generated');
 
 async function main(argv: readonly string[]): Promise<void> {
-  // 1. Read the published OpenAPI specification.
+  // 1. Read the published OpenAPI specification and Go types.
   const folder = argv[0] ?? process.env['KUBELAB_API_DATA'] ?? path.join(ROOT, '../shared/data');
   const swagger = JSON.parse(await readFile(path.join(folder, 'swagger-v1.35.json'), 'utf8')) as Swagger;
-  const protoFolder = argv[1] ?? process.env['KUBELAB_API_PROTO'];
+  const typesFolder = argv[1] ?? process.env['KUBELAB_API_PROTO'];
+  if (typesFolder === undefined)
+    throw new Error("the second argument must be the folder with upstream's API types");
+  const go = await readGoTypes(typesFolder);
 
   // 2. Determine which resources kubelab serves, and which definitions they need.
   const resources = readResources(swagger);
@@ -49,14 +53,12 @@ async function main(argv: readonly string[]): Promise<void> {
   }
 
   // 4. Write the output files.
-  const table = schemaTable(swagger, names);
+  const table = schemaTable(swagger, go, names);
   await mkdir(OUTPUT, { recursive: true });
   await write('schema.json', jsonLines(table));
   await write('resources.json', jsonLines(resources));
-  if (protoFolder !== undefined) {
-    await write('protobuf.json', jsonLines(protobufTable(await readProtoFiles(protoFolder), swagger, names)));
-    await write('enums.json', jsonLines(await readEnums(protoFolder, names.keys())));
-  }
+  await write('protobuf.json', jsonLines(protobufTable(await readProtoFiles(typesFolder), swagger, names)));
+  await write('enums.json', jsonLines(enumTable(go, names.keys())));
   await write('types.ts', typesSource(table, new Set([...resources.map((r) => r.schema), 'Scale'])));
   await write('kinds.ts', kindsSource(table, resources));
   process.stdout.write(

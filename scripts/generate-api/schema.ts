@@ -1,4 +1,4 @@
-import { ZERO_IS_A_VALUE } from './zero-values.ts';
+import type { GoField, GoTypes } from './go-types.ts';
 import { type Definition, type Property, refTarget, type Swagger } from './swagger.ts';
 
 /**
@@ -25,6 +25,12 @@ export interface DefinitionRow {
   id: string;
   fields: Record<string, FieldRow>;
   required?: readonly string[];
+  /** The fields that Go serializes even when they are not set, each with the value that it then writes. */
+  zeros?: Record<string, unknown>;
+  /** The defaults that upstream declares in its types. Server-side apply uses them for the keys that a list element leaves out. */
+  defaults?: Record<string, unknown>;
+  /** The feature gates that each field needs. */
+  gates?: Record<string, readonly string[]>;
   gvk?: readonly (readonly [group: string, version: string, kind: string])[];
   mapType?: string;
 }
@@ -45,6 +51,15 @@ const SCALARS: Readonly<Record<string, string>> = {
 const SCHEMA_OR_ANY = /\.JSONSchemaPropsOr\w+$/;
 const SCHEMA = 'JSONSchemaProps';
 
+/** The gated fields whose `+featureGate` marker is missing or names another gate than the one that upstream's API server checks. */
+const UNMARKED_GATES: Readonly<Record<string, readonly string[]>> = {
+  'DeploymentStatus.terminatingReplicas': ['DeploymentReplicaSetTerminatingReplicas'],
+  'Lifecycle.stopSignal': ['ContainerStopSignals'],
+  'ReplicaSetStatus.terminatingReplicas': ['DeploymentReplicaSetTerminatingReplicas'],
+  'TopologySpreadConstraint.matchLabelKeys': ['MatchLabelKeysInPodTopologySpread'],
+  'VolumeProjection.podCertificate': ['PodCertificateRequest'],
+};
+
 export function isScalar(id: string): boolean {
   return Object.hasOwn(SCALARS, id) || SCHEMA_OR_ANY.test(id);
 }
@@ -52,13 +67,13 @@ export function isScalar(id: string): boolean {
 /** Builds the compact schema table, which maps short names to definitions. */
 export function schemaTable(
   swagger: Swagger,
+  go: GoTypes,
   names: ReadonlyMap<string, string>,
 ): Record<string, DefinitionRow> {
   const table: Record<string, DefinitionRow> = {};
   for (const [id, name] of names) {
     if (isScalar(id)) continue;
-    const pointers = ZERO_IS_A_VALUE[name] ?? [];
-    table[name] = definitionRow(id, swagger.definitions[id] ?? {}, names, pointers);
+    table[name] = definitionRow(id, swagger.definitions[id] ?? {}, go.fieldsOf(id), names);
   }
   return table;
 }
@@ -66,23 +81,65 @@ export function schemaTable(
 function definitionRow(
   id: string,
   definition: Definition,
+  goFields: readonly GoField[],
   names: ReadonlyMap<string, string>,
-  pointers: readonly string[],
 ): DefinitionRow {
-  const fields = Object.entries(definition.properties ?? {}).map(([name, property]): [string, FieldRow] => {
+  const fields: DefinitionRow['fields'] = {};
+  const zeros: Record<string, unknown> = {};
+  const defaults: Record<string, unknown> = {};
+  const gates: Record<string, readonly string[]> = {};
+  for (const [name, property] of Object.entries(definition.properties ?? {})) {
+    const go = goFields.find((field) => field.name === name);
+    if (go === undefined) throw new Error(`the Go types have no field ${id}.${name}`);
     const row = fieldRow(property, names);
-    return [name, typeof row === 'string' && pointers.includes(name) ? `*${row}` : row];
-  });
+    const isRequired = definition.required?.includes(name) === true;
+    const keepsZero = go.isPointer || (!isRequired && !go.options.includes('omitempty'));
+    fields[name] = typeof row === 'string' && keepsZero ? `*${row}` : row;
+    const zero = zeroOf(go, typeOf(property));
+    if (zero !== undefined) zeros[name] = zero;
+    if (go.defaultText !== undefined) defaults[name] = JSON.parse(go.defaultText);
+    const needed = UNMARKED_GATES[`${names.get(id)}.${name}`] ?? go.gates;
+    if (needed.length > 0) gates[name] = needed;
+  }
+  const fromGo = Object.entries({ zeros, defaults, gates }).filter(
+    ([, facts]) => Object.keys(facts).length > 0,
+  );
   const gvks = definition['x-kubernetes-group-version-kind'];
   const mapType = definition['x-kubernetes-map-type'];
   return {
     id,
-    fields: Object.fromEntries(fields),
+    fields,
     ...(definition.required === undefined ? {} : { required: definition.required }),
+    ...Object.fromEntries(fromGo),
     // DeleteOptions and WatchEvent are registered in every group, so only kinds with a single group and version get a `gvk`.
     ...(gvks?.length === 1 ? { gvk: gvks.map((g) => [g.group, g.version, g.kind] as const) } : {}),
     ...(mapType === undefined ? {} : { mapType }),
   };
+}
+
+/** The JSON of an empty value, for the types that are structs in Go. `omitempty` has no effect on a struct. */
+const STRUCT_ZEROS: Readonly<Record<string, unknown>> = {
+  any: null,
+  'int-or-string': 0,
+  'micro-time': null,
+  object: {},
+  quantity: '0',
+  time: null,
+};
+const SCALAR_ZEROS: Readonly<Record<string, unknown>> = {
+  boolean: false,
+  double: 0,
+  int32: 0,
+  int64: 0,
+  string: '',
+};
+
+/** Returns the JSON value that Go writes for a field that is not set, or undefined if it omits the field. */
+function zeroOf({ isPointer, options }: GoField, type: string): unknown {
+  if (options.includes('omitzero')) return undefined;
+  if (!isPointer && type in STRUCT_ZEROS) return STRUCT_ZEROS[type];
+  if (options.includes('omitempty')) return undefined;
+  return isPointer ? null : (SCALAR_ZEROS[type] ?? null);
 }
 
 export function fieldRow(property: Property, names: ReadonlyMap<string, string>): FieldRow {

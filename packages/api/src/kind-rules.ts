@@ -50,6 +50,11 @@ export interface KindRules<T extends KubeObject = KubeObject> {
   /** Metadata fields that a write to `status` cannot change or take ownership of. */
   readonly statusIgnores?: readonly ClientMetadata[];
   /**
+   * The paths of the fields that nobody can own through a subresource, because the server resets them. The key for the main resource is an
+   * empty string. Default: `spec` and `statusIgnores` for `status`, and `status` for all others.
+   */
+  readonly resetFields?: Readonly<Record<string, readonly string[]>>;
+  /**
    * For each subresource, a function that undoes the changes it does not allow, by copying those fields from `old`. For `status`, the
    * function runs in addition to the logic that all kinds share.
    */

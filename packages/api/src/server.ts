@@ -18,6 +18,7 @@ export {
   protobufOf,
   protobufWatchFrame,
 } from './codec/encode-protobuf.ts';
+export { parseExactJson } from './codec/large-integers.ts';
 export { parseYaml, yaml as yamlLibrary } from './codec/yaml.ts';
 export { metadataOfProtobuf, objectOfProtobuf } from './codec/protobuf.ts';
 export { hasProtobuf } from './codec/protobuf-table.ts';

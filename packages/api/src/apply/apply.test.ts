@@ -56,7 +56,8 @@ function apply(live: KubeObject | undefined, patch: object, manager: string, for
  */
 function withoutOwners({ metadata: { managedFields: _, ...metadata }, ...object }: KubeObject): object {
   const { spec } = object as { spec?: Record<string, unknown> };
-  const isHollow = JSON.stringify(spec?.['template']) === '{"spec":{"containers":[]}}';
+  const isHollow =
+    spec?.['template'] === undefined || JSON.stringify(spec['template']) === '{"spec":{"containers":[]}}';
   const { template, ...rest } = spec ?? {};
   return { ...object, metadata, spec: isHollow ? rest : { template, ...rest } };
 }
@@ -363,6 +364,7 @@ describe('field ownership on create', () => {
                 },
                 'k:{"containerPort":443,"protocol":"TCP"}': { ...there, 'f:containerPort': {} },
               },
+              'f:resources': {},
             },
           },
           'f:nodeSelector': {},

@@ -9,28 +9,20 @@
  *
  * Upstream: `sigs.k8s.io/structured-merge-diff` and `k8s.io/apimachinery/pkg/util/managedfields`.
  */
+import { isDeepStrictEqual } from 'node:util';
 import { type Decoded, typed } from '../codec/index.ts';
-import { errors } from '../errors.ts';
+import { type ApiError, errors } from '../errors.ts';
 import { required } from '../field-errors.ts';
 import type { ManagedFieldsEntry, ObjectMeta } from '../generated/types.ts';
 import type { KubeObject } from '../meta.ts';
-import { complete, conform, DecodeError, definitionOf, isObject } from '../schema/index.ts';
+import { asSerialized, complete, conform, DecodeError, isObject, keepStoredZeros } from '../schema/index.ts';
 import type { ServedResource } from '../scheme.ts';
 import { conflictError } from './conflicts.ts';
-import {
-  difference,
-  emptySet,
-  type FieldSet,
-  intersection,
-  isEmpty,
-  isEqual,
-  pathsOf,
-  pathText,
-  union,
-} from './field-set.ts';
+import { difference, emptySet, type FieldSet, intersection, pathsOf, pathText, union } from './field-set.ts';
 import { appliedByClient, updateLastApplied } from './last-applied.ts';
 import {
   entryWith,
+  areSoundEntries,
   isSameOwner,
   type Owner,
   type OwnerName,
@@ -38,9 +30,9 @@ import {
   recordUpdate,
   writeOwners,
 } from './managed-fields.ts';
-import { duplicateElement, mergeApplied, prune } from './merge.ts';
-import { compare, fieldsOf, fieldsV1OfObject } from './ownership.ts';
-import { withinReach } from './reach.ts';
+import { adaptToSchema, duplicateElements, mergeApplied, prune } from './merge.ts';
+import { compare, type Comparison, fieldsOf, fieldsV1OfObject } from './ownership.ts';
+import { resetFields, withinReach } from './reach.ts';
 
 export { areSoundEntries, sameButForTimes } from './managed-fields.ts';
 
@@ -76,44 +68,51 @@ export function applyServerSide(
   const { manager, subresource } = options;
   const fields = withinReach(fieldsOf(resource.schema, wanted), resource, subresource);
   const me: OwnerName = { manager, operation: 'Apply', subresource, apiVersion: resource.apiVersion };
-  const owners = live === undefined ? [] : ownersOf(resource, live);
+  const before = serialized(resource, live ?? {});
+  const owners = live === undefined ? [] : ownersOf(resource, live, subresource);
   const mine = owners.find((owner) => isSameOwner(owner, me));
   const others = owners.filter((owner) => owner !== mine);
 
-  const merged = live === undefined ? wanted : mergeApplied(resource.schema, live, wanted);
-  const gone = difference(mine?.fields ?? emptySet(), fields);
-  const kept = [fields, ...others.map((owner) => owner.fields)].reduce(union);
-  const object = prune(resource.schema, merged, mine?.fields ?? emptySet(), kept);
+  const merged = mergeApplied(resource.schema, before, wanted);
+  const owned = [fields, ...others.map((owner) => owner.fields)].reduce(union);
+  const after = prune(resource.schema, merged, mine?.fields ?? emptySet(), owned);
 
-  const { changed, removed } = compare(resource.schema, live ?? object, object);
-  const contested = intersection(changed, fields);
+  const { changed, removed } = changesBetween(resource, before, after, subresource);
   if (!options.force && live !== undefined)
-    refuseConflicts(others, difference(contested, appliedByClient(resource, live, manager)));
-  const isSame = mine !== undefined && isEqual(mine.fields, fields) && isEmpty(contested) && isEmpty(gone);
-  const now: Owner = { ...me, time: isSame ? mine.time : options.nowText, fields };
+    refuseConflicts(others, difference(changed, appliedByClient(resource, before as KubeObject, manager)));
+  const now: Owner = { ...me, time: isDeepStrictEqual(before, after) ? mine?.time : options.nowText, fields };
   const left = others.map((owner) => ({
     ...owner,
-    fields: difference(owner.fields, union(contested, removed)),
+    fields: difference(owner.fields, union(changed, removed)),
   }));
-  const completed = canonical(resource, object);
-  updateLastApplied(completed, patch as KubeObject, manager);
-  return { object: withEntries(completed, writeOwners([now, ...left])), unknown };
+  const object = canonical(resource, after);
+  keepStoredZeros(resource.schema, object, live ?? wanted);
+  updateLastApplied(object, wanted, manager);
+  return { object: withEntries(object, writeOwners([now, ...left])), unknown };
 }
 
-/** Records the creator as the owner of a new object's fields, if it was not created by an apply. */
+/**
+ * Records the creator as the owner of a new object's fields, if it was not created by an apply. Valid managed fields in `object`, such as
+ * those of an object that is restored from a backup, keep the fields that the creator cannot own.
+ */
 export function trackCreate(
   resource: ServedResource,
   object: KubeObject,
   { manager, subresource, nowText }: Omit<ApplyOptions, 'force'>,
 ): ManagedFieldsEntry[] {
-  const me: OwnerName = { manager, operation: 'Update', subresource, apiVersion: resource.apiVersion };
-  if (subresource !== '')
-    return writeOwners([
-      { ...me, time: nowText, fields: withinReach(fieldsOf(resource.schema, object), resource, subresource) },
-    ]);
-  const isReported = (element: string) => resource.hasStatus && element === 'f:status';
-  const fieldsV1 = fieldsV1OfObject(resource.schema, object, isReported);
-  return Object.keys(fieldsV1).length === 0 ? [] : [entryWith(fieldsV1, { ...me, time: nowText })];
+  const me = {
+    manager,
+    operation: 'Update',
+    subresource,
+    apiVersion: resource.apiVersion,
+    time: nowText,
+  } as const;
+  const { managedFields: sent = [] } = object.metadata;
+  if (subresource !== '' || areSoundEntries(sent))
+    return recordUpdate(sent, changesOfUpdate(resource, {}, object, subresource), me);
+  const reset = resetFields(resource, '');
+  const fieldsV1 = fieldsV1OfObject(resource.schema, object, (element) => reset.includes(element.slice(2)));
+  return Object.keys(fieldsV1).length === 0 ? [] : [entryWith(fieldsV1, me)];
 }
 
 /**
@@ -128,13 +127,37 @@ export function trackUpdate<T extends KubeObject>(
 ): T {
   const before = live.metadata.managedFields;
   if (before === undefined || before.length === 0) return updated;
-  const found = compare(resource.schema, live, updated);
-  const reached = {
-    changed: withinReach(found.changed, resource, subresource),
-    removed: withinReach(found.removed, resource, subresource),
-  };
+  const changes = changesOfUpdate(resource, live, updated, subresource);
   const me: OwnerName = { manager, operation: 'Update', subresource, apiVersion: resource.apiVersion };
-  return withEntries(updated, recordUpdate(before, reached, { ...me, time: nowText }));
+  return withEntries(updated, recordUpdate(before, changes, { ...me, time: nowText }));
+}
+
+/** Returns the object as upstream sees it when it compares fields: with Go's zero values, and without managed fields. */
+function serialized({ schema }: ServedResource, object: Partial<KubeObject>): object {
+  const { managedFields: _, ...metadata } = object.metadata ?? {};
+  return asSerialized({ type: 'object', ref: schema }, { ...object, metadata }) as object;
+}
+
+function changesOfUpdate(
+  resource: ServedResource,
+  live: Partial<KubeObject>,
+  updated: KubeObject,
+  subresource: string,
+): Comparison {
+  return changesBetween(resource, serialized(resource, live), serialized(resource, updated), subresource);
+}
+
+function changesBetween(
+  resource: ServedResource,
+  before: object,
+  after: object,
+  subresource: string,
+): Comparison {
+  const { changed, removed } = compare(resource.schema, before, after);
+  return {
+    changed: withinReach(changed, resource, subresource),
+    removed: withinReach(removed, resource, subresource),
+  };
 }
 
 function readApplied(resource: ServedResource, patch: unknown, { manager }: ApplyOptions): Decoded {
@@ -157,45 +180,54 @@ function readApplied(resource: ServedResource, patch: unknown, { manager }: Appl
     throw errors.badRequest('metadata.managedFields must be nil');
   }
   try {
-    // Zero values are kept, because a manager that applies `paused: false` or `args: []` owns that field.
-    const { object, unknown } = conform(resource.schema, patch, { keepsZeros: true });
-    const twice = duplicateElement({ type: 'object', ref: resource.schema }, object);
-    if (twice !== undefined) {
+    const { unknown } = conform(resource.schema, patch);
+    const duplicates = duplicateElements({ type: 'object', ref: resource.schema }, patch).map(
+      (path) => `${pathText(path.slice(0, -1))}: duplicate entries for key ${pathText(path.slice(-1))}`,
+    );
+    if (duplicates.length > 0) {
       const { name = '', namespace = '' }: Partial<ObjectMeta> = isObject(metadata) ? metadata : {};
-      const what = `${namespace}/${name}; ${resource.apiVersion}, Kind=${resource.kind}`;
-      const [list, key] = [twice.slice(0, -1), twice.slice(-1)].map(pathText);
-      throw errors.badRequest(
-        `failed to create typed patch object (${what}): ${list}: duplicate entries for key ${key}`,
-      );
+      throw invalidApply(resource, { name, namespace }, duplicates);
     }
-    return { object: typed(object, resource) as KubeObject, unknown };
+    // The values stay as they were sent, because a manager that applies `paused: false`, `args: []` or a null owns that field.
+    return { object: typed(patch, resource) as KubeObject, unknown };
   } catch (error) {
     if (error instanceof DecodeError) throw errors.badRequest(`error decoding patch: ${error.message}`);
     throw error;
   }
 }
 
-/**
- * Returns a copy of the object in canonical form. Zero values that the apply request contained are removed, and required fields are filled
- * in.
- */
-function canonical({ schema }: ServedResource, object: KubeObject): KubeObject {
-  const isCustom = definitionOf(schema).conform !== undefined;
-  const copy = isCustom ? { ...structuredClone(object) } : conform(schema, object).object;
-  complete(schema, copy);
-  return copy as unknown as KubeObject;
+/** Builds the error for a configuration that does not fit its schema, with upstream's wording. */
+export function invalidApply(
+  { apiVersion, kind }: ServedResource,
+  { namespace, name }: { readonly namespace: string; readonly name: string },
+  problems: readonly string[],
+): ApiError {
+  const list = problems.length === 1 ? problems : ['errors:', ...problems.map((line) => `  ${line}`)];
+  const what = `${namespace}/${name}; ${apiVersion}, Kind=${kind}`;
+  return errors.badRequest(`failed to create typed patch object (${what}): ${list.join('\n')}`);
 }
 
-function ownersOf(resource: ServedResource, live: KubeObject): Owner[] {
-  const owners = readOwners(live.metadata.managedFields);
+/** Returns a copy of the object in canonical form, without zero values and with its required fields. */
+function canonical(resource: ServedResource, object: unknown): KubeObject {
+  const copy = conform(resource.schema, object).object;
+  complete(resource.schema, copy);
+  return typed(copy, resource) as KubeObject;
+}
+
+function ownersOf(resource: ServedResource, live: KubeObject, subresource: string): Owner[] {
+  const root = { type: 'object', ref: resource.schema } as const;
+  const owners = readOwners(live.metadata.managedFields).map((owner) =>
+    owner.apiVersion === resource.apiVersion
+      ? { ...owner, fields: adaptToSchema(root, owner.fields) }
+      : owner,
+  );
   if (owners.length > 0) return owners;
   // The object has no managedFields, so attribute all of its fields to a single manager, as if that manager had written them with an
   // update.
-  const made = compare(resource.schema, {}, live).changed;
-  const fields = withinReach(made, resource, '');
+  const fields = changesOfUpdate(resource, {}, live, subresource).changed;
   const { apiVersion } = resource;
   const time = live.metadata.creationTimestamp;
-  return [{ manager: BEFORE_FIRST_APPLY, operation: 'Update', subresource: '', apiVersion, time, fields }];
+  return [{ manager: BEFORE_FIRST_APPLY, operation: 'Update', subresource, apiVersion, time, fields }];
 }
 
 function refuseConflicts(others: readonly Owner[], contested: FieldSet): void {

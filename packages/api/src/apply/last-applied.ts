@@ -27,7 +27,7 @@ function read(resource: ServedResource, text: string): object | undefined {
   // Any client can write annotations, so an invalid one is ignored.
   const value = attempt<unknown>(() => JSON.parse(text));
   if (!isObject(value) || value['apiVersion'] !== resource.apiVersion) return undefined;
-  return attempt(() => conform(resource.schema, value).object);
+  return attempt(() => conform(resource.schema, value)) === undefined ? undefined : value;
 }
 
 /** If the object has a last-applied-configuration annotation and the manager is kubectl, updates the annotation in place from `patch`. */

@@ -40,6 +40,16 @@ export function isSameOwner(a: OwnerName, b: OwnerName): boolean {
   );
 }
 
+/** If a client has given several entries the same name, only the last one counts. */
+function withoutRepeats(entries: readonly ManagedFieldsEntry[]): ManagedFieldsEntry[] {
+  const byName = new Map<string, ManagedFieldsEntry>();
+  for (const entry of entries) {
+    const { manager, operation, subresource, apiVersion } = nameOf(entry);
+    byName.set(JSON.stringify([manager, subresource, operation === 'Update' && apiVersion]), entry);
+  }
+  return [...byName.values()];
+}
+
 export function readOwners(entries: readonly ManagedFieldsEntry[] | undefined): Owner[] {
   return (entries ?? []).map((entry) => ({
     ...nameOf(entry),
@@ -124,7 +134,8 @@ export function recordUpdate(
   const taken = union(changed, removed);
   const left: ManagedFieldsEntry[] = [];
   let mine: ManagedFieldsEntry | undefined;
-  for (const entry of entries) {
+  for (const entry of withoutRepeats(entries)) {
+    if (Object.keys(entry.fieldsV1 ?? {}).length === 0) continue;
     if (isSameOwner(nameOf(entry), me)) mine = entry;
     else if (!overlaps(entry.fieldsV1, taken)) left.push(entry);
     else {

@@ -1,6 +1,7 @@
 /** The two steps of server-side apply: merge the applied fields into the live object, and remove fields that are no longer applied. */
+import type { Place } from '../schema/index.ts';
 import type { FieldSet } from './field-set.ts';
-import { elementOf, isAssociative, type Part, partsOf, type Place } from './shape.ts';
+import { declaredFields, elementOf, isAssociative, isGranular, type Part, partsOf, restOf } from './shape.ts';
 
 /**
  * Merges the applied object into the live object and returns a new object. Applied values replace live values, and associative lists are
@@ -11,27 +12,25 @@ export function mergeApplied<T extends object>(definitionName: string, live: obj
 }
 
 function mergeAt(place: Place, live: unknown, applied: unknown): unknown {
-  const parts = partsOf(place, applied);
   const old = partsOf(place, live);
+  // A null does not replace a list or map that has contents.
+  if (applied === null && old !== undefined && old.size > 0) return live;
+  const parts = partsOf(place, applied);
   if (parts === undefined || old === undefined) return structuredClone(applied);
   const merged = new Map([...old].map(([element, part]) => [element, part.value]));
-  for (const [element, part] of parts)
-    merged.set(element, mergeAt(part.place, old.get(element)?.value, part.value));
-  return assemble(place, inAppliedOrder(place, merged, [...old.keys()], [...parts.keys()]));
-}
-
-/**
- * Returns the merged entries in their final order. Object fields keep their order. As in upstream, the order of list elements depends on
- * both the live and the applied list.
- */
-function inAppliedOrder(
-  place: Place,
-  merged: ReadonlyMap<string, unknown>,
-  live: readonly string[],
-  applied: readonly string[],
-): [string, unknown][] {
-  if (!isAssociative(place)) return [...merged];
-  return mergedOrder(live, applied).map((element) => [element, merged.get(element)]);
+  for (const [element, part] of parts) {
+    const was = old.get(element);
+    merged.set(element, mergeAt(part.place, was?.place === part.place ? was.value : undefined, part.value));
+  }
+  if (!isAssociative(place) || !Array.isArray(live)) return objectOf([...merged]);
+  // Live elements that are not applied get names of their own, so that duplicates keep their positions.
+  const names = live.map((item, index) => {
+    const element = elementOf(place, item);
+    if (parts.has(element)) return element;
+    merged.set(`i:${index}`, item);
+    return `i:${index}`;
+  });
+  return mergedOrder(names, [...parts.keys()]).map((element) => merged.get(element));
 }
 
 /**
@@ -76,21 +75,33 @@ export function prune<T extends object>(
   last: FieldSet,
   owned: FieldSet,
 ): T {
-  return (pruneAt({ type: 'object', ref: definitionName }, object, last, owned) ?? {}) as T;
+  return (pruneAt({ type: 'object', ref: definitionName }, object, last, owned, true) ?? {}) as T;
 }
 
-function pruneAt(place: Place, value: unknown, last: FieldSet, owned: FieldSet | undefined): unknown {
+function pruneAt(
+  place: Place,
+  value: unknown,
+  last: FieldSet,
+  owned: FieldSet | undefined,
+  isRoot = false,
+): unknown {
   const parts = last.children.size === 0 ? undefined : partsOf(place, value);
   if (parts === undefined || parts.size === 0) return value;
-  const entries: [string, unknown][] = [];
+  const left = new Map<string, unknown>();
   for (const [element, part] of parts) {
     const [applied, kept] = [last.children.get(element), owned?.children.get(element)];
     // `metadata` always stays, because every apply includes the object's name.
-    if (covers(applied, part) && !covers(kept, part) && part.place.ref !== 'ObjectMeta') continue;
-    const left = applied === undefined ? part.value : pruneAt(part.place, part.value, applied, kept);
-    if (left !== undefined) entries.push([element, left]);
+    if (covers(applied, part) && !covers(kept, part) && !(isRoot && element === 'f:metadata')) continue;
+    left.set(element, applied === undefined ? part.value : pruneAt(part.place, part.value, applied, kept));
   }
-  return entries.length === 0 ? undefined : assemble(place, entries);
+  // As in upstream, a list or map that loses all its contents becomes null.
+  if (left.size === 0) return null;
+  if (!isAssociative(place) || !Array.isArray(value)) return objectOf([...left]);
+  return value.flatMap((item) => {
+    const element = elementOf(place, item);
+    if (!left.has(element)) return [];
+    return [parts.get(element)?.place === place.items ? left.get(element) : item];
+  });
 }
 
 /** Whether a node of a field set claims the whole part. Owning anything inside a declared field counts as owning that field. */
@@ -98,25 +109,28 @@ function covers(node: FieldSet | undefined, { isDeclared }: Part): boolean {
   return node !== undefined && (node.isMember || isDeclared);
 }
 
-/** The reverse of `partsOf`: makes a list or an object from its parts. */
-function assemble(place: Place, entries: readonly (readonly [string, unknown])[]): unknown {
-  if (place.type === 'array') return entries.map(([, value]) => value);
+function objectOf(entries: readonly (readonly [string, unknown])[]): unknown {
   return Object.fromEntries(entries.map(([element, value]) => [element.slice('f:'.length), value]));
 }
 
-/** Returns the path of the first duplicate element in any associative list within `value`, or undefined if there is none. */
-export function duplicateElement(place: Place, value: unknown): readonly string[] | undefined {
-  if (isAssociative(place) && Array.isArray(value)) {
-    const seen = new Set<string>();
-    for (const item of value) {
-      const element = elementOf(place, item);
-      if (seen.has(element)) return [element];
-      seen.add(element);
-    }
-  }
-  for (const [element, part] of partsOf(place, value) ?? []) {
-    const found = duplicateElement(part.place, part.value);
-    if (found !== undefined) return [element, ...found];
-  }
-  return undefined;
+/** Returns the paths of the elements that occur more than once in any associative list within `value`. */
+export function duplicateElements(place: Place, value: unknown): string[][] {
+  return [...(partsOf(place, value) ?? [])].flatMap(([element, part]) =>
+    isAssociative(place) && part.place !== place.items
+      ? [[element]]
+      : duplicateElements(part.place, part.value).map((path) => [element, ...path]),
+  );
+}
+
+/** Adapts a stored field set to the current schema: whoever owned a part of a value that has become atomic now owns all of it. */
+export function adaptToSchema(place: Place, set: FieldSet): FieldSet {
+  if (set.children.size === 0) return set;
+  if (!isGranular(place, null)) return { isMember: true, children: new Map() };
+  const children = [...set.children].map(([element, child]): [string, FieldSet] => {
+    const at = isAssociative(place)
+      ? place.items
+      : (declaredFields(place)?.get(element.slice(2))?.place ?? restOf(place));
+    return [element, at === undefined ? child : adaptToSchema(at, child)];
+  });
+  return { isMember: set.isMember, children: new Map(children) };
 }

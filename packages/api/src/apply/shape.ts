@@ -1,12 +1,9 @@
 /** How server-side apply treats a value: as atomic, as separate fields, or as an associative list. */
 import { must, oncePer } from '@kubelab/component-base';
-import { isAlwaysPresent } from './always-present.ts';
-import { type Definition, definitionOf, type Field, isObject } from '../schema/index.ts';
+import { ownValue } from '../helpers/own-value.ts';
+import { type Definition, definitionOf, type Field, isObject, type Place } from '../schema/index.ts';
 
 export type Fields = Record<string, unknown>;
-
-/** The schema type of a value within an object: either a field, or the root object, which only has a definition name. */
-export type Place = Field | { readonly type: 'object'; readonly ref: string };
 
 /** The separately owned parts of a value. Maps each path element to the part's value and type. */
 export type Parts = Map<string, Part>;
@@ -16,41 +13,56 @@ export interface Part {
   readonly place: Place;
   /** True for a declared field, false for a map's key or a list's element. */
   readonly isDeclared: boolean;
-  /** Whether upstream always serializes this field. Managers can own the contents of such a field, but not the field itself. */
-  readonly isAlwaysPresent: boolean;
 }
+
+/** The place of a value that is owned as a whole. */
+const ATOMIC: Field = {
+  type: 'json',
+  ref: undefined,
+  items: undefined,
+  zeroIsValue: true,
+  listType: undefined,
+  listMapKeys: [],
+  mapType: undefined,
+  mergeKey: undefined,
+  patchStrategies: [],
+};
 
 /** Splits a value into the parts that can have different owners. Returns undefined if the value is atomic. */
 export function partsOf(place: Place, value: unknown): Parts | undefined {
-  if (place.type === 'object' && isObject(value)) return partsOfObject(place, value);
-  if (place.type === 'map' && isObject(value)) return partsOfMap(place, value);
-  if (place.type === 'array' && Array.isArray(value)) return partsOfList(place, value);
-  return undefined;
-}
-
-function partsOfObject(place: Place, value: Fields): Parts | undefined {
+  if (value === null || !isGranular(place, value)) return undefined;
+  if (Array.isArray(value)) return isAssociative(place) ? partsOfList(place, value) : undefined;
   const declared = declaredFields(place);
-  if (declared === undefined) return undefined;
-  const rest = restOf(place);
   const parts: Parts = new Map();
-  for (const [name, item] of Object.entries(value)) {
-    const field = declared.get(name);
-    if (field !== undefined) parts.set(field.element, { ...field.part, value: item });
-    else if (rest !== undefined)
-      parts.set(`f:${name}`, { value: item, place: rest, isDeclared: false, isAlwaysPresent: false });
+  for (const [name, item] of Object.entries(value as Fields)) {
+    const field = declared?.get(name);
+    const at = field?.place ?? restOf(place);
+    if (at !== undefined && item !== undefined)
+      parts.set(field?.element ?? `f:${name}`, { value: item, place: at, isDeclared: field !== undefined });
   }
   return parts;
 }
 
-/** Returns the schema type of additional fields, which the schema allows without declaring them. */
+/** Whether the value's parts can have different owners. That is also true of a null in the place of such a value. */
+export function isGranular(place: Place, value: unknown): boolean {
+  if (typeof value !== 'object') return false;
+  if (place.type === 'array') return isAssociative(place) && !isObject(value);
+  const hasFields = place.type === 'object' || place.type === 'map' || place.type === 'any';
+  return hasFields && !Array.isArray(value) && !isAtomic(place, definitionAt(place));
+}
+
+/** Returns the schema type of a map's values, or of the fields that an object's schema allows without declaring them. */
 export function restOf(place: Place): Field | undefined {
-  return definitionAt(place)?.rest;
+  if (place.type === 'any') return place;
+  return place.type === 'map' ? place.items : definitionAt(place)?.rest;
 }
 
 export interface DeclaredField {
   /** The path element, such as `f:name`. */
   readonly element: string;
-  readonly part: Omit<Part, 'value'>;
+  readonly place: Field;
+  /** The value that Go serializes if the field is not set. */
+  readonly zero: unknown;
 }
 
 /** Returns an object's declared fields by name, in FieldsV1 order, or undefined if the object is atomic. */
@@ -59,36 +71,22 @@ export function declaredFields(place: Place): ReadonlyMap<string, DeclaredField>
   return definition === undefined || isAtomic(place, definition) ? undefined : declaredBy(definition);
 }
 
-const declaredBy = oncePer((definition: Definition): ReadonlyMap<string, DeclaredField> => {
+const declaredBy = oncePer(({ fields, zeros }: Definition): ReadonlyMap<string, DeclaredField> => {
   const declared = new Map<string, DeclaredField>();
-  for (const name of [...definition.fields.keys()].sort()) {
-    const place = must(definition.fields.get(name));
-    const part = { place, isDeclared: true, isAlwaysPresent: isAlwaysPresent(definition, name) };
-    declared.set(name, { element: `f:${name}`, part });
-  }
+  for (const name of [...fields.keys()].sort())
+    declared.set(name, { element: `f:${name}`, place: must(fields.get(name)), zero: zeros?.get(name) });
   return declared;
 });
 
-function partsOfMap(place: Place, value: Fields): Parts | undefined {
-  if (!('items' in place) || place.items === undefined || isAtomic(place, undefined)) return undefined;
-  const { items } = place;
-  return new Map(
-    Object.entries(value).map(([key, item]) => [
-      `f:${key}`,
-      { value: item, place: items, isDeclared: false, isAlwaysPresent: false },
-    ]),
-  );
-}
-
-function partsOfList(place: Place, value: readonly unknown[]): Parts | undefined {
-  if (!('items' in place) || place.items === undefined || !isAssociative(place)) return undefined;
-  const { items } = place;
+function partsOfList(place: Field, value: readonly unknown[]): Parts {
   const parts: Parts = new Map();
-  for (const item of value) {
-    const element = elementOf(place, item);
-    // If two elements have the same keys, use the first, as strategic merge patch does.
-    if (!parts.has(element))
-      parts.set(element, { value: item, place: items, isDeclared: false, isAlwaysPresent: false });
+  for (const [element, items] of Map.groupBy(value, (item) => elementOf(place, item))) {
+    // Elements with the same keys are owned together, as one atomic value.
+    const part =
+      items.length === 1
+        ? { value: items[0], place: place.items ?? ATOMIC }
+        : { value: items, place: ATOMIC };
+    parts.set(element, { ...part, isDeclared: false });
   }
   return parts;
 }
@@ -98,18 +96,17 @@ export function isAssociative(place: Place): place is Field {
   return 'listType' in place && (place.listType === 'map' || place.listType === 'set');
 }
 
-/** Default values for the merge keys of list items, as in upstream's schema. */
-const KEY_DEFAULTS: Readonly<Record<string, unknown>> = { protocol: 'TCP' };
-
 /** Returns the path element of a list item: `k:{"name":"web"}` with the keys in alphabetical order, or `v:"x"` if the list is a set. */
 export function elementOf(place: Field, item: unknown): string {
   if (place.listType === 'set' || !isObject(item)) return `v:${JSON.stringify(item)}`;
   const [first = '', ...others] = place.listMapKeys;
   if (others.length === 0 && typeof item[first] === 'string')
     return `k:{${JSON.stringify(first)}:${JSON.stringify(item[first])}}`;
-  const keys = [...place.listMapKeys]
-    .sort()
-    .map((key) => [key, item[key] ?? (place.keyDefaults ?? KEY_DEFAULTS)[key]]);
+  const definition = place.items && definitionAt(place.items);
+  const defaults = place.keyDefaults ?? definition?.defaults ?? {};
+  const keys = place.listMapKeys
+    .toSorted()
+    .map((key) => [key, item[key] ?? ownValue(defaults, key) ?? definition?.zeros?.get(key) ?? undefined]);
   return `k:${JSON.stringify(Object.fromEntries(keys))}`;
 }
 
@@ -130,10 +127,11 @@ export function atomicPaths(place: Place, value: unknown, path = ''): string[] {
   return isAtomic(place, definition) ? [path, ...inner] : inner;
 }
 
-function definitionAt(place: Place): Definition | undefined {
+export function definitionAt(place: Place): Definition | undefined {
   return place.ref === undefined ? undefined : definitionOf(place.ref);
 }
 
+/** The field's own map type takes precedence over that of its definition. */
 function isAtomic(place: Place, definition: Definition | undefined): boolean {
-  return definition?.mapType === 'atomic' || ('mapType' in place && place.mapType === 'atomic');
+  return (('mapType' in place ? place.mapType : undefined) ?? definition?.mapType) === 'atomic';
 }

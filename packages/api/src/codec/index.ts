@@ -1,5 +1,6 @@
 /** Decodes request bodies into objects. */
 import { errors } from '../errors.ts';
+import { invalid } from '../field-errors.ts';
 import { groupVersion, type KubeObject } from '../meta.ts';
 import { complete, conform, DecodeError, definitionOf } from '../schema/index.ts';
 import { kindFor, type ServedResource } from '../scheme.ts';
@@ -39,6 +40,7 @@ export function decodeObject(
   if (into !== undefined && mediaType(contentType) === PROTOBUF_TYPE && !hasProtobuf(into.schema))
     throw errors.unsupportedMediaType([JSON_TYPE, YAML_TYPE]);
   const parsed = parseBody(body, contentType, into?.kind ?? 'object');
+  if (into?.rules.isCustom === true) checkCustomKind(parsed, into);
   const resource = resourceOf(parsed, into);
   return finish(parsed, resource.schema, resource.kind, resource.apiVersion) as Decoded;
 }
@@ -73,7 +75,7 @@ interface ParsedBody {
   readonly apiVersion: string;
   readonly kind: string;
   /** Combines the given unknown-field messages with the body's duplicate-field messages. */
-  withDuplicates(unknown: string[]): string[];
+  withDuplicates(unknown: string[], isCustom: boolean): string[];
   /** Returns the body in its JSON form. Decoding a protobuf body requires `definitionName`. */
   value(definitionName: string): unknown;
 }
@@ -93,9 +95,9 @@ function parseBody(body: Uint8Array, contentType: string | undefined, wanted: st
     if (type !== JSON_TYPE && type !== YAML_TYPE) throw errors.unsupportedMediaType(BODY_TYPES);
     const text = type === YAML_TYPE ? decodeYamlText(body) : new TextDecoder().decode(body);
     const { value, duplicates } = type === YAML_TYPE ? parseYaml(text) : parseJson(text);
-    const withDuplicates = (unknown: string[]) => {
+    const withDuplicates = (unknown: string[], isCustom: boolean) => {
       const all = [...duplicates, ...unknown];
-      return type === YAML_TYPE || duplicates.length === 0 ? all : inTextOrder(text, all);
+      return isCustom || type === YAML_TYPE || duplicates.length === 0 ? all : inTextOrder(text, all);
     };
     const { apiVersion, kind } = typeMetaOf(value);
     return { apiVersion, kind, withDuplicates, value: () => value };
@@ -116,6 +118,19 @@ function typeMetaOf(value: unknown): { apiVersion: string; kind: string } {
   const meta = (typeof value === 'object' && value !== null ? value : {}) as Record<string, unknown>;
   const text = (field: unknown): string => (typeof field === 'string' ? field : '');
   return { apiVersion: text(meta['apiVersion']), kind: text(meta['kind']) };
+}
+
+/** Unlike the body of a built-in kind, that of a custom resource must state its kind. A wrong kind is a validation error. */
+function checkCustomKind(parsed: ParsedBody, into: ServedResource): void {
+  const { kind, apiVersion } = parsed;
+  if (kind === into.kind || (kind !== '' && apiVersion !== into.apiVersion)) return;
+  const value = parsed.value(into.schema) as Partial<KubeObject> | null;
+  if (kind !== '') {
+    const problem = invalid('kind', kind, `must be ${into.kind}`);
+    throw errors.invalid({ group: into.group, kind }, value?.metadata?.name ?? '', [problem]);
+  }
+  const what = `${into.kind} in version ${JSON.stringify(into.version)} cannot be handled as a ${into.kind}`;
+  throw errors.badRequest(`${what}: Object 'Kind' is missing in '${JSON.stringify(value)}'`);
 }
 
 function resourceOf(parsed: ParsedBody, into: ServedResource | undefined): ServedResource {
@@ -145,7 +160,8 @@ function finish(
   try {
     const { object, unknown } = conform(definitionName, parsed.value(definitionName));
     complete(definitionName, object);
-    return { object: typed(object, { apiVersion, kind }), unknown: parsed.withDuplicates(unknown) };
+    const isCustom = definitionOf(definitionName).conform !== undefined;
+    return { object: typed(object, { apiVersion, kind }), unknown: parsed.withDuplicates(unknown, isCustom) };
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
     const what = `${kind} in version ${JSON.stringify(versionOf(apiVersion))} cannot be handled as a ${kind}`;

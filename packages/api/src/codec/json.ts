@@ -1,6 +1,7 @@
 /** Parses JSON with two checks that JSON.parse lacks: duplicate fields, and nesting that would exhaust the stack. */
 import { errorMessage } from '@kubelab/component-base/errors';
 import { DecodeError } from '../schema/decode-error.ts';
+import { parseExactJson } from './large-integers.ts';
 
 /** The maximum nesting depth of objects and arrays. Real API objects are less than 30 levels deep. */
 export const NESTING_MAX = 500;
@@ -19,7 +20,7 @@ export function parseJson(text: string): Parsed {
   const keyCount = countKeys(text);
   let value: unknown;
   try {
-    value = JSON.parse(text);
+    value = parseExactJson(text);
   } catch (error) {
     throw new DecodeError(`json parse error: ${errorMessage(error)}`);
   }

@@ -1,5 +1,6 @@
 /** Reads the Protocol Buffers wire format. Only proto2 messages without groups are supported. */
-import { DecodeError } from '../schema/decode-error.ts';
+import { DecodeError, inexactError } from '../schema/decode-error.ts';
+import { exactInteger } from './large-integers.ts';
 
 /** The raw value of a field. Integers are signed, because Go writes int32 and int64 as 64-bit two's complement. */
 export type WireValue = number | Uint8Array;
@@ -68,5 +69,7 @@ const EXACT_BYTES = 7;
 function wideVarint(bytes: Uint8Array): number {
   let result = 0n;
   for (const [index, byte] of bytes.entries()) result |= BigInt(byte & 0x7f) << BigInt(7 * index);
-  return Number(BigInt.asIntN(64, result));
+  const value = exactInteger(BigInt.asIntN(64, result));
+  if (typeof value === 'bigint') throw inexactError(value);
+  return value;
 }

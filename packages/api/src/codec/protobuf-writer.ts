@@ -32,8 +32,9 @@ export class ProtobufWriter {
 
   /** Writes a varint. Negative numbers take ten bytes, because they are encoded as 64-bit two's complement. */
   varint(value: number): void {
-    this.#reserve(varintSize(value));
-    writeVarint(this.#buffer, this.#at, value);
+    const exact = Number.isSafeInteger(value) ? value : printedInt64(value);
+    this.#reserve(varintSize(exact));
+    writeVarint(this.#buffer, this.#at, exact);
   }
 
   double(value: number): void {
@@ -64,6 +65,12 @@ export class ProtobufWriter {
     }
     this.#at -= length;
   }
+}
+
+/** Returns the integer that JSON shows for a large number, which can differ from the number's binary value, limited to 64 bits. */
+function printedInt64(value: number): bigint {
+  if (Math.abs(value) < 2 ** 63) return BigInt(String(value));
+  return value < 0 ? -(2n ** 63n) : 2n ** 63n - 1n;
 }
 
 /** For shorter strings, a loop is faster than a call into Node's native code. */

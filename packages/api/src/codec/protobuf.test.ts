@@ -44,6 +44,8 @@ describe('protobuf and JSON encode the same content', () => {
         const object = decoded(resource, randomFrom(seed));
         if (object === undefined) return;
         objectCount += 1;
+        // Protobuf cannot express an empty list.
+        if (object.metadata.managedFields?.length === 0) delete object.metadata.managedFields;
         // As in upstream, the protobuf form of a claim template has no apiVersion or kind.
         for (const claim of (object as StatefulSet).spec?.volumeClaimTemplates ?? []) {
           delete claim.kind;

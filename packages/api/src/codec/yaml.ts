@@ -7,6 +7,7 @@ import { assert, errorMessage } from '@kubelab/component-base';
 import type * as Yaml from 'yaml';
 import { DecodeError } from '../schema/decode-error.ts';
 import { NESTING_MAX, type Parsed } from './json.ts';
+import { exactInteger } from './large-integers.ts';
 
 /** Protects against documents that become huge when their aliases are expanded. */
 const ALIASES_MAX = 100;
@@ -30,6 +31,7 @@ export function parseYaml(text: string): Parsed {
     customTags: withoutTimes,
     logLevel: 'silent',
     uniqueKeys: false,
+    intAsBigInt: true,
   } as const;
   const [document] = new Composer(options).compose(tokensOf(text, lines), true, text.length);
   assert(document !== undefined, 'the YAML composer always returns a document');
@@ -38,6 +40,11 @@ export function parseYaml(text: string): Parsed {
     const { line, col } = lines.linePos(error.pos[0]);
     throw yamlError(new Error(`${error.message} at line ${line}, column ${col}:`));
   }
+  yaml().visit(document, {
+    Scalar(_, node) {
+      if (typeof node.value === 'bigint') node.value = exactInteger(node.value);
+    },
+  });
   const duplicates = duplicateKeys(document, lines);
   try {
     return { value: document.toJS({ maxAliasCount: ALIASES_MAX }) as unknown, duplicates };

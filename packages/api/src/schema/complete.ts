@@ -10,9 +10,6 @@ import { oncePer } from '@kubelab/component-base';
 import { type Definition, definitionOf, type Field } from './table.ts';
 import { isObject } from './values.ts';
 
-/** Types that upstream stores as pointers even in required fields. For these types, a missing value differs from an empty one. */
-const POINTERS = new Set(['LabelSelector', 'LocalObjectReference', 'ParentReference', 'SecretReference']);
-
 /** Recursively fills in missing required fields, modifying the object in place. */
 export function complete(definitionName: string, object: Record<string, unknown>): void {
   const definition = definitionOf(definitionName);
@@ -42,7 +39,9 @@ const requiredOf = oncePer((definition: Definition): ReadonlyMap<string, Field> 
   const required = new Map<string, Field>();
   for (const name of names) {
     const field = fields.get(name);
-    if (field !== undefined) required.set(name, field);
+    // A struct without a zero value is a pointer upstream, so a missing value differs from an empty one.
+    if (field !== undefined && (field.type !== 'object' || isObject(definition.zeros?.get(name))))
+      required.set(name, field);
   }
   return required;
 });
@@ -55,7 +54,6 @@ function fill(object: Record<string, unknown>, name: string, field: Field): void
 function emptyOf(field: Field): unknown {
   switch (field.type) {
     case 'object':
-      return POINTERS.has(field.ref ?? '') ? undefined : {};
     case 'map':
       return {};
     case 'array':

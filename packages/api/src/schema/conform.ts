@@ -8,7 +8,7 @@
  *   API-2  conforming is idempotent: conforming the result changes nothing
  */
 import { assert } from '@kubelab/component-base';
-import { DecodeError } from './decode-error.ts';
+import { DecodeError, inexactError } from './decode-error.ts';
 import { goStructOf, goTypeOf, jsonKindOf } from './go-types.ts';
 import { convertScalar, WRONG_TYPE, zeroOf } from './scalars.ts';
 import { type Conformed, type Definition, definitionOf, type Field } from './table.ts';
@@ -55,8 +55,8 @@ function conformObject(
       if (walk.unknown.length < STRICT_ERRORS_MAX) walk.unknown.push(`unknown field "${dotted(walk.path)}"`);
     } else if (given !== null && given !== undefined) {
       const conformed = conformField(field, given, definition, walk);
-      const mayDrop = !walk.keepsZeros && !definition.required.has(key) && !field.zeroIsValue;
-      if (conformed !== undefined && !(mayDrop && isZero(field, conformed))) result[key] = conformed;
+      const mayDrop = !walk.keepsZeros && !definition.required.has(key) && !isOwnersReset(walk);
+      if (conformed !== undefined && !(mayDrop && isOmitted(field, conformed))) result[key] = conformed;
     }
     walk.path.pop();
   }
@@ -81,6 +81,7 @@ function conformField(field: Field, value: unknown, parent: Definition, walk: Wa
       return Object.fromEntries(entries) as unknown;
     }
     default: {
+      if (typeof value === 'bigint' && field.type === 'int64') throw inexactError(value, dotted(walk.path));
       const converted = convertScalar(field.type, value);
       if (converted === WRONG_TYPE) throw wrongType(field, value, parent, walk);
       return converted;
@@ -110,17 +111,22 @@ function emptyOf(field: Field): unknown {
   return field.type === 'array' ? [] : zeroOf(field.type);
 }
 
-/** Whether Go's `omitempty` would leave the value out. An empty object stays, because `emptyDir: {}` has a meaning. */
-function isZero(field: Field, value: unknown): boolean {
-  if (field.type === 'object-or-any' || field.type === 'json') return false;
+/** An empty `metadata.managedFields` is kept, because it asks the server to clear the field managers. */
+function isOwnersReset({ path }: Walk): boolean {
+  return path.length === 2 && path[1] === 'managedFields';
+}
+
+/** Whether the value means the same as an unset field. An empty object does not, because `emptyDir: {}` has a meaning. */
+export function isOmitted(field: Field, value: unknown): boolean {
+  if (field.zeroIsValue || field.type === 'object-or-any' || field.type === 'json') return false;
   if (field.type === 'array') return (value as unknown[]).length === 0;
   if (field.type === 'map') return Object.keys(value as object).length === 0;
   return value === '' || value === 0 || value === false;
 }
 
 function wrongType(field: Field, value: unknown, parent: Definition, walk: Walk): DecodeError {
-  const isNumberOfWrongKind = typeof value === 'number' && /^int\d/.test(field.type);
-  const found = isNumberOfWrongKind ? `number ${value}` : jsonKindOf(value);
+  const isNumberOfWrongKind = jsonKindOf(value) === 'number' && /^int\d/.test(field.type);
+  const found = isNumberOfWrongKind ? `number ${String(value)}` : jsonKindOf(value);
   const where = `${goStructOf(parent)}.${walk.path.filter((p) => typeof p === 'string').join('.')}`;
   return new DecodeError(
     `json: cannot unmarshal ${found} into Go struct field ${where} of type ${goTypeOf(field)}`,

@@ -4,10 +4,7 @@ import type { ScalarType } from './table.ts';
 
 const INT32_MAX = 2 ** 31 - 1;
 const INT32_MIN = -(2 ** 31);
-/**
- * The largest magnitude of an int64. Upstream rejects larger numbers. Numbers between 2⁵³ and this limit are accepted, although JSON
- * parsing has already rounded them.
- */
+/** The largest magnitude of an int64. It is inclusive, because earlier versions stored the largest int64 rounded up to this value. */
 const INT64_ABS_MAX = 2 ** 63;
 
 /** Returned for a value of the wrong JSON type. The caller builds the error, because it knows the field. */
@@ -21,14 +18,16 @@ const CONVERT: Readonly<Record<ScalarType, Convert>> = {
   json: withoutPrototypeKeys,
   boolean: (value) => (typeof value === 'boolean' ? value : WRONG_TYPE),
   bytes: (value) => (typeof value === 'string' ? base64(value) : WRONG_TYPE),
-  double: (value) => (typeof value === 'number' ? value : WRONG_TYPE),
+  double: (value) => (typeof value === 'number' || typeof value === 'bigint' ? Number(value) : WRONG_TYPE),
   int32: (value) => (isIntegerWithin(value, INT32_MIN, INT32_MAX) ? value : WRONG_TYPE),
   int64: (value) => (isIntegerWithin(value, -INT64_ABS_MAX, INT64_ABS_MAX) ? value : WRONG_TYPE),
   'int-or-string': (value) =>
     typeof value === 'string' || isIntegerWithin(value, INT32_MIN, INT32_MAX) ? value : WRONG_TYPE,
   'micro-time': (value) => (typeof value === 'string' ? rfc3339(value, MICRO_DIGITS) : WRONG_TYPE),
-  quantity: (value) =>
-    typeof value === 'string' || typeof value === 'number' ? quantity(value) : WRONG_TYPE,
+  quantity: (value) => {
+    if (typeof value === 'bigint') return quantity(String(value));
+    return typeof value === 'string' || typeof value === 'number' ? quantity(value) : WRONG_TYPE;
+  },
   string: (value) => (typeof value === 'string' ? value : WRONG_TYPE),
   time: (value) => (typeof value === 'string' ? rfc3339(value, 0) : WRONG_TYPE),
 };

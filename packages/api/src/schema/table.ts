@@ -47,12 +47,21 @@ export interface Field {
   readonly patchStrategies: readonly string[];
 }
 
+/** The schema type of a value within an object: either a field, or the root object, which only has a definition name. */
+export type Place = Field | { readonly type: 'object'; readonly ref: string };
+
 export interface Definition {
   readonly name: string;
   /** `io.k8s.api.core.v1.Pod`. */
   readonly id: string;
   readonly fields: ReadonlyMap<string, Field>;
   readonly required: ReadonlySet<string>;
+  /** For built-in types: the fields that Go serializes even when they are not set, each with the value that it then writes. */
+  readonly zeros?: ReadonlyMap<string, unknown>;
+  /** For built-in types: the defaults that upstream declares in the type itself, such as a port's protocol. */
+  readonly defaults?: Readonly<Record<string, unknown>> | undefined;
+  /** For built-in types: the feature gates that each field needs. */
+  readonly gates?: Readonly<Record<string, readonly string[]>> | undefined;
   /** For kinds: their group, version and kind. */
   readonly gvk: { readonly group: string; readonly version: string; readonly kind: string } | undefined;
   readonly mapType: 'atomic' | 'granular' | undefined;
@@ -86,6 +95,9 @@ interface DefinitionRow {
   readonly id: string;
   readonly fields: Readonly<Record<string, FieldRow>>;
   readonly required?: readonly string[];
+  readonly zeros?: Readonly<Record<string, unknown>>;
+  readonly defaults?: Readonly<Record<string, unknown>>;
+  readonly gates?: Readonly<Record<string, readonly string[]>>;
   readonly gvk?: readonly (readonly string[])[];
   readonly mapType?: string;
 }
@@ -147,6 +159,9 @@ function buildDefinition(name: string, row: DefinitionRow): Definition {
     id: row.id,
     fields,
     required: new Set(row.required),
+    zeros: new Map(Object.entries(row.zeros ?? {})),
+    defaults: row.defaults,
+    gates: row.gates,
     gvk: row.gvk === undefined ? undefined : { group, version, kind },
     mapType: row.mapType as Definition['mapType'],
   };

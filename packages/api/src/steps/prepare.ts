@@ -34,7 +34,7 @@ export function prepareForCreate(rt: StrategyResource, object: WithStatus): void
   delete metadata.deletionGracePeriodSeconds;
   delete metadata.selfLink;
   if (areReleased(rules) && rules.prepareForCreate !== undefined) return rules.prepareForCreate(object);
-  setOrDelete(metadata, 'generation', rules.desiredState === undefined ? undefined : 1);
+  if (rules.desiredState !== undefined) metadata.generation = 1;
   if (rt.hasStatus) object.status = rules.firstStatus?.(object) ?? {};
   rules.stampTaints?.(object, metadata.creationTimestamp, undefined);
   rules.prepareForCreate?.(object);

@@ -274,11 +274,11 @@ test("a ServiceAccount's secret references are stripped of every field except th
   assert.deepEqual((account as object as ServiceAccount).secrets, [{ name: 'a' }]);
 });
 
-test("clients cannot set the generation of a CRD or APIService, or change an APIService's owners through /status", () => {
+test("clients cannot set the generation of a CRD, or change an APIService's owners through /status", () => {
   const owner = { apiVersion: 'v1', kind: 'Namespace', name: 'n', uid: 'o' };
   for (const [group, resource, generation, owners] of [
     ['apiextensions.k8s.io', 'customresourcedefinitions', 1, [owner]],
-    ['apiregistration.k8s.io', 'apiservices', undefined, undefined],
+    ['apiregistration.k8s.io', 'apiservices', 7, undefined],
   ] as const) {
     const rt = { group, resource, hasStatus: true };
     const created = object({ spec: {} }, { generation: 7 });

@@ -1,5 +1,5 @@
 import { errors, isStatus, type KubeObject, queryBoolean } from '@kubelab/api';
-import { type ApplyOptions, applyServerSide } from '@kubelab/api/server';
+import { type ApplyOptions, applyServerSide, invalidApply } from '@kubelab/api/server';
 import type { Outcome } from '../core/messages.ts';
 import { fieldManagerOf, withMetadata } from './body.ts';
 import { type Call, keyOfCall } from './call.ts';
@@ -24,15 +24,10 @@ export function applyOptions(call: Call, { objects }: Registry): ApplyOptions {
 export async function applyObject(call: Call, registry: Registry, patch: unknown): Promise<Outcome> {
   const options = applyOptions(call, registry);
   const applied = (live: KubeObject | undefined): KubeObject => {
-    const decoded = applyServerSide(call.resource, live, structuredClone(patch), options);
-    if (decoded.unknown.length > 0) {
-      // Unknown fields are rejected regardless of `fieldValidation`, because no field manager could own them.
-      const { kind, apiVersion } = call.resource;
-      const what = `${call.info.namespace}/${call.info.name}; ${apiVersion}, Kind=${kind}`;
-      throw errors.badRequest(
-        `failed to create typed patch object (${what}): ${undeclared(decoded.unknown)}`,
-      );
-    }
+    const decoded = applyServerSide(call.resource, live, patch, options);
+    // Unknown fields are rejected regardless of `fieldValidation`, because no field manager could own them.
+    if (decoded.unknown.length > 0)
+      throw invalidApply(call.resource, call.info, decoded.unknown.map(undeclared));
     const object = withMetadata(decoded.object);
     object.metadata.name ||= call.info.name;
     checkName(call, object.metadata.name);
@@ -62,10 +57,7 @@ export async function applyObject(call: Call, registry: Registry, patch: unknown
   }
 }
 
-/** Formats unknown fields as `field not declared in schema` errors, because deployment tools look for that wording. */
-function undeclared(unknown: readonly string[]): string {
-  const lines = unknown.map((text) =>
-    text.replace(/^unknown field "(.*)"$/s, '.$1: field not declared in schema'),
-  );
-  return lines.length === 1 ? lines.join() : ['errors:', ...lines.map((line) => `  ${line}`)].join('\n');
+/** Formats an unknown field as a `field not declared in schema` error, because deployment tools look for that wording. */
+function undeclared(text: string): string {
+  return text.replace(/^unknown field "(.*)"$/s, '.$1: field not declared in schema');
 }

@@ -15,7 +15,15 @@ import { withAllocation } from './allocator.ts';
 import { isDryRun, objectOfBody } from './body.ts';
 import type { Call } from './call.ts';
 import { AmendmentConflictError, type RelatedKeys, withAmendments } from './objects.ts';
-import { takeManagedFields, trackingOf, withManagedFields } from './ownership.ts';
+import { dropRepeatedOwners } from './owner-references.ts';
+import {
+  isTooLarge,
+  type ManagedFields,
+  showManagers,
+  takeManagedFields,
+  trackingOf,
+  withManagedFields,
+} from './ownership.ts';
 import type { Registry } from './registry.ts';
 
 const GENERATED_BASE_MAX = 58;
@@ -54,14 +62,22 @@ export async function storeNew(
   const { resource } = call;
   const { objects, admission } = registry;
   const attributes = attributesOf(call, 'CREATE', object, undefined);
-  const applied = takeManagedFields(object);
+  const sent = takeManagedFields(object);
   // Field managers are computed before admission, because fields that admission adds have no manager.
   const findManagers = () =>
-    owners === 'applied' ? applied : trackCreate(resource, object, trackingOf(call, objects.clock));
-  const store = attributes.isDryRun ? dryRunCreate : createCharged;
+    owners === 'applied'
+      ? sent
+      : trackCreate(resource, withManagedFields(object, sent), trackingOf(call, objects.clock));
+  const write = attributes.isDryRun ? dryRunCreate : createCharged;
+  const store = (claims: RelatedKeys | undefined, managers: ManagedFields) =>
+    write(registry, attributes, withManagedFields(object, managers), claims).catch((error: unknown) => {
+      if (owners === 'applied' || !isTooLarge(error)) throw error;
+      return write(registry, attributes, object, claims);
+    });
+  if (owners === 'creator') dropRepeatedOwners(call, object, 'before admission');
   // #region admission
   applyDefaults(resource, object);
-  const managers = findManagers(); // Field managers record which client set which field.
+  const managers = showManagers(attributes, findManagers()); // Field managers record which client set which field.
   await admission.admit(attributes); // Plugins and webhooks may change the object.
   complete(call, registry, object); // Sets uid and creationTimestamp, and clears the status.
   return withClaims(registry, resource, object, async (claims) => {
@@ -70,7 +86,7 @@ export async function storeNew(
     await admission.validate(attributes); // Plugins and webhooks may now reject the object, but not change it.
     for (const guard of registry.guards) await guard.validate?.(attributes);
     dropVersion(object, attributes.isDryRun);
-    return store(registry, attributes, withManagedFields(object, managers), claims);
+    return store(claims, managers());
   });
   // #endregion
 }
@@ -95,7 +111,9 @@ function dropVersion({ metadata }: { metadata: Partial<KubeObject['metadata']> }
   delete metadata.resourceVersion;
 }
 
-function complete({ resource, info }: Call, registry: Registry, object: KubeObject): void {
+function complete(call: Call, registry: Registry, object: KubeObject): void {
+  const { resource, info } = call;
+  dropRepeatedOwners(call, object, 'after admission');
   // Webhooks see the object before its name is generated. They may change `generateName`, but not the namespace.
   if (resource.namespaced && object.metadata.namespace !== info.namespace) throw wrongNamespace();
   giveIdentity(registry, object);

@@ -2,7 +2,9 @@
 import type { KubeObject } from '@kubelab/api';
 import { type ApplyOptions, areSoundEntries, type ServedResource, trackUpdate } from '@kubelab/api/server';
 import { type Clock, rfc3339 } from '@kubelab/component-base';
+import type { Attributes } from '../admission/plugin.ts';
 import type { CacheEntry } from '../cache/entry.ts';
+import { StoreError } from '../store/store.ts';
 import { fieldManagerOf } from './body.ts';
 import type { Call } from './call.ts';
 
@@ -19,6 +21,25 @@ export function takeManagedFields(object: KubeObject): ManagedFields {
 export function withManagedFields(object: KubeObject, managedFields: ManagedFields): KubeObject {
   if (managedFields === undefined) return object;
   return { ...object, metadata: { ...object.metadata, managedFields } };
+}
+
+/**
+ * Lets admission read and replace a write's managed fields. `found` is undefined if those of `current` stay as they are. The returned
+ * function gives the result in the same form.
+ */
+export function showManagers(
+  attributes: Attributes,
+  found: ManagedFields,
+  current?: CacheEntry,
+): () => ManagedFields {
+  let managers = found;
+  attributes.owners = {
+    entries: () => managers ?? current?.owners(),
+    replace: (entries) => {
+      managers = entries ?? [];
+    },
+  };
+  return () => managers;
 }
 
 export function trackingOf(call: Call, clock: Clock): Omit<ApplyOptions, 'force'> {
@@ -48,6 +69,11 @@ export function ownersAfterUpdate(
   return trackUpdate(resource, live, object, tracking).metadata.managedFields;
 }
 
+/** Whether etcd rejected a write for its size. The object may still fit without its managed fields, so the write is repeated without them. */
+export function isTooLarge(error: unknown): boolean {
+  return error instanceof StoreError && /request is too large|larger than max/.test(error.message);
+}
+
 function isReset(sent: ManagedFields): boolean {
-  return sent !== undefined && sent.every((entry) => Object.keys(entry).length === 0);
+  return sent !== undefined && sent.length <= 1 && sent.every((entry) => Object.keys(entry).length === 0);
 }

@@ -3,6 +3,7 @@ import {
   applyDefaults,
   copyJson,
   isReadyToRemove,
+  keepStoredZeros,
   prepareForUpdate,
   sameButForTimes,
   stampTaints,
@@ -16,11 +17,19 @@ import { type Call, keyOfCall } from './call.ts';
 import { addWarnings, attributesOf, refuseInvalid } from './create.ts';
 import { refuseDeletionMarks } from './identity.ts';
 import { type Change, isOutdated, type RelatedKeys, settled, withAmendments } from './objects.ts';
-import { ownersAfterUpdate, takeManagedFields, trackingOf, withManagedFields } from './ownership.ts';
+import { dropRepeatedOwners } from './owner-references.ts';
+import {
+  isTooLarge,
+  ownersAfterUpdate,
+  showManagers,
+  takeManagedFields,
+  trackingOf,
+  withManagedFields,
+} from './ownership.ts';
 import type { Registry } from './registry.ts';
 
-/** How a write's managed fields are tracked. `applied` means that the new object already contains them. */
-type Tracking = 'updated' | 'applied';
+/** How a write's managed fields are tracked. With `applied`, the new object already contains them. With `dropped`, they are removed. */
+type Tracking = 'updated' | 'applied' | 'dropped';
 
 /**
  * Builds the updated object. `old` is a copy of the stored object without managed fields. `current` is the stored object's cache entry,
@@ -34,6 +43,20 @@ export async function replace(
   registry: Registry,
   make: Make,
   tracking: Tracking = 'updated',
+): Promise<Extract<Outcome, { kind: 'entry' }>> {
+  try {
+    return await write(call, registry, make, tracking);
+  } catch (error) {
+    if (tracking !== 'updated' || !isTooLarge(error)) throw error;
+    return write(call, registry, make, 'dropped');
+  }
+}
+
+async function write(
+  call: Call,
+  registry: Registry,
+  make: Make,
+  tracking: Tracking,
 ): Promise<Extract<Outcome, { kind: 'entry' }>> {
   const allocator =
     call.subresource === undefined
@@ -93,15 +116,17 @@ async function decide(
   checkPreconditions(call, object, current);
   const sent = takeManagedFields(object);
   applyDefaults(resource, object);
-  const managedFields =
-    tracking === 'applied'
-      ? sent
-      : ownersAfterUpdate(resource, object, current, {
-          sent,
-          tracking: trackingOf(call, registry.objects.clock),
-        });
+  keepStoredZeros(resource.schema, object, old);
+  const track = () =>
+    ownersAfterUpdate(resource, object, current, {
+      sent,
+      tracking: trackingOf(call, registry.objects.clock),
+    });
   const attributes = attributesOf(call, 'UPDATE', object, old);
+  const managers = showManagers(attributes, tracking === 'applied' ? sent : track(), current);
   await registry.admission.admit(attributes);
+  const managedFields = tracking === 'dropped' ? [] : managers();
+  dropRepeatedOwners(call, object, 'after admission');
   // Drop fields whose feature gate is disabled before `prepareForUpdate` runs. Otherwise they would count as a change and increment the
   // generation.
   registry.gated.dropDisabled(resource, object, old);
@@ -146,5 +171,6 @@ function checkPreconditions(call: Call, object: KubeObject, current: CacheEntry)
     const why = `Precondition failed: UID in precondition: ${uid}, UID in object meta: ${current.object.metadata.uid}`;
     throw errors.conflict(resource, info.name, why);
   }
-  refuseDeletionMarks(call, object, current.object);
+  // A status write may contain any metadata. Its deletion fields are ignored.
+  if (call.subresource?.name !== 'status') refuseDeletionMarks(call, object, current.object);
 }
