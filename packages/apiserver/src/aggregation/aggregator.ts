@@ -13,7 +13,7 @@ import {
   transitionTime,
 } from '@kubelab/api';
 import type { RemoteDocument, ServedResource } from '@kubelab/api/server';
-import { errorMessage, rfc3339, type Timer } from '@kubelab/component-base';
+import { errorMessage, logFailure, rfc3339, type Timer } from '@kubelab/component-base';
 import type { CacheEntry } from '../cache/entry.ts';
 import type { ResourceCache } from '../cache/resource-cache.ts';
 import type { ApiRequest, ApiResponse, BodyResponse } from '../core/messages.ts';
@@ -184,7 +184,7 @@ export class Aggregator {
         if (!entries.some((entry) => entry.name === name)) this.#forget(name);
       }
     } catch (error) {
-      this.#deps.objects.log.warn('failed to sync APIServices', { err: errorMessage(error) });
+      logFailure(this.#deps.objects.log, 'failed to sync APIServices', error);
     } finally {
       this.#isWorking = false;
       if (!this.#isStopped) {

@@ -1,5 +1,5 @@
 import { ignoring, IPAddress, Service } from '@kubelab/api';
-import { errorMessage, type Timer } from '@kubelab/component-base';
+import { logFailure, type Timer } from '@kubelab/component-base';
 import { formatIp, parseIp } from '@kubelab/component-base/ip';
 import { type Lookup, served } from '../registry/lookup.ts';
 import type { Objects } from '../registry/objects.ts';
@@ -52,7 +52,7 @@ export class IpAddressRepair {
       if (!isComplete && !this.#isStopped)
         this.#timer = this.#objects.clock.setTimer(UNOWNED_MS, () => void this.#work());
     } catch (error) {
-      this.#objects.log.warn('IP addresses could not be repaired', { err: errorMessage(error) });
+      logFailure(this.#objects.log, 'IP addresses could not be repaired', error);
     } finally {
       this.#isWorking = false;
       this.#schedule();

@@ -1,4 +1,4 @@
-import { type Clock, errorMessage, type Logger, type Timer } from '@kubelab/component-base';
+import { type Clock, logFailure, type Logger, type Timer } from '@kubelab/component-base';
 import type { Store } from './store.ts';
 
 /** The etcd key that API servers use to agree on which of them compacts, and up to which revision. Upstream uses the same key. */
@@ -41,7 +41,7 @@ export class Compactor {
     try {
       await this.#once();
     } catch (error) {
-      this.#log.warn('compaction failed', { err: errorMessage(error) });
+      logFailure(this.#log, 'compaction failed', error);
     }
     this.start();
   }
