@@ -15,7 +15,7 @@ import { withAllocation } from './allocator.ts';
 import { isDryRun, objectOfBody } from './body.ts';
 import type { Call } from './call.ts';
 import { AmendmentConflictError, type RelatedKeys, withAmendments } from './objects.ts';
-import { dropRepeatedOwners } from './owner-references.ts';
+import { dropDuplicateOwners } from './duplicate-owners.ts';
 import {
   isTooLarge,
   type ManagedFields,
@@ -74,7 +74,7 @@ export async function storeNew(
       if (owners === 'applied' || !isTooLarge(error)) throw error;
       return write(registry, attributes, object, claims);
     });
-  if (owners === 'creator') dropRepeatedOwners(call, object, 'before admission');
+  if (owners === 'creator') dropDuplicateOwners(call, object, 'sent');
   // #region admission
   applyDefaults(resource, object);
   const managers = showManagers(attributes, findManagers()); // Field managers record which client set which field.
@@ -113,7 +113,7 @@ function dropVersion({ metadata }: { metadata: Partial<KubeObject['metadata']> }
 
 function complete(call: Call, registry: Registry, object: KubeObject): void {
   const { resource, info } = call;
-  dropRepeatedOwners(call, object, 'after admission');
+  dropDuplicateOwners(call, object, 'admitted');
   // Webhooks see the object before its name is generated. They may change `generateName`, but not the namespace.
   if (resource.namespaced && object.metadata.namespace !== info.namespace) throw wrongNamespace();
   giveIdentity(registry, object);

@@ -17,7 +17,7 @@ import { type Call, keyOfCall } from './call.ts';
 import { addWarnings, attributesOf, refuseInvalid } from './create.ts';
 import { refuseDeletionMarks } from './identity.ts';
 import { type Change, isOutdated, type RelatedKeys, settled, withAmendments } from './objects.ts';
-import { dropRepeatedOwners } from './owner-references.ts';
+import { dropDuplicateOwners } from './duplicate-owners.ts';
 import {
   isTooLarge,
   ownersAfterUpdate,
@@ -126,7 +126,7 @@ async function decide(
   const managers = showManagers(attributes, tracking === 'applied' ? sent : track(), current);
   await registry.admission.admit(attributes);
   const managedFields = tracking === 'dropped' ? [] : managers();
-  dropRepeatedOwners(call, object, 'after admission');
+  dropDuplicateOwners(call, object, 'admitted');
   // Drop fields whose feature gate is disabled before `prepareForUpdate` runs. Otherwise they would count as a change and increment the
   // generation.
   registry.gated.dropDisabled(resource, object, old);
