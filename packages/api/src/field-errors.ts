@@ -9,6 +9,8 @@ export interface FieldError {
   readonly field: string;
   readonly badValue?: unknown;
   readonly detail?: string | undefined;
+  /** See `ratcheted`. */
+  readonly isRatcheted?: boolean;
 }
 
 const TITLES = {
@@ -99,6 +101,22 @@ export function* validateEach<T, Finding>(
 export function* unique<T>(field: string, value: T, seen: Set<T>): Iterable<FieldError> {
   if (seen.has(value)) yield duplicate(field, value);
   seen.add(value);
+}
+
+/**
+ * Marks errors that do not reject an update if the stored object already breaks the same rule. This is for rules that are newer than
+ * some stored objects, which must stay updatable. Unlike `newErrors`, it works where the stored value is not at hand, as in a pod spec.
+ */
+export function* ratcheted(errors: Iterable<FieldError>): Iterable<FieldError> {
+  for (const error of errors) yield { ...error, isRatcheted: true };
+}
+
+/** Leaves out the `ratcheted` errors whose rule the stored object breaks too. `ofStored` is only called if there is such an error. */
+export function withoutRatcheted(errors: FieldError[], ofStored: () => readonly FieldError[]): FieldError[] {
+  if (!errors.some(({ isRatcheted }) => isRatcheted)) return errors;
+  const ruleOf = ({ field, detail }: FieldError) => `${field.replaceAll(/\[\d+\]/g, '')} ${detail}`;
+  const broken = new Set(ofStored().map(ruleOf));
+  return errors.filter((error) => !error.isRatcheted || !broken.has(ruleOf(error)));
 }
 
 /** Used as `badValue` if the value is too long to be repeated in the message. */
