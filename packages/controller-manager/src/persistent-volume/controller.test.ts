@@ -256,3 +256,18 @@ test('with --bind-volumes=false, claims with the storage-provisioner annotation 
     ['Pending', 'Pending'],
   );
 });
+
+test('a claim without a class gets the default class if no volume matches, and an empty class is kept', async (t) => {
+  const harness = await start((client) => {
+    client.seed(PersistentVolume, volume('free', { accessModes: ['ReadWriteMany'] }));
+    client.seed(
+      PersistentVolumeClaim,
+      claim({ accessModes: ['ReadWriteMany'] }, 'a'),
+      claim({}, 'b'),
+      claim({ storageClassName: '' }, 'c'),
+    );
+  });
+  t.after(harness.stop);
+  const names = harness.client.objects(PersistentVolumeClaim).map(({ spec }) => spec?.storageClassName);
+  assert.deepEqual(names, [undefined, 'standard', '']);
+});

@@ -81,6 +81,7 @@ export function persistentVolumeBinder(
     volume: (name: string) => volumes.get(name),
     volumes: () => volumes.list(),
     storageClass: (name: string) => storageClasses.get(name),
+    storageClasses: () => storageClasses.list(),
     unscheduledUsers: ({ metadata: { namespace = '', name } }: CachedClaim) =>
       pods
         .byNamespace(namespace)
@@ -150,6 +151,11 @@ export function persistentVolumeBinder(
       case 'provision':
         await provision(claim, plan.storageClass);
         return done;
+      case 'setClass': {
+        const spec = { ...claim.spec, storageClassName: plan.storageClassName };
+        await client.update(PersistentVolumeClaim, { ...claim, spec });
+        return done;
+      }
       case 'lose': {
         if (claim.status?.phase === 'Lost') return done;
         // Drop the status fields that describe the volume, because the claim has lost its volume.

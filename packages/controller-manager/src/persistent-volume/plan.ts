@@ -10,6 +10,7 @@ import {
   type StorageClass,
   volumeMismatch,
 } from '@kubelab/api';
+import { compareText } from '@kubelab/component-base/text';
 import type { Cached } from '../shared/objects.ts';
 
 export type CachedVolume = Cached<PersistentVolume>;
@@ -17,6 +18,11 @@ export type CachedClaim = Cached<PersistentVolumeClaim>;
 export type CachedClass = Cached<StorageClass>;
 
 export const PROVISIONED_BY = 'pv.kubernetes.io/provisioned-by';
+const CLASS_ANNOTATION = 'volume.beta.kubernetes.io/storage-class';
+const IS_DEFAULT = [
+  'storageclass.kubernetes.io/is-default-class',
+  'storageclass.beta.kubernetes.io/is-default-class',
+];
 
 export interface Notice {
   readonly type: 'Normal' | 'Warning';
@@ -29,6 +35,8 @@ export type ClaimPlan =
   | { readonly do: 'bind'; readonly volume: CachedVolume }
   /** A volume has to be provisioned. */
   | { readonly do: 'provision'; readonly storageClass: CachedClass }
+  /** The claim was created without a class before there was a default class. */
+  | { readonly do: 'setClass'; readonly storageClassName: string }
   | { readonly do: 'wait'; readonly notice?: Notice }
   | { readonly do: 'lose'; readonly notice: Notice };
 
@@ -36,6 +44,7 @@ export interface VolumeView {
   volume(name: string): CachedVolume | undefined;
   volumes(): readonly CachedVolume[];
   storageClass(name: string): CachedClass | undefined;
+  storageClasses(): readonly CachedClass[];
   /** The names of the unscheduled pods that use the claim. */
   unscheduledUsers(claim: CachedClaim): readonly string[];
 }
@@ -55,6 +64,10 @@ export function planClaim(claim: CachedClaim, view: VolumeView): ClaimPlan {
     claim.metadata.annotations?.[SELECTED_NODE] === undefined;
   const volume = findVolume(claim, view.volumes(), { onlyReserved: waitsForPod });
   if (volume !== undefined) return { do: 'bind', volume };
+  const hasClass =
+    (claim.spec?.storageClassName ?? claim.metadata.annotations?.[CLASS_ANNOTATION]) !== undefined;
+  const storageClassName = hasClass ? undefined : defaultClassOf(view.storageClasses());
+  if (storageClassName !== undefined) return { do: 'setClass', storageClassName };
   if (waitsForPod) return waitForPod(view.unscheduledUsers(claim));
   if (storageClass !== undefined && storageClass.provisioner !== NO_PROVISIONER)
     return { do: 'provision', storageClass };
@@ -65,6 +78,16 @@ export function planClaim(claim: CachedClaim, view: VolumeView): ClaimPlan {
   if (storageClass === undefined)
     return wait('Warning', 'ProvisioningFailed', `storageclass.storage.k8s.io "${className}" not found`);
   return wait('Normal', 'FailedBinding', 'no persistent volumes available for this claim');
+}
+
+/** Returns the name of the newest default class. Ties are broken by name. */
+function defaultClassOf(classes: readonly CachedClass[]): string | undefined {
+  return classes
+    .map(({ metadata }) => metadata)
+    .filter(({ annotations }) => IS_DEFAULT.some((mark) => annotations?.[mark] === 'true'))
+    .toSorted(
+      (a, b) => compareText(b.creationTimestamp, a.creationTimestamp) || compareText(a.name, b.name),
+    )[0]?.name;
 }
 
 function waitForPod(names: readonly string[]): ClaimPlan {
