@@ -69,7 +69,7 @@ function* specErrors({ spec }: CustomResourceDefinition, old: CustomResourceDefi
     if (schema?.openAPIV3Schema === undefined) yield required(`spec.versions[${i}].schema.openAPIV3Schema`);
 
   const [first] = versions;
-  const own = PARTS.filter(({ field }) => versions.some((one) => !semanticEqual(one[field], first?.[field])));
+  const own = PARTS.filter(({ field }) => differsByVersion(versions, field));
   for (const [version, at] of withPaths(versions, 'spec.versions')) {
     yield* wordErrors(version.name, `${at}.name`);
     for (const why of warningErrors(version))
@@ -85,7 +85,33 @@ function* specErrors({ spec }: CustomResourceDefinition, old: CustomResourceDefi
   for (const { field, shared = field, check } of PARTS.filter((part) => !own.includes(part)))
     if (first !== undefined)
       yield* check(field === 'schema' ? (versions.find(hasStatus) ?? first) : first, `spec.${shared}`, old);
+  if ([...selectableLevelErrors(old?.spec.versions ?? [])].length === 0)
+    yield* selectableLevelErrors(versions);
   yield* conversionErrors(spec, old);
+}
+
+function differsByVersion(versions: readonly Version[], field: keyof Version): boolean {
+  return versions.some((one) => !semanticEqual(one[field], versions[0]?.[field]));
+}
+
+/** As in upstream, selectable fields must differ between the versions if, and only if, the schemas do. */
+function* selectableLevelErrors(versions: readonly Version[]): Errors {
+  const areOwn = differsByVersion(versions, 'selectableFields');
+  if (areOwn === differsByVersion(versions, 'schema')) return;
+  for (const [{ selectableFields = [] }, at] of withPaths(versions, 'spec.versions')) {
+    if (selectableFields.length === 0) continue;
+    if (!areOwn)
+      return yield invalid(
+        'spec.selectableFields',
+        '',
+        'may only be set when validations.schema is included',
+      );
+    yield invalid(
+      `${at}.selectableFields`,
+      '',
+      'may only be set when `version.schema.openAPIV3Schema` is not included',
+    );
+  }
 }
 
 type PartCheck = (

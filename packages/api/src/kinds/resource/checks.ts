@@ -45,8 +45,8 @@ export function* attributeName(name: string, path: string): Errors {
   const parts = name.split('/');
   const [domain = '', id = ''] = parts;
   if (parts.length === 1) yield* identifier(domain, path);
-  else if (parts.length > 2) yield invalid(path, name, 'must not contain more than one slash');
-  else {
+  // Upstream does not check a name with several slashes.
+  else if (parts.length === 2) {
     if (domain === '') yield invalid(path, '', 'the domain must not be empty');
     else yield* driverName(domain, path);
     if (id === '') yield invalid(path, '', 'the name must not be empty');

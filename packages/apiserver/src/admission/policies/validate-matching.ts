@@ -14,7 +14,8 @@ import {
   validateEach,
 } from '@kubelab/api';
 import { optionalOneOf, validateLabelSelector } from '@kubelab/api/server';
-import type { CelType, Environment } from '@kubelab/cel';
+import { type Environment, formatType } from '@kubelab/cel';
+import { attempt } from '@kubelab/component-base';
 import { expressionProblems } from '../../expression-problems.ts';
 
 const CONDITIONS_MAX = 64;
@@ -98,23 +99,28 @@ export function* conditionErrors(
   if (conditions.length > CONDITIONS_MAX) yield tooMany(at, conditions.length, CONDITIONS_MAX);
   for (const [i, { name, expression }] of conditions.entries()) {
     const field = `${at}[${i}].name`;
-    yield* expressionErrors(environment, expression, `${at}[${i}].expression`, { kinds: ['bool'] });
+    yield* expressionErrors(environment, expression?.trim(), `${at}[${i}].expression`, { types: ['bool'] });
     if (!name) yield required(field);
     else for (const why of qualifiedNameErrors(name)) yield invalid(field, name, why);
     if (name && conditions.findIndex((one) => one.name === name) < i) yield duplicate(field, name);
   }
 }
 
-/** Checks that the expression compiles and, if `kinds` is given, that its result has one of those types. */
+/**
+ * Checks that the expression compiles and, if `types` is given, that its result has exactly one of those types. A field of `object` has the
+ * type `dyn`, so it is not enough on its own.
+ */
 export function* expressionErrors(
   environment: Environment,
   source: string | undefined,
   field: string,
-  {
-    kinds = [],
-    missing = '',
-  }: { readonly kinds?: readonly CelType['kind'][]; readonly missing?: string } = {},
+  { types = [], missing = '' }: { readonly types?: readonly string[]; readonly missing?: string } = {},
 ): Generator<FieldError> {
-  if (!source?.trim()) yield required(field, missing);
-  else yield* expressionProblems(source, field, environment, ...kinds);
+  if (!source?.trim()) return yield required(field, missing);
+  const program = attempt(() => environment.compile(source));
+  if (program === undefined) return yield* expressionProblems(source, field, environment);
+  const type = formatType(program.type);
+  if (types.length === 0 || types.includes(type)) return;
+  const wanted = types.length === 1 ? types[0] : `one of [${types.join(' ')}]`;
+  yield invalid(field, source, `must evaluate to ${wanted} but got ${type}`);
 }

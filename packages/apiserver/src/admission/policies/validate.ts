@@ -86,12 +86,12 @@ export function* validatingPolicyErrors({ metadata, spec }: ValidatingAdmissionP
   for (const [validation, at] of withPaths(validations, 'spec.validations')) {
     const { expression, messageExpression = '', message = '', reason } = validation;
     const missing = 'expression is not specified';
-    yield* expressionErrors(environment, expression, `${at}.expression`, { kinds: ['bool'], missing });
+    yield* expressionErrors(environment, expression, `${at}.expression`, { types: ['bool'], missing });
     if (messageExpression !== '' && messageExpression.trim() === '')
       yield invalid(`${at}.messageExpression`, messageExpression, 'must be non-empty if specified');
     else if (messageExpression !== '')
       yield* expressionErrors(ofMessages, messageExpression, `${at}.messageExpression`, {
-        kinds: ['string'],
+        types: ['string'],
       });
     if (message !== '' && message.trim() === '')
       yield invalid(`${at}.message`, message, 'must be non-empty if specified');
@@ -114,8 +114,8 @@ export function* validatingPolicyErrors({ metadata, spec }: ValidatingAdmissionP
       );
     else {
       const missing = 'valueExpression is not specified';
-      const kinds = ['string', 'null'] as const;
-      yield* expressionErrors(environment, valueExpression, `${at}.valueExpression`, { kinds, missing });
+      const types = ['string', 'null_type'];
+      yield* expressionErrors(environment, valueExpression, `${at}.valueExpression`, { types, missing });
     }
     if (auditAnnotations.findIndex((one) => one.key === key) < i) yield duplicate(`${at}.key`, key);
   }
@@ -126,21 +126,24 @@ export function* mutatingPolicyErrors({ spec }: MutatingAdmissionPolicy): Errors
   yield* commonErrors(spec);
   yield* operationErrors(matchConstraints, 'spec.matchConstraints');
   const hasParams = spec.paramKind !== undefined;
-  const { scope, problems } = withVariables({ hasParams, structType: mutationType }, variables);
+  const { scope, problems } = withVariables({ hasParams }, variables);
   yield* problems;
-  const environment = environmentOf(scope);
+  const environment = environmentOf({ ...scope, structType: mutationType });
   if (mutations.length === 0) yield required('spec.mutations', 'mutations must contain at least one item');
   for (const [{ patchType, jsonPatch, applyConfiguration }, at] of withPaths(mutations, 'spec.mutations')) {
     yield* oneOf(`${at}.patchType`, patchType, ['ApplyConfiguration', 'JSONPatch']);
     if (patchType !== 'JSONPatch' && patchType !== 'ApplyConfiguration') continue;
     const given = { jsonPatch, applyConfiguration };
-    const [used, other] =
+    const [used, other, type] =
       patchType === 'JSONPatch'
-        ? (['jsonPatch', 'applyConfiguration'] as const)
-        : (['applyConfiguration', 'jsonPatch'] as const);
+        ? (['jsonPatch', 'applyConfiguration', 'list(JSONPatch)'] as const)
+        : (['applyConfiguration', 'jsonPatch', 'Object'] as const);
     if (given[used] === undefined)
       yield required(`${at}.${used}`, `must be specified when patchType is ${patchType}`);
-    else yield* expressionErrors(environment, given[used].expression, `${at}.${used}.expression`);
+    else
+      yield* expressionErrors(environment, given[used].expression, `${at}.${used}.expression`, {
+        types: [type],
+      });
     if (given[other] !== undefined)
       yield invalid(`${at}.${other}`, `{${other}}`, `must not be specified when patchType is ${patchType}`);
   }

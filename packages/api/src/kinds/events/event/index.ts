@@ -1,8 +1,9 @@
 import { invalid, required } from '../../../field-errors.ts';
 import type { EventsV1Event } from '../../../generated/types.ts';
+import { semanticEqual } from '../../../helpers/semantic-equal.ts';
 import type { KindRules } from '../../../kind-rules.ts';
 import { newEventFields } from '../../core/event/fields.ts';
-import { type Errors, qualifiedName, requiredAs } from '../../shared/checks.ts';
+import { dnsSubdomain, type Errors, qualifiedName, requiredAs } from '../../shared/checks.ts';
 import { neverCounted } from '../../shared/quota.ts';
 import { fromCoreEvent, toCoreEvent } from './conversion.ts';
 
@@ -15,12 +16,17 @@ const DEPRECATED = {
   deprecatedSource: 'source',
 } as const;
 
+const conversion = {
+  fromStored: fromCoreEvent,
+  toStored: toCoreEvent,
+  validateNew: validateNewEvent,
+  validateUpdate: validateEventUpdate,
+};
+
 /** These events are stored as core events. Defaults, validation and columns are applied after the conversion. */
 export const newEventRules: KindRules = {
   allowsCreateOnUpdate: true,
-  conversions: {
-    'events.k8s.io/v1': { fromStored: fromCoreEvent, toStored: toCoreEvent, validateNew: validateNewEvent },
-  },
+  conversions: { 'events.k8s.io/v1': conversion },
   deletion: { dependents: 'none' },
   fields: newEventFields,
   quota: neverCounted,
@@ -28,6 +34,8 @@ export const newEventRules: KindRules = {
 
 /** Validates a new `events.k8s.io/v1` event. The action and the reporting fields are required, and the deprecated fields must be empty. */
 function* validateNewEvent(event: Partial<EventsV1Event>): Errors {
+  if (event.metadata?.name) yield* dnsSubdomain('metadata.name', event.metadata.name);
+  yield* validateSeries(event);
   if (!event.eventTime) yield required('eventTime');
   if (event.type !== 'Normal' && event.type !== 'Warning')
     yield invalid('type', '', `has invalid value: ${event.type ?? ''}`);
@@ -45,4 +53,31 @@ function* validateNewEvent(event: Partial<EventsV1Event>): Errors {
   }
   if (Buffer.byteLength(event.note ?? '') > NOTE_BYTES_MAX)
     yield invalid('message', '', `can have at most ${NOTE_BYTES_MAX} characters`);
+}
+
+function* validateSeries({ series }: Partial<EventsV1Event>): Errors {
+  if (series === undefined) return;
+  if (series.count < 2) yield invalid('series.count', '', 'should be at least 2');
+  if (!series.lastObservedTime) yield required('series.lastObservedTime');
+}
+
+/** The fields that an update cannot change, each with its name in error messages. Only `series` records a repetition. */
+const FIXED = {
+  regarding: 'involvedObject',
+  reason: 'reason',
+  note: 'message',
+  ...DEPRECATED,
+  type: 'type',
+  eventTime: 'eventTime',
+  action: 'action',
+  related: 'related',
+  reportingController: 'reportingController',
+  reportingInstance: 'reportingInstance',
+} as const;
+
+function* validateEventUpdate(event: Partial<EventsV1Event>, old: Partial<EventsV1Event>): Errors {
+  if (!semanticEqual(event.series, old.series)) yield* validateSeries(event);
+  for (const field of Object.keys(FIXED) as (keyof typeof FIXED)[])
+    if (!semanticEqual(event[field] || {}, old[field] || {}))
+      yield invalid(FIXED[field], event[field], 'field is immutable');
 }
