@@ -1,4 +1,5 @@
-import { metricsText } from '@kubelab/component-base';
+import { readdirSync } from 'node:fs';
+import { attempt, metricsText, processMetrics } from '@kubelab/component-base';
 import type { AdmissionMetrics } from '../admission/metrics.ts';
 import type { Authenticator } from '../authn/authenticator.ts';
 import type { Context } from '../context.ts';
@@ -21,16 +22,38 @@ export function createMetrics({
   admissionMetrics,
   authenticator,
 }: MetricsDeps): RequestMetrics {
+  const deprecated = new Map<string, Record<string, string>>();
   const metrics = new RequestMetrics(({ group, version, resource, subresource }) => {
     const found = served.find(group, version, resource);
-    return (
-      found !== undefined &&
-      (subresource === '' || found.subresources.some(({ name }) => name === subresource))
-    );
+    if (
+      found === undefined ||
+      (subresource !== '' && !found.subresources.some(({ name }) => name === subresource))
+    )
+      return false;
+    if (found.deprecation !== undefined) {
+      const release = /unavailable in v([\d.]+)/.exec(found.deprecation)?.[1] ?? '';
+      const labels = { group, version, resource, subresource, removed_release: release };
+      deprecated.set(JSON.stringify(labels), labels);
+    }
+    return true;
+  });
+  metrics.append({
+    text: () =>
+      metricsText([
+        {
+          name: 'apiserver_requested_deprecated_apis',
+          help: 'Deprecated APIs that have been requested.',
+          type: 'gauge',
+          samples: [...deprecated.values()].map((labels) => ({ labels, value: 1 })),
+        },
+      ]),
   });
   metrics.append(admissionMetrics);
   metrics.append({ text: () => metricsText(authenticator.metrics.flatMap((read) => read())) });
-  metrics.append({ text: () => metricsText([features.metrics]) });
+  metrics.append({
+    text: () =>
+      metricsText([features.metrics, ...processMetrics().filter(({ name }) => name.startsWith('process_'))]),
+  });
   metrics.gauge('apiserver_current_inflight_requests', 'Requests under way.', () => ({
     'request_kind="readOnly"': limiter.readOnly,
     'request_kind="mutating"': limiter.mutating,
@@ -50,6 +73,10 @@ export function createMetrics({
     'verb="WATCH"': objects.cache.watcherCount,
   }));
   metrics.gauge('apiserver_storage_objects', 'Stored objects by resource.', () => objects.counts());
-  metrics.gauge('process_resident_memory_bytes', 'Resident memory.', () => process.memoryUsage.rss());
+  metrics.gauge(
+    'process_open_fds',
+    'Open file descriptors.',
+    () => attempt(() => readdirSync('/dev/fd').length) ?? {},
+  );
   return metrics;
 }

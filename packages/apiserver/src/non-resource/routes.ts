@@ -56,7 +56,10 @@ export function nonResourceRoutes(deps: RoutesDeps): NonResourceRoute[] {
       flags['service-account-issuer'],
       () => flags['service-account-jwks-uri'] || `https://${address()}/openid/v1/jwks`,
     ),
-    { path: '/metrics', handle: () => textBody(200, metrics.text()) },
+    {
+      path: '/metrics',
+      handle: async () => textBody(200, metrics.text() + ((await deps.store.metrics?.()) ?? '')),
+    },
     ...(features.enabled('ComponentFlagz') ? [flagzRoute(flagTexts)] : []),
   ];
   if (features.enabled('ComponentStatusz')) {

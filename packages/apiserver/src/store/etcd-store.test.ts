@@ -10,7 +10,7 @@ import { startStore } from '../testing/lab.ts';
 import { createEtcdStore } from './etcd-store.ts';
 import type { Store } from './store.ts';
 
-test('with --etcd-prefix, objects are stored under that prefix only', async (t) => {
+test('with --etcd-prefix, objects are stored under that prefix only, and requests are measured', async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'kubelab-prefix-'));
   const url = `http://127.0.0.1:${await freePort()}`;
   const etcd = startStore(folder, url, await freePort());
@@ -32,4 +32,7 @@ test('with --etcd-prefix, objects are stored under that prefix only', async (t) 
   assert.deepEqual(await keys(prefixed, '/registry'), ['/registry/pods/a']);
   assert.deepEqual(await keys(plain, '/registry'), []);
   assert.deepEqual(await keys(plain, '/other'), ['/other/pods/a']);
+  const metrics = (await prefixed.metrics?.()) ?? '';
+  assert.match(metrics, /^etcd_request_duration_seconds_count\{operation="update"\} 1$/m);
+  assert.match(metrics, /^apiserver_storage_size_bytes\{.*\} \d+$/m);
 });

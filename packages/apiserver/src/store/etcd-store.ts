@@ -1,9 +1,10 @@
 import { posix } from 'node:path';
-import { errorMessage } from '@kubelab/component-base';
+import { type Clock, errorMessage, metricsText } from '@kubelab/component-base';
 import { RpcError, StatusCode } from '@kubelab/rpc';
 import { EtcdClient, type EtcdClientOptions } from '@kubelab/rpc/client';
 import { bytesOf, EventType, isCompacted, isFutureRevision, textOf } from '@kubelab/rpc/etcd';
 import type * as pb from '@kubelab/rpc/etcd';
+import { Histogram } from '../core/histogram.ts';
 import {
   type KeyValue,
   type LeaseId,
@@ -21,24 +22,31 @@ import {
 } from './store.ts';
 
 const REGISTRY = '/registry';
+const BUCKETS_SECONDS = [0.005, 0.025, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
+/** A scrape does not wait longer for the size of the database, because metrics matter most while etcd is down. */
+const STATUS_TIMEOUT_MS = 500;
 
 /** Implements `Store` with any etcd v3 cluster. Keys that start with `/registry` are stored under `prefix` instead. */
 export function createEtcdStore(options: EtcdClientOptions, prefix = REGISTRY): Store {
   const root = posix.join('/', prefix).replace(/\/$/, '');
-  return new EtcdStore(new EtcdClient({ ...options, batchesWrites: true }), root);
+  return new EtcdStore(new EtcdClient({ ...options, batchesWrites: true }), root, options.clock);
 }
 
 class EtcdStore implements Store {
   readonly #client: EtcdClient;
   readonly #prefix: string;
+  readonly #clock: Clock;
+  readonly #durations = { get: new Histogram(BUCKETS_SECONDS), update: new Histogram(BUCKETS_SECONDS) };
 
-  constructor(client: EtcdClient, prefix: string) {
+  constructor(client: EtcdClient, prefix: string, clock: Clock) {
+    this.#clock = clock;
     this.#client = client;
     this.#prefix = prefix;
   }
 
   async range(request: RangeRequest): Promise<RangeResult> {
-    const response = await orStoreError(
+    const response = await this.#timed(
+      'get',
       this.#client.range({
         key: this.#etcdKey(request.key),
         rangeEnd: request.rangeEnd === undefined ? undefined : this.#etcdKey(request.rangeEnd),
@@ -55,7 +63,8 @@ class EtcdStore implements Store {
   }
 
   async txn(request: TxnRequest): Promise<TxnResult> {
-    const response = await orStoreError(
+    const response = await this.#timed(
+      'update',
       this.#client.txn({
         compare: request.compare.map(({ key, modRevision }) => ({
           key: this.#etcdKey(key),
@@ -108,6 +117,40 @@ class EtcdStore implements Store {
 
   close(): void {
     this.#client.close();
+  }
+
+  async metrics(): Promise<string> {
+    const status = await this.#client
+      .status(undefined, { timeoutMs: STATUS_TIMEOUT_MS })
+      .catch(() => undefined);
+    const samples =
+      status === undefined
+        ? []
+        : [{ labels: { storage_cluster_id: 'etcd-0' }, value: Number(status.dbSize) }];
+    const name = 'etcd_request_duration_seconds';
+    return [
+      `# HELP ${name} Latency of requests to etcd.\n# TYPE ${name} histogram`,
+      ...Object.entries(this.#durations).map(([operation, series]) =>
+        series.text(name, `operation="${operation}"`),
+      ),
+      metricsText([
+        {
+          name: 'apiserver_storage_size_bytes',
+          help: 'The size of the etcd database.',
+          type: 'gauge',
+          samples,
+        },
+      ]),
+    ].join('\n');
+  }
+
+  async #timed<T>(operation: 'get' | 'update', call: Promise<T>): Promise<T> {
+    const startMs = this.#clock.monotonic();
+    try {
+      return await orStoreError(call);
+    } finally {
+      this.#durations[operation].observe((this.#clock.monotonic() - startMs) / 1000);
+    }
   }
 
   #etcdKey(key: string): Uint8Array {
