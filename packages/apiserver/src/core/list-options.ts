@@ -1,4 +1,5 @@
 import { errors, type FieldError, forbidden, notSupported, queryBoolean } from '@kubelab/api';
+import { decodeContinue } from './continue-token.ts';
 
 /** The validated query of a list or watch. */
 export interface ListOptions {
@@ -55,8 +56,11 @@ function versionRule(query: URLSearchParams, verb: 'list' | 'watch', isPage: boo
   if (problems.length > 0) throw errors.invalid({ group: 'meta.k8s.io', kind: 'ListOptions' }, '', problems);
   if (verb === 'watch' || match === 'NotOlderThan') return fromText(text);
   if (match === 'Exact') return { type: 'exact', revision: revisionOf(text) };
-  if (hasContinue && text !== '' && text !== '0')
+  if (hasContinue && text !== '' && text !== '0') {
+    // An invalid token is reported first.
+    decodeContinue(query.get('continue') ?? '');
     throw errors.badRequest('specifying resource version is not allowed when using continue');
+  }
   const rule = fromText(text);
   // All pages of a list must come from the same revision, so a paginated request for a given version uses exactly that version.
   return rule.type === 'not-older' && isPage ? { type: 'exact', revision: rule.revision } : rule;
@@ -99,9 +103,9 @@ function fromText(text: string): VersionRule {
 
 /** Parses a resourceVersion. Throws 400 unless it consists of digits. */
 export function revisionOf(text: string): number {
-  if (!/^\d{1,16}$/.test(text))
-    throw errors.badRequest(`invalid resource version: ${JSON.stringify(text.slice(0, 40))}`);
-  return Number(text);
+  if (/^\d{1,16}$/.test(text)) return Number(text);
+  const problem = `Invalid value: ${JSON.stringify(text.slice(0, 40))}: must be an unsigned integer`;
+  throw errors.badRequest(`invalid resource version: resourceVersion: ${problem}`);
 }
 
 function wholeNumber(query: URLSearchParams, name: string): number | undefined {

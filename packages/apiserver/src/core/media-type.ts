@@ -81,7 +81,8 @@ function fromClause({ type, params }: MediaType): Negotiated | undefined {
   if (format === undefined) return undefined;
   const base = TYPE_OF_FORMAT[format];
   const as = params['as'];
-  if (as === undefined) return { ...JSON_OBJECT, format, contentType: base };
+  if (as === undefined && params['g'] === undefined && params['v'] === undefined)
+    return { ...JSON_OBJECT, format, contentType: base };
   const version = params['v'];
   if (params['g'] !== 'meta.k8s.io' || (version !== 'v1' && version !== 'v1beta1')) return undefined;
   const contentType = format === 'protobuf' ? base : `${base};as=${as};v=${version};g=meta.k8s.io`;

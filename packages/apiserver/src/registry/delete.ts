@@ -52,7 +52,7 @@ export async function deleteCollection(call: Call, registry: Registry): Promise<
   checkDeletionOptions(options);
   listOptions(call.query, 'list');
   for (const text of deletionWarnings(call.resource, options)) call.warnings.add(text);
-  const found = await listObjects(call, registry.objects);
+  const found = await listObjects(call, registry);
   if (found.kind !== 'list') throw errors.internalError('a list was expected');
   for (const { key } of found.entries) {
     try {

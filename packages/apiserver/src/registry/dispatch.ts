@@ -52,7 +52,7 @@ async function dispatchStored(call: Call, registry: Registry): Promise<Outcome> 
     case 'get':
       return { kind: 'entry', code: 200, entry: await getObject(call, registry.objects) };
     case 'list':
-      return listObjects(call, registry.objects);
+      return listObjects(call, registry);
     case 'watch':
       if (call.query.has('sendInitialEvents') && !registry.gated.features.enabled('WatchList'))
         throw errors.invalid({ group: 'meta.k8s.io', kind: 'ListOptions' }, '', [NO_WATCH_LIST]);

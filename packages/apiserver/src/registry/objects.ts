@@ -71,6 +71,9 @@ export interface Changed {
 }
 
 const UPDATE_ATTEMPTS_MAX = 50;
+/** After this many conflicts, a write pauses for a random and growing time, so that many writers of one object take turns. */
+const ATTEMPTS_WITHOUT_PAUSE = 5;
+const PAUSE_STEP_MS = 50;
 
 export interface ObjectsDeps {
   readonly store: Store;
@@ -272,6 +275,10 @@ export class Objects {
         return written;
       }
       current = written.current;
+      if (attempt >= ATTEMPTS_WITHOUT_PAUSE) {
+        await this.clock.sleep(this.random.int(attempt * PAUSE_STEP_MS));
+        current = await this.#read(resource, key);
+      }
       isFresh = true;
     }
     throw errors.conflict(resource, nameOf(key));

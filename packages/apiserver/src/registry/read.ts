@@ -1,4 +1,4 @@
-import { errors } from '@kubelab/api';
+import { errors, queryBoolean } from '@kubelab/api';
 import type { CacheEntry } from '../cache/entry.ts';
 import { CONTINUE_TTL_MS, decodeContinue, encodeContinue, NEWEST_REVISION } from '../core/continue-token.ts';
 import { type ListOptions, listOptions, type VersionRule, versionOfGet } from '../core/list-options.ts';
@@ -7,12 +7,15 @@ import { entriesAs } from '../custom-resources/views.ts';
 import { prefixEnd, StoreError } from '../store/store.ts';
 import { type Call, keyOfCall } from './call.ts';
 import type { Objects } from './objects.ts';
+import type { Registry } from './registry.ts';
 import { type Selection, selectionOf } from './selection.ts';
 
 /** How long a read waits for a revision that this server has not reached yet. */
 const FUTURE_VERSION_WAIT_MS = 3000;
 
 export async function getObject(call: Call, objects: Objects): Promise<CacheEntry> {
+  if (queryBoolean(call.query.get('export')))
+    throw errors.badRequest('the export parameter, deprecated since v1.14, is no longer supported');
   await reach(objects, versionOfGet(call.query));
   const cache = objects.of(call.resource);
   const entry = cache.get(keyOfCall(call));
@@ -43,7 +46,7 @@ export async function reach(objects: Objects, rule: VersionRule): Promise<void> 
   }
 }
 
-export async function listObjects(call: Call, objects: Objects): Promise<Outcome> {
+export async function listObjects(call: Call, { objects, pagesAnyVersion }: Registry): Promise<Outcome> {
   const options = listOptions(call.query, 'list');
   const selection = selectionOf(call.resource, call.info.namespace, options);
   const nowMs = objects.clock.now();
@@ -60,7 +63,12 @@ export async function listObjects(call: Call, objects: Objects): Promise<Outcome
   await reach(objects, options.version);
   if (options.version.type === 'exact')
     return pageAt(call, objects, { ...list, revision: options.version.revision });
-  return pageNow(call, objects, { ...list, revision: objects.cache.revision });
+  const limit = options.version.type === 'any' && !pagesAnyVersion ? 0 : options.limit;
+  return pageNow(call, objects, {
+    ...list,
+    options: { ...options, limit },
+    revision: objects.cache.revision,
+  });
 }
 
 /** One page of a list: the selection, the revision and the first key. */

@@ -8,6 +8,8 @@ export interface Registry {
   readonly objects: Objects;
   /** The effects of feature gates on writes. */
   readonly gated: GatedRules;
+  /** Whether `limit` applies to a list with `resourceVersion=0`. Upstream's watch cache ignores it. */
+  readonly pagesAnyVersion: boolean;
   readonly gaps: GapWarnings;
   readonly admission: Admission;
   /** Allocators reserve and release etcd keys in the same transaction that writes the object. */

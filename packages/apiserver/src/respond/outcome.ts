@@ -141,9 +141,8 @@ const LIST_END = Buffer.from(']}');
 
 function table(entries: readonly CacheEntry[], meta: ListMeta, projection: Projection): object {
   const includeObject = includeObjectOf(projection.query);
-  // If rows contain only metadata, omit managed fields, because they would make up most of the table.
-  const objects: KubeObject[] = entries.map((entry) =>
-    includeObject === 'Object' ? objectFor(entry, projection) : entry.object,
+  const objects = entries.map((entry) =>
+    includeObject === 'None' ? entry.object : objectFor(entry, projection),
   );
   const made = tableOf(projection.resource, objects, {
     listMeta: { ...meta },

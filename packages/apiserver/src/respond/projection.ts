@@ -14,7 +14,8 @@ export interface Projection {
 export function includeObjectOf(query: URLSearchParams): 'Metadata' | 'Object' | 'None' {
   const text = query.get('includeObject') || 'Metadata';
   if (text === 'Metadata' || text === 'Object' || text === 'None') return text;
-  throw errors.badRequest(`unrecognized includeObject value: ${JSON.stringify(text.slice(0, 40))}`);
+  const problem = `Invalid value: ${JSON.stringify(text.slice(0, 40))}: must be 'Metadata', 'Object', 'None', or empty`;
+  throw errors.badRequest(`Unable to convert to Table as requested: [includeObject: ${problem}]`);
 }
 
 /** Converts an object to PartialObjectMetadata, for clients that only need the metadata. */

@@ -93,7 +93,7 @@ function tableProjection({ resource, query, output, nowMs }: Projection): (event
     return { cells: Array.from({ length: width }, () => ''), object };
   };
   return (event) => {
-    const objects = event.type === 'BOOKMARK' ? [] : [event.entry.object];
+    const objects = event.type === 'BOOKMARK' ? [] : [event.entry.whole()];
     const revision = event.type === 'BOOKMARK' ? event.revision : event.entry.revision;
     const listMeta = { resourceVersion: String(revision) };
     const table = tableOf(resource, objects, { listMeta, includeObject, nowMs: nowMs() });

@@ -54,3 +54,8 @@ test('an unsupported verb is rejected before its options are checked', async () 
   });
   assert.equal(answer.code, 405);
 });
+
+test('an Eviction of an unknown version is rejected', async () => {
+  const body = { apiVersion: 'policy/v2', kind: 'Eviction', metadata: { name: 'any' } };
+  assert.equal((await api.ask(`POST ${PODS}/any/eviction`, { body })).code, 400);
+});

@@ -27,12 +27,15 @@ import { ownersAfterUpdate, withManagedFields } from '../registry/ownership.ts';
 import type { Registry } from '../registry/registry.ts';
 
 const DISRUPTED_PODS_MAX = 2000;
+const VERSIONS = ['policy/v1', 'policy/v1beta1'];
 const RETRY_SECONDS = 10;
 const VIOLATION = "Cannot evict pod as it would violate the pod's disruption budget.";
 
 /** Handles POST pods/x/eviction: deletes the pod if its PodDisruptionBudgets allow it. */
 export async function evictPod(call: Call, registry: Registry, lookup: Lookup): Promise<Outcome> {
   const eviction = await bodyAs<Eviction & KubeObject>(call, 'Eviction');
+  if (eviction.apiVersion && !VERSIONS.includes(eviction.apiVersion))
+    throw errors.badRequest(`no kind "Eviction" is registered for version "${eviction.apiVersion}"`);
   const { namespace, name } = call.info;
   eviction.metadata = { ...eviction.metadata, namespace };
   if (eviction.metadata.name && eviction.metadata.name !== name) {

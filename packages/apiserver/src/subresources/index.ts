@@ -37,6 +37,7 @@ export function subresourceHandlers(deps: SubresourceDeps): Handlers {
   };
   const proxy = Object.fromEntries(PROXY_VERBS.map((verb) => [verb, forward]));
   const notUpgraded: Handler = async (call) => {
+    if (call.info.verb !== 'create') await call.mayAlso('create');
     await admitConnection(call, registry.admission);
     throw errors.badRequest('Upgrade request required');
   };

@@ -1,0 +1,49 @@
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+import { Harness } from '../testing/harness.ts';
+
+const NAMESPACES = '/api/v1/namespaces';
+let api: Harness;
+before(async () => {
+  api = await Harness.start();
+});
+after(() => api.stop());
+
+test('a list with resourceVersion=0 ignores its limit, unless the watch cache is turned off', async (t) => {
+  const list = `GET ${NAMESPACES}?resourceVersion=0&limit=1`;
+  assert.equal((await api.ask(list)).json.items.length, 4);
+  const uncached = await Harness.start({ flags: { 'watch-cache': false } });
+  t.after(() => uncached.stop());
+  assert.equal((await uncached.ask(list)).json.items.length, 1);
+});
+
+test('invalid read options are rejected', async () => {
+  const table = { accept: 'application/json;as=Table;g=meta.k8s.io;v=v1' };
+  for (const [query, message, headers = {}] of [
+    ['/default?export=true', /no longer supported/],
+    ['?resourceVersion=x', /resourceVersion: Invalid value: "x"/],
+    ['?resourceVersion=5&continue=x', /continue key is not valid/],
+    ['?includeObject=x', /includeObject: Invalid value: "x"/, table],
+    ['', /only the following media types/, { accept: 'application/json;g=meta.k8s.io;v=v1' }],
+  ] as const)
+    assert.match((await api.ask(`GET ${NAMESPACES}${query}`, { headers })).json.message, message);
+});
+
+test("a table's rows have the whole metadata", async () => {
+  const { metadata } = await api.make(NAMESPACES, { metadata: { name: 'a', labels: { a: 'b' } } });
+  const headers = { accept: 'application/json;as=Table;g=meta.k8s.io;v=v1' };
+  assert.deepEqual(
+    (await api.ask(`GET ${NAMESPACES}/a`, { headers })).json.rows[0].object.metadata,
+    metadata,
+  );
+});
+
+test('many concurrent patches of one object all succeed', async () => {
+  const patch = (_: unknown, index: number) =>
+    api.ask(`PATCH ${NAMESPACES}/default`, {
+      body: { metadata: { labels: { [`l${index}`]: '' } } },
+      type: 'application/merge-patch+json',
+    });
+  const answers = await Promise.all(Array.from({ length: 60 }, patch));
+  assert.deepEqual(new Set(answers.map(({ code }) => code)), new Set([200]));
+});
