@@ -30,6 +30,24 @@ const OWN_FLAGS = {
   },
   'tls-cert-file': { type: 'string', description: 'the serving certificate' },
   'tls-private-key-file': { type: 'string', description: 'the key of the serving certificate' },
+  'tls-sni-cert-key': {
+    type: 'list',
+    default: [],
+    keepsCommas: true,
+    description: 'a certificate for other host names, as CERT,KEY or CERT,KEY:NAME,NAME; may be repeated',
+  },
+  'tls-cipher-suites': {
+    type: 'list',
+    description: 'the cipher suites for TLS 1.2, by their standard names',
+  },
+  'tls-curve-preferences': {
+    type: 'list',
+    description: 'the key exchange groups, by their standard numbers',
+  },
+  'strict-transport-security-directives': {
+    type: 'list',
+    description: 'the directives of the Strict-Transport-Security header',
+  },
   'cert-dir': {
     type: 'string',
     description: 'a folder with apiserver.crt and apiserver.key, used if --tls-cert-file is not given',
@@ -77,6 +95,11 @@ const OWN_FLAGS = {
     type: 'duration',
     default: 0,
     description: 'exit if etcd has not responded this long after the start; 0 keeps waiting',
+  },
+  'watch-cache': {
+    type: 'boolean',
+    default: true,
+    description: 'if false, limit also applies to lists with resourceVersion=0; the cache is used either way',
   },
   'event-ttl': { type: 'duration', default: 3_600_000, description: 'how long events are kept' },
   'service-cluster-ip-range': {

@@ -1,11 +1,8 @@
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import {
   type ComponentContext,
   type ComponentOptions,
   isTuned,
   keepHeapSmall,
-  UsageError,
 } from '@kubelab/component-base';
 import { withoutOtherReleasesGates } from '@kubelab/component-base/feature-gates';
 import { splitList } from '@kubelab/component-base/ip';
@@ -13,13 +10,15 @@ import type { ClientTls } from '@kubelab/rpc';
 import { readIfGiven } from './flag-files.ts';
 import { type ApiServerFlags, FLAGS } from './flags.ts';
 import { GrpcListener } from './grpc/listener.ts';
-import type { TlsFiles } from './grpc/tls-listener.ts';
 import { RestListener } from './http/listener.ts';
 import { upgradeHandler } from './http/upgrade.ts';
 import { OTHER_FLAGS } from './other-flags.ts';
 import { ApiServer } from './server.ts';
+import { followTls, readTls, type TlsFiles } from './serving-tls.ts';
 import { createEtcdStore } from './store/etcd-store.ts';
 import { waitForStore } from './store/wait-for-store.ts';
+
+export { servingFiles } from './serving-tls.ts';
 
 export const apiserver: ComponentOptions<typeof FLAGS> = {
   name: 'apiserver',
@@ -42,7 +41,7 @@ export interface Guests {
 
 export async function startApiServer(context: ComponentContext<typeof FLAGS>, guests?: Guests) {
   const { flags, clock, log, random, signal, onStop } = context;
-  const files = servingFiles(flags);
+  const tls = readTls(flags);
   // 1. The store, and everything that does not need an open port.
   const store = createEtcdStore(
     { endpoints: flags['etcd-servers'], ...etcdTls(flags), clock, log },
@@ -55,15 +54,15 @@ export async function startApiServer(context: ComponentContext<typeof FLAGS>, gu
   onStop(() => server.stop());
 
   // 2. Start the listeners. They answer health checks immediately, and other requests once the cache is loaded.
-  const tls = { cert: readFileSync(files.cert), key: readFileSync(files.key), ...server.authorities };
   const serving = { pipeline: server.pipeline, upgrade: upgradeHandler(server), tls, clock, log };
+  const hsts = flags['strict-transport-security-directives'];
   const grpc = new GrpcListener({ ...serving, tls: guests?.tls ?? tls });
   const listeners: (GrpcListener | RestListener)[] = [grpc];
   onStop(async () => void (await Promise.all(listeners.map((listener) => listener.close()))));
   const [firstAddress = '', ...otherAddresses] = splitList(flags['bind-address']);
   let port = flags['secure-port'];
   for (const address of [firstAddress, ...otherAddresses]) {
-    const rest = new RestListener(serving);
+    const rest = new RestListener({ ...serving, hsts });
     listeners.push(rest);
     port = await rest.listen(address, port);
   }
@@ -71,20 +70,15 @@ export async function startApiServer(context: ComponentContext<typeof FLAGS>, gu
   // `onStop` callbacks run in reverse order of registration. So `/readyz` fails first, then watches end, and then the listeners close.
   onStop(() => server.objects.cache.closeWatchers());
   onStop(() => server.beginStop());
+  followTls(tls.paths, context, (changed) => {
+    for (const listener of listeners) if (listener !== grpc || guests === undefined) listener.useTls(changed);
+    return server.publishAuthorities(changed);
+  });
   log.info('serving', { port, grpcPort, address: server.address });
 
   // 3. Load the cache, and then create the objects that every cluster has.
   await server.load();
   await server.bootstrap(() => guests?.start(`grpcs://127.0.0.1:${grpcPort}`));
-}
-
-/** Returns the paths of the serving certificate and its key. */
-export function servingFiles(flags: ApiServerFlags): { readonly cert: string; readonly key: string } {
-  const { 'tls-cert-file': cert, 'tls-private-key-file': key, 'cert-dir': folder } = flags;
-  if (cert !== undefined && key !== undefined) return { cert, key };
-  if (cert === undefined && key === undefined && folder !== undefined)
-    return { cert: join(folder, 'apiserver.crt'), key: join(folder, 'apiserver.key') };
-  throw new UsageError('specify both --tls-cert-file and --tls-private-key-file, or only --cert-dir');
 }
 
 function etcdTls(flags: ApiServerFlags): { readonly tls?: ClientTls } {

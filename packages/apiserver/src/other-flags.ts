@@ -78,7 +78,7 @@ const GROUPS: readonly Group[] = [
   { why: 'the reuse of etcd leases cannot be changed', flags: { 'lease-reuse-duration-seconds': '60' } },
   {
     why: 'the watch cache is always on and holds all objects',
-    flags: { 'watch-cache': 'true', 'watch-cache-sizes': '', 'default-watch-cache-size': '100' },
+    flags: { 'watch-cache-sizes': '', 'default-watch-cache-size': '100' },
   },
   {
     why: 'kubelets are reached at their internal addresses',
@@ -151,19 +151,7 @@ const GROUPS: readonly Group[] = [
       'shutdown-watch-termination-grace-period': '0|0s',
     },
   },
-  {
-    why: 'connections use TLS 1.2 or 1.3 with the default Node.js ciphers and one certificate',
-    flags: {
-      'tls-min-version': 'VersionTLS12',
-      'tls-cipher-suites': '',
-      'tls-curve-preferences': '',
-      'tls-sni-cert-key': '',
-    },
-  },
-  {
-    why: 'no Strict-Transport-Security header is sent',
-    flags: { 'strict-transport-security-directives': '' },
-  },
+  { why: 'connections use TLS 1.2 or 1.3', flags: { 'tls-min-version': 'VersionTLS12' } },
   {
     why: 'the port cannot be shared with other processes',
     flags: { 'permit-address-sharing': 'false', 'permit-port-sharing': 'false' },

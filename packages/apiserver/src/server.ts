@@ -14,7 +14,8 @@ import { Impersonation } from './authn/impersonation.ts';
 import type { AuthorizerEntry } from './authz/configuration.ts';
 import { createAuthorizer } from './authz/create-authorizer.ts';
 import { escalationGuard } from './authz/escalation.ts';
-import { wantedAuthentication, wantedBasics, wantedServiceCidr } from './bootstrap/basics.ts';
+import { type Authorities, wantedAuthentication } from './bootstrap/authentication.ts';
+import { wantedBasics, wantedServiceCidr } from './bootstrap/basics.ts';
 import { ensureAll } from './bootstrap/ensure.ts';
 import { advertiseAddress, MasterService } from './bootstrap/kubernetes-service.ts';
 import { wantedPolicy } from './bootstrap/policy.ts';
@@ -103,7 +104,15 @@ function createParts(flags: ApiServerFlags, deps: Required<ApiServerDeps>, relea
     ports: new PortRange(flags['service-node-port-range']),
   });
   const gaps = new GapWarnings(features);
-  const registry: Registry = { objects, gated, gaps, admission, guards, allocators: [allocator] };
+  const registry: Registry = {
+    objects,
+    gated,
+    gaps,
+    admission,
+    guards,
+    allocators: [allocator],
+    pagesAnyVersion: !flags['watch-cache'],
+  };
 
   // 5. Handlers for resource verbs, and support for custom resources.
   const handlers = {
@@ -278,7 +287,7 @@ export class ApiServer {
     await ensureAll(objects, [
       ...wantedBasics(this.#parts),
       ...wantedPolicy(this.lookup),
-      ...wantedAuthentication(this.authorities),
+      wantedAuthentication(this.authorities, this.#parts),
     ]);
     state.done.add('defaultObjects');
     await repairClaims(store, objects);
@@ -293,6 +302,11 @@ export class ApiServer {
     await hook?.();
     state.done.add('bootstrap');
     log.info('bootstrapped');
+  }
+
+  /** Tells aggregated API servers to trust these CAs too. */
+  publishAuthorities(authorities: Authorities): Promise<void> {
+    return ensureAll(this.objects, [wantedAuthentication(authorities, this.#parts)]);
   }
 
   /** Makes `/readyz` fail from now on. */

@@ -81,32 +81,6 @@ function wantedTokenTracking({ clock }: Context<unknown>): Wanted {
   return wanted(ConfigMap, { ...object, metadata: { ...object.metadata, namespace: 'kube-system' }, data });
 }
 
-export interface Authorities {
-  readonly clientCa: string;
-  readonly frontProxyCa: string | undefined;
-}
-
-/** Returns the ConfigMap that lists the CAs that aggregated API servers should trust. */
-export function wantedAuthentication({ clientCa, frontProxyCa }: Authorities): Wanted[] {
-  const data: Record<string, string> = {
-    'client-ca-file': clientCa,
-    ...(frontProxyCa === undefined
-      ? {}
-      : {
-          'requestheader-client-ca-file': frontProxyCa,
-          'requestheader-allowed-names': '["front-proxy-client"]',
-          'requestheader-username-headers': '["X-Remote-User"]',
-          'requestheader-uid-headers': '["X-Remote-Uid"]',
-          'requestheader-group-headers': '["X-Remote-Group"]',
-          'requestheader-extra-headers-prefix': '["X-Remote-Extra-"]',
-        }),
-  };
-  const object = named(ConfigMap, 'extension-apiserver-authentication');
-  const desired = { ...object, metadata: { ...object.metadata, namespace: 'kube-system' }, data };
-  const isSame = (stored: object): boolean => semanticEqual((stored as { data?: unknown }).data, data);
-  return [wanted(ConfigMap, desired, (stored) => (isSame(stored) ? undefined : { ...stored, data }))];
-}
-
 function named({ apiVersion, kind }: ResourceType, name: string): KubeObject {
   // The server sets the rest of the metadata.
   return { kind, apiVersion, metadata: { name } as KubeObject['metadata'] };

@@ -14,7 +14,8 @@ import type { ApiRequest, ApiResponse } from '../core/messages.ts';
 import { BODY_BYTES_MAX } from '../http/read-body.ts';
 import type { Pipeline } from '../pipeline.ts';
 import { errorBody } from '../respond/body.ts';
-import { type TlsFiles, TlsListener } from './tls-listener.ts';
+import type { TlsFiles } from '../serving-tls.ts';
+import { TlsListener } from './tls-listener.ts';
 import { WatchStreamServer } from './watch-stream.ts';
 import { wholeBody } from '../core/large-body.ts';
 
@@ -45,6 +46,10 @@ export class GrpcListener {
       watch: (stream) => this.#watch(stream),
     });
     this.#listener = new TlsListener(options.tls, (socket) => this.#server.serve(socket), options.log);
+  }
+
+  useTls(tls: TlsFiles): void {
+    this.#listener.useTls(tls);
   }
 
   listen(host: string, port: number): Promise<number> {

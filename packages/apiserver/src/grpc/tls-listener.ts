@@ -1,15 +1,12 @@
-import { constants } from 'node:crypto';
 import type { AddressInfo } from 'node:net';
 import { createServer, type Server, type TLSSocket } from 'node:tls';
 import { listen, type Logger } from '@kubelab/component-base';
 import type { Peer } from '../core/messages.ts';
 import { peerOfSocket } from '../http/peer.ts';
+import { secureOptionsOf, type TlsFiles } from '../serving-tls.ts';
 
-export interface TlsFiles {
-  readonly cert: string | Buffer;
-  readonly key: string | Buffer;
-  readonly clientCa: string | Buffer;
-}
+/** Front proxies use only the REST API, so their CA is not trusted here. */
+const optionsOf = (tls: TlsFiles) => secureOptionsOf({ ...tls, frontProxyCa: undefined });
 
 /**
  * Terminates TLS in front of the gRPC library, because the library does not support optional client certificates. This listener requests a
@@ -24,13 +21,9 @@ export class TlsListener {
 
   constructor(tls: TlsFiles, inject: (socket: TLSSocket) => void, log: Logger) {
     this.#server = createServer({
-      cert: tls.cert,
-      key: tls.key,
-      ca: tls.clientCa,
+      ...optionsOf(tls),
       requestCert: true,
       rejectUnauthorized: false,
-      minVersion: 'TLSv1.2',
-      secureOptions: constants.SSL_OP_NO_TICKET,
       ALPNProtocols: ['h2'],
     });
     this.#server.on('tlsClientError', (error) => log.debug('TLS handshake failed', { err: error.message }));
@@ -46,6 +39,10 @@ export class TlsListener {
       socket.setNoDelay(true);
       inject(socket);
     });
+  }
+
+  useTls(tls: TlsFiles): void {
+    this.#server.setSecureContext(optionsOf(tls));
   }
 
   peerAt(address: string): Peer | undefined {

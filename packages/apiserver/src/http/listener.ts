@@ -6,7 +6,6 @@ import {
   type Http2ServerRequest,
   type ServerHttp2Session,
 } from 'node:http2';
-import { constants } from 'node:crypto';
 import type { AddressInfo } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
@@ -15,9 +14,9 @@ import type { Clock, Logger } from '@kubelab/component-base';
 import { HEADER_BYTES_MAX, IDLE_CONNECTION, rejectMalformedRequest } from '@kubelab/component-base/http';
 import { valuesIn } from '../core/header-values.ts';
 import type { ApiRequest, Peer } from '../core/messages.ts';
-import type { TlsFiles } from '../grpc/tls-listener.ts';
 import type { Pipeline } from '../pipeline.ts';
 import { errorBody } from '../respond/body.ts';
+import { secureOptionsOf, type TlsFiles } from '../serving-tls.ts';
 import { type Authorities, authoritiesOf, peerOfSocket } from './peer.ts';
 import { readBody } from './read-body.ts';
 import type { Upgraded } from './websocket.ts';
@@ -25,10 +24,9 @@ import { type AnyResponse, writeResponse } from './write-response.ts';
 
 export interface RestListenerOptions {
   readonly pipeline: Pipeline;
-  readonly tls: TlsFiles & {
-    /** The CA that signs the certificates of front proxies, which are trusted to specify a request's user. */
-    readonly frontProxyCa?: string | Buffer | undefined;
-  };
+  readonly tls: TlsFiles;
+  /** The directives of the Strict-Transport-Security header. */
+  readonly hsts?: readonly string[] | undefined;
   readonly upgrade: (request: ApiRequest, connection: Upgraded) => Promise<void>;
   readonly clock: Clock;
   readonly log: Logger;
@@ -70,31 +68,29 @@ const HTTP2_LIMITS = {
 
 /**
  * Serves the REST API on one TLS port, over HTTP/1.1 and HTTP/2. Client certificates are requested but optional, because clients can also
- * use tokens. TLS session resumption is disabled, so that the certificate is verified in every connection's handshake.
+ * use tokens.
  */
 export class RestListener {
   readonly #options: RestListenerOptions;
   readonly #server: Http2SecureServer;
-  readonly #authorities: Authorities | undefined;
+  #tls: TlsFiles;
+  #authorities: Authorities | undefined;
   readonly #peers = new WeakMap<object, Peer>();
   readonly #sessions = new Set<ServerHttp2Session>();
   readonly #sockets = new Set<TLSSocket>();
 
   constructor(options: RestListenerOptions) {
     this.#options = options;
-    const { cert, key, clientCa, frontProxyCa } = options.tls;
-    this.#authorities = frontProxyCa === undefined ? undefined : authoritiesOf(clientCa, frontProxyCa);
+    this.#tls = options.tls;
+    this.#authorities = authoritiesIn(options.tls);
     this.#server = createSecureServer({
-      cert,
-      key,
-      ca: frontProxyCa === undefined ? clientCa : [clientCa, frontProxyCa],
+      ...secureOptionsOf(options.tls),
+      SNICallback: (host, use) => use(null, this.#tls.contextFor?.(host)),
       allowHTTP1: true,
       ...HTTP1_LIMITS,
       ...HTTP2_LIMITS,
       requestCert: true,
       rejectUnauthorized: false,
-      minVersion: 'TLSv1.2',
-      secureOptions: constants.SSL_OP_NO_TICKET,
     });
     // Remove the header count limit, because by default Node silently drops HTTP/1.1 headers after the first thousand. The limit on their
     // total size is enough.
@@ -127,6 +123,13 @@ export class RestListener {
     );
   }
 
+  /** Uses other certificates for new connections. */
+  useTls(tls: TlsFiles): void {
+    this.#server.setSecureContext(secureOptionsOf(tls));
+    this.#tls = tls;
+    this.#authorities = authoritiesIn(tls);
+  }
+
   async listen(host: string, port: number): Promise<number> {
     await once(this.#server.listen(port, host), 'listening');
     return (this.#server.address() as AddressInfo).port;
@@ -145,7 +148,8 @@ export class RestListener {
   }
 
   async #serve(raw: AnyRequest, response: AnyResponse): Promise<void> {
-    const { pipeline, clock, log } = this.#options;
+    const { pipeline, clock, log, hsts } = this.#options;
+    if (hsts !== undefined) response.setHeader('strict-transport-security', hsts.join('; '));
     const gone = new AbortController();
     response.once('close', () => gone.abort(GONE));
     response.on('error', () => gone.abort(GONE));
@@ -205,6 +209,10 @@ export class RestListener {
     }
     return peer;
   }
+}
+
+function authoritiesIn({ clientCa, frontProxyCa }: TlsFiles): Authorities | undefined {
+  return frontProxyCa === undefined ? undefined : authoritiesOf(clientCa, frontProxyCa);
 }
 
 function hasBody(raw: AnyRequest): boolean {

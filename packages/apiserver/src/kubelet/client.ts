@@ -4,7 +4,7 @@ import { request as httpsRequest } from 'node:https';
 import type { Duplex } from 'node:stream';
 import { connect as connectTls } from 'node:tls';
 import { apiErrorFrom, errors } from '@kubelab/api';
-import { errorMessage } from '@kubelab/component-base';
+import { attempt, errorMessage } from '@kubelab/component-base';
 import { readIfGiven } from '../flag-files.ts';
 import type { ApiServerFlags } from '../flags.ts';
 import type { KubeletAddress } from './locate.ts';
@@ -30,14 +30,12 @@ export interface Upgraded {
 export class KubeletClient {
   /** The address of the service that provides logs for the lab's own processes (members). These processes appear as pods without a node. */
   readonly members: KubeletAddress | undefined;
-  readonly #tls: Readonly<Record<'ca' | 'cert' | 'key', Buffer | undefined>>;
+  readonly #flags: ApiServerFlags;
+  #tls: ReturnType<typeof readClientTls>;
 
   constructor(flags: ApiServerFlags) {
-    this.#tls = {
-      ca: readIfGiven(flags['kubelet-certificate-authority']),
-      cert: readIfGiven(flags['kubelet-client-certificate']),
-      key: readIfGiven(flags['kubelet-client-key']),
-    };
+    this.#flags = flags;
+    this.#tls = readClientTls(flags);
     this.members = membersEndpoint(flags['member-logs-endpoint']);
   }
 
@@ -102,8 +100,18 @@ export class KubeletClient {
   }
 
   #options({ host, port, nodeName }: KubeletAddress) {
+    // Read the files for each connection, because they may have been renewed.
+    this.#tls = attempt(() => readClientTls(this.#flags)) ?? this.#tls;
     return { host, port, servername: nodeName, minVersion: 'TLSv1.2' as const, ...this.#tls };
   }
+}
+
+function readClientTls(flags: ApiServerFlags) {
+  return {
+    ca: readIfGiven(flags['kubelet-certificate-authority']),
+    cert: readIfGiven(flags['kubelet-client-certificate']),
+    key: readIfGiven(flags['kubelet-client-key']),
+  };
 }
 
 /** Sends an HTTP upgrade request. If the connection fails, `unreachable` converts the error before it is thrown. */
