@@ -78,7 +78,7 @@ const EXTENDER = {
   weight: 'any',
   httpTimeout: 'any',
   nodeCacheCapable: 'any',
-  managedResources: [{ name: 'any' }],
+  managedResources: [{ name: 'any', ignoredByScheduler: 'any' }],
   ignorable: 'any',
 } as const;
 /** The configuration fields that affect this scheduler's behavior. */
@@ -114,7 +114,6 @@ const SHAPE: Shape = {
       preemptVerb: 'any',
       enableHTTPS: 'any',
       tlsConfig: 'any',
-      managedResources: [{ name: 'any', ignoredByScheduler: 'any' }],
     },
   ],
 };
@@ -122,6 +121,28 @@ const SHAPE: Shape = {
 /** Returns the paths of the configured fields that upstream's scheduler supports but this scheduler ignores. */
 export function ignoredFields(config: SchedulerConfiguration): string[] {
   return unknownFields(config, EFFECTIVE, '');
+}
+
+/** Returns the configuration of each profile, including the settings that the rest of the file makes for all profiles. */
+export function profileConfigs(config: SchedulerConfiguration, defaultName: string): ProfileConfig[] {
+  const {
+    profiles = [{ schedulerName: defaultName }],
+    extenders = [],
+    percentageOfNodesToScore = 0,
+  } = config;
+  const ignoredResources = extenders
+    .flatMap(({ managedResources = [] }) => managedResources)
+    .flatMap(({ name, ignoredByScheduler }) => (ignoredByScheduler === true ? name : []));
+  return profiles.map(({ pluginConfig = [], ...profile }) => {
+    const name = 'NodeResourcesFit';
+    const fit = pluginConfig.find((entry) => entry.name === name);
+    if (ignoredResources.length > 0)
+      pluginConfig = [
+        ...pluginConfig.filter((entry) => entry !== fit),
+        { name, args: { ...fit?.args, ignoredResources } },
+      ];
+    return { percentageOfNodesToScore, ...profile, pluginConfig };
+  });
 }
 
 export async function readConfiguration(file: string): Promise<SchedulerConfiguration> {

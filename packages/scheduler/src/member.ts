@@ -16,12 +16,18 @@ import {
   metricsText,
 } from '@kubelab/component-base';
 import { FeatureGates } from '@kubelab/component-base/feature-gates';
-import { ignoredFields, readConfiguration, type SchedulerConfiguration } from './configuration.ts';
+import {
+  ignoredFields,
+  profileConfigs,
+  readConfiguration,
+  type SchedulerConfiguration,
+} from './configuration.ts';
 import { answerQuestions } from './decisions/answer.ts';
 import { flags as flagSpecs } from './flags.ts';
-import { buildProfile, DEFAULT_SCHEDULER_NAME } from './profile.ts';
+import { buildProfile } from './profile.ts';
 import { Scheduler } from './scheduler.ts';
 import { Extender } from './shell/extender.ts';
+import { recorderByProfile } from './shell/profile-events.ts';
 import type { SchedulerMetrics } from './shell/prometheus-metrics.ts';
 
 type Context = ComponentContext<typeof flagSpecs>;
@@ -41,10 +47,7 @@ async function start(context: Context): Promise<void> {
     flags.config === undefined ? {} : await readConfiguration(flags.config);
   const ignored = ignoredFields(config);
   if (ignored.length > 0) log.warn('ignoring unsupported configuration file fields', { fields: ignored });
-  const { percentageOfNodesToScore = 0 } = config;
-  const profiles = (config.profiles ?? [{ schedulerName: flags['scheduler-name'] }]).map((profile) =>
-    buildProfile({ percentageOfNodesToScore, ...profile }),
-  );
+  const profiles = profileConfigs(config, flags['scheduler-name']).map((profile) => buildProfile(profile));
   for (const { name, args = {} } of config.profiles?.flatMap(({ pluginConfig = [] }) => pluginConfig) ?? [])
     if (name === 'VolumeBinding' || name === 'DynamicResources')
       log.warn('the arguments of this plugin have no effect in kubelab', { plugin: name, args });
@@ -61,8 +64,10 @@ async function start(context: Context): Promise<void> {
   onStop(() => client.close({ isFinal: true }));
   const closed = new AbortController();
   onStop(() => closed.abort());
-  const component = profiles[0]?.schedulerName ?? DEFAULT_SCHEDULER_NAME;
-  const events = createEventRecorder(client, { component, signal: closed.signal, ...runtime });
+  const events = recorderByProfile(
+    profiles.map(({ schedulerName }) => schedulerName),
+    (component) => createEventRecorder(client, { component, signal: closed.signal, ...runtime }),
+  );
 
   // 3. Health and metrics.
   let isSynced = false;

@@ -121,6 +121,5 @@ test('ignoredFields lists the configuration fields that have no effect', () => {
   assert.deepEqual(ignoredFields({ leaderElection: {}, podMaxBackoffSeconds: 1, extenders } as object), [
     'leaderElection',
     'extenders[0].preemptVerb',
-    'extenders[0].managedResources[0].ignoredByScheduler',
   ]);
 });

@@ -18,6 +18,7 @@ import { createEventRecorder, createInformerFactory, TransportError } from '@kub
 import { failing, FakeKubeClient, startInformers } from '@kubelab/client/testing';
 import { seededRandom, silentLogger } from '@kubelab/component-base';
 import { FakeClock, takeInternalErrors } from '@kubelab/component-base/testing';
+import { profileConfigs } from './configuration.ts';
 import { buildProfile } from './profile.ts';
 import { Scheduler, type SchedulerOptions } from './scheduler.ts';
 import { newNode, newPod } from './testing/fixtures.ts';
@@ -249,6 +250,24 @@ test('SCHED-4 pods of another scheduler are left alone; two profiles may run sid
   client.seed(Pod, newPod('anything-goes', { cpu: '100', spec: { schedulerName: 'second' } }));
   await clock.advance(10);
   assert.deepEqual(bindings(), ['anything-goes>node-1']);
+  stop.abort();
+});
+
+test('a resource that an extender marks as ignoredByScheduler does not have to exist on the node', async () => {
+  const managedResources = [
+    { name: 'example.com/gpu', ignoredByScheduler: true },
+    { name: 'example.com/nic' },
+  ];
+  const configs = profileConfigs({ extenders: [{ urlPrefix: '', managedResources }] }, 'default-scheduler');
+  const { client, stop, run, rest, bindings } = await setUp({
+    profiles: configs.map((each) => buildProfile(each)),
+  });
+  client.seed(Node, newNode('node-1'));
+  run();
+  for (const name of ['gpu', 'nic'])
+    client.seed(Pod, newPod(name, { requests: { [`example.com/${name}`]: '1' } }));
+  await rest();
+  assert.deepEqual(bindings(), ['gpu>node-1']);
   stop.abort();
 });
 

@@ -57,7 +57,7 @@ import {
 import { type Comparison, DecisionLog, placed } from './decisions/decision-log.ts';
 import { explainDecision, type PlacementTable } from './decisions/explain.ts';
 import { obstacleOf, whyUntried } from './decisions/obstacles.ts';
-import { insufficient, withoutDevices } from './filters/node-resources-fit.ts';
+import { hasRoom } from './filters/node-resources-fit.ts';
 import { PARTS } from './optional/parts.ts';
 import { DEFAULT_SCHEDULER_NAME } from './profile.ts';
 import { askExtenders, type Extender } from './shell/extender.ts';
@@ -338,12 +338,7 @@ export class Scheduler {
     binder = this.#binder,
   ): void {
     const { info } = queued;
-    assert(
-      !hasFit(profile) ||
-        insufficient(withoutDevices(info.requests, node, this.#objects.devices), node).length === 0,
-      'SCHED-1',
-      `${info.key} on ${node.name}`,
-    );
+    assert(!hasFit(profile) || hasRoom(info, node), 'SCHED-1', `${info.key} on ${node.name}`);
     this.#cache.assume(info, node.name);
     this.#nominator.drop(info.key);
     const origin = this.#originOf(info.pod);

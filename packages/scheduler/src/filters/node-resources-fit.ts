@@ -1,6 +1,7 @@
 import type { ResourceAmounts } from '@kubelab/api';
 import type { DevicePlans, FilterPlugin } from '../core/framework.ts';
 import type { NodeInfo } from '../core/node-info.ts';
+import type { PodInfo } from '../core/pod-info.ts';
 
 /** Rejects nodes without enough free CPU, memory, ephemeral storage or extended resources, or without room for another pod. */
 export const nodeResourcesFit = nodeResourcesFitWith();
@@ -41,7 +42,7 @@ export function nodeResourcesFitWith(
 }
 
 /** Returns the requests, minus any extended resources that DRA drivers provide on this node. The DynamicResources filter checks those. */
-export function withoutDevices(
+function withoutDevices(
   requests: ResourceAmounts,
   node: NodeInfo,
   devices: DevicePlans | undefined,
@@ -53,7 +54,15 @@ export function withoutDevices(
   return Object.fromEntries(Object.entries(requests).filter(([name]) => !isDevice(name)));
 }
 
-export function insufficient(requests: ResourceAmounts, node: NodeInfo): string[] {
+/** Reports whether the pod fits the node, apart from extended resources, which an extender or a DRA driver may be responsible for. */
+export function hasRoom({ requests }: PodInfo, node: NodeInfo): boolean {
+  return (
+    !isFull(node) &&
+    !Object.entries(requests).some(([name, amount]) => lacks(node, name, amount) && !name.includes('/'))
+  );
+}
+
+function insufficient(requests: ResourceAmounts, node: NodeInfo): string[] {
   const reasons: string[] = [];
   if (isFull(node)) reasons.push('Too many pods');
   for (const [name, amount] of Object.entries(requests))
