@@ -1,5 +1,5 @@
 import type { KubeObject } from '@kubelab/api';
-import { encodeProtobufItem } from '@kubelab/api/server';
+import { encodeProtobufItem, parseExactJson } from '@kubelab/api/server';
 import { findManagedFields } from './managed-fields-text.ts';
 import { parseWithoutNulls, withNulls } from './nulls.ts';
 
@@ -269,7 +269,9 @@ function isPlainHead(head: Buffer, metadataAt: number): boolean {
 }
 
 function rewritten(stored: Uint8Array, revision: number): Uint8Array {
-  const { kind, apiVersion, metadata, ...rest } = JSON.parse(Buffer.from(stored).toString()) as KubeObject;
+  const { kind, apiVersion, metadata, ...rest } = parseExactJson(
+    Buffer.from(stored).toString(),
+  ) as KubeObject;
   return Buffer.from(
     JSON.stringify({ kind, apiVersion, metadata: firstVersion(metadata, revision), ...rest }),
   );

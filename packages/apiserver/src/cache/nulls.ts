@@ -3,6 +3,7 @@
  * the stored JSON and therefore in responses, but never in parsed objects.
  */
 import type { KubeObject } from '@kubelab/api';
+import { parseExactJson } from '@kubelab/api/server';
 
 type Fields = Record<string, unknown>;
 
@@ -34,7 +35,7 @@ export function withNulls(object: KubeObject): KubeObject {
 }
 
 export function parseWithoutNulls(text: string): KubeObject {
-  const object = JSON.parse(text) as KubeObject;
+  const object = parseExactJson(text) as KubeObject;
   const places = PLACES[`${object.apiVersion} ${object.kind}`];
   if (places !== undefined) dropNulls(object, places);
   return object;

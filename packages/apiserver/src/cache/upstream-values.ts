@@ -1,6 +1,13 @@
 /** Reads the values that Kubernetes' own API server has stored: protobuf for most kinds, and otherwise JSON that ends with a newline. */
 import type { KubeObject } from '@kubelab/api';
-import { applyDefaults, conformObject, DecodeError, kindFor, objectOfProtobuf } from '@kubelab/api/server';
+import {
+  applyDefaults,
+  conformObject,
+  DecodeError,
+  kindFor,
+  objectOfProtobuf,
+  parseExactJson,
+} from '@kubelab/api/server';
 import { errorMessage } from '@kubelab/component-base';
 import type { KeyValue } from '../store/store.ts';
 import { toStoredVersion } from '../versions/built-in.ts';
@@ -32,7 +39,7 @@ export function inOwnForm(kv: KeyValue): KeyValue {
 }
 
 function decoded(value: Buffer): KubeObject {
-  if (!hasEnvelope(value)) return JSON.parse(value.toString()) as KubeObject;
+  if (!hasEnvelope(value)) return parseExactJson(value.toString()) as KubeObject;
   if (value.toString('latin1', 0, ENCRYPTED.length) === ENCRYPTED)
     throw new DecodeError('it is encrypted, and no --encryption-provider-config is set');
   const object = objectOfProtobuf(value);
