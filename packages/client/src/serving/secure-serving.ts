@@ -52,6 +52,8 @@ export interface ServingOptions extends ReviewClients {
   readonly log: Logger;
   /** Named checks of `/healthz`, `/livez` and `/readyz`. */
   readonly checks?: Readonly<Record<string, () => boolean>>;
+  /** Named checks of `/readyz` alone. */
+  readonly readyChecks?: Readonly<Record<string, () => boolean>>;
   /** Returns the component's metrics in the Prometheus text format. The server adds the standard process metrics. */
   metrics(): string | Promise<string>;
 }
@@ -146,7 +148,8 @@ async function answer(
   try {
     const url = new URL(request.url ?? '/', 'https://component');
     if (HEALTH.some((path) => url.pathname === path || url.pathname.startsWith(`${path}/`))) {
-      const { code, text } = runHealthChecks(options.checks ?? {}, url, slis);
+      const checks = { ...options.checks, ...(url.pathname.startsWith('/readyz') && options.readyChecks) };
+      const { code, text } = runHealthChecks(checks, url, slis);
       return send(code, text);
     }
     const user = await auth.identify(request);
