@@ -150,7 +150,7 @@ export class Pipeline {
     trace: Trace,
   ): Promise<ApiResponse> {
     // #region request
-    const { user, access } = await this.#identify(request, info, trace); // or 401 Unauthorized
+    const { user, access } = await this.#identify(request, info, trace, warnings); // or 401 Unauthorized
     const seat = await this.#deps.limiter.enter(info, user); // or 429 Too Many Requests
     trace.headers = seat.headers;
     try {
@@ -198,8 +198,9 @@ export class Pipeline {
     request: ApiRequest,
     info: RequestInfo,
     trace: Trace,
+    warnings?: Set<string>,
   ): Promise<{ user: User; access: AccessRequest }> {
-    const authenticated = await this.#deps.authenticator.authenticate(request);
+    const authenticated = await this.#deps.authenticator.authenticate(request, warnings);
     trace.record = this.#recordOf(request, info, authenticated, trace);
     trace.record?.stage('RequestReceived');
     const access = accessRequestOf(authenticated, info, request.query);
