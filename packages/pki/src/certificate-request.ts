@@ -4,6 +4,8 @@ import { type CertificateRequest, certificateRequestOfPem, x509Library } from '@
 import { CLOCK_SKEW_MS, type KeyPair, privatePem, serialNumber } from './authority.ts';
 import { clientKeyPem } from './kubeconfig.ts';
 
+export { CLOCK_SKEW_MS };
+
 const {
   AuthorityKeyIdentifierExtension,
   BasicConstraintsExtension,

@@ -48,7 +48,7 @@ test('valid kubelet CSRs are approved and signed, other CSRs wait for manual app
       });
       return [
         approvingController({ ...deps, client: reviewing }, { 'approve-kubelet-serving-certificates': true }),
-        signingController(deps, { 'cluster-signing-duration': 3_600_000 }, authority),
+        signingController(deps, { 'cluster-signing-duration': 24 * 3_600_000 }, authority),
         certificateCleaner(deps),
       ];
     },
@@ -76,6 +76,7 @@ test('valid kubelet CSRs are approved and signed, other CSRs wait for manual app
   assert.ok(
     certificate.checkIP('10.0.0.9') && certificate.verify(new X509Certificate(authority.cert).publicKey),
   );
+  assert.equal(certificate.validToDate.getTime() - certificate.validFromDate.getTime(), 24 * 3_600_000);
   assert.deepEqual(reviewed, ['selfnodeclient']);
   assert.equal(found('foreign')?.status?.conditions, undefined);
   const failed = getCondition(found('wrong')?.status?.conditions, 'Failed');

@@ -12,6 +12,8 @@ import { signers } from './signers.ts';
 import { hasCondition, withCondition } from './state.ts';
 
 const SECONDS_MIN = 600;
+/** Certificates are backdated. From this lifetime on, the backdating counts towards it. */
+const LONG_LIVED_MS = 8 * 3_600_000;
 
 export function signingController(
   { client, informers, clock }: ControllerDeps,
@@ -42,9 +44,10 @@ export function signingController(
         refusal = signer.refusal(certificateRequestOfPem(pem), spec.usages ?? []);
         if (refusal === undefined) {
           // Import the library lazily, because it is slow to load.
-          const { signCertificateRequest } = await import('@kubelab/pki/certificate-request');
+          const { CLOCK_SKEW_MS, signCertificateRequest } = await import('@kubelab/pki/certificate-request');
           const askedMs = Math.max(spec.expirationSeconds ?? Number.POSITIVE_INFINITY, SECONDS_MIN) * 1000;
-          const validMs = Math.min(askedMs, flags['cluster-signing-duration']);
+          const lifeMs = Math.min(askedMs, flags['cluster-signing-duration']);
+          const validMs = lifeMs < LONG_LIVED_MS ? lifeMs : lifeMs - CLOCK_SKEW_MS;
           const wanted = { usages: spec.usages ?? [], validMs, nowMs: clock.now() };
           const certificate = await signCertificateRequest(authority, pem, wanted);
           const status = { ...request.status, certificate: Buffer.from(certificate).toString('base64') };

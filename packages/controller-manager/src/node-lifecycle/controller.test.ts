@@ -371,3 +371,14 @@ test('pods stay ready when their node itself reports that it is NotReady', async
   assert.ok(taints(client, 'node-1').includes('node.kubernetes.io/not-ready:NoSchedule'));
   assert.equal(getCondition(client.find(Pod, 'default/web')?.status?.conditions, 'Ready')?.status, 'True');
 });
+
+test('a node with the exclude-disruption label is tainted for eviction even if no node is healthy', async (t) => {
+  const { client, live, stop } = await start(['node-1']);
+  t.after(stop);
+  client.mutate(Node, 'node-1', (node) => {
+    node.metadata.labels = { 'node.kubernetes.io/exclude-disruption': 'true' };
+    node.status = { conditions: [{ type: 'Ready', status: 'False' }] };
+  });
+  await live(1_000, 'node-1');
+  assert.ok(taints(client, 'node-1').includes('node.kubernetes.io/not-ready:NoExecute'));
+});

@@ -32,11 +32,12 @@ export function zonesOf(
   limits: EvictionLimits,
   isRecentlyAlive: (node: CachedNode) => boolean,
 ): Map<string, Zone> {
-  const zones = [...Map.groupBy(nodes, zoneOf)].map(([name, members]) => {
+  const zones = [...Map.groupBy(nodes, zoneOf)].map(([name, all]) => {
+    const members = all.filter(isCounted);
     const ready = members.filter((node) => readiness(node) === 'True' && isRecentlyAlive(node));
     return { name, size: members.length, state: stateOf(ready.length, members.length, limits) };
   });
-  const isAllFull = zones.every(({ state }) => state === 'FullDisruption');
+  const isAllFull = areAllDown(nodes, isRecentlyAlive);
   return new Map(
     zones.map(({ name, size, state }) => [
       name,
@@ -53,7 +54,13 @@ export function areAllDown(
   nodes: readonly CachedNode[],
   isRecentlyAlive: (node: CachedNode) => boolean,
 ): boolean {
-  return nodes.length > 0 && !nodes.some((node) => readiness(node) === 'True' && isRecentlyAlive(node));
+  const counted = nodes.filter(isCounted);
+  return counted.length > 0 && !counted.some((node) => readiness(node) === 'True' && isRecentlyAlive(node));
+}
+
+/** A label keeps a node from counting towards the health of its zone. */
+function isCounted(node: CachedNode): boolean {
+  return node.metadata.labels?.['node.kubernetes.io/exclude-disruption'] === undefined;
 }
 
 function stateOf(ready: number, size: number, limits: EvictionLimits): ZoneState {
