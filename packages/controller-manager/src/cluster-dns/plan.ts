@@ -2,6 +2,7 @@ import type { ConfigMap, Endpoint, EndpointSubset, NewObject, Node, Service } fr
 import { isNodeReady } from '@kubelab/api/conditions';
 import { type IpFamily, ipFamilyOf } from '@kubelab/component-base/ip';
 import { compareText } from '@kubelab/component-base/text';
+import { sliceAddress } from '../shared/endpoint-address.ts';
 import type { Cached } from '../shared/objects.ts';
 
 export const NAMESPACE = 'kube-system';
@@ -55,7 +56,11 @@ export function dnsEndpoints(nodes: readonly Cached<Node>[], family: IpFamily = 
       if (address === undefined || address.startsWith('127.')) return [];
       const nodeName = node.metadata.name;
       return [
-        { addresses: [address], conditions: { ready: true, serving: true, terminating: false }, nodeName },
+        {
+          addresses: [sliceAddress(address)],
+          conditions: { ready: true, serving: true, terminating: false },
+          nodeName,
+        },
       ];
     })
     .sort((a, b) => compareText(a.nodeName, b.nodeName));

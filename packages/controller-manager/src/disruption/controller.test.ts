@@ -97,3 +97,12 @@ test('DisruptionTarget is reset after two minutes, unless the pod has failed or 
   await pass(20_000);
   assert.deepEqual(states(), ['False', 'True', 'True']);
 });
+
+test('a finished pod counts as healthy for as long as its Ready condition is true', async (t) => {
+  const { client, stop } = await start((fake) => {
+    fake.seed(PodDisruptionBudget, budget({ minAvailable: 1 }));
+    fake.seed(Pod, { ...pod('a'), status: { ...pod('a').status, phase: 'Succeeded' } });
+  });
+  t.after(stop);
+  assert.equal(client.find(PodDisruptionBudget, 'default/web')?.status?.currentHealthy, 1);
+});

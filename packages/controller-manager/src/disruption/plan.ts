@@ -1,7 +1,6 @@
 import {
   type Condition,
   isPodReady,
-  isPodTerminal,
   type PodDisruptionBudget,
   scaledValue,
   setCondition,
@@ -27,7 +26,7 @@ export interface BudgetView {
 /** Computes how many pods may be evicted now (PDB-1: evictions never take the healthy count below desiredHealthy). */
 export function budgetStatus({ budget, pods, expectedCount, nowMs, nowText }: BudgetView): BudgetStatus {
   const disruptedPods = stillDisrupted(budget, pods, nowMs);
-  const alive = pods.filter((pod) => !isPodTerminal(pod) && pod.metadata.deletionTimestamp === undefined);
+  const alive = pods.filter((pod) => pod.metadata.deletionTimestamp === undefined);
   const currentHealthy = alive.filter(
     (pod) => isPodReady(pod) && disruptedPods[pod.metadata.name] === undefined,
   ).length;

@@ -104,3 +104,15 @@ test('each port is mirrored to one slice, together with the ports that have the 
     );
   assert.deepEqual(new Set(slices), new Set(['80 81 192.0.2.1 192.0.2.2', '82 192.0.2.2']));
 });
+
+test('an IPv6 address is mirrored in canonical form', async (t) => {
+  const { client, quiet, stop } = await start(undefined);
+  t.after(stop);
+  client.mutate(
+    Endpoints,
+    'default/outside',
+    (object) => void (object.subsets = [{ addresses: [{ ip: 'FD00:0::1' }] }]),
+  );
+  await quiet();
+  assert.deepEqual(addresses(client), [['fd00::1', true]]);
+});

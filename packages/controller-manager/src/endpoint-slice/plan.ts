@@ -19,6 +19,7 @@ import {
   podAddress,
   podRef,
   resolvePorts,
+  sliceAddress,
   type CachedService,
   servingOf,
 } from '../shared/endpoint-address.ts';
@@ -194,7 +195,7 @@ function endpointOf(
     ? hintsFor(service.spec.trafficDistribution, pod.spec.nodeName, zone)
     : undefined;
   return {
-    addresses: [address],
+    addresses: [sliceAddress(address)],
     conditions: { ...conditions },
     ...(hints === undefined ? {} : { hints }),
     ...(hostname === undefined ? {} : { hostname }),

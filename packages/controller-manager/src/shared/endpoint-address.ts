@@ -7,7 +7,7 @@ import {
   type Service,
   type ServicePort,
 } from '@kubelab/api';
-import { type IpFamily, ipFamilyOf } from '@kubelab/component-base/ip';
+import { formatIp, type IpFamily, ipFamilyOf, parseIp } from '@kubelab/component-base/ip';
 import type { Cached } from './objects.ts';
 import type { CachedPod } from './pods.ts';
 
@@ -41,6 +41,12 @@ export function podAddress(pod: CachedPod, family: IpFamily): string | undefined
   const { podIP, podIPs } = pod.status ?? {};
   const addresses = podIPs?.map(({ ip }) => ip) ?? [podIP ?? ''];
   return addresses.find((address) => address !== '' && ipFamilyOf(address) === family);
+}
+
+/** Returns the address as an EndpointSlice must have it. Other objects may write an IPv6 address in any form. */
+export function sliceAddress(text: string): string {
+  const ip = ipFamilyOf(text) === 'IPv6' ? parseIp(text) : undefined;
+  return ip === undefined ? text : formatIp(ip);
 }
 
 /** Returns the IP families of a Service's endpoints, primary family first. */
