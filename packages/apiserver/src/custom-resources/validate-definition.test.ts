@@ -209,3 +209,32 @@ test("a CRD's conditions report an invalid CA bundle and whether a Kubernetes AP
   const not = { status: 'False', reason: 'UnapprovedAnnotation' };
   assert.deepEqual(conditionOf(of('unapproved, experimental'), type), not);
 });
+
+test('restrictions, defaults and metadata in a schema are checked', () => {
+  const ofSchema = (root: object): string =>
+    errorsOf({ versions: [{ ...V1, schema: { openAPIV3Schema: { type: 'object', ...root } } }] }).join('\n');
+  const ofSize = (size: object): string => ofSchema({ properties: { size: { type: 'integer', ...size } } });
+  const rules = { 'x-kubernetes-validations': [{ rule: 'self > 1' }] };
+  assert.equal(ofSize({ ...rules, default: 2 }), '');
+  assert.match(ofSize({ ...rules, default: 1 }), /properties\[size\]\.default: .*failed rule: self > 1$/);
+  assert.match(ofSize({ not: { pattern: '(' } }), /not\.pattern: .*must be a valid regular expression/);
+  assert.match(
+    ofSchema({ oneOf: [{ properties: { a: {} } }] }),
+    /properties\[a\]: Required value: because it is defined in/,
+  );
+  assert.match(
+    ofSchema({ properties: { metadata: { type: 'object', description: 'd' } } }),
+    /other than name and generateName/,
+  );
+  assert.match(ofSchema({ $schema: 'http://json-schema.org/schema#' }), /not supported$/);
+});
+
+test('versions that share a schema must share their selectable fields', () => {
+  const selectableFields = [{ jsonPath: '.spec.size' }];
+  const [first, second] = [
+    { ...V1, selectableFields },
+    { ...V1, name: 'v2', storage: false },
+  ];
+  assert.deepEqual(errorsOf({ versions: [first, { ...second, selectableFields }] }), []);
+  assert.match(errorsOf({ versions: [first, second] }).join(), /^spec\.versions\[0\]\.selectableFields: /);
+});

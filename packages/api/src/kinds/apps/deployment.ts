@@ -29,7 +29,6 @@ import {
 export const deploymentRules: KindRules<Deployment> = {
   needsSpec: true,
   podSpecPath: 'spec.template.spec',
-  gatedFields: { DeploymentReplicaSetTerminatingReplicas: ['status.terminatingReplicas'] },
   applyDefaults: defaultDeployment,
   // Annotations count as desired state, because they hold rollback information and the `kubernetes.io/change-cause` text.
   desiredState: ({ spec, metadata }) => [spec, metadata.annotations],

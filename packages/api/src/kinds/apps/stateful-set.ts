@@ -27,7 +27,6 @@ export const statefulSetRules: KindRules<StatefulSet> = {
   needsSpec: true,
   nameErrors: dns1123LabelErrors,
   podSpecPath: 'spec.template.spec',
-  gatedFields: { MaxUnavailableStatefulSet: ['spec.updateStrategy.rollingUpdate.maxUnavailable'] },
   applyDefaults: defaultStatefulSet,
   desiredState: ({ spec }) => spec,
   firstStatus: () => ({ availableReplicas: 0, replicas: 0 }),

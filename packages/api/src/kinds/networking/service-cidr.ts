@@ -1,17 +1,16 @@
 import { ipFamilyOf } from '@kubelab/component-base/ip';
 import { invalid, required } from '../../field-errors.ts';
 import type { ServiceCIDR } from '../../generated/types.ts';
-import type { KindRules } from '../../kind-rules.ts';
+import { CLIENT_METADATA, type KindRules } from '../../kind-rules.ts';
 import { canonicalCidr } from '../shared/addresses.ts';
 import type { Errors } from '../shared/checks.ts';
-import { keepMetadata } from '../shared/subresources.ts';
 import { withNameAndAge } from '../shared/table.ts';
 
 const IMMUTABLE = 'field is immutable';
 
 /** Cluster IPs are allocated from the ranges that ServiceCIDRs define. */
 export const serviceCidrRules: KindRules<ServiceCIDR> = {
-  subresources: { status: keepMetadata },
+  statusIgnores: CLIENT_METADATA,
   validate: validateServiceCidr,
   printer: withNameAndAge(['Name', 'CIDRs', 'Age'], ({ spec }) => [(spec?.cidrs ?? []).join(',')]),
 };

@@ -9,7 +9,6 @@ import * as check from './checks.ts';
 import { CONFIGURATIONS_MAX, validateSelectors } from './requests.ts';
 
 export const deviceClassRules: KindRules<DeviceClass> = {
-  gatedFields: { DRAExtendedResource: ['spec.extendedResourceName'] },
   desiredState: ({ spec }) => spec,
   validate: validateDeviceClass,
   deletion: { answersWithObject: true },

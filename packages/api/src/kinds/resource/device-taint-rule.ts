@@ -1,9 +1,8 @@
 import type { DeviceTaintRule } from '../../generated/types.ts';
-import type { KindRules } from '../../kind-rules.ts';
+import { CLIENT_METADATA, type KindRules } from '../../kind-rules.ts';
 import { ageOf } from '../shared/age.ts';
 import { atMostItems, dnsLabel, type Errors } from '../shared/checks.ts';
 import { validateConditions } from '../shared/conditions.ts';
-import { keepMetadata } from '../shared/subresources.ts';
 import { withNameAndAge } from '../shared/table.ts';
 import * as check from './checks.ts';
 
@@ -13,7 +12,7 @@ export const deviceTaintRuleRules: KindRules<DeviceTaintRule> = {
   desiredState: ({ spec }) => spec,
   stampTaints: stampTaint,
   deletion: { answersWithObject: true },
-  subresources: { status: keepMetadata },
+  statusIgnores: CLIENT_METADATA,
   validate: validateDeviceTaintRule,
   validateStatus: validateTaintRuleStatus,
   printer: withNameAndAge(

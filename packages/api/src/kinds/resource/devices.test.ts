@@ -132,10 +132,10 @@ table('resourceclaims', claim({}), [
   ['a constraint', claim({ constraints: [{ requests: ['gpu'], matchAttribute: `${CLASS}/numa` }] })],
   [
     'constraints without an attribute, and with a wrong one',
-    claim({ constraints: [{}, { matchAttribute: 'numa' }, { distinctAttribute: 'a.b/c/d' }] }),
+    claim({ constraints: [{}, { matchAttribute: 'numa' }, { distinctAttribute: 'a.b/' }] }),
     /^spec\.devices\.constraints\[0\]: Required value: exactly one of "matchAttribute" or "distinctAttribute" is/,
     /constraints\[1\]\.matchAttribute: Invalid value: "numa": a fully qualified name must be a domain and a name/,
-    /constraints\[2\]\.distinctAttribute: Invalid value: "a\.b\/c\/d": must not contain more than one slash$/,
+    /constraints\[2\]\.distinctAttribute: Invalid value: "": the name must not be empty$/,
   ],
   [
     'references to requests that do not exist',

@@ -1,10 +1,9 @@
 import { invalid } from '../../field-errors.ts';
 import type { ResourcePoolStatusRequest } from '../../generated/types.ts';
-import type { KindRules } from '../../kind-rules.ts';
+import { CLIENT_METADATA, type KindRules } from '../../kind-rules.ts';
 import { ageOf } from '../shared/age.ts';
 import { type Errors, immutable } from '../shared/checks.ts';
 import { validateConditions } from '../shared/conditions.ts';
-import { keepMetadata } from '../shared/subresources.ts';
 import { columns, NONE } from '../shared/table.ts';
 import * as check from './checks.ts';
 
@@ -16,7 +15,7 @@ export const resourcePoolStatusRequestRules: KindRules<ResourcePoolStatusRequest
     spec.limit ??= 100;
   },
   deletion: { answersWithObject: true },
-  subresources: { status: keepMetadata },
+  statusIgnores: CLIENT_METADATA,
   validate: validatePoolStatusRequest,
   // The status can only be set once.
   validateStatus: ({ status }, old) =>

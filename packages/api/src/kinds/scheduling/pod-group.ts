@@ -1,14 +1,17 @@
 import { invalid, unique } from '../../field-errors.ts';
 import type { PodGroup, PodGroupResourceClaim, PodGroupSchedulingPolicy } from '../../generated/types.ts';
-import type { KindRules } from '../../kind-rules.ts';
+import { CLIENT_METADATA, type KindRules } from '../../kind-rules.ts';
 import { atMostItems, dnsLabel, type Errors, immutable, requiredAs } from '../shared/checks.ts';
+import { validateConditions } from '../shared/conditions.ts';
 import { NONE, withNameAndAge } from '../shared/table.ts';
 
 const CLAIMS_MAX = 4;
 
 /** A PodGroup is a set of pods that are scheduled together. The group is created from a template in a Workload. */
 export const podGroupRules: KindRules<PodGroup> = {
+  statusIgnores: CLIENT_METADATA,
   validate: validatePodGroup,
+  validateStatus: ({ status }) => validateConditions(status?.conditions, 'status.conditions'),
   printer: withNameAndAge(['Name', 'Policy', 'Workload', 'Status', 'Age'], ({ spec, status }) => [
     spec.schedulingPolicy?.gang === undefined ? 'Basic' : 'Gang',
     spec.podGroupTemplateRef?.workload?.workloadName ?? NONE,

@@ -1,10 +1,15 @@
 import { required } from '../../field-errors.ts';
 import type { StorageVersionMigration } from '../../generated/types.ts';
-import type { KindRules } from '../../kind-rules.ts';
-import { type Errors, immutable } from '../shared/checks.ts';
+import { CLIENT_METADATA, type KindRules } from '../../kind-rules.ts';
+import { dns1035LabelErrors } from '../../names.ts';
+import { because, dnsSubdomain, type Errors, immutable } from '../shared/checks.ts';
+import { validateConditions } from '../shared/conditions.ts';
 import { columns } from '../shared/table.ts';
 
 export const storageVersionMigrationRules: KindRules<StorageVersionMigration> = {
+  allowsUnconditionalUpdate: false,
+  statusIgnores: CLIENT_METADATA,
+  validateStatus: ({ status }) => validateConditions(status?.conditions, 'status.conditions'),
   validate: validateStorageVersionMigration,
   printer: {
     columns: columns('Name', 'Resource', 'Status'),
@@ -23,8 +28,9 @@ function* validateStorageVersionMigration(
   { spec }: StorageVersionMigration,
   old?: StorageVersionMigration,
 ): Errors {
-  if (!spec.resource?.resource) yield required('spec.resource.resource', 'resource is required');
-  if (old === undefined) return;
-  yield* immutable('group', spec.resource.group, old.spec.resource.group);
-  yield* immutable('resource', spec.resource.resource, old.spec.resource.resource);
+  if (old !== undefined) return yield* immutable('spec', spec, old.spec);
+  const { group, resource } = spec.resource;
+  if (!resource) yield required('spec.resource.resource', 'resource is required to be set');
+  else yield* because('spec.resource.resource', resource, dns1035LabelErrors(resource));
+  if (group) yield* dnsSubdomain('spec.resource.group', group);
 }

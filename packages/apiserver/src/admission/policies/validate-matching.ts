@@ -119,7 +119,7 @@ export function* expressionErrors(
   if (!source?.trim()) return yield required(field, missing);
   const program = attempt(() => environment.compile(source));
   if (program === undefined) return yield* expressionProblems(source, field, environment);
-  const type = formatType(program.type);
+  const type = program.type.kind === 'null' ? 'null_type' : formatType(program.type);
   if (types.length === 0 || types.includes(type)) return;
   const wanted = types.length === 1 ? types[0] : `one of [${types.join(' ')}]`;
   yield invalid(field, source, `must evaluate to ${wanted} but got ${type}`);

@@ -60,6 +60,10 @@ test("an invalid policy is rejected with upstream's field path and message", () 
       } as unknown as ValidatingAdmissionPolicy),
     );
   assert.deepEqual(errorsOf({}), []);
+  assert.deepEqual(errorsOf({ validations: [{ expression: 'object.spec.paused' }] }), [
+    'spec.validations[0].expression: Invalid value: "object.spec.paused": must evaluate to bool but got dyn',
+  ]);
+  assert.deepEqual(errorsOf({ auditAnnotations: [{ key: 'k', valueExpression: 'null' }] }), []);
   assert.deepEqual(errorsOf({ paramKind: { apiVersion: 'a/b/c', kind: 'My Kind' } }).length, 2);
   assert.deepEqual(errorsOf({ validations: [{ expression: ' ', message: ' ', reason: 'Why' }] }), [
     'spec.validations[0].expression: Required value: expression is not specified',
@@ -67,7 +71,7 @@ test("an invalid policy is rejected with upstream's field path and message", () 
     'spec.validations[0].reason: Unsupported value: "Why": supported values: "Forbidden", "Invalid", "RequestEntityTooLarge"',
   ]);
   assert.deepEqual(errorsOf({ variables: [{ name: 'for', expression: '1' }] }), [
-    'spec.variables[0].name: Invalid value: "for": name is not a valid CEL identifier',
+    'spec.variables[0].name: Invalid value: "for": must be a valid CEL identifier',
   ]);
   const withMessage = (messageExpression: string): string[] =>
     errorsOf({
@@ -124,4 +128,20 @@ test('a paramRef needs either a name or a selector, and a parameterNotFoundActio
   assert.deepEqual(errorsOf({ validationActions: ['Audit', 'Audit'] }), [
     'spec.validationActions[1]: Duplicate value: "Audit"',
   ]);
+});
+
+test('a mutation must have the type of its patch, and may match every operation', () => {
+  const errorsOf = (expression: string): string[] =>
+    texts(
+      mutatingPolicyErrors({
+        metadata: { name: 'p' },
+        spec: {
+          matchConstraints: { resourceRules: [{ ...RULE, operations: ['*'] }] },
+          reinvocationPolicy: 'Never',
+          mutations: [{ patchType: 'JSONPatch', jsonPatch: { expression } }],
+        },
+      } as unknown as MutatingAdmissionPolicy),
+    );
+  assert.deepEqual(errorsOf('[JSONPatch{op: "remove", path: "/a"}]'), []);
+  assert.match(errorsOf('Object{}').join(), /must evaluate to list\(JSONPatch\) but got Object$/);
 });

@@ -16,7 +16,6 @@ import { replicaFields } from './fields.ts';
 export const replicaSetRules: KindRules<ReplicaSet> = {
   needsSpec: true,
   podSpecPath: 'spec.template.spec',
-  gatedFields: { DeploymentReplicaSetTerminatingReplicas: ['status.terminatingReplicas'] },
   applyDefaults: defaultReplicaSet,
   desiredState: ({ spec }) => spec,
   firstStatus: () => ({ replicas: 0 }),

@@ -22,9 +22,6 @@ const SCALE_DOWN: HPAScalingRules = {
 export const horizontalPodAutoscalerRules: KindRules<HorizontalPodAutoscaler> = {
   needsSpec: true,
   conversions: { 'autoscaling/v1': { fromStored: toAutoscalerV1, toStored: fromAutoscalerV1 } },
-  gatedFields: {
-    HPAConfigurableTolerance: ['spec.behavior.scaleUp.tolerance', 'spec.behavior.scaleDown.tolerance'],
-  },
   applyDefaults: defaultHorizontalPodAutoscaler,
   firstStatus: () => ({ desiredReplicas: 0 }),
   validate: validateHorizontalPodAutoscaler,

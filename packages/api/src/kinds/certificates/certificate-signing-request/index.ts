@@ -14,6 +14,11 @@ export const certificateSigningRequestRules: KindRules<CertificateSigningRequest
   prepareForUpdate: (csr, old) => {
     csr.spec = old.spec;
   },
+  resetFields: {
+    '': ['spec', 'status'],
+    status: ['spec', 'status.conditions'],
+    approval: ['spec', 'status.certificate'],
+  },
   subresources: {
     approval: keepToApproval,
     status: (csr, old) => {

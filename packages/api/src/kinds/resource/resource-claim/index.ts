@@ -1,8 +1,7 @@
 import type { ResourceClaim } from '../../../generated/types.ts';
-import type { KindRules } from '../../../kind-rules.ts';
+import { CLIENT_METADATA, type KindRules } from '../../../kind-rules.ts';
 import { immutable } from '../../shared/checks.ts';
 import { withNameAndAge } from '../../shared/table.ts';
-import { keepMetadata } from '../../shared/subresources.ts';
 import { defaultDeviceClaim, requestNamesOf, validateDeviceClaim } from '../requests.ts';
 import { claimInV1beta1 } from '../v1beta1.ts';
 import { resourceClaimQuota } from './quota.ts';
@@ -10,20 +9,9 @@ import { dropReleasedDevices, validateClaimStatus } from './status.ts';
 
 export const resourceClaimRules: KindRules<ResourceClaim> = {
   conversions: { 'resource.k8s.io/v1beta1': claimInV1beta1 },
-  gatedFields: {
-    DRAConsumableCapacity: [
-      'spec.devices.requests[].exactly.capacity',
-      'spec.devices.requests[].firstAvailable[].capacity',
-    ],
-    DRAResourceClaimDeviceStatus: ['status.devices'],
-  },
   applyDefaults: ({ spec }) => defaultDeviceClaim(spec?.devices),
-  subresources: {
-    status: (claim, old) => {
-      keepMetadata(claim, old);
-      dropReleasedDevices(claim, old);
-    },
-  },
+  statusIgnores: CLIENT_METADATA,
+  subresources: { status: dropReleasedDevices },
   validate: ({ spec }, old, _subresource, options) =>
     old === undefined
       ? validateDeviceClaim(spec?.devices, 'spec.devices', options)

@@ -7,23 +7,6 @@ import { validateResourceSlice } from './validation.ts';
 
 export const resourceSliceRules: KindRules<ResourceSlice> = {
   conversions: { 'resource.k8s.io/v1beta1': sliceInV1beta1 },
-  gatedFields: {
-    DRAConsumableCapacity: ofDevices('allowMultipleAllocations', 'capacity{}.requestPolicy'),
-    DRADeviceBindingConditions: ofDevices('bindsToNode', 'bindingConditions', 'bindingFailureConditions'),
-    DRADeviceTaints: ofDevices('taints'),
-    DRAListTypeAttributes: ofDevices(
-      'attributes{}.bools',
-      'attributes{}.ints',
-      'attributes{}.strings',
-      'attributes{}.versions',
-    ),
-    DRANodeAllocatableResources: ofDevices('nodeAllocatableResourceMappings'),
-    DRAPartitionableDevices: [
-      'spec.sharedCounters',
-      'spec.perDeviceNodeSelection',
-      ...ofDevices('consumesCounters', 'nodeName', 'nodeSelector', 'allNodes'),
-    ],
-  },
   desiredState: ({ spec }) => spec,
   stampTaints: ({ spec }, now) => {
     for (const { taints } of spec?.devices ?? []) for (const taint of taints ?? []) taint.timeAdded ??= now;
@@ -38,10 +21,6 @@ export const resourceSliceRules: KindRules<ResourceSlice> = {
     spec.pool.name,
   ]),
 };
-
-function ofDevices(...fields: string[]): string[] {
-  return fields.map((field) => `spec.devices[].${field}`);
-}
 
 function* driverWarnings({ spec }: ResourceSlice): Iterable<string> {
   const { driver } = spec;
