@@ -41,6 +41,7 @@ export {
   allowsNodePorts,
   needsNodePort,
 } from './kinds/core/service/strategy.ts';
+export { validateClusterIPs } from './kinds/core/service/validation.ts';
 export { ageOf, humanDuration } from './kinds/shared/age.ts';
 export {
   because,

@@ -54,6 +54,7 @@ test('the QoS class depends on the cpu and memory requests and limits', () => {
     [[full, undefined], 'Burstable'],
     [[{ requests: { cpu: '1' } }], 'Burstable'],
     [[{ limits: full.limits, requests: { cpu: '500m', memory: '1Gi' } }], 'Burstable'],
+    [[{ requests: { cpu: '0' }, limits: { cpu: '1', memory: '1Gi' } }], 'Burstable'],
   ];
   for (const [resources, want] of cases) {
     const containers = resources.map((r) => ({ name: 'c', resources: r }));

@@ -108,7 +108,7 @@ export function podQosClass({ spec }: PodLike): QosClass {
       const request = positive(resources?.requests?.[name]);
       const limit = positive(resources?.limits?.[name]);
       if (request !== undefined || limit !== undefined) asksNothing = false;
-      if (limit === undefined || (request !== undefined && compareQuantities(request, limit) !== 0))
+      if (limit === undefined || compareQuantities(resources?.requests?.[name] ?? limit, limit) !== 0)
         isGuaranteed = false;
     }
   }

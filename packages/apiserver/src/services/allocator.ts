@@ -7,6 +7,7 @@ import {
   nodePortRangeError,
   type ServedResource,
   takenNodePortError,
+  validateClusterIPs,
 } from '@kubelab/api/server';
 import type { Clock, Random } from '@kubelab/component-base';
 import { formatIp, type IpFamily, parseIp } from '@kubelab/component-base/ip';
@@ -98,7 +99,8 @@ export class ServiceAllocator implements Allocator {
   ): void {
     const { spec, metadata } = service;
     if (!needsClusterIP(spec)) return;
-    const problems = settleFamilies(service, old, this.#deps.ips.families);
+    const problems = [...validateClusterIPs(spec, old?.spec)];
+    if (problems.length === 0) problems.push(...settleFamilies(service, old, this.#deps.ips.families));
     if (problems.length > 0) throw errors.invalid(Service, metadata.name, problems);
     if (spec.clusterIP === HEADLESS) {
       spec.clusterIPs = [HEADLESS];

@@ -73,6 +73,8 @@ suite('dual-stack Services', () => {
         { clusterIP: '10.96.0.7', clusterIPs: ['10.96.0.7', '10.96.0.8'], ipFamilyPolicy: 'PreferDualStack' },
         /spec\.clusterIPs: .*no more than one IP for each IP family/,
       ],
+      [{ clusterIP: '10.96.0.9', clusterIPs: ['10.96.0.8'] }, /first value must match `clusterIP`/],
+      [{ clusterIP: 'garbage' }, /must be a valid IP address/],
       [{ clusterIP: 'fd00::1' }, /fd00::1: the provided network does not match the current range/],
     ];
     for (const [spec, message] of cases) {

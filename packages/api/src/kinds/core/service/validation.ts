@@ -37,10 +37,12 @@ export function* validateService({ metadata, spec }: Service, old?: Service): Er
   yield* validatePorts(spec);
   yield* validateLabels(spec.selector, 'spec.selector');
   yield* validateAffinity(spec);
-  yield* validateClusterIPs(spec);
-  yield* validateEach(spec.externalIPs, 'spec.externalIPs', validateExternalIp);
+  yield* validateClusterIPs(spec, old?.spec);
+  yield* validateEach(spec.externalIPs, 'spec.externalIPs', (ip, path) =>
+    validateExternalIp(ip, path, old?.spec),
+  );
   yield* oneOf('spec.type', spec.type, TYPES);
-  yield* validateLoadBalancer(spec, metadata.annotations?.[SOURCE_RANGES]);
+  yield* validateLoadBalancer(spec, metadata.annotations?.[SOURCE_RANGES], old);
   yield* validateTraffic(spec);
   if (old !== undefined) yield* validateServiceUpdate(spec, old.spec);
 }
@@ -75,7 +77,8 @@ function* validateAffinity(spec: ServiceSpec): Errors {
   }
 }
 
-function* validateClusterIPs(spec: ServiceSpec): Errors {
+/** Validates the cluster IPs and IP families. The allocator calls this too, before it fills in the rest of them. */
+export function* validateClusterIPs(spec: ServiceSpec, old: ServiceSpec | undefined): Errors {
   if (spec.type === 'ExternalName') return;
   const { clusterIP = '', clusterIPs = [], ipFamilies = [] } = spec;
   const path = 'spec.clusterIPs';
@@ -90,15 +93,15 @@ function* validateClusterIPs(spec: ServiceSpec): Errors {
   }
   const policies = ['PreferDualStack', 'RequireDualStack', 'SingleStack'];
   yield* optionalOneOf('spec.ipFamilyPolicy', spec.ipFamilyPolicy, policies);
-  const found = [...validateAddresses(clusterIPs, path)];
+  const found = [...validateAddresses(clusterIPs, path, old?.clusterIPs)];
   yield* found;
   if (clusterIPs.length > 2) yield invalid(path, clusterIPs, 'may only hold up to 2 values');
   if (found.length === 0 && clusterIPs[0] !== 'None') yield* validateFamilies(clusterIPs, ipFamilies, path);
 }
 
-function* validateAddresses(clusterIPs: readonly string[], path: string): Errors {
+function* validateAddresses(clusterIPs: readonly string[], path: string, known?: readonly string[]): Errors {
   for (const [index, ip] of clusterIPs.entries()) {
-    if (index > 0 || ip !== 'None') yield* ipAddress(`${path}[${index}]`, ip);
+    if (index > 0 || ip !== 'None') yield* ipAddress(`${path}[${index}]`, ip, known);
     else if (clusterIPs.length > 1)
       yield invalid(path, clusterIPs, "'None' must be the first and only value");
   }
@@ -121,15 +124,16 @@ function* validateFamilies(ips: readonly string[], families: readonly string[], 
   }
 }
 
-function* validateExternalIp(ip: string, path: string): Errors {
-  const found = ipAddress(path, ip);
+function* validateExternalIp(ip: string, path: string, old: ServiceSpec | undefined): Errors {
+  const found = ipAddress(path, ip, old?.externalIPs);
   yield* found === NONE ? reachableIp(path, ip) : found;
 }
 
 /**
  * Validates the load balancer fields. `annotation` is the legacy form of `loadBalancerSourceRanges`, and is used if that field is empty.
  */
-function* validateLoadBalancer(spec: ServiceSpec, annotation: string | undefined): Errors {
+function* validateLoadBalancer(spec: ServiceSpec, annotation: string | undefined, old?: Service): Errors {
+  const known = old?.spec.loadBalancerSourceRanges ?? [];
   const isBalancer = spec.type === 'LoadBalancer';
   const ranges = spec.loadBalancerSourceRanges ?? [];
   if (!isBalancer) {
@@ -140,11 +144,12 @@ function* validateLoadBalancer(spec: ServiceSpec, annotation: string | undefined
     if (spec.loadBalancerClass !== undefined) yield forbidden('spec.loadBalancerClass', why);
   }
   for (const [index, range] of ranges.entries())
-    yield* cidr(`spec.LoadBalancerSourceRanges[${index}]`, range.trim());
+    if (!known.includes(range)) yield* cidr(`spec.LoadBalancerSourceRanges[${index}]`, range.trim());
   if (ranges.length === 0 && annotation !== undefined) {
     const path = `metadata.annotations[${SOURCE_RANGES}]`;
     if (!isBalancer) yield forbidden(path, "may only be used when `type` is 'LoadBalancer'");
-    if (annotation.trim() !== '') for (const range of annotation.split(',')) yield* cidr(path, range.trim());
+    if (annotation.trim() !== '' && annotation !== old?.metadata.annotations?.[SOURCE_RANGES])
+      for (const range of annotation.split(',')) yield* cidr(path, range.trim());
   }
   if (isBalancer && spec.loadBalancerClass !== undefined)
     yield* qualifiedName('spec.loadBalancerClass', spec.loadBalancerClass);
