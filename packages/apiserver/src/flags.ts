@@ -62,6 +62,12 @@ const OWN_FLAGS = {
     default: 200,
     description: 'additional seats, added to --max-requests-inflight',
   },
+  'min-request-timeout': {
+    type: 'number',
+    default: 1800,
+    description: 'a watch without a timeout ends after one to two times this many seconds',
+    check: ([seconds]) => (Number(seconds) > 0 ? undefined : 'must be greater than 0'),
+  },
   'runtime-config': {
     type: 'list',
     default: [],
@@ -263,7 +269,7 @@ const OWN_FLAGS = {
   // Connections to kubelets and aggregated API servers
   'kubelet-certificate-authority': {
     type: 'string',
-    description: "the CA that verifies the kubelets' serving certificates",
+    description: "the CA that verifies the kubelets' serving certificates; without it, they are not verified",
   },
   'kubelet-client-certificate': { type: 'string', description: 'the client certificate for kubelets' },
   'kubelet-client-key': { type: 'string', description: 'the key of the client certificate for kubelets' },

@@ -128,7 +128,6 @@ const GROUPS: readonly Group[] = [
   },
   { why: 'API Priority and Fairness is always on', flags: { 'enable-priority-and-fairness': 'true' } },
   { why: 'the default request timeout cannot be changed', flags: { 'request-timeout': '1m0s|1m|60s' } },
-  { why: 'the default duration of watches cannot be changed', flags: { 'min-request-timeout': '1800' } },
   {
     why: 'the concurrency of collection deletes cannot be changed',
     flags: { 'delete-collection-workers': '1' },

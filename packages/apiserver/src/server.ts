@@ -111,7 +111,7 @@ function createParts(flags: ApiServerFlags, deps: Required<ApiServerDeps>, relea
     admission,
     guards,
     allocators: [allocator],
-    pagesAnyVersion: !flags['watch-cache'],
+    flags,
   };
 
   // 5. Handlers for resource verbs, and support for custom resources.

@@ -24,7 +24,7 @@ import { type Lookup, served as servedBuiltIn } from '../registry/lookup.ts';
 import type { Objects } from '../registry/objects.ts';
 import { textBody } from '../respond/body.ts';
 import { askBackend, type Backends, endToEnd, forwardedRequest } from './backends.ts';
-import { type Availability, examineBackend, type RemoteResource } from './examine-backend.ts';
+import { type Availability, examineBackend } from './examine-backend.ts';
 import { AUTOMANAGED, LOCAL_AVAILABILITY, localServices } from './local-services.ts';
 import { RemoteDocuments } from './remote-documents.ts';
 
@@ -44,8 +44,8 @@ export interface RemoteVersion {
   readonly version: string;
   /** `groupPriorityMinimum` and `versionPriority` of its APIService. */
   readonly priorities: { readonly group: number; readonly version: number };
-  /** The resources from its APIResourceList. */
-  readonly resources: readonly RemoteResource[];
+  /** Its resources, in the format of aggregated discovery. */
+  readonly resources: readonly object[];
   /** The URL of this API version's OpenAPI v3 document. The URL includes the document's hash. */
   readonly openapi: string | undefined;
   readonly isAvailable: boolean;
@@ -246,16 +246,18 @@ export class Aggregator {
     const { group = '', version = '', groupPriorityMinimum, versionPriority } = apiService.spec;
     const place = { group, version, priorities: { group: groupPriorityMinimum, version: versionPriority } };
     const ask = askBackend(backends, apiService);
-    const { availability, found } = await examineBackend(apiService, ask, lookup);
-    if (found === undefined) {
-      this.#remember(name, { ...place, resources: [], openapi: undefined, isAvailable: false });
-      return availability;
-    }
-    await this.#documents.update(apiService, ask, found.lacksOpenapiV3).catch(() => undefined);
+    const stale = { ...place, resources: [], openapi: undefined, isAvailable: false };
+    if (!this.#remote.has(name)) this.#remember(name, stale);
+    const { availability, resources, found } = await examineBackend(apiService, ask, lookup);
+    if (found !== undefined)
+      await this.#documents.update(apiService, ask, found.lacksOpenapiV3).catch(() => undefined);
     const openapi =
-      found.openapiPaths?.[`apis/${group}/${version}`]?.serverRelativeURL ??
+      found?.openapiPaths?.[`apis/${group}/${version}`]?.serverRelativeURL ??
       this.#documents.converted(name)?.url;
-    this.#remember(name, { ...place, resources: found.resources, openapi, isAvailable: true });
+    this.#remember(
+      name,
+      resources === undefined ? stale : { ...place, resources, openapi, isAvailable: true },
+    );
     return availability;
   }
 

@@ -2,12 +2,7 @@ import { type APIService, EndpointSlice, isEndpointReady, Service, SERVICE_NAME_
 import { errorMessage } from '@kubelab/component-base';
 import type { Lookup } from '../registry/lookup.ts';
 import type { Ask } from './backends.ts';
-
-export interface RemoteResource {
-  readonly name: string;
-  readonly kind: string;
-  readonly [field: string]: unknown;
-}
+import { remoteResources } from './remote-resources.ts';
 
 /** The APIService's `Available` condition. */
 export interface Availability {
@@ -18,9 +13,10 @@ export interface Availability {
 
 export interface Examination {
   readonly availability: Availability;
-  /** The aggregated server's resources and OpenAPI paths. Only set if the server is available. */
+  /** The aggregated server's resources, if it lists them. */
+  readonly resources?: readonly object[] | undefined;
+  /** The aggregated server's OpenAPI paths. Only set if the server is available. */
   readonly found?: {
-    readonly resources: readonly RemoteResource[];
     /** The URLs of its OpenAPI v3 documents by path. Undefined if the server did not return an index. */
     readonly openapiPaths: Readonly<Record<string, { readonly serverRelativeURL?: string }>> | undefined;
     readonly lacksOpenapiV3: boolean;
@@ -35,8 +31,8 @@ const unavailable = (reason: string, message: string): Examination => ({
  * Checks that the Service exists, exposes the requested port, has endpoints, and responds to discovery. The checks run in the same order as
  * in upstream.
  */
-export async function examineBackend({ spec }: APIService, ask: Ask, lookup: Lookup): Promise<Examination> {
-  const { group = '', version = '', service } = spec;
+export async function examineBackend(apiService: APIService, ask: Ask, lookup: Lookup): Promise<Examination> {
+  const { group = '', version = '', service } = apiService.spec;
   const { namespace = '', name = '', port = 443 } = service ?? {};
   const place = `service/${name} in "${namespace}"`;
   const found = lookup.get(Service, `${namespace}/${name}`);
@@ -65,13 +61,13 @@ export async function examineBackend({ spec }: APIService, ask: Ask, lookup: Loo
     unavailable('FailedDiscoveryCheck', `failing or missing response from ${url}: ${why}`);
   try {
     const { code, json } = await ask(`/apis/${group}/${version}`);
-    if (code < 200 || code > 299) return noAnswer(`bad status from ${url}: ${code}`);
-    const { resources = [] } = (json ?? {}) as { resources?: RemoteResource[] };
+    const resources = await remoteResources(apiService, json, ask).catch(() => undefined);
+    if (code < 200 || code > 299) return { ...noAnswer(`bad status from ${url}: ${code}`), resources };
     const index = await ask('/openapi/v3').catch(() => undefined);
     return {
       availability: { status: 'True', reason: 'Passed', message: 'all checks passed' },
+      resources,
       found: {
-        resources,
         openapiPaths: (index?.json as { paths?: Record<string, { serverRelativeURL?: string }> } | undefined)
           ?.paths,
         lacksOpenapiV3: index?.code === 404,

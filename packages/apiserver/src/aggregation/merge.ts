@@ -2,7 +2,6 @@
 import { compareVersions, groupPriority, versionPriority } from '@kubelab/api/server';
 import { type APIGroup, groupVersion } from '@kubelab/api';
 import type { RemoteVersion } from './aggregator.ts';
-import type { RemoteResource } from './examine-backend.ts';
 
 /** Adds the groups and versions of aggregated API servers to the `GET /apis` response. */
 export function withRemoteGroups(list: object, remote: readonly RemoteVersion[]): object {
@@ -77,36 +76,6 @@ function byGroup(remote: readonly RemoteVersion[]): Map<string, RemoteVersion[]>
   return Map.groupBy(remote, ({ group }) => group);
 }
 
-function discoveryVersion({ group, version, resources, isAvailable }: RemoteVersion) {
-  const isPart = ({ name }: RemoteResource): boolean => name.includes('/');
-  const kindOf = (resource: RemoteResource): object => ({
-    group: resource['group'] ?? group,
-    version: resource['version'] ?? version,
-    kind: resource.kind,
-  });
-  return {
-    version,
-    freshness: isAvailable ? 'Current' : 'Stale',
-    resources: resources
-      .filter((resource) => !isPart(resource))
-      .map((resource) => {
-        const subresources = resources
-          .filter(({ name }) => name.startsWith(`${resource.name}/`))
-          .map((part) => ({
-            subresource: part.name.slice(resource.name.length + 1),
-            responseKind: kindOf(part),
-            verbs: part['verbs'],
-          }));
-        return {
-          resource: resource.name,
-          responseKind: kindOf(resource),
-          scope: resource['namespaced'] === true ? 'Namespaced' : 'Cluster',
-          singularResource: resource['singularName'] ?? '',
-          verbs: resource['verbs'],
-          ...(resource['shortNames'] === undefined ? {} : { shortNames: resource['shortNames'] }),
-          ...(resource['categories'] === undefined ? {} : { categories: resource['categories'] }),
-          ...(subresources.length === 0 ? {} : { subresources }),
-        };
-      }),
-  };
+function discoveryVersion({ version, resources, isAvailable }: RemoteVersion) {
+  return { version, freshness: isAvailable ? 'Current' : 'Stale', resources };
 }

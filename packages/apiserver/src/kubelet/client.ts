@@ -99,10 +99,18 @@ export class KubeletClient {
     return socket;
   }
 
-  #options({ host, port, nodeName }: KubeletAddress) {
+  #options({ host, port, nodeName, isUnverified }: KubeletAddress) {
     // Read the files for each connection, because they may have been renewed.
     this.#tls = attempt(() => readClientTls(this.#flags)) ?? this.#tls;
-    return { host, port, servername: nodeName, minVersion: 'TLSv1.2' as const, ...this.#tls };
+    const rejectUnauthorized = this.#tls.ca !== undefined && isUnverified !== true;
+    return {
+      host,
+      port,
+      servername: nodeName,
+      rejectUnauthorized,
+      minVersion: 'TLSv1.2' as const,
+      ...this.#tls,
+    };
   }
 }
 

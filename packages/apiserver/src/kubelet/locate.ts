@@ -6,6 +6,8 @@ export interface KubeletAddress {
   readonly host: string;
   readonly port: number;
   readonly nodeName: string;
+  /** Whether the client has asked not to verify the kubelet's certificate. */
+  readonly isUnverified?: boolean;
 }
 
 const PORT_DEFAULT = 10250;

@@ -1,4 +1,4 @@
-import { builtInContainer, errors, type FieldError, invalid, isMemberPod } from '@kubelab/api';
+import { builtInContainer, errors, type FieldError, invalid, isMemberPod, queryBoolean } from '@kubelab/api';
 import type { Outcome } from '../core/messages.ts';
 import type { Call } from '../registry/call.ts';
 import type { Lookup } from '../registry/lookup.ts';
@@ -43,8 +43,9 @@ export async function podLog(call: Call, kubelets: KubeletClient, lookup: Lookup
   }
   const name = isBuiltIn ? `${container}-${nodeName}` : info.name;
   const place = [info.namespace, name, container].map((part) => encodeURIComponent(part)).join('/');
+  const isUnverified = queryBoolean(query.get('insecureSkipTLSVerifyBackend'));
   const path = `/containerLogs/${place}?${options.toString()}`;
-  return { ...stream, body: await kubelets.get(source, path, request.signal) };
+  return { ...stream, body: await kubelets.get({ ...source, isUnverified }, path, request.signal) };
 }
 
 function checkOptions({ query, info }: Call): void {

@@ -220,6 +220,10 @@ test("S1 a kubelet's certificate is verified against its node name, not its addr
   assert.match(refused.text, /Hostname\/IP does not match certificate's altnames|altnames/);
 });
 
+test('a client may ask for the logs of a kubelet whose certificate is invalid', async () => {
+  assert.equal((await log('impostor/log?insecureSkipTLSVerifyBackend=true')).code, 200);
+});
+
 test("exec is proxied after the kubelet switches protocols, and the client's credentials are stripped", async () => {
   const done = await upgrade(
     '/api/v1/namespaces/ns/pods/web/exec?command=ls&command=-l&stdin=true&stdout=true&tty=true',

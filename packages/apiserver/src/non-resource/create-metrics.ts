@@ -68,6 +68,11 @@ export function createMetrics({
   metrics.gauge(`${flow}_nominal_limit_seats`, 'Seats that are reserved for a priority level.', () =>
     limiter.counts('nominal'),
   );
+  metrics.gauge(`${flow}_dispatched_requests_total`, 'Requests that got a seat.', () =>
+    Object.fromEntries(
+      limiter.levels.map(({ name, totals }) => [`priority_level="${name}"`, totals.dispatched]),
+    ),
+  );
   metrics.gauge(`${flow}_rejected_requests_total`, 'Requests rejected with 429.', () => limiter.rejections());
   metrics.gauge('apiserver_longrunning_requests', 'Open watches.', () => ({
     'verb="WATCH"': objects.cache.watcherCount,

@@ -66,8 +66,13 @@ export function nonResourceRoutes(deps: RoutesDeps): NonResourceRoute[] {
     const statusz = { now: () => clock.now(), startedMs: clock.now(), paths: routes.map(({ path }) => path) };
     routes.push(statuszRoute(statusz));
   }
-  const paths = [...new Set(routes.map(({ path }) => path))].toSorted();
-  return [...routes, ...flowControlRoutes(limiter), { path: '/', handle: () => jsonBody(200, { paths }) }];
+  const listPaths = () => {
+    const apis = [...served.all, ...aggregator.remote].flatMap(({ group, version }) =>
+      group === '' ? `/api/${version}` : [`/apis/${group}`, `/apis/${group}/${version}`],
+    );
+    return jsonBody(200, { paths: [...new Set([...routes.map(({ path }) => path), ...apis])].toSorted() });
+  };
+  return [...routes, ...flowControlRoutes(limiter), { path: '/', handle: listPaths }];
 }
 
 /** Returns the routes for the OpenID discovery document and the JWKS, which other services use to verify service account tokens. */

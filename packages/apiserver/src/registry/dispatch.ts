@@ -56,7 +56,7 @@ async function dispatchStored(call: Call, registry: Registry): Promise<Outcome> 
     case 'watch':
       if (call.query.has('sendInitialEvents') && !registry.gated.features.enabled('WatchList'))
         throw errors.invalid({ group: 'meta.k8s.io', kind: 'ListOptions' }, '', [NO_WATCH_LIST]);
-      return watchObjects(call, registry.objects);
+      return watchObjects(call, registry);
     case 'create':
       return createObject(call, registry);
     case 'update':

@@ -47,3 +47,28 @@ test('many concurrent patches of one object all succeed', async () => {
   const answers = await Promise.all(Array.from({ length: 60 }, patch));
   assert.deepEqual(new Set(answers.map(({ code }) => code)), new Set([200]));
 });
+
+test('a watch ends after --min-request-timeout', async (t) => {
+  const brief = await Harness.start({ flags: { 'min-request-timeout': 7 } });
+  t.after(() => brief.stop());
+  const response = await brief.raw(`GET ${NAMESPACES}?watch=true`);
+  assert.ok(response.kind === 'watch' && response.timeoutMs >= 7000 && response.timeoutMs < 14_000);
+});
+
+test('indented JSON and YAML keep the digits of a 64-bit integer', async () => {
+  const path = `/apis/apps/v1/namespaces/default/controllerrevisions`;
+  await api.ask(`POST ${path}`, {
+    bytes: Buffer.from('{"metadata":{"name":"a"},"revision":1,"data":{"big":9007199254740993}}'),
+    type: 'application/json',
+  });
+  assert.match((await api.ask(`GET ${path}/a?pretty=true`)).text, /big": 9007199254740993/);
+  assert.match(
+    (await api.ask(`GET ${path}/a`, { headers: { accept: 'application/yaml' } })).text,
+    /big: 9007199254740993/,
+  );
+});
+
+test('the root path lists the API groups and versions', async () => {
+  const { paths } = (await api.ask('GET /')).json;
+  for (const path of ['/api/v1', '/apis/apps', '/apis/apps/v1']) assert.ok(paths.includes(path), path);
+});

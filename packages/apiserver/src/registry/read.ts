@@ -46,7 +46,7 @@ export async function reach(objects: Objects, rule: VersionRule): Promise<void> 
   }
 }
 
-export async function listObjects(call: Call, { objects, pagesAnyVersion }: Registry): Promise<Outcome> {
+export async function listObjects(call: Call, { objects, flags }: Registry): Promise<Outcome> {
   const options = listOptions(call.query, 'list');
   const selection = selectionOf(call.resource, call.info.namespace, options);
   const nowMs = objects.clock.now();
@@ -63,7 +63,8 @@ export async function listObjects(call: Call, { objects, pagesAnyVersion }: Regi
   await reach(objects, options.version);
   if (options.version.type === 'exact')
     return pageAt(call, objects, { ...list, revision: options.version.revision });
-  const limit = options.version.type === 'any' && !pagesAnyVersion ? 0 : options.limit;
+  // Upstream's watch cache ignores the limit of a list with `resourceVersion=0`.
+  const limit = options.version.type === 'any' && flags['watch-cache'] ? 0 : options.limit;
   return pageNow(call, objects, {
     ...list,
     options: { ...options, limit },

@@ -1,4 +1,5 @@
 import type { Admission, AdmissionPlugin } from '../admission/plugin.ts';
+import type { ApiServerFlags } from '../flags.ts';
 import type { GapWarnings } from '../unimplemented/warnings.ts';
 import type { GatedRules } from '../versions/gated-rules.ts';
 import type { Allocator } from './allocator.ts';
@@ -8,8 +9,7 @@ export interface Registry {
   readonly objects: Objects;
   /** The effects of feature gates on writes. */
   readonly gated: GatedRules;
-  /** Whether `limit` applies to a list with `resourceVersion=0`. Upstream's watch cache ignores it. */
-  readonly pagesAnyVersion: boolean;
+  readonly flags: Pick<ApiServerFlags, 'watch-cache' | 'min-request-timeout'>;
   readonly gaps: GapWarnings;
   readonly admission: Admission;
   /** Allocators reserve and release etcd keys in the same transaction that writes the object. */

@@ -5,16 +5,16 @@ import type { Outcome } from '../core/messages.ts';
 import type { Call } from './call.ts';
 import type { Objects } from './objects.ts';
 import { reach, refuseUnreadable } from './read.ts';
+import type { Registry } from './registry.ts';
 import { type Selection, selectionOf } from './selection.ts';
 
-const WATCH_TIMEOUT_MIN_MS = 30 * 60_000;
 const WATCH_TIMEOUT_MAX_SECONDS = 24 * 3600;
 
 /**
  * Starts a watch, which the listener then streams. If the requested resourceVersion is too old, the watch sends an ERROR event and ends,
  * which makes clients relist. The request itself is not rejected, because clients would retry it forever.
  */
-export async function watchObjects(call: Call, objects: Objects): Promise<Outcome> {
+export async function watchObjects(call: Call, { objects, flags }: Registry): Promise<Outcome> {
   const options = listOptions(call.query, 'watch');
   if (options.version.type === 'exact')
     throw errors.badRequest('watches do not support exact matching of the resource version');
@@ -25,7 +25,7 @@ export async function watchObjects(call: Call, objects: Objects): Promise<Outcom
     kind: 'watch',
     watcher: call.tracer?.watching(call.resource, watcher, objects.cache.revision) ?? watcher,
     matchesView: selection.matchesView,
-    timeoutMs: timeoutOf(options, objects),
+    timeoutMs: timeoutOf(options, objects, flags['min-request-timeout']),
   };
 }
 
@@ -69,9 +69,10 @@ async function open(
   return watcher;
 }
 
-/** Returns the watch timeout. The default is a random 30 to 60 minutes, so that clients do not all reconnect at once. */
-function timeoutOf(options: ListOptions, { random }: Objects): number {
+/** Returns the watch timeout. The default is random, up to twice `minSeconds`, so that clients do not all reconnect at once. */
+function timeoutOf(options: ListOptions, { random }: Objects, minSeconds: number): number {
   const seconds = options.timeoutSeconds;
   if (seconds !== undefined && seconds > 0) return Math.min(seconds, WATCH_TIMEOUT_MAX_SECONDS) * 1000;
-  return WATCH_TIMEOUT_MIN_MS + random.int(WATCH_TIMEOUT_MIN_MS);
+  const minMs = Math.min(Math.ceil(minSeconds), WATCH_TIMEOUT_MAX_SECONDS) * 1000;
+  return minMs + random.int(minMs);
 }

@@ -1,3 +1,4 @@
+import { parseExactJson } from '@kubelab/api/server';
 import type { ApiRequest, ApiResponse } from '../core/messages.ts';
 import { wholeBody } from '../core/large-body.ts';
 
@@ -10,7 +11,7 @@ const PEOPLE = ['curl', 'Wget', 'Mozilla/5.0'];
 export function prettyIfWanted(request: ApiRequest, response: ApiResponse): ApiResponse {
   if (response.kind !== 'body' || response.body.length === 0 || !wantsPretty(request)) return response;
   if (response.headers['content-type']?.startsWith('application/json') !== true) return response;
-  const object: unknown = JSON.parse(Buffer.from(wholeBody(response.body)).toString('utf8'));
+  const object = parseExactJson(Buffer.from(wholeBody(response.body)).toString('utf8'));
   return { ...response, body: Buffer.from(`${JSON.stringify(object, null, 2)}\n`) };
 }
 

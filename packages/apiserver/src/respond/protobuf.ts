@@ -4,6 +4,7 @@ import type { ResourceType } from '@kubelab/api';
 import {
   encodeProtobufItem,
   messageOfItem,
+  parseExactJson,
   protobufBody,
   protobufListHead,
   protobufOf,
@@ -21,7 +22,7 @@ const LIST_PART_OBJECTS = 250;
 /** Converts a JSON response to protobuf, if a protobuf message is defined for its type. */
 export function asProtobuf(response: BodyResponse): BodyResponse {
   if (response.headers['content-type'] !== 'application/json') return response;
-  const encoded = protobufOf(JSON.parse(Buffer.from(response.body).toString()) as object);
+  const encoded = protobufOf(parseExactJson(Buffer.from(response.body).toString()) as object);
   if (encoded === undefined) return response;
   return { ...response, headers: { ...response.headers, 'content-type': PROTOBUF_TYPE }, body: encoded };
 }
