@@ -2,7 +2,6 @@
  * The behaviour that is specific to one kind. The rules of built-in kinds are in `kinds/<group>/<kind>`, and the API server builds those of
  * a custom resource from its CRD. `steps/` has the logic that all kinds share, and calls these rules for the rest.
  */
-import type { Feature } from '@kubelab/component-base/feature-gates';
 import type { FieldError } from './field-errors.ts';
 import type {
   DeviceClass,
@@ -34,8 +33,6 @@ export interface KindRules<T extends KubeObject = KubeObject> {
   readonly conversions?: Readonly<Record<string, Conversion>>;
   /** The path of the pod spec within the object. */
   readonly podSpecPath?: string;
-  /** The fields that are dropped while their gate is off. `[]` stands for each element of a list, `{}` for each value of a map. */
-  readonly gatedFields?: Readonly<Partial<Record<Feature, readonly string[]>>>;
 
   applyDefaults?(object: T): void;
   /** Returns the part of the object whose changes increment `metadata.generation`. Without this rule, the kind has no generation. */
@@ -51,7 +48,7 @@ export interface KindRules<T extends KubeObject = KubeObject> {
   readonly statusIgnores?: readonly ClientMetadata[];
   /**
    * The paths of the fields that nobody can own through a subresource, because the server resets them. The key for the main resource is an
-   * empty string. Default: `spec` and `statusIgnores` for `status`, and `status` for all others.
+   * empty string. Default: `spec` and `statusIgnores` for `status`, and `status` for the main resource.
    */
   readonly resetFields?: Readonly<Record<string, readonly string[]>>;
   /**
@@ -117,6 +114,8 @@ export interface Conversion {
   toStored(object: KubeObject): KubeObject;
   /** Extra validation for objects that are created through this API version. */
   validateNew?(object: KubeObject): Iterable<FieldError>;
+  /** Extra validation for updates through this API version. */
+  validateUpdate?(object: KubeObject, old: KubeObject): Iterable<FieldError>;
 }
 
 export interface DeletionOptions {

@@ -58,7 +58,7 @@ test('fieldValidation decides whether an unknown field is ignored, warned about 
     type: 'application/apply-patch+yaml',
     body: { apiVersion: 'v1', kind: 'ConfigMap', ...odd },
   });
-  assert.equal(applied.code, 400);
+  assert.equal(applied.code, 500);
   assert.match(
     applied.json.message,
     /^failed to create typed patch object \(.*\): \.extra: field not declared in schema$/,

@@ -212,7 +212,7 @@ describe('server-side apply', () => {
       'a duplicate list element',
       web(containers({ name: 'a' }, { name: 'a' })),
       'me',
-      400,
+      500,
       /duplicate entries for key \[name="a"\]/,
     ],
   ];

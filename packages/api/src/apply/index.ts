@@ -18,7 +18,7 @@ import type { KubeObject } from '../meta.ts';
 import { asSerialized, complete, conform, DecodeError, isObject, keepStoredZeros } from '../schema/index.ts';
 import type { ServedResource } from '../scheme.ts';
 import { conflictError } from './conflicts.ts';
-import { difference, emptySet, type FieldSet, intersection, pathsOf, pathText, union } from './field-set.ts';
+import { difference, emptySet, type FieldSet, intersection, pathsOf, union } from './field-set.ts';
 import { appliedByClient, updateLastApplied } from './last-applied.ts';
 import {
   entryWith,
@@ -30,11 +30,12 @@ import {
   recordUpdate,
   writeOwners,
 } from './managed-fields.ts';
-import { adaptToSchema, duplicateElements, mergeApplied, prune } from './merge.ts';
+import { adaptToSchema, keyProblems, mergeApplied, prune } from './merge.ts';
 import { compare, type Comparison, fieldsOf, fieldsV1OfObject } from './ownership.ts';
 import { resetFields, withinReach } from './reach.ts';
 
 export { areSoundEntries, sameButForTimes } from './managed-fields.ts';
+export { ownersAfterScale, ownersOfScale } from './scale.ts';
 
 export interface ApplyOptions {
   /** The `fieldManager` query parameter. */
@@ -55,8 +56,8 @@ const BEFORE_FIRST_APPLY = 'before-first-apply';
 
 /**
  * Applies a configuration to the live object and returns the result. `live` is undefined if the object does not exist yet. If nothing
- * changes, the result is equal to `live`. Throws ApiError: 400 for a malformed configuration, 409 for conflicts, and 422 if the field
- * manager is missing.
+ * changes, the result is equal to `live`. Throws ApiError: 400 for a malformed configuration, 409 for conflicts, 422 if the field
+ * manager is missing, and 500 if list elements lack unique keys.
  */
 export function applyServerSide(
   resource: ServedResource,
@@ -85,8 +86,7 @@ export function applyServerSide(
     ...owner,
     fields: difference(owner.fields, union(changed, removed)),
   }));
-  const object = canonical(resource, after);
-  keepStoredZeros(resource.schema, object, live ?? wanted);
+  const object = canonical(resource, after, live ?? wanted);
   updateLastApplied(object, wanted, manager);
   return { object: withEntries(object, writeOwners([now, ...left])), unknown };
 }
@@ -181,12 +181,10 @@ function readApplied(resource: ServedResource, patch: unknown, { manager }: Appl
   }
   try {
     const { unknown } = conform(resource.schema, patch);
-    const duplicates = duplicateElements({ type: 'object', ref: resource.schema }, patch).map(
-      (path) => `${pathText(path.slice(0, -1))}: duplicate entries for key ${pathText(path.slice(-1))}`,
-    );
-    if (duplicates.length > 0) {
+    const problems = keyProblems({ type: 'object', ref: resource.schema }, patch);
+    if (problems.length > 0) {
       const { name = '', namespace = '' }: Partial<ObjectMeta> = isObject(metadata) ? metadata : {};
-      throw invalidApply(resource, { name, namespace }, duplicates);
+      throw invalidApply(resource, { name, namespace }, problems);
     }
     // The values stay as they were sent, because a manager that applies `paused: false`, `args: []` or a null owns that field.
     return { object: typed(patch, resource) as KubeObject, unknown };
@@ -196,20 +194,21 @@ function readApplied(resource: ServedResource, patch: unknown, { manager }: Appl
   }
 }
 
-/** Builds the error for a configuration that does not fit its schema, with upstream's wording. */
+/** Builds the error for a configuration that does not fit its schema, with upstream's wording and status code, which is 500. */
 export function invalidApply(
-  { apiVersion, kind }: ServedResource,
+  { group, version, kind }: ServedResource,
   { namespace, name }: { readonly namespace: string; readonly name: string },
   problems: readonly string[],
 ): ApiError {
   const list = problems.length === 1 ? problems : ['errors:', ...problems.map((line) => `  ${line}`)];
-  const what = `${namespace}/${name}; ${apiVersion}, Kind=${kind}`;
-  return errors.badRequest(`failed to create typed patch object (${what}): ${list.join('\n')}`);
+  const what = `${namespace}/${name}; ${group}/${version}, Kind=${kind}`;
+  return errors.unclassified(`failed to create typed patch object (${what}): ${list.join('\n')}`);
 }
 
-/** Returns a copy of the object in canonical form, without zero values and with its required fields. */
-function canonical(resource: ServedResource, object: unknown): KubeObject {
-  const copy = conform(resource.schema, object).object;
+/** Returns a copy of the object in canonical form: with its required fields, and with the zero values that `model` has. */
+function canonical(resource: ServedResource, object: unknown, model: KubeObject): KubeObject {
+  const copy = conform(resource.schema, object, { keepsNulls: true }).object;
+  keepStoredZeros(resource.schema, copy, model);
   complete(resource.schema, copy);
   return typed(copy, resource) as KubeObject;
 }

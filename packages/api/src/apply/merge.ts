@@ -1,6 +1,6 @@
 /** The two steps of server-side apply: merge the applied fields into the live object, and remove fields that are no longer applied. */
 import type { Place } from '../schema/index.ts';
-import type { FieldSet } from './field-set.ts';
+import { type FieldSet, pathText } from './field-set.ts';
 import { declaredFields, elementOf, isAssociative, isGranular, type Part, partsOf, restOf } from './shape.ts';
 
 /**
@@ -113,13 +113,17 @@ function objectOf(entries: readonly (readonly [string, unknown])[]): unknown {
   return Object.fromEntries(entries.map(([element, value]) => [element.slice('f:'.length), value]));
 }
 
-/** Returns the paths of the elements that occur more than once in any associative list within `value`. */
-export function duplicateElements(place: Place, value: unknown): string[][] {
-  return [...(partsOf(place, value) ?? [])].flatMap(([element, part]) =>
-    isAssociative(place) && part.place !== place.items
-      ? [[element]]
-      : duplicateElements(part.place, part.value).map((path) => [element, ...path]),
-  );
+/** Returns a message for each element of an associative list within `value` that has no keys, or the same keys as another. */
+export function keyProblems(place: Place, value: unknown, path: readonly string[] = []): string[] {
+  return [...(partsOf(place, value) ?? [])].flatMap(([element, part]) => {
+    if (isAssociative(place) && element === 'k:{}')
+      return [
+        `${pathText(path)}: associative list with keys has an element that omits all key fields ${JSON.stringify(place.listMapKeys)}`,
+      ];
+    if (isAssociative(place) && part.place !== place.items)
+      return [`${pathText(path)}: duplicate entries for key ${pathText([element])}`];
+    return keyProblems(part.place, part.value, [...path, element]);
+  });
 }
 
 /** Adapts a stored field set to the current schema: whoever owned a part of a value that has become atomic now owns all of it. */

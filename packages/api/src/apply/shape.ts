@@ -47,13 +47,12 @@ export function partsOf(place: Place, value: unknown): Parts | undefined {
 export function isGranular(place: Place, value: unknown): boolean {
   if (typeof value !== 'object') return false;
   if (place.type === 'array') return isAssociative(place) && !isObject(value);
-  const hasFields = place.type === 'object' || place.type === 'map' || place.type === 'any';
+  const hasFields = place.type === 'object' || place.type === 'map';
   return hasFields && !Array.isArray(value) && !isAtomic(place, definitionAt(place));
 }
 
 /** Returns the schema type of a map's values, or of the fields that an object's schema allows without declaring them. */
 export function restOf(place: Place): Field | undefined {
-  if (place.type === 'any') return place;
   return place.type === 'map' ? place.items : definitionAt(place)?.rest;
 }
 

@@ -6,7 +6,7 @@ import { parseYaml } from '../codec/yaml.ts';
 import { errors } from '../errors.ts';
 import { rulesOf } from '../kinds/index.ts';
 import { parseGroupVersion } from '../meta.ts';
-import { DecodeError, isObject } from '../schema/index.ts';
+import { asSerialized, DecodeError, isObject } from '../schema/index.ts';
 import { kindFor, type ServedResource } from '../scheme.ts';
 import { jsonPatch } from './json-patch.ts';
 import { mergePatch } from './merge-patch.ts';
@@ -97,7 +97,9 @@ function refuseOtherKind(resource: ServedResource, patched: unknown, text: strin
 
 function patchedValue(resource: ServedResource, object: object, { kind, value }: Patch): unknown {
   // Go clients send null for a patch without changes.
-  if (kind === 'json') return jsonPatch(object, value ?? []);
+  // A JSON patch may refer to fields that only Go serializes, as in `/spec/containers/0/resources/limits`.
+  if (kind === 'json')
+    return jsonPatch(asSerialized({ type: 'object', ref: resource.schema }, object) as object, value ?? []);
   if (kind === 'strategic' && rulesOf(resource).hasMergeKeys === false) {
     throw errors.unsupportedMediaType(PATCH_TYPES.filter((type) => KIND_OF_TYPE.get(type) !== 'strategic'));
   }

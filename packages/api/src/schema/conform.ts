@@ -19,9 +19,13 @@ const STRICT_ERRORS_MAX = 100;
 
 /**
  * Decodes a value according to the named definition. Throws DecodeError if a field has the wrong type. With `keepsZeros`, zero values such
- * as `false` and `[]` are preserved, although Go would omit them.
+ * as `false` and `[]` are preserved, although Go would omit them. With `keepsNulls`, a custom resource keeps the nulls that its schema does not allow.
  */
-export function conform(definitionName: string, value: unknown, { keepsZeros = false } = {}): Conformed {
+export function conform(
+  definitionName: string,
+  value: unknown,
+  { keepsZeros = false, keepsNulls = false } = {},
+): Conformed {
   const walk: Walk = { path: [], unknown: [], keepsZeros };
   const definition = definitionOf(definitionName);
   if (!isObject(value)) {
@@ -29,7 +33,7 @@ export function conform(definitionName: string, value: unknown, { keepsZeros = f
       `json: cannot unmarshal ${jsonKindOf(value)} into Go value of type ${goStructOf(definition)}`,
     );
   }
-  if (definition.conform !== undefined) return definition.conform(value);
+  if (definition.conform !== undefined) return definition.conform(value, { keepsNulls });
   const object = conformObject(definition, value, walk);
   assert(!Object.hasOwn(object, '__proto__'), 'API-1');
   return { object, unknown: walk.unknown };

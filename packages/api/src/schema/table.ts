@@ -68,7 +68,10 @@ export interface Definition {
   /** For custom resources that preserve unknown fields: the type of fields that are not declared. */
   readonly rest?: Field | undefined;
   /** For custom resources: converts an object to its canonical form by the resource's own schema. */
-  readonly conform?: (object: Readonly<Record<string, unknown>>) => Conformed;
+  readonly conform?: (
+    object: Readonly<Record<string, unknown>>,
+    options?: { readonly keepsNulls?: boolean },
+  ) => Conformed;
   /** For custom resources: the schema in OpenAPI documents, and the definitions to which it refers. */
   readonly openapi?: () => { readonly schema: Record<string, unknown>; readonly uses: readonly string[] };
 }

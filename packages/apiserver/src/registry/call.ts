@@ -13,11 +13,6 @@ export interface Call {
   readonly subresource: ServedSubresource | undefined;
   readonly user: User;
   readonly query: URLSearchParams;
-  /**
-   * The subresource to record in managed fields, if it differs from `subresource`. For example, a `scale` request is handled as a write to
-   * the parent object, but is still recorded as `scale`.
-   */
-  readonly ownedThrough?: string;
   /** The texts for the response's `Warning` headers. Handlers may add more. */
   readonly warnings: Set<string>;
   /** The annotations of the request's audit event. Admission plugins may add more. */

@@ -43,7 +43,7 @@ export function showManagers(
 }
 
 export function trackingOf(call: Call, clock: Clock): Omit<ApplyOptions, 'force'> {
-  const subresource = call.ownedThrough ?? call.subresource?.name ?? '';
+  const subresource = call.subresource?.name ?? '';
   return { manager: fieldManagerOf(call), subresource, nowText: rfc3339(clock.now()) };
 }
 

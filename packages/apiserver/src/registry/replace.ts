@@ -1,4 +1,4 @@
-import { errors, type KubeObject, semanticEqual } from '@kubelab/api';
+import { errors, invalid, type KubeObject, semanticEqual } from '@kubelab/api';
 import {
   applyDefaults,
   copyJson,
@@ -165,9 +165,11 @@ function checkPreconditions(call: Call, object: KubeObject, current: CacheEntry)
     // conflict.
     throw Number(resourceVersion) < current.revision ? settled(refusal) : refusal;
   }
-  // A different uid means that the name now belongs to another object. kubelab reports this as a Conflict even for a patch, where upstream
-  // returns 422.
+  // A different uid means that the name now belongs to another object. In a patch, upstream reports that as a change of the field.
+  // kubelab's own components get a Conflict in both cases.
   if (uid && uid !== current.object.metadata.uid) {
+    if (info.verb === 'patch' && call.request.omitsManagedFields !== true)
+      throw errors.invalid(resource, info.name, [invalid('metadata.uid', uid, 'field is immutable')]);
     const why = `Precondition failed: UID in precondition: ${uid}, UID in object meta: ${current.object.metadata.uid}`;
     throw errors.conflict(resource, info.name, why);
   }

@@ -11,9 +11,12 @@ import {
   applyPatch,
   applyServerSide,
   invalidPatch,
+  ownersAfterScale,
+  ownersOfScale,
   scalePrinter,
   type ScaleRules,
   type ServedResource,
+  trackUpdate,
 } from '@kubelab/api/server';
 import type { CacheEntry } from '../cache/entry.ts';
 import type { Outcome } from '../core/messages.ts';
@@ -23,6 +26,7 @@ import type { Call } from '../registry/call.ts';
 import { checkPlace } from '../registry/create.ts';
 import { checkName } from '../registry/identity.ts';
 import { served } from '../registry/lookup.ts';
+import { trackingOf, withManagedFields } from '../registry/ownership.ts';
 import { getObject } from '../registry/read.ts';
 import type { Registry } from '../registry/registry.ts';
 import { replace } from '../registry/replace.ts';
@@ -43,43 +47,36 @@ export async function getScale(call: Call, { objects }: Registry): Promise<Outco
 
 export async function putScale(call: Call, registry: Registry): Promise<Outcome> {
   const scale = await bodyAs<Scale & KubeObject>(call, 'Scale');
-  return rescale(call, registry, () => scale);
+  return rescale(call, registry, (current) => tracked(call, registry, current, structuredClone(scale)));
 }
 
 export async function patchScale(call: Call, registry: Registry): Promise<Outcome> {
   const patch = await patchOfBody(call);
-  if (patch.kind === 'apply') return applyScale(call, registry, patch.value);
+  if (patch.kind === 'apply') {
+    const options = applyOptions(call, registry);
+    return rescale(call, registry, (current) => {
+      const scale = withMetadata(applyServerSide(scaleResource(), current, patch.value, options).object);
+      scale.metadata.name ||= call.info.name;
+      return scale as Scale & KubeObject;
+    });
+  }
   return rescale(call, registry, (current) => {
     const decoded = applyPatch(scaleResource(), current, patch);
     checkUnknown(call, decoded, (why) => invalidPatch(patch.text, why));
-    return decoded.object as Scale & KubeObject;
+    return tracked(call, registry, current, decoded.object as Scale & KubeObject);
   });
 }
 
-/** Handles server-side apply of a Scale by applying a parent object that sets only the replica count. */
-async function applyScale(call: Call, registry: Registry, patch: unknown): Promise<Outcome> {
-  const { apiVersion, kind, spec } = (patch ?? {}) as Partial<Scale & KubeObject>;
-  if (apiVersion !== 'autoscaling/v1' || kind !== 'Scale') {
-    const got = `${String(apiVersion)}, Kind=${String(kind)}`;
-    throw errors.badRequest(`invalid object type: want autoscaling/v1, Kind=Scale, got ${got}`);
-  }
-  checkReplicas(call, spec?.replicas ?? 0);
-  const { resource, info } = call;
-  const wanted: KubeObject = {
-    apiVersion: resource.apiVersion,
-    kind: resource.kind,
-    metadata: { name: info.name } as KubeObject['metadata'],
-  };
-  if (spec?.replicas !== undefined) scaleRulesOf(resource).write(wanted, spec.replicas);
-  const main: Call = { ...call, subresource: undefined, ownedThrough: 'scale' };
-  const options = applyOptions(main, registry);
-  const { entry } = await replace(
-    main,
-    withScaleAdmission(registry, resource),
-    (_, current) => applyServerSide(resource, current.whole(), wanted, options).object,
-    'applied',
-  );
-  return answer(entry, resource);
+/** Returns the updated Scale with its managed fields. Those that the client sent are ignored. */
+function tracked(
+  call: Call,
+  { objects }: Registry,
+  current: Scale,
+  scale: Scale & KubeObject,
+): Scale & KubeObject {
+  const updated = withManagedFields(withMetadata(scale), []);
+  return trackUpdate(scaleResource(), current, updated, trackingOf(call, objects.clock)) as Scale &
+    KubeObject;
 }
 
 /** Returns a registry whose admission webhooks and policies receive the Scale instead of the parent object. */
@@ -97,28 +94,35 @@ function checkReplicas({ info }: Call, replicas: number): void {
   throw errors.invalid({ group: 'autoscaling', kind: 'Scale' }, info.name, [problem]);
 }
 
-/** Writes the replicas of the new Scale to the object, as an update of its spec. */
+/** Writes the replicas of the new Scale to the object, as an update of its spec. `make` returns the Scale with its managed fields. */
 async function rescale(
   call: Call,
   registry: Registry,
   make: (current: Scale) => Scale & KubeObject,
 ): Promise<Outcome> {
   // The write is treated as an update of the parent object, so all of that object's rules apply.
-  const main: Call = { ...call, subresource: undefined, ownedThrough: 'scale' };
-  const { entry } = await replace(main, withScaleAdmission(registry, call.resource), (old) => {
-    const object = structuredClone(old);
-    const before = scaleOf(object, call.resource);
-    const scale = make(structuredClone(before));
-    checkPlace(call, withMetadata(scale));
-    checkName(call, scale.metadata?.name);
-    const { replicas = 0 } = scale.spec ?? {};
-    checkReplicas(call, replicas);
-    object.metadata.resourceVersion = scale.metadata?.resourceVersion || old.metadata.resourceVersion;
-    if (scale.metadata?.uid) object.metadata.uid = scale.metadata.uid;
-    if (!semanticEqual(before.spec?.replicas ?? 0, replicas))
-      scaleRulesOf(call.resource).write(object, replicas);
-    return object;
-  });
+  const main: Call = { ...call, subresource: undefined };
+  const { entry } = await replace(
+    main,
+    withScaleAdmission(registry, call.resource),
+    (old, current) => {
+      const object = structuredClone(old);
+      const before = scaleOf(object, call.resource);
+      const owners = current.owners();
+      before.metadata.managedFields = ownersOfScale(call.resource, owners);
+      const scale = make(structuredClone(before));
+      checkPlace(call, withMetadata(scale));
+      checkName(call, scale.metadata?.name);
+      const { replicas = 0 } = scale.spec ?? {};
+      checkReplicas(call, replicas);
+      object.metadata.resourceVersion = scale.metadata?.resourceVersion || old.metadata.resourceVersion;
+      if (scale.metadata?.uid) object.metadata.uid = scale.metadata.uid;
+      if (!semanticEqual(before.spec?.replicas ?? 0, replicas))
+        scaleRulesOf(call.resource).write(object, replicas);
+      return withManagedFields(object, ownersAfterScale(call.resource, owners, scale.metadata.managedFields));
+    },
+    'applied',
+  );
   return answer(entry, call.resource);
 }
 

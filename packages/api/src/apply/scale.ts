@@ -1,0 +1,50 @@
+/** Translates field ownership between an object and its Scale, which only has the replica count. */
+import type { ManagedFieldsEntry } from '../generated/types.ts';
+import type { KubeObject } from '../meta.ts';
+import type { ServedResource } from '../scheme.ts';
+import { difference, type FieldSet, fromFieldsV1, intersection, isEmpty } from './field-set.ts';
+import { type Owner, readOwners, writeOwners } from './managed-fields.ts';
+import { fieldsOf } from './ownership.ts';
+
+type Entries = readonly ManagedFieldsEntry[] | undefined;
+
+const IN_SCALE = fromFieldsV1({ 'f:spec': { 'f:replicas': {} } });
+
+function replicasOf({ rules, schema }: ServedResource): FieldSet {
+  const object = { spec: {} } as KubeObject & { spec: object };
+  rules.scale?.write(object, 1);
+  return fieldsOf(schema, object);
+}
+
+const owns = ({ fields }: Owner, field: FieldSet) => !isEmpty(intersection(fields, field));
+const nameOf = ({ manager, operation, subresource }: Owner) =>
+  JSON.stringify([manager, operation, subresource]);
+
+/** Returns the managed fields of an object's Scale: one entry for each manager of the replica count. */
+export function ownersOfScale(resource: ServedResource, entries: Entries): ManagedFieldsEntry[] {
+  const replicas = replicasOf(resource);
+  const owners = readOwners(entries).filter((owner) => owns(owner, replicas));
+  return writeOwners(owners.map((owner) => ({ ...owner, apiVersion: 'autoscaling/v1', fields: IN_SCALE })));
+}
+
+/** Returns an object's managed fields after a write to its Scale, which has left `ofScale` as the managers of the replica count. */
+export function ownersAfterScale(
+  resource: ServedResource,
+  entries: Entries,
+  ofScale: Entries,
+): ManagedFieldsEntry[] {
+  const replicas = replicasOf(resource);
+  const now = readOwners(ofScale).filter((owner) => owns(owner, IN_SCALE));
+  const added = new Map(now.map((owner) => [nameOf(owner), owner]));
+  const before = readOwners(entries).map((owner) =>
+    !owns(owner, replicas) || added.delete(nameOf(owner))
+      ? owner
+      : { ...owner, fields: difference(owner.fields, replicas) },
+  );
+  const { apiVersion } = resource;
+  // As in upstream, a new entry for the scale subresource has no time.
+  return writeOwners([
+    ...before,
+    ...added.values().map((owner) => ({ ...owner, apiVersion, time: undefined, fields: replicas })),
+  ]);
+}
