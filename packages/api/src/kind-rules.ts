@@ -39,8 +39,8 @@ export interface KindRules<T extends KubeObject = KubeObject> {
   desiredState?(object: T): unknown;
   /** Returns the initial status of a new object, which replaces any status that the client sent. Default: `{}`. */
   firstStatus?(object: T): unknown;
-  /** Sets `timeAdded` on taints that lack it. */
-  stampTaints?(object: T, now: string, old: T | undefined): void;
+  /** Sets timestamps that the client left out, such as a taint's `timeAdded`. Runs on every write, including those to subresources. */
+  stampTimes?(object: T, now: string, old: T | undefined): void;
   prepareForCreate?(object: T): void;
   /** Prepares the object for an update of the main resource, as opposed to a subresource. */
   prepareForUpdate?(object: T, old: T): void;

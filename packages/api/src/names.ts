@@ -5,6 +5,8 @@
 
 const DNS1123_LABEL = '[a-z0-9]([-a-z0-9]*[a-z0-9])?';
 const DNS1123_SUBDOMAIN = `${DNS1123_LABEL}(\\.${DNS1123_LABEL})*`;
+const SEARCH_LABEL = '_?[a-z0-9]([-_a-z0-9]*[a-z0-9])?';
+const SEARCH_DOMAIN = `${SEARCH_LABEL}(\\.${SEARCH_LABEL})*`;
 const DNS1035_LABEL = '[a-z]([-a-z0-9]*[a-z0-9])?';
 const QUALIFIED_NAME = '([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]';
 const LABEL_VALUE = `(${QUALIFIED_NAME})?`;
@@ -14,6 +16,7 @@ const CONFIG_KEY = '[-._a-zA-Z0-9]+';
 const whole = (source: string) => new RegExp(`^(?:${source})$`);
 const RE_LABEL = whole(DNS1123_LABEL);
 const RE_SUBDOMAIN = whole(DNS1123_SUBDOMAIN);
+const RE_SEARCH_DOMAIN = whole(SEARCH_DOMAIN);
 const RE_1035 = whole(DNS1035_LABEL);
 const RE_QUALIFIED = whole(QUALIFIED_NAME);
 const RE_LABEL_VALUE = whole(LABEL_VALUE);
@@ -24,8 +27,9 @@ const RE_CONFIG_KEY = whole(CONFIG_KEY);
 export const LABEL_CHARACTERS_MAX = 63;
 export const SUBDOMAIN_CHARACTERS_MAX = 253;
 
-function tooLong(max: number): string {
-  return `must be no more than ${max} ${max === 1 ? 'byte' : 'bytes'}`;
+/** As in upstream, the limits of label keys and values are stated in bytes, and those of other names in characters. */
+function tooLong(max: number, unit = 'characters'): string {
+  return `must be no more than ${max} ${unit}`;
 }
 
 /** Builds an error message from a description, examples and the regular expression, like upstream's `RegexError`. */
@@ -46,8 +50,14 @@ const DNS1035_SENTENCE =
   'start with an alphabetic character, and end with an alphanumeric character';
 
 /** Checks the length and format of a name. `wrongForm` builds the message, and is only called if the format is wrong. */
-function formatErrors(text: string, lengthMax: number, form: RegExp, wrongForm: () => string): string[] {
-  const found = text.length > lengthMax ? [tooLong(lengthMax)] : [];
+function formatErrors(
+  text: string,
+  lengthMax: number,
+  form: RegExp,
+  wrongForm: () => string,
+  unit?: string,
+): string[] {
+  const found = text.length > lengthMax ? [tooLong(lengthMax, unit)] : [];
   return form.test(text) ? found : [...found, wrongForm()];
 }
 
@@ -61,8 +71,19 @@ export function dns1123LabelErrors(text: string): string[] {
 }
 
 export function dns1123SubdomainErrors(text: string): string[] {
+  return subdomainErrors(text);
+}
+
+function subdomainErrors(text: string, unit?: string): string[] {
   const wrongForm = () => regexError(SUBDOMAIN_SENTENCE, DNS1123_SUBDOMAIN, 'example.com');
-  return formatErrors(text, SUBDOMAIN_CHARACTERS_MAX, RE_SUBDOMAIN, wrongForm);
+  return formatErrors(text, SUBDOMAIN_CHARACTERS_MAX, RE_SUBDOMAIN, wrongForm, unit);
+}
+
+/** Validates a DNS search domain, which may also contain underscores. */
+export function searchDomainErrors(text: string): string[] {
+  const sentence = SUBDOMAIN_SENTENCE.replace("'-'", "'_', '-'");
+  const wrongForm = () => regexError(sentence, SEARCH_DOMAIN, 'example.com');
+  return formatErrors(text, SUBDOMAIN_CHARACTERS_MAX, RE_SEARCH_DOMAIN, wrongForm);
 }
 
 export function dns1035LabelErrors(text: string): string[] {
@@ -86,7 +107,7 @@ export function qualifiedNameErrors(text: string): string[] {
   if (parts.length > 2) {
     const why = regexError(sentence, QUALIFIED_NAME, 'MyName', 'my.name', '123-abc');
     return [
-      `a qualified name ${why} with an optional DNS subdomain prefix and '/' (e.g. 'example.com/MyName')`,
+      `a valid label key ${why} with an optional DNS subdomain prefix and '/' (e.g. 'example.com/MyName')`,
     ];
   }
   const found: string[] = [];
@@ -94,10 +115,11 @@ export function qualifiedNameErrors(text: string): string[] {
   if (parts.length === 2) {
     const prefix = parts[0] ?? '';
     if (prefix === '') found.push('prefix part must be non-empty');
-    else found.push(...dns1123SubdomainErrors(prefix).map((why) => `prefix part ${why}`));
+    else found.push(...subdomainErrors(prefix, 'bytes').map((why) => `prefix part ${why}`));
   }
   if (name === '') found.push('name part must be non-empty');
-  else if (name.length > LABEL_CHARACTERS_MAX) found.push(`name part ${tooLong(LABEL_CHARACTERS_MAX)}`);
+  else if (name.length > LABEL_CHARACTERS_MAX)
+    found.push(`name part ${tooLong(LABEL_CHARACTERS_MAX, 'bytes')}`);
   if (!RE_QUALIFIED.test(name)) {
     found.push(`name part ${regexError(sentence, QUALIFIED_NAME, 'MyName', 'my.name', '123-abc')}`);
   }
@@ -111,7 +133,7 @@ export function labelValueErrors(text: string): string[] {
     "a valid label must be an empty string or consist of alphanumeric characters, '-', '_' or '.', " +
     'and must start and end with an alphanumeric character';
   const wrongForm = () => regexError(sentence, LABEL_VALUE, 'MyValue', 'my_value', '12345');
-  return formatErrors(text, LABEL_CHARACTERS_MAX, RE_LABEL_VALUE, wrongForm);
+  return formatErrors(text, LABEL_CHARACTERS_MAX, RE_LABEL_VALUE, wrongForm, 'bytes');
 }
 
 /** Validates a key that becomes a shell variable, using the strict rules of upstream's `IsEnvVarName`. */

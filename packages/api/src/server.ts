@@ -27,6 +27,7 @@ export * from './patch/index.ts';
 export * from './discovery/index.ts';
 export * from './openapi/index.ts';
 export * from './steps/prepare.ts';
+export { stampTimes as stampTaints } from './steps/prepare.ts';
 export * from './steps/validate.ts';
 export * from './steps/delete.ts';
 export * from './steps/table.ts';

@@ -18,7 +18,10 @@ test('a node can have one pod CIDR per IP family', () => {
     problems(NODES, node('10.1.0.0/24', '10.2.0.0/24')),
     /no more than one CIDR for each IP family$/,
   );
-  assert.match(problems(NODES, node('10.1.0.0/24', '10.1.0.0/24')), /podCIDRs\[1\]: Duplicate value/);
+  assert.match(
+    problems(NODES, node('10.1.0.0/24', '10.1.0.0/24')),
+    /no more than one CIDR for each IP family/,
+  );
   assert.match(
     problems(NODES, node('10.2.0.0/24'), node('10.1.0.0/24')),
     /may not change podCIDR except from/,
@@ -31,7 +34,7 @@ test('a kubelet config source must name a ConfigMap key', () => {
   assert.equal(source(map), '');
   assert.match(source(), /^spec\.configSource: .*exactly one reference subfield must be non-nil$/);
   assert.match(source({ ...map, uid: 'u' }), /configMap\.uid: Forbidden: uid must not be set in spec$/);
-  assert.match(source({ ...map, name: '' }), /configMap\.name: Required value: name must be set$/);
+  assert.match(source({ ...map, name: '' }), /configMap\.name: Required value$/);
   const used = { status: { config: { active: { configMap: map } } } };
   assert.match(problems(NODES, used, {}), /status\.config\.active\.configMap\.uid: Required value/);
 });

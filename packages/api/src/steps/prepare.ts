@@ -36,7 +36,7 @@ export function prepareForCreate(rt: StrategyResource, object: WithStatus): void
   if (areReleased(rules) && rules.prepareForCreate !== undefined) return rules.prepareForCreate(object);
   if (rules.desiredState !== undefined) metadata.generation = 1;
   if (rt.hasStatus) object.status = rules.firstStatus?.(object) ?? {};
-  rules.stampTaints?.(object, metadata.creationTimestamp, undefined);
+  rules.stampTimes?.(object, metadata.creationTimestamp, undefined);
   rules.prepareForCreate?.(object);
 }
 
@@ -100,16 +100,16 @@ function setOrDelete<T extends object, K extends keyof T>(target: T, key: K, val
 }
 
 /**
- * Sets `timeAdded` on taints that lack it. `prepareForCreate` does this for new objects. For updates, the caller passes the server's
+ * Sets timestamps that the client left out. `prepareForCreate` does this for new objects. For updates, the caller passes the server's
  * current time as `now`.
  */
-export function stampTaints(
+export function stampTimes(
   rt: NamedResource & WithRules,
   object: KubeObject,
   now: string,
   old?: KubeObject,
 ): void {
-  rulesOf(rt).stampTaints?.(object, now, old);
+  rulesOf(rt).stampTimes?.(object, now, old);
 }
 
 export function allowsCreateOnUpdate(rt: NamedResource & WithRules): boolean {

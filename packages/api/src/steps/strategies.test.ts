@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { isStatus } from '../errors.ts';
-import type { EndpointSlice, Pod, Service, ServiceAccount, ServiceSpec } from '../generated/types.ts';
+import type { EndpointSlice, Node, Pod, Service, ServiceAccount, ServiceSpec } from '../generated/types.ts';
 import type { KubeObject } from '../meta.ts';
 import { gracePeriodOf, isReadyToRemove, planDeletion } from './delete.ts';
 import { prepareForCreate, prepareForUpdate } from './prepare.ts';
@@ -262,9 +262,9 @@ test('deprecated fields are dropped, unless the stored object already has them',
   const node = object({ spec: { configSource: {} }, status: { config: {}, phase: 'Running' } });
   const before = structuredClone(node);
   prepareForUpdate(nodes, node, before, 'status');
-  assert.deepEqual(node.status, { config: {}, phase: 'Running' });
+  assert.partialDeepStrictEqual(node.status, { config: {}, phase: 'Running' });
   prepareForCreate(nodes, node);
-  assert.deepEqual([node.spec, node.status], [{}, { phase: 'Running' }]);
+  assert.deepEqual([node.spec, (node as Node).status?.config], [{}, undefined]);
 });
 
 test("a ServiceAccount's secret references are stripped of every field except the name", () => {

@@ -5,7 +5,7 @@
  *   VAL-1  validation never changes the object
  */
 import type { NamedResource } from '../errors.ts';
-import { type FieldError, required } from '../field-errors.ts';
+import { type FieldError, required, withoutRatcheted } from '../field-errors.ts';
 import type { ValidationOptions, WithRules } from '../kind-rules.ts';
 import { rulesOf } from '../kinds/index.ts';
 import type { Errors } from '../kinds/shared/checks.ts';
@@ -33,6 +33,23 @@ export function validate(
   old?: KubeObject,
   subresource?: string,
   options: ValidationOptions = {},
+): FieldError[] {
+  const found = errorsOf(rt, object, old, subresource, options);
+  if (old === undefined) return found;
+  // The stored object is judged as a new one, or for a status write, as an update that changes nothing.
+  return withoutRatcheted(found, () =>
+    isReport(subresource)
+      ? errorsOf(rt, old, old, subresource, options)
+      : errorsOf(rt, old, undefined, undefined, options),
+  );
+}
+
+function errorsOf(
+  rt: ValidatedResource,
+  object: KubeObject & { readonly spec?: unknown },
+  old: KubeObject | undefined,
+  subresource: string | undefined,
+  options: ValidationOptions,
 ): FieldError[] {
   const rules = rulesOf(rt);
   const ofMetadata = [...validateMetadata(rt, object, old, options)];

@@ -360,7 +360,7 @@ test('metadata is checked for every kind', () => {
     [
       'serviceaccounts',
       { ownerReferences: [{ apiVersion: 'v1', kind: 'Pod', name: 'p', uid: '' }] },
-      ['metadata.ownerReferences[0].uid: Invalid value: "": uid must not be empty'],
+      ['metadata.ownerReferences.uid: Invalid value: "": must not be empty'],
     ],
   ];
   const fieldsOf = (resource: Resource) => GOOD.find(([name]) => name === resource)?.[1] ?? {};

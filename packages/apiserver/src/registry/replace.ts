@@ -6,7 +6,7 @@ import {
   keepStoredZeros,
   prepareForUpdate,
   sameButForTimes,
-  stampTaints,
+  stampTimes,
 } from '@kubelab/api/server';
 import { rfc3339 } from '@kubelab/component-base';
 import { CacheEntry, encodeForStore } from '../cache/entry.ts';
@@ -131,8 +131,7 @@ async function decide(
   // generation.
   registry.gated.dropDisabled(resource, object, old);
   prepareForUpdate(resource, object, copyJson(old), call.subresource?.name);
-  if (call.subresource === undefined)
-    stampTaints(resource, object, rfc3339(registry.objects.clock.now()), old);
+  stampTimes(resource, object, rfc3339(registry.objects.clock.now()), old);
   const relatedKeys = allocate(object);
   refuseInvalid(registry, attributes, object);
   addWarnings(call, registry, object, old);

@@ -1,6 +1,7 @@
 import { hostPort } from '@kubelab/component-base/ip';
 import { required, validateEach, withPaths } from '../../field-errors.ts';
 import type { EndpointAddress, Endpoints } from '../../generated/types.ts';
+import { semanticEqual } from '../../helpers/semantic-equal.ts';
 import type { KindRules } from '../../kind-rules.ts';
 import { ipAddress, ipWarnings, reachableIp } from '../shared/addresses.ts';
 import {
@@ -33,7 +34,8 @@ function defaultEndpoints(endpoints: Endpoints): void {
     for (const port of subset.ports ?? []) port.protocol ||= 'TCP';
 }
 
-function* validateEndpoints({ subsets }: Endpoints): Errors {
+function* validateEndpoints({ subsets }: Endpoints, old?: Endpoints): Errors {
+  if (semanticEqual(subsets, old?.subsets)) return;
   for (const [{ addresses = [], notReadyAddresses = [], ports = [] }, at] of withPaths(subsets, 'subsets')) {
     if (addresses.length + notReadyAddresses.length === 0) {
       yield required(at, 'must specify `addresses` or `notReadyAddresses`');

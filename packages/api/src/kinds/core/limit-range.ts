@@ -14,6 +14,7 @@ import {
 export const limitRangeRules: KindRules<LimitRange> = {
   allowsCreateOnUpdate: true,
   applyDefaults: defaultLimitRange,
+  prepareForCreate: ({ metadata }) => void (metadata.name ||= metadata.uid),
   validate: validateLimitRange,
 };
 

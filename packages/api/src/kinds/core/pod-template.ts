@@ -6,7 +6,7 @@ import { defaultPodTemplate } from '../shared/pod-template/defaults.ts';
 import { validatePodTemplateSpec } from '../shared/pod-template/spec.ts';
 import { podWarnings } from '../shared/pod-template/warnings.ts';
 import { columns, containerCells, labelsText } from '../shared/table.ts';
-import { onCreate } from '../shared/warnings.ts';
+import { onNewSpec } from '../shared/warnings.ts';
 
 // #region example-kind
 export const podTemplateRules: KindRules<PodTemplate> = {
@@ -14,7 +14,7 @@ export const podTemplateRules: KindRules<PodTemplate> = {
   applyDefaults: ({ template }) => defaultPodTemplate(template),
   desiredState: ({ template }) => template,
   validate: validatePodTemplate,
-  warnings: onCreate(({ template }) => podWarnings(template, 'template.')),
+  warnings: onNewSpec(({ template }) => podWarnings(template, 'template.')),
   deletion: { answersWithObject: true },
   printer: {
     columns: columns('Name', 'Containers', 'Images', 'Pod Labels'),

@@ -1,8 +1,9 @@
-import { required } from '../../field-errors.ts';
+import { ratcheted, required } from '../../field-errors.ts';
 import type { ReplicationController } from '../../generated/types.ts';
 import type { KindRules } from '../../kind-rules.ts';
 import { replicaFields } from '../apps/replica-set/fields.ts';
 import { type Errors, nonNegative } from '../shared/checks.ts';
+import { validateLabels } from '../shared/labels.ts';
 import { defaultPodTemplate } from '../shared/pod-template/defaults.ts';
 import { byPlainName } from '../shared/quota.ts';
 import { labelsText } from '../shared/table.ts';
@@ -48,6 +49,7 @@ function isEmpty(map: Record<string, string> | undefined): boolean {
 function* validateReplicationController({ spec }: ReplicationController): Errors {
   yield* nonNegative('spec.minReadySeconds', spec.minReadySeconds);
   if (isEmpty(spec.selector)) yield required('spec.selector');
+  yield* ratcheted(validateLabels(spec.selector, 'spec.selector'));
   yield* nonNegative('spec.replicas', spec.replicas);
   const selector = { matchLabels: spec.selector };
   yield* validateLongRunningTemplate(

@@ -6,6 +6,7 @@ import type {
 } from '../../generated/types.ts';
 import { ownValue } from '../../helpers/own-value.ts';
 import type { KindRules } from '../../kind-rules.ts';
+import { compareQuantities } from '../../quantity.ts';
 import type { Errors } from '../shared/checks.ts';
 import { byPlainName } from '../shared/quota.ts';
 import {
@@ -15,6 +16,7 @@ import {
   validateQuotaName,
 } from '../shared/resources.ts';
 import { withNameAndAge } from '../shared/table.ts';
+import { onCreate } from '../shared/warnings.ts';
 
 /**
  * The rules for ResourceQuota objects. How much quota an object uses is not defined here, but in the `quota` field of its own kind's rules.
@@ -23,6 +25,7 @@ export const resourceQuotaRules: KindRules<ResourceQuota> = {
   applyDefaults: defaultResourceQuota,
   validate: validateResourceQuota,
   validateStatus: validateQuotaStatus,
+  warnings: onCreate(quotaWarnings),
   deletion: { answersWithObject: true },
   quota: byPlainName,
   printer: withNameAndAge(['Name', 'Request', 'Limit', 'Age'], ({ status }) => {
@@ -136,5 +139,15 @@ function* validateQuotaStatus({ status }: ResourceQuota): Errors {
       yield* validateQuotaName(name, at);
       yield* validateAmount(name, amount, at);
     }
+  }
+}
+
+function* quotaWarnings({ spec: { hard = {} } }: ResourceQuota): Iterable<string> {
+  for (const resource of ['cpu', 'memory', 'ephemeral-storage']) {
+    const isPlain = hard[`requests.${resource}`] === undefined && COMPUTE.test(resource);
+    const name = isPlain ? resource : `requests.${resource}`;
+    const [request, limit] = [hard[name], hard[`limits.${resource}`]];
+    if (request !== undefined && limit !== undefined && compareQuantities(request, limit) > 0)
+      yield `ResourceQuota ${name} (${request}) should be less than limits.${resource} (${limit})`;
   }
 }

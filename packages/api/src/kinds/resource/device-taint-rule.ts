@@ -10,7 +10,7 @@ const CONDITIONS_MAX = 8;
 
 export const deviceTaintRuleRules: KindRules<DeviceTaintRule> = {
   desiredState: ({ spec }) => spec,
-  stampTaints: stampTaint,
+  stampTimes: stampTaint,
   deletion: { answersWithObject: true },
   statusIgnores: CLIENT_METADATA,
   validate: validateDeviceTaintRule,

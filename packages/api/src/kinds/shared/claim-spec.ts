@@ -10,11 +10,6 @@ export function defaultClaimSpec(spec: PersistentVolumeClaimSpec): void {
   spec.resources ??= {};
   canonicalizeResources(spec.resources.limits);
   canonicalizeResources(spec.resources.requests);
-  // `dataSource` and `dataSourceRef` name the same source, so each defaults to the other. The older field, `dataSource`, supports fewer
-  // kinds of source.
-  if (spec.dataSource !== undefined) spec.dataSourceRef ??= { ...spec.dataSource };
-  else if (spec.dataSourceRef !== undefined && !spec.dataSourceRef.namespace)
-    spec.dataSource = { ...spec.dataSourceRef };
 }
 
 const ACCESS_MODES = ['ReadOnlyMany', 'ReadWriteMany', 'ReadWriteOnce', 'ReadWriteOncePod'];

@@ -1,5 +1,5 @@
 /** Validates labels, annotations and label selectors (`apimachinery/pkg/apis/meta/v1/validation`). */
-import { forbidden, invalid, required, tooLong, withPaths } from '../../field-errors.ts';
+import { forbidden, invalid, ratcheted, required, tooLong, withPaths } from '../../field-errors.ts';
 import type { LabelSelector } from '../../generated/types.ts';
 import { labelValueErrors, qualifiedNameErrors } from '../../names.ts';
 import { because, type Errors } from './checks.ts';
@@ -34,7 +34,7 @@ export function* validateLabelSelector(selector: LabelSelector | undefined, path
     yield* validateOperator(operator, values.length, at);
     yield* because(`${at}.key`, key ?? '', qualifiedNameErrors(key ?? ''));
     for (const [i, value] of values.entries())
-      yield* because(`${at}.values[${i}]`, value, labelValueErrors(value));
+      yield* ratcheted(because(`${at}.values[${i}]`, value, labelValueErrors(value)));
   }
 }
 

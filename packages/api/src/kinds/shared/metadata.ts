@@ -1,5 +1,5 @@
 /** Validates metadata: names, labels, owners, finalizers, and fields that may not change. */
-import { type FieldError, forbidden, invalid, required, withPaths } from '../../field-errors.ts';
+import { type FieldError, forbidden, invalid, ratcheted, required } from '../../field-errors.ts';
 import type { ObjectMeta, OwnerReference } from '../../generated/types.ts';
 import type { KubeObject } from '../../meta.ts';
 import { dns1123LabelErrors, qualifiedNameErrors } from '../../names.ts';
@@ -20,7 +20,7 @@ const STANDARD_FINALIZERS = new Set(['kubernetes', 'orphan', 'foregroundDeletion
 export function* validateObjectMeta(meta: ObjectMeta, rules: MetaRules): Errors {
   if (meta.generateName) {
     // A trailing dash is allowed here, because the generated suffix follows.
-    const base = meta.generateName.replace(/-$/, 'a');
+    const base = meta.generateName.replace(/.-$/, 'a');
     yield* because('metadata.generateName', meta.generateName, rules.nameErrors(base));
   }
   if (!meta.name) yield required('metadata.name', 'name or generateName is required');
@@ -46,18 +46,18 @@ function* validateNamespace(namespace: string | undefined, isNamespaced: boolean
 
 function* validateOwnerReferences(owners: readonly OwnerReference[], path: string): Errors {
   let controller: string | undefined;
-  for (const [owner, at] of withPaths(owners, path)) {
-    if (!owner.apiVersion)
-      yield invalid(`${at}.apiVersion`, owner.apiVersion ?? '', 'version must not be empty');
-    if (!owner.kind) yield invalid(`${at}.kind`, owner.kind ?? '', 'kind must not be empty');
-    if (!owner.name) yield invalid(`${at}.name`, owner.name ?? '', 'name must not be empty');
-    if (!owner.uid) yield invalid(`${at}.uid`, owner.uid ?? '', 'uid must not be empty');
-    if (owner.apiVersion === 'v1' && owner.kind === 'Event')
-      yield invalid(at, owner, 'v1, Kind=Event is disallowed from being an owner');
+  for (const owner of owners) {
+    const { apiVersion = '', kind, name } = owner;
+    if (!/^([^/]*\/)?[^/]+$/.test(apiVersion))
+      yield* ratcheted([invalid(`${path}.apiVersion`, apiVersion, 'version must not be empty')]);
+    for (const field of ['kind', 'name', 'uid'] as const)
+      if (!owner[field]) yield invalid(`${path}.${field}`, '', 'must not be empty');
+    if (apiVersion === 'v1' && kind === 'Event')
+      yield invalid(path, owner, '/v1, Kind=Event is disallowed from being an owner');
     if (owner.controller !== true) continue;
-    if (controller === undefined) controller = owner.name;
+    if (controller === undefined) controller = `${kind}/${name}`;
     else {
-      const both = `${controller} and ${owner.name}`;
+      const both = `${controller} and ${kind}/${name}`;
       const why = `Only one reference can have Controller set to true. Found "true" in references for ${both}`;
       yield invalid(path, owners, why);
     }

@@ -1,8 +1,8 @@
 /** Validates resource names and quantities in containers, pods, ResourceQuotas and LimitRanges. */
-import { forbidden, invalid, notSupported, required } from '../../field-errors.ts';
+import { forbidden, invalid, notSupported, ratcheted, required } from '../../field-errors.ts';
 import type { PodSpec, ResourceRequirements } from '../../generated/types.ts';
 import { ownValue } from '../../helpers/own-value.ts';
-import { podRequests, resourceAmounts } from '../../helpers/pod-resources.ts';
+import { podRequests, quantityOf, resourceAmounts } from '../../helpers/pod-resources.ts';
 import { qualifiedNameErrors } from '../../names.ts';
 import { compareQuantities, formatQuantity, isQuantity, parseQuantity } from '../../quantity.ts';
 import { because, type Errors } from './checks.ts';
@@ -38,7 +38,7 @@ const STANDARD = new Set([
 const QUOTA = new Set([...STANDARD].filter((name) => name !== 'storage'));
 const NANOS_PER_UNIT = 1_000_000_000n;
 
-const isPageSize = (name: string) => name.startsWith('hugepages-');
+export const isPageSize = (name: string) => name.startsWith('hugepages-');
 const isHugePages = (name: string) => isPageSize(name) || name.startsWith('requests.hugepages-');
 /** Resources that Kubernetes defines: those without a domain, or in `kubernetes.io`. */
 const isNative = (name: string) => !name.includes('/') || name.includes('kubernetes.io/');
@@ -59,7 +59,7 @@ export function* validateResourceName(name: string, path: string): Errors {
 export function* validateContainerResourceName(name: string, path: string): Errors {
   yield* validateResourceName(name, path);
   if (!name.includes('/')) {
-    if (!CONTAINER_RESOURCES.has(name) && !isHugePages(name)) {
+    if (!CONTAINER_RESOURCES.has(name) && !isPageSize(name)) {
       yield invalid(path, name, 'must be a standard resource for containers');
     }
   } else if (!isNative(name) && !isExtendedResource(name)) {
@@ -101,11 +101,11 @@ export function* notBelowZero(amount: string | number, path: string): Errors {
 
 /** Checks that a huge pages quantity is a multiple of the page size. */
 function* validatePages(name: string, amount: string | number, path: string): Errors {
+  if (!isPageSize(name) || !isQuantity(amount)) return;
   const size = name.slice('hugepages-'.length);
-  if (!isPageSize(name) || !isQuantity(size) || !isQuantity(amount)) return;
-  const [page, { nanos }] = [parseQuantity(size).nanos, parseQuantity(amount)];
-  if (page > 0n && nanos >= 0n && nanos % page === 0n) return;
-  yield invalid(path, String(amount), `${amount} is not positive integer multiple of ${name}`);
+  const page = isQuantity(size) ? parseQuantity(size).nanos : 0n;
+  if (page > 0n && page % NANOS_PER_UNIT === 0n && parseQuantity(amount).nanos % page === 0n) return;
+  yield* ratcheted([invalid(path, String(amount), `${amount} is not positive integer multiple of ${name}`)]);
 }
 
 /** Validates a container's `resources`: names must be known, amounts must be valid, and no request may exceed its limit. */
@@ -164,8 +164,12 @@ function* validateAgainstLimit(
 export function* validatePodRequirements(spec: PodSpec, path: string): Errors {
   const { resources } = spec;
   if (resources === undefined) return;
+  if (spec.os?.name === 'windows') {
+    yield* ratcheted([forbidden(path, 'may not be set for a windows pod')]);
+    return;
+  }
   if (resources.claims !== undefined)
-    yield forbidden(`${path}.claims`, 'claims cannot be set for Resources at pod-level');
+    yield forbidden(`${path}.claims`, 'claims may not be set for Resources at pod-level');
   yield* validateRequirements(resources, path, function* podLevelName(name, at) {
     const errors = [...validateResourceName(name, at)];
     yield* errors;
@@ -178,8 +182,7 @@ export function* validatePodRequirements(spec: PodSpec, path: string): Errors {
   for (const [name, amount] of Object.entries(asked)) {
     const whole = ownValue(own, name);
     if (whole === undefined || amount <= whole) continue;
-    const total = name === 'cpu' ? formatCpu(amount) : String(amount);
-    const why = `must be greater than or equal to aggregate container requests of ${total}`;
+    const why = `must be greater than or equal to aggregate container requests of ${quantityOf(name, amount)}`;
     yield invalid(`${path}.requests[${name}]`, String(ownValue(resources.requests, name) ?? 0), why);
   }
   for (const [index, container] of (spec.containers ?? []).entries()) {
@@ -190,11 +193,6 @@ export function* validatePodRequirements(spec: PodSpec, path: string): Errors {
       yield invalid(`${path}.containers[${index}][${name}].limits`, String(limit), why);
     }
   }
-}
-
-/** Formats millicores, for example as `500m` or `2`. */
-function formatCpu(millis: number): string {
-  return millis % 1000 === 0 ? String(millis / 1000) : `${millis}m`;
 }
 
 /** Whether any request or limit is not a valid quantity. Such values are reported elsewhere, and cannot be summed. */

@@ -259,10 +259,12 @@ function* validateStorageOs(source: Source<'storageos'>, path: string, owner: So
 const DRIVER_NAME_MAX = 63;
 
 export function* validateCsiDriverName(name: string | undefined, path: string): Errors {
-  if (!name) yield required(path);
-  const text = name ?? '';
-  if (text.length > DRIVER_NAME_MAX) yield tooLong(path, DRIVER_NAME_MAX);
-  yield* because(path, text, dns1123SubdomainErrors(text.toLowerCase()));
+  if (!name) {
+    yield required(path);
+    return;
+  }
+  if (name.length > DRIVER_NAME_MAX) yield tooLong(path, DRIVER_NAME_MAX);
+  yield* because(path, name, dns1123SubdomainErrors(name.toLowerCase()));
 }
 
 const PERSISTENT_SECRETS = [

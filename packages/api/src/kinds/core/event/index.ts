@@ -1,18 +1,18 @@
-import { invalid, notSupported, required } from '../../../field-errors.ts';
+import { invalid, ratcheted, required } from '../../../field-errors.ts';
 import type { Event } from '../../../generated/types.ts';
 import type { KindRules } from '../../../kind-rules.ts';
+import { pathSegmentErrors } from '../../../names.ts';
 import { ageOf } from '../../shared/age.ts';
-import type { Errors } from '../../shared/checks.ts';
+import { type Errors, qualifiedName, requiredAs } from '../../shared/checks.ts';
 import { neverCounted } from '../../shared/quota.ts';
 import { columns, UNKNOWN } from '../../shared/table.ts';
 import { eventFields } from './fields.ts';
 
-/** Events about cluster-scoped objects are in one of these namespaces. */
-const CLUSTER_EVENT_NAMESPACES = ['', 'default', 'kube-system'];
-
 export const eventRules: KindRules<Event> = {
   allowsCreateOnUpdate: true,
-  validate: validateEvent,
+  nameErrors: pathSegmentErrors,
+  acceptsAnyFinalizer: true,
+  validate: (event) => ratcheted(validateEvent(event)),
   deletion: { dependents: 'none' },
   fields: eventFields,
   quota: neverCounted,
@@ -48,23 +48,25 @@ export const eventRules: KindRules<Event> = {
   },
 };
 
+const WORD_BYTES_MAX = 128;
+const MESSAGE_BYTES_MAX = 1024;
+
+/** An event with an `eventTime` follows the newer format, which requires more fields but may be in another namespace than its object. */
 function* validateEvent(event: Event): Errors {
   const about = event.involvedObject?.namespace ?? '';
-  const namespace = event.metadata.namespace ?? '';
-  const isHome = about === '' ? CLUSTER_EVENT_NAMESPACES.includes(namespace) : about === namespace;
+  const { namespace } = event.metadata;
+  const isHome = event.eventTime
+    ? about !== '' || namespace === 'default' || namespace === 'kube-system'
+    : namespace === (about || 'default');
   if (!isHome) yield invalid('involvedObject.namespace', about, 'does not match event.namespace');
   if (!event.eventTime) return;
-  // `events.k8s.io` events must specify the reporting controller and instance, the action and the reason.
-  for (const [field, value] of [
-    ['reportingController', event.reportingComponent],
-    ['reportingInstance', event.reportingInstance],
-    ['action', event.action],
-    ['reason', event.reason],
-  ] as const) {
-    if (!value) yield required(field);
+  yield* requiredAs(qualifiedName, 'reportingComponent', event.reportingComponent);
+  for (const field of ['reportingInstance', 'action', 'reason', 'message'] as const) {
+    const bytesMax = field === 'message' ? MESSAGE_BYTES_MAX : WORD_BYTES_MAX;
+    if (!event[field] && field !== 'message') yield required(field);
+    if (Buffer.byteLength(event[field] ?? '') > bytesMax)
+      yield invalid(field, '', `can have at most ${bytesMax} characters`);
   }
-  if (event.type !== 'Normal' && event.type !== 'Warning')
-    yield notSupported('type', event.type ?? '', ['Normal', 'Warning']);
 }
 
 function lastSeen(event: Event, first: string, nowMs: number): string {

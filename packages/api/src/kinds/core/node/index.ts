@@ -1,13 +1,28 @@
 import { ipFamilyOf } from '@kubelab/component-base/ip';
-import { duplicate, forbidden, invalid, required, validateEach } from '../../../field-errors.ts';
-import type { ConfigMapNodeConfigSource, Node, NodeConfigSource } from '../../../generated/types.ts';
+import {
+  duplicate,
+  forbidden,
+  invalid,
+  ratcheted,
+  required,
+  validateEach,
+  withPaths,
+} from '../../../field-errors.ts';
+import type {
+  ConfigMapNodeConfigSource,
+  Node,
+  NodeConfigSource,
+  NodeSpec,
+} from '../../../generated/types.ts';
 import { semanticEqual } from '../../../helpers/semantic-equal.ts';
 import type { KindRules } from '../../../kind-rules.ts';
-import { configMapKeyErrors } from '../../../names.ts';
+import { configMapKeyErrors, SUBDOMAIN_CHARACTERS_MAX } from '../../../names.ts';
+import { complete } from '../../../schema/index.ts';
 import { cidr, cidrWarnings } from '../../shared/addresses.ts';
-import { because, dnsLabel, dnsSubdomain, type Errors, requiredAs } from '../../shared/checks.ts';
+import { aboveZero, because, dnsLabel, dnsSubdomain, type Errors, requiredAs } from '../../shared/checks.ts';
 import { validateTaints } from '../../shared/pod-template/affinity.ts';
 import { canonicalizeResources, validateAmount } from '../../shared/resources.ts';
+import { validateNodeAnnotations } from './annotations.ts';
 import { nodeFields } from './fields.ts';
 import { nodePrinter } from './table.ts';
 
@@ -15,9 +30,9 @@ export const nodeRules: KindRules<Node> = {
   applyDefaults: defaultNode,
   // Keep the status that the client sent, because a kubelet includes it when it registers its node.
   firstStatus: (node) => node.status ?? {},
-  prepareForCreate: dropNodeConfig,
+  prepareForCreate: prepareStatus,
   prepareForUpdate: dropNodeConfig,
-  subresources: { status: dropNodeConfig },
+  subresources: { status: prepareStatus },
   validate: validateNode,
   validateStatus: validateNode,
   warnings: nodeWarnings,
@@ -27,9 +42,25 @@ export const nodeRules: KindRules<Node> = {
 
 function defaultNode(node: Node): void {
   node.spec ??= {};
+  const podCIDRs = podCidrsOf(node.spec);
+  if (podCIDRs.length > 0) Object.assign(node.spec, { podCIDR: podCIDRs[0], podCIDRs });
   canonicalizeResources(node.status?.capacity);
   canonicalizeResources(node.status?.allocatable);
   if (node.status?.capacity !== undefined) node.status.allocatable ??= { ...node.status.capacity };
+}
+
+/** `podCIDR` repeats the first of `podCIDRs`. If they disagree, it takes precedence, because older clients know only this field. */
+function podCidrsOf({ podCIDR, podCIDRs = [] }: NodeSpec = {}): string[] {
+  return podCIDR && podCIDR !== podCIDRs[0] ? [podCIDR] : podCIDRs;
+}
+
+function prepareStatus(node: Node, old?: Node): void {
+  dropNodeConfig(node, old);
+  // Clients such as `kubectl describe` and scripts expect these fields even on a node without a kubelet.
+  const { daemonEndpoints, nodeInfo = {} } = node.status ?? {};
+  const kubeletEndpoint = daemonEndpoints?.kubeletEndpoint ?? { Port: 0 };
+  complete('NodeSystemInfo', nodeInfo as Record<string, unknown>);
+  Object.assign((node.status ??= {}), { daemonEndpoints: { kubeletEndpoint }, nodeInfo });
 }
 
 /**
@@ -42,15 +73,36 @@ function dropNodeConfig(node: Node, old?: Node): void {
 }
 
 function* validateNode(node: Node, old?: Node): Errors {
+  yield* validateNodeAnnotations(node.metadata.annotations);
   yield* validateTaints(node.spec?.taints, 'metadata.taints');
   for (const list of ['capacity', 'allocatable'] as const) {
     for (const [name, amount] of Object.entries(node.status?.[list] ?? {})) {
       yield* validateAmount(name, amount, `status.${list}.${name}`);
     }
   }
+  yield* ratcheted(validateDeclaredFeatures(node.status?.declaredFeatures ?? []));
   if (old !== undefined) yield* validateNodeUpdate(node, old);
-  if (!semanticEqual(node.spec?.podCIDRs, old?.spec?.podCIDRs))
-    yield* validatePodCidrs(node.spec?.podCIDRs ?? []);
+  else yield* aboveZero('metadata.nodeSwapStatus.capacity', node.status?.nodeInfo?.swap?.capacity);
+  if (!semanticEqual(podCidrsOf(node.spec), podCidrsOf(old?.spec)))
+    yield* validatePodCidrs(podCidrsOf(node.spec));
+}
+
+const FEATURE_NAME = /^[A-Z][a-zA-Z0-9]*(\/[a-zA-Z][a-zA-Z0-9]*)*$/;
+const FEATURE_FORMAT =
+  "must start with an UpperCamelCase segment, with subsequent segments separated by '/' (e.g., MyFeature or MyFeature/mySubFeature), " +
+  'and contain only alphanumeric characters and slashes';
+
+function* validateDeclaredFeatures(features: readonly string[]): Errors {
+  let previous = '';
+  for (const [name, at] of withPaths(features, 'status.declaredFeatures')) {
+    const wrong = (why: string) => invalid(at, name, `invalid feature name ${JSON.stringify(name)}: ${why}`);
+    if (name.length > SUBDOMAIN_CHARACTERS_MAX)
+      yield wrong(`must be no more than ${SUBDOMAIN_CHARACTERS_MAX} characters`);
+    else if (!FEATURE_NAME.test(name)) yield wrong(FEATURE_FORMAT);
+    else if (name === previous) yield duplicate(at, name);
+    else if (name < previous) yield invalid(at, name, 'list must be sorted alphabetically');
+    previous = name;
+  }
 }
 
 function* validatePodCidrs(ranges: readonly string[]): Errors {
@@ -59,8 +111,6 @@ function* validatePodCidrs(ranges: readonly string[]): Errors {
   yield* found;
   if (ranges.length > 1 && found.length === 0 && new Set(ranges.map(ipFamilyOf)).size < ranges.length)
     yield invalid(path, ranges, 'may specify no more than one CIDR for each IP family');
-  for (const [index, range] of ranges.entries())
-    if (ranges.indexOf(range) < index) yield duplicate(`${path}[${index}]`, range);
 }
 
 /** Rejects duplicate node addresses, and changes to `podCIDRs` or `providerID` once they are set. */
@@ -71,8 +121,8 @@ function* validateNodeUpdate(node: Node, old: Node): Errors {
     if (seen.has(key)) yield duplicate(`status.addresses[${index}]`, address);
     seen.add(key);
   }
-  const before = old.spec?.podCIDRs ?? [];
-  if (before.length > 0 && !semanticEqual(node.spec?.podCIDRs, before)) {
+  const before = podCidrsOf(old.spec);
+  if (before.length > 0 && !semanticEqual(podCidrsOf(node.spec), before)) {
     yield forbidden('spec.podCIDRs', 'node updates may not change podCIDR except from "" to valid');
   }
   if (old.spec?.providerID && node.spec?.providerID !== old.spec.providerID) {
@@ -103,14 +153,14 @@ function* validateSource(source: NodeConfigSource, isStatus: boolean, path: stri
 
 function* validateReference(map: ConfigMapNodeConfigSource, isStatus: boolean, path: string): Errors {
   for (const field of ['uid', 'resourceVersion'] as const) {
-    if (isStatus && !map[field]) yield required(`${path}.${field}`, `${field} must be set in status`);
+    if (isStatus && !map[field]) yield required(`${path}.${field}`);
     if (!isStatus && map[field]) yield forbidden(`${path}.${field}`, `${field} must not be set in spec`);
   }
   const { namespace, name, kubeletConfigKey: key } = map;
-  yield* requiredAs(dnsLabel, `${path}.namespace`, namespace, 'namespace must be set');
-  yield* requiredAs(dnsSubdomain, `${path}.name`, name, 'name must be set');
+  yield* requiredAs(dnsLabel, `${path}.namespace`, namespace);
+  yield* requiredAs(dnsSubdomain, `${path}.name`, name);
   if (key) yield* because(`${path}.kubeletConfigKey`, key, configMapKeyErrors(key));
-  else yield required(`${path}.kubeletConfigKey`, 'kubeletConfigKey must be set');
+  else yield required(`${path}.kubeletConfigKey`);
 }
 
 function* nodeWarnings({ spec }: Node): Iterable<string> {

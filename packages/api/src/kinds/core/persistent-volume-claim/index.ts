@@ -2,14 +2,17 @@ import type { PersistentVolumeClaim } from '../../../generated/types.ts';
 import type { KindRules } from '../../../kind-rules.ts';
 import type { NewObject } from '../../../meta.ts';
 import { defaultClaimSpec, storageWarnings } from '../../shared/claim-spec.ts';
+import { canonicalizeResources } from '../../shared/resources.ts';
 import { UNSET, withNameAndAge } from '../../shared/table.ts';
 import { accessModes, classOf, phaseOf } from '../persistent-volume/index.ts';
 import { persistentVolumeClaimQuota } from './quota.ts';
 import { OLD_CLASS, validateClaimStatus, validatePersistentVolumeClaim } from './validation.ts';
 
 export const persistentVolumeClaimRules: KindRules<PersistentVolumeClaim> = {
-  applyDefaults: defaultStandaloneClaim,
+  applyDefaults: defaultPersistentVolumeClaim,
   firstStatus: () => ({ phase: 'Pending' }),
+  prepareForCreate: mirrorDataSource,
+  prepareForUpdate: mirrorDataSource,
   validate: validatePersistentVolumeClaim,
   validateStatus: validateClaimStatus,
   warnings: claimWarnings,
@@ -50,17 +53,28 @@ export function defaultPersistentVolumeClaim(
   defaultClaimSpec(claim.spec);
   claim.status ??= {};
   claim.status.phase ||= 'Pending';
+  canonicalizeResources(claim.status.capacity);
+  canonicalizeResources(claim.status.allocatedResources);
 }
 
 const DATA_SOURCES = new Set(['/PersistentVolumeClaim', 'snapshot.storage.k8s.io/VolumeSnapshot']);
 
-/** Sets the defaults of a claim that is not a template. Silently drops a `dataSource` whose kind is only valid in `dataSourceRef`. */
-function defaultStandaloneClaim(claim: PersistentVolumeClaim): void {
-  const { dataSource, dataSourceRef } = claim.spec ?? {};
-  const isAlone = dataSource !== undefined && dataSourceRef === undefined;
-  if (isAlone && !DATA_SOURCES.has(`${dataSource.apiGroup ?? ''}/${dataSource.kind}`))
-    delete claim.spec.dataSource;
-  defaultPersistentVolumeClaim(claim);
+/**
+ * `dataSource` and `dataSourceRef` name the same source, so each is filled from the other. The older field, `dataSource`, supports fewer
+ * kinds. If it alone names another kind, it is silently dropped, unless the stored claim has a source.
+ */
+function mirrorDataSource({ spec }: PersistentVolumeClaim, old?: PersistentVolumeClaim): void {
+  // A source in another namespace needs the CrossNamespaceVolumeDataSource feature, which is off by default.
+  if (spec.dataSourceRef?.namespace && old?.spec.dataSourceRef === undefined) delete spec.dataSourceRef;
+  const { dataSource, dataSourceRef } = spec;
+  if (dataSourceRef !== undefined) {
+    const { namespace, ...source } = dataSourceRef;
+    if (!namespace) spec.dataSource ??= source;
+  } else if (dataSource !== undefined) {
+    const isKnown = DATA_SOURCES.has(`${dataSource.apiGroup ?? ''}/${dataSource.kind}`);
+    if (isKnown || old?.spec.dataSource !== undefined) spec.dataSourceRef = { ...dataSource };
+    else delete spec.dataSource;
+  }
 }
 
 function* claimWarnings({ metadata, spec }: PersistentVolumeClaim): Iterable<string> {

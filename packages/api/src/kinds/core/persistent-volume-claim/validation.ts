@@ -21,7 +21,7 @@ export function* validatePersistentVolumeClaim(
   if (old === undefined || before === undefined) return;
   if (!takesClassFromAnnotation(claim, old)) {
     const [now = '', was = ''] = [claim, old].map(({ metadata }) => metadata.annotations?.[OLD_CLASS]);
-    yield* immutable(`metadata.annotations[${OLD_CLASS}]`, now, was);
+    yield* immutable(`metadata.annotations.${OLD_CLASS}`, now, was);
   }
   if (!isUnchanged(claim, old)) {
     const why =
@@ -31,10 +31,11 @@ export function* validatePersistentVolumeClaim(
   yield* validateGrowth(claim, old);
   yield* immutable('volumeMode', spec.volumeMode, before.volumeMode);
   const attributes = spec.volumeAttributesClassName;
-  if (before.volumeAttributesClassName !== undefined && !attributes) {
-    const to = attributes === undefined ? 'nil' : 'an empty string';
-    if (attributes !== before.volumeAttributesClassName)
-      yield forbidden('spec.volumeAttributesClassName', `update from non-nil value to ${to} is forbidden`);
+  const isInUse = old.status?.currentVolumeAttributesClassName !== undefined;
+  if (isInUse && !attributes && attributes !== before.volumeAttributesClassName) {
+    const to = attributes === undefined ? 'nil' : 'empty string';
+    const why = `update to ${to} is forbidden when status.currentVolumeAttributesClassName is not nil`;
+    yield forbidden('spec.volumeAttributesClassName', why);
   }
 }
 
@@ -70,10 +71,7 @@ function isUnchanged(claim: PersistentVolumeClaim, old: PersistentVolumeClaim): 
           requests: { ...now.resources?.requests, storage: before.resources?.requests?.['storage'] },
         },
       }),
-      ...(isBound &&
-        now.volumeAttributesClassName !== undefined && {
-          volumeAttributesClassName: before.volumeAttributesClassName,
-        }),
+      ...(isBound && { volumeAttributesClassName: before.volumeAttributesClassName }),
     },
     before,
   );
@@ -101,9 +99,9 @@ export function* validateClaimStatus({ spec, status = {} }: PersistentVolumeClai
   for (const [name, amount] of Object.entries(status.capacity ?? {}))
     yield* notBelowZero(amount, `status.capacity[${name}]`);
   for (const [name, state] of Object.entries(status.allocatedResourceStatuses ?? {})) {
-    yield* claimResource(name, 'status.allocatedResourceStatus');
+    yield* claimResource(name, 'status.allocatedResourceStatuses');
     if (!RESIZE_STATES.includes(state))
-      yield notSupported('status.allocatedResourceStatus', name, RESIZE_STATES);
+      yield notSupported('status.allocatedResourceStatuses', name, RESIZE_STATES);
   }
   for (const [name, amount] of Object.entries(status.allocatedResources ?? {})) {
     const wrong = [...claimResource(name, 'status.allocatedResources')];
@@ -116,6 +114,6 @@ export function* validateClaimStatus({ spec, status = {} }: PersistentVolumeClai
 function* claimResource(name: string, path: string): Errors {
   const reasons = qualifiedNameErrors(name);
   yield* because(path, name, reasons);
-  const isNative = !name.includes('/') || /(^|\.)kubernetes\.io\//.test(name);
+  const isNative = !name.includes('/') || name.includes('kubernetes.io/');
   if (reasons.length === 0 && isNative && name !== 'storage') yield notSupported(path, name, ['storage']);
 }

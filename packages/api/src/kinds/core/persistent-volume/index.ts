@@ -6,11 +6,12 @@ import { oldVolumeWarnings } from '../../shared/pod-template/warnings.ts';
 import { canonicalizeResources } from '../../shared/resources.ts';
 import { UNSET, withNameAndAge } from '../../shared/table.ts';
 import { defaultDriverSources } from '../../shared/volume-sources.ts';
-import { validatePersistentVolume } from './validation.ts';
+import { OLD_MOUNT_OPTIONS, validatePersistentVolume } from './validation.ts';
 
 export const persistentVolumeRules: KindRules<PersistentVolume> = {
   applyDefaults: defaultPersistentVolume,
   firstStatus: ({ metadata }) => ({ phase: 'Pending', lastPhaseTransitionTime: metadata.creationTimestamp }),
+  stampTimes: stampPhase,
   validate: validatePersistentVolume,
   warnings: volumeWarnings,
   deletion: { answersWithObject: true },
@@ -57,10 +58,19 @@ function defaultPersistentVolume(volume: PersistentVolume): void {
   volume.status.phase ||= 'Pending';
 }
 
+/** Records when the phase last changed, unless the client gives a time of its own. */
+function stampPhase({ status }: PersistentVolume, now: string, old?: PersistentVolume): void {
+  if (status === undefined || old === undefined) return;
+  const before = old.status?.lastPhaseTransitionTime;
+  if ((status.lastPhaseTransitionTime ?? before) !== before) return;
+  const time = status.phase === old.status?.phase ? before : now;
+  if (time !== undefined) status.lastPhaseTransitionTime = time;
+}
+
 const OLD_ANNOTATIONS = {
   'volume.beta.kubernetes.io/storage-class':
     'deprecated since v1.8; use "storageClassName" attribute instead',
-  'volume.beta.kubernetes.io/mount-options': 'deprecated since v1.31; use "mountOptions" attribute instead',
+  [OLD_MOUNT_OPTIONS]: 'deprecated since v1.31; use "mountOptions" attribute instead',
 };
 
 function* volumeWarnings({ metadata, spec }: PersistentVolume): Iterable<string> {

@@ -1,5 +1,5 @@
 import { posix } from 'node:path';
-import { forbidden, notSupported, required } from '../../../field-errors.ts';
+import { forbidden, notSupported, ratcheted, required } from '../../../field-errors.ts';
 import type {
   NodeSelectorTerm,
   PersistentVolume,
@@ -36,6 +36,7 @@ export function* validatePersistentVolume(volume: PersistentVolume, old?: Persis
   if (spec.storageClassName) yield* dnsSubdomain('spec.storageClassName', spec.storageClassName);
   yield* optionalOneOf('spec.volumeMode', spec.volumeMode, VOLUME_MODES);
   yield* validateAttributesClass(spec);
+  yield* ratcheted(validateMountOptions(volume));
   if (old !== undefined) yield* validateChange(spec, old.spec);
 }
 
@@ -69,6 +70,29 @@ function* validateSource(spec: PersistentVolumeSpec, name: string, path: string)
     const why = "may not be 'recycle' for a hostPath mount of '/'";
     yield forbidden(`${path}.persistentVolumeReclaimPolicy`, why);
   }
+}
+
+export const OLD_MOUNT_OPTIONS = 'volume.beta.kubernetes.io/mount-options';
+const WITHOUT_MOUNT_OPTIONS = [
+  'hostPath',
+  'flocker',
+  'fc',
+  'flexVolume',
+  'portworxVolume',
+  'scaleIO',
+  'local',
+  'storageos',
+  'csi',
+] as const;
+
+/** Only some volume types support the legacy annotation for mount options. */
+function* validateMountOptions({ metadata, spec }: PersistentVolume): Errors {
+  if (metadata.annotations?.[OLD_MOUNT_OPTIONS] === undefined) return;
+  if (WITHOUT_MOUNT_OPTIONS.some((kind) => spec[kind] !== undefined))
+    yield forbidden(
+      `metadata.annotations.${OLD_MOUNT_OPTIONS}`,
+      'may not specify mount options for this volume type',
+    );
 }
 
 function* validateLocal({ path: directory }: { readonly path?: string }, path: string): Errors {

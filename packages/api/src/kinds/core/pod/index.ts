@@ -1,10 +1,11 @@
 import type { Pod } from '../../../generated/types.ts';
 import { isPodTerminal } from '../../../helpers/pods.ts';
 import type { KindRules } from '../../../kind-rules.ts';
+import { copyAppArmorAnnotations } from '../../shared/pod-template/annotations.ts';
 import { mirrorServiceAccount } from '../../shared/pod-template/defaults.ts';
 import { podWarnings } from '../../shared/pod-template/warnings.ts';
 import { hostnameWarnings, onCreate } from '../../shared/warnings.ts';
-import { defaultPod, keepStoredPodLevelRequests } from './defaults.ts';
+import { defaultPod, keepStoredPodLevelResources } from './defaults.ts';
 import { podFields } from './fields.ts';
 import { podQuota } from './quota.ts';
 import { validatePodStatus } from './status.ts';
@@ -27,10 +28,11 @@ export const podRules: KindRules<Pod> = {
   prepareForCreate: (pod) => {
     mirrorServiceAccount(pod.spec);
     mergeLabelKeys(pod);
+    copyAppArmorAnnotations(pod);
   },
   prepareForUpdate: (pod, old) => {
     mirrorServiceAccount(pod.spec);
-    keepStoredPodLevelRequests(pod, old);
+    keepStoredPodLevelResources(pod, old);
   },
   statusIgnores: ['ownerReferences'],
   subresources: {

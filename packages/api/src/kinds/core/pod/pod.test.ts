@@ -213,7 +213,10 @@ test('a pod with scheduling gates may narrow its node selection, but may not cha
     ),
     /no additions\/deletions to non-empty NodeSelectorTerms list are allowed/,
   );
-  assert.match(update({}, { nodeSelector: { a: 'b' } }), /spec\.nodeSelector: .*only additions are allowed/);
+  assert.match(
+    update({}, { nodeSelector: { a: 'b' } }),
+    /spec\.nodeSelector: .*only additions to spec\.nodeSelector are allowed/,
+  );
 });
 
 const job = (spec: object, template: object = {}) => ({

@@ -17,6 +17,12 @@ export function* validateResize(pod: Pod, old: Pod): Errors {
   const before = old.status?.qosClass ?? podQosClass(old);
   if (before !== podQosClass(pod))
     yield invalid('spec', before, 'Pod QOS Class may not change as a result of resizing');
+  // A kubelet that can resize containers reports their resources.
+  const running = old.status?.containerStatuses?.find(({ state }) => state?.running !== undefined);
+  if (running !== undefined && running.resources === undefined)
+    yield forbidden('spec', 'Pod running on node without support for resize');
+  if (old.status?.nodeAllocatableResourceClaimStatuses !== undefined)
+    yield forbidden('spec', 'pods with node allocatable resource claims cannot be resized');
   const [now, then] = [pod.spec.resources, old.spec.resources];
   if (now === undefined && then !== undefined)
     yield forbidden('spec.resources', 'pod-level resources cannot be removed');

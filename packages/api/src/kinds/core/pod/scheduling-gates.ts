@@ -8,7 +8,6 @@ import { ownValue } from '../../../helpers/own-value.ts';
 import { semanticEqual } from '../../../helpers/semantic-equal.ts';
 import type { Errors } from '../../shared/checks.ts';
 
-const ONLY_ADDITIONS = 'only additions are allowed (no mutations or deletions)';
 const REQUIRED = 'requiredDuringSchedulingIgnoredDuringExecution';
 
 export function isGated(spec: PodSpec): boolean {
@@ -18,7 +17,11 @@ export function isGated(spec: PodSpec): boolean {
 export function* validateGatedUpdate(spec: PodSpec, old: PodSpec): Errors {
   const selector = spec.nodeSelector ?? {};
   if (Object.entries(old.nodeSelector ?? {}).some(([key, value]) => ownValue(selector, key) !== value))
-    yield invalid('spec.nodeSelector', selector, ONLY_ADDITIONS);
+    yield invalid(
+      'spec.nodeSelector',
+      spec.nodeSelector,
+      'only additions to spec.nodeSelector are allowed (no mutations or deletions)',
+    );
   const [now, before] = [spec.affinity?.nodeAffinity, old.affinity?.nodeAffinity];
   if (!semanticEqual(now, before)) yield* validateNodeAffinityUpdate(now, before);
 }
@@ -34,7 +37,8 @@ function* validateNodeAffinityUpdate(now: NodeAffinity | undefined, old: NodeAff
     return;
   }
   for (const [index, term] of terms.entries()) {
-    if (!isNarrowed(term, before[index] ?? {})) yield invalid(`${path}[${index}]`, term, ONLY_ADDITIONS);
+    if (!isNarrowed(term, before[index] ?? {}))
+      yield invalid(`${path}[${index}]`, term, 'only additions are allowed (no mutations or deletions)');
   }
 }
 

@@ -3,7 +3,7 @@ import {
   type FieldError,
   forbidden,
   invalid,
-  unique,
+  ratcheted,
   validateEach,
   withPaths,
 } from '../../../field-errors.ts';
@@ -11,7 +11,11 @@ import type { Container, ContainerStatus, Pod, PodCondition, PodSpec } from '../
 import { semanticEqual } from '../../../helpers/semantic-equal.ts';
 import { addressFamily, ipAddress } from '../../shared/addresses.ts';
 import { dnsSubdomain, type Errors, immutable, qualifiedName, userId } from '../../shared/checks.ts';
-import { validatePodAnnotationsUpdate } from '../../shared/pod-template/annotations.ts';
+import {
+  validatePodAnnotations,
+  validatePodAnnotationsUpdate,
+} from '../../shared/pod-template/annotations.ts';
+import { validateClaimStatuses, validateResourceHealth } from './status-resources.ts';
 
 const PATH = 'status';
 const NOT_NEGATIVE = 'must be a non-negative integer';
@@ -21,19 +25,25 @@ const SYSTEM_CONDITIONS = new Set(['Initialized', 'PodScheduled', 'Ready']);
 export function* validatePodStatus(pod: Pod, old: Pod): Errors {
   const [status, before] = [pod.status ?? {}, old.status ?? {}];
   yield* validatePodAnnotationsUpdate(pod, old);
+  if (!semanticEqual(pod.metadata.annotations, old.metadata.annotations))
+    yield* validatePodAnnotations(pod.metadata.annotations ?? {}, pod.spec, 'metadata.annotations');
   yield* validateEach(status.conditions, `${PATH}.conditions`, validateCondition);
   yield* validateNomination(pod, old);
   if ((status.observedGeneration ?? 0) < 0)
     yield invalid(`${PATH}.observedGeneration`, status.observedGeneration, NOT_NEGATIVE);
   yield* immutable(`${PATH}.qosClass`, status.qosClass ?? '', before.qosClass ?? '');
   yield* validateTransitions(pod, old);
-  yield* validateClaims(pod);
-  if (!semanticEqual(status.podIPs, before.podIPs))
-    yield* validateAddresses(status.podIPs ?? [], before.podIPs ?? [], `${PATH}.podIPs`);
+  yield* validateClaimStatuses(pod);
+
+  yield* validateAddresses(status.podIPs ?? [], before.podIPs ?? [{ ip: before.podIP }], `${PATH}.podIPs`);
   yield* validateHostAddresses(pod, old);
   for (const kind of ['containerStatuses', 'initContainerStatuses', 'ephemeralContainerStatuses'] as const)
-    for (const [index, { user }] of (status[kind] ?? []).entries())
-      if (user?.linux !== undefined) yield* validateUser(user.linux, `${PATH}.${kind}[${index}].linux`);
+    for (const [container, at] of withPaths(status[kind], `${PATH}.${kind}`)) {
+      if (container.user?.linux !== undefined)
+        yield* validateUser(container.user.linux, pod.spec, `${at}.user.linux`);
+      if (container.allocatedResourcesStatus !== undefined)
+        yield* ratcheted(validateResourceHealth(container, kind, pod.spec, `${at}.allocatedResourcesStatus`));
+    }
 }
 
 function* validateCondition({ type, observedGeneration = 0 }: PodCondition, path: string): Errors {
@@ -84,24 +94,11 @@ function mayRestart(container: Container, spec: PodSpec, { state }: ContainerSta
   return policy === 'Always' || (policy === 'OnFailure' && exitCode !== 0);
 }
 
-function* validateClaims({ spec, status }: Pod): Errors {
-  const names = new Set<string>();
-  for (const [{ name, resourceClaimName }, at] of withPaths(
-    status?.resourceClaimStatuses,
-    `${PATH}.resourceClaimStatuses`,
-  )) {
-    if (!spec.resourceClaims?.some((claim) => claim.name === name))
-      yield invalid(`${at}.name`, name, 'must match the name of an entry in `spec.resourceClaims`');
-    yield* unique(`${at}.name`, name, names);
-    if (resourceClaimName !== undefined) yield* dnsSubdomain(`${at}.resourceClaimName`, resourceClaimName);
-  }
-}
-
 type Addresses = readonly { readonly ip?: string | undefined }[];
 
 /** Validates a list of IP addresses, which may contain at most one address per IP family. */
 function* validateAddresses(list: Addresses, old: Addresses, path: string): Iterable<FieldError> {
-  const known = old.map(({ ip = '' }) => ip);
+  const known = old.flatMap(({ ip }) => ip ?? []);
   for (const [index, { ip }] of list.entries()) yield* ipAddress(`${path}[${index}]`, ip, known);
   if (list.length < 2) return;
   const families = new Set(list.map(({ ip = '' }) => addressFamily(ip)));
@@ -111,15 +108,18 @@ function* validateAddresses(list: Addresses, old: Addresses, path: string): Iter
 
 function* validateHostAddresses({ status }: Pod, old: Pod): Errors {
   const list = status?.hostIPs ?? [];
-  if (list.length === 0 || semanticEqual(status?.hostIPs, old.status?.hostIPs)) return;
+  if (list.length === 0) return;
   const first = list[0]?.ip;
-  if (status?.hostIP !== first) yield invalid(`${PATH}.hostIPs[0].ip`, first, 'must be equal to `hostIP`');
+  if (status?.hostIP !== first)
+    yield* ratcheted([invalid(`${PATH}.hostIPs[0].ip`, first, 'must be equal to `hostIP`')]);
+
   yield* validateAddresses(list, old.status?.hostIPs ?? [], `${PATH}.hostIPs`);
 }
 
 type LinuxUser = NonNullable<NonNullable<ContainerStatus['user']>['linux']>;
 
-function* validateUser({ uid, gid, supplementalGroups }: LinuxUser, path: string): Errors {
+function* validateUser({ uid, gid, supplementalGroups }: LinuxUser, { os }: PodSpec, path: string): Errors {
+  if (os?.name === 'windows') yield* ratcheted([forbidden(path, 'cannot be set for a windows pod')]);
   yield* userId(`${path}.uid`, uid);
   yield* userId(`${path}.gid`, gid);
   for (const [index, group] of (supplementalGroups ?? []).entries())

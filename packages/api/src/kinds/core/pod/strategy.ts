@@ -2,7 +2,7 @@
 import type { Container, Pod, PodAffinityTerm, PodCondition } from '../../../generated/types.ts';
 import { ownValue } from '../../../helpers/own-value.ts';
 import { podQosClass } from '../../../helpers/pod-resources.ts';
-import { replaceAll } from '../../shared/subresources.ts';
+import { keepMetadata, replaceAll } from '../../shared/subresources.ts';
 
 export function firstPodStatus(pod: Pod): Pod['status'] {
   const status: Pod['status'] = { phase: 'Pending', qosClass: podQosClass(pod) };
@@ -70,6 +70,7 @@ function keepObservedGeneration(target: Observed, before: Observed | undefined):
 export function keepToEphemeralContainers(pod: Pod, old: Pod): void {
   const { ephemeralContainers } = pod.spec;
   replaceAll(pod, { ...old, metadata: pod.metadata, spec: { ...old.spec, ephemeralContainers } });
+  keepMetadata(pod, old);
 }
 
 export function keepToResources(pod: Pod, old: Pod): void {
@@ -89,4 +90,5 @@ export function keepToResources(pod: Pod, old: Pod): void {
     initContainers,
   };
   replaceAll(pod, { ...old, metadata: pod.metadata, spec });
+  keepMetadata(pod, old);
 }

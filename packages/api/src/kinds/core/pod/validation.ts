@@ -1,5 +1,5 @@
 /** Validates pods: the whole spec when they are created, and the few fields that may change afterwards. */
-import { forbidden, invalid, required } from '../../../field-errors.ts';
+import { forbidden, invalid, ratcheted, required } from '../../../field-errors.ts';
 import type { Container, Pod, PodSpec, Toleration } from '../../../generated/types.ts';
 import { isMirrorPod } from '../../../helpers/pods.ts';
 import { semanticEqual } from '../../../helpers/semantic-equal.ts';
@@ -24,6 +24,8 @@ export function* validatePod(pod: Pod, old?: Pod, subresource?: string): Errors 
   if (!isSpecSame) {
     yield* validatePodSpec(pod.spec, 'spec', { isPod: true, podName: pod.metadata.name });
     if (!pod.spec.serviceAccountName) yield* validateNoTokenWithoutAccount(pod.spec);
+    if (pod.spec.resourceClaims?.length && isMirrorPod(pod))
+      yield* ratcheted([forbidden('', 'static pods do not support resource claims')]);
   }
   if (old === undefined) {
     if ((pod.spec.ephemeralContainers ?? []).length > 0) {

@@ -1,6 +1,6 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { attempt } from '@kubelab/component-base';
-import { invalid, required, tooLong } from '../../../field-errors.ts';
+import { invalid, ratcheted, required, tooLong } from '../../../field-errors.ts';
 import type { Secret } from '../../../generated/types.ts';
 import type { KindRules } from '../../../kind-rules.ts';
 import { configMapKeyErrors } from '../../../names.ts';
@@ -60,8 +60,11 @@ const REQUIRED_KEYS: ReadonlyMap<string, readonly string[]> = new Map([
 function* validateSecretType({ type = '', data = {}, metadata }: Secret): Errors {
   for (const key of REQUIRED_KEYS.get(type) ?? []) {
     if (data[key] === undefined) yield required(`data[${key}]`);
-    else if (type.startsWith('kubernetes.io/docker') && !isJson(data[key])) {
-      yield invalid(`data[${key}]`, '<secret contents redacted>', 'must be valid JSON');
+    else if (key === 'ssh-privatekey' && data[key] === '') yield* ratcheted([required(`data[${key}]`)]);
+    else if (type.startsWith('kubernetes.io/docker') && !isJsonObject(data[key])) {
+      yield* ratcheted([
+        invalid(`data[${key}]`, '<secret contents redacted>', 'must be a valid JSON object'),
+      ]);
     }
   }
   if (type === 'kubernetes.io/service-account-token' && !metadata.annotations?.[ACCOUNT_NAME]) {
@@ -73,8 +76,9 @@ function* validateSecretType({ type = '', data = {}, metadata }: Secret): Errors
   }
 }
 
-function isJson(base64: string): boolean {
-  return attempt<unknown>(() => JSON.parse(Buffer.from(base64, 'base64').toString('utf8'))) !== undefined;
+function isJsonObject(base64: string): boolean {
+  const value = attempt<unknown>(() => JSON.parse(Buffer.from(base64, 'base64').toString('utf8')));
+  return typeof value === 'object' && !Array.isArray(value);
 }
 
 /** Warns about a TLS Secret whose contents a server could not use. The Secret is still stored. */

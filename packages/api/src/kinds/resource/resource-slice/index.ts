@@ -8,7 +8,7 @@ import { validateResourceSlice } from './validation.ts';
 export const resourceSliceRules: KindRules<ResourceSlice> = {
   conversions: { 'resource.k8s.io/v1beta1': sliceInV1beta1 },
   desiredState: ({ spec }) => spec,
-  stampTaints: ({ spec }, now) => {
+  stampTimes: ({ spec }, now) => {
     for (const { taints } of spec?.devices ?? []) for (const taint of taints ?? []) taint.timeAdded ??= now;
   },
   validate: validateResourceSlice,

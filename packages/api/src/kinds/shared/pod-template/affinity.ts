@@ -4,6 +4,7 @@ import {
   forbidden,
   invalid,
   notSupported,
+  ratcheted,
   required,
   unique,
   validateEach,
@@ -63,7 +64,7 @@ function* validateNodeSelectorTerm(term: NodeSelectorTerm, path: string, checkVa
     yield* validateNodeOperator(operator, values.length, at);
     yield* because(`${at}.key`, key, labelKeyErrors(key ?? ''));
     for (const [i, value] of checkValues ? values.entries() : [])
-      yield* because(`${at}.values[${i}]`, value, labelValueErrors(value));
+      yield* ratcheted(because(`${at}.values[${i}]`, value, labelValueErrors(value)));
   }
   for (const [{ key, operator, values = [] }, at] of withPaths(term.matchFields, `${path}.matchFields`)) {
     if (operator !== 'In' && operator !== 'NotIn')
@@ -104,7 +105,7 @@ function* validateTerm(term: Partial<PodAffinityTerm>, path: string): Errors {
     yield* because(`${path}.namespace`, namespace, dns1123LabelErrors(namespace));
   yield* validateLabelKeys(term, path);
   if (!term.topologyKey) yield required(`${path}.topologyKey`, 'can not be empty');
-  else yield* qualifiedName(`${path}.topologyKey`, term.topologyKey);
+  yield* qualifiedName(`${path}.topologyKey`, term.topologyKey);
 }
 
 /**
@@ -122,11 +123,15 @@ function* validateLabelKeys(term: Partial<PodAffinityTerm>, path: string): Error
     ...Object.keys(labelSelector?.matchLabels ?? {}),
     ...(labelSelector?.matchExpressions ?? []).map(({ key }) => key),
   ];
-  for (const [key, at] of withPaths(matchLabelKeys, `${path}.matchLabelKeys`)) {
+  for (const [index, key] of matchLabelKeys.entries()) {
     if (selected.indexOf(key) !== selected.lastIndexOf(key))
-      yield invalid(at, key, 'exists in both matchLabelKeys and labelSelector');
+      yield invalid(`${path}[${index}]`, key, 'exists in both matchLabelKeys and labelSelector');
     if (mismatchLabelKeys.includes(key))
-      yield invalid(at, key, 'exists in both matchLabelKeys and mismatchLabelKeys');
+      yield invalid(
+        `${path}.matchLabelKeys[${index}]`,
+        key,
+        'exists in both matchLabelKeys and mismatchLabelKeys',
+      );
   }
 }
 

@@ -9,10 +9,14 @@ import type {
   PodSpec,
   SeccompProfile,
 } from '../../../generated/types.ts';
+import { semanticEqual } from '../../../helpers/semantic-equal.ts';
 import type { Errors } from '../checks.ts';
+import { validateListAnnotation } from '../json-annotations.ts';
+import { validateTolerations } from './affinity.ts';
 import { descendingPath } from './file-paths.ts';
 
 const DELETION_COST = 'controller.kubernetes.io/pod-deletion-cost';
+const TOLERATIONS = 'scheduler.alpha.kubernetes.io/tolerations';
 const MIRROR = 'kubernetes.io/config.mirror';
 export const SECCOMP = 'seccomp.security.alpha.kubernetes.io/pod';
 export const SECCOMP_CONTAINER = 'container.seccomp.security.alpha.kubernetes.io/';
@@ -26,6 +30,7 @@ export function* validatePodAnnotations(annotations: Annotations, spec: PodSpec,
   const mirror = annotations[MIRROR];
   if (mirror !== undefined && !spec.nodeName)
     yield invalid(`${path}[${MIRROR}]`, mirror, 'must set spec.nodeName if mirror pod annotation is set');
+  yield* validateListAnnotation(annotations, TOLERATIONS, 'Toleration', validateTolerations, path);
   const cost = annotations[DELETION_COST];
   if (cost !== undefined && !isDeletionCost(cost))
     yield invalid(`${path}[${DELETION_COST}]`, cost, 'must be a 32bit integer');
@@ -40,18 +45,38 @@ export function* validatePodAnnotations(annotations: Annotations, spec: PodSpec,
   }
 }
 
-/**
- * Returns whether the text is a valid pod deletion cost. A plus sign and leading zeros are rejected, so that each cost has only one
- * spelling.
- */
+/** Returns whether the text is a valid pod deletion cost: a 32-bit integer that does not begin with a plus sign or a needless zero. */
 function isDeletionCost(text: string): boolean {
-  return /^(0|-?[1-9]\d{0,9})$/.test(text) && Math.abs(Number(text)) <= INT32_MAX;
+  return /^(0|-\d+|[1-9]\d*)$/.test(text) && Number(text) <= INT32_MAX && Number(text) >= -INT32_MAX - 1;
 }
 
 function* validateSeccomp(profile: string, path: string): Errors {
   if (/^(runtime\/default|docker\/default|unconfined)$/.test(profile)) return;
   if (profile.startsWith('localhost/')) yield* descendingPath(profile.slice('localhost/'.length), path);
   else yield invalid(path, profile, 'must be a valid seccomp profile');
+}
+
+/** Converts an AppArmor annotation to the field that replaces it. Returns undefined if it does not name a valid profile. */
+export function appArmorProfileOf(annotation: string | undefined): AppArmorProfile | undefined {
+  if (annotation === 'unconfined') return { type: 'Unconfined' };
+  if (annotation === 'runtime/default') return { type: 'RuntimeDefault' };
+  const [, localhostProfile] = /^localhost\/(\S(.*\S)?)$/.exec(annotation ?? '') ?? [];
+  return localhostProfile === undefined ? undefined : { type: 'Localhost', localhostProfile };
+}
+
+/** The profiles that the server copied from annotations. Unlike a field that the client set, they do not silence the deprecation warning. */
+export const profilesFromAnnotations = new WeakSet<AppArmorProfile>();
+
+/** Gives each container of a new pod the AppArmor profile that its annotation names, unless the container sets or inherits that field. */
+export function copyAppArmorAnnotations({ metadata: { annotations }, spec }: Pod): void {
+  if (annotations === undefined || spec.os?.name === 'windows') return;
+  for (const [, container] of containersOf(spec)) {
+    const profile = appArmorProfileOf(annotations[APPARMOR + container.name]);
+    if (profile === undefined || container.securityContext?.appArmorProfile !== undefined) continue;
+    if (semanticEqual(profile, spec.securityContext?.appArmorProfile)) continue;
+    container.securityContext = { ...container.securityContext, appArmorProfile: profile };
+    profilesFromAnnotations.add(profile);
+  }
 }
 
 /** Rejects changes to the mirror pod annotation and the AppArmor annotations. */

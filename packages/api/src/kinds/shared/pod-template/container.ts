@@ -5,6 +5,7 @@ import {
   forbidden,
   invalid,
   notSupported,
+  ratcheted,
   required,
   unique,
   withPaths,
@@ -80,12 +81,19 @@ export function* validateInitContainers(
     yield* validateHostPorts([container], path);
     if (restartPolicy === 'Always') yield* validateRunning(container, context, at);
     else {
+      yield* ratcheted(validateNoRestartOnResize(container, at));
       for (const field of ['lifecycle', ...PROBES] as const) {
         if (container[field] === undefined) continue;
         yield forbidden(`${at}.${field}`, 'may not be set for init containers without restartPolicy=Always');
       }
     }
   }
+}
+
+function* validateNoRestartOnResize({ resizePolicy }: Container, path: string): Errors {
+  const why = "must not be set to 'RestartContainer' for non-sidecar initContainers";
+  for (const [{ restartPolicy }, at] of withPaths(resizePolicy, `${path}.resizePolicy`))
+    if (restartPolicy === 'RestartContainer') yield invalid(`${at}.restartPolicy`, restartPolicy, why);
 }
 
 const FORBIDDEN_IN_EPHEMERAL = [
@@ -112,8 +120,12 @@ export function* validateEphemeralContainers(
     const target = container.targetContainerName;
     if (target && !targets.has(target)) yield fieldNotFound(`${at}.targetContainerName`, target);
     for (const field of FORBIDDEN_IN_EPHEMERAL) {
-      if (isSet(container[field]))
-        yield forbidden(`${at}.${field}`, 'cannot be set for an Ephemeral Container');
+      // Every container has `resources`, at least as an empty object.
+      const isSet =
+        field === 'resources'
+          ? Object.keys(container.resources ?? {}).length > 0
+          : container[field] !== undefined;
+      if (isSet) yield* ratcheted([forbidden(`${at}.${field}`, 'cannot be set for an Ephemeral Container')]);
     }
     for (const [i, mount] of (container.volumeMounts ?? []).entries()) {
       for (const field of ['subPath', 'subPathExpr'] as const) {
@@ -122,13 +134,6 @@ export function* validateEphemeralContainers(
       }
     }
   }
-}
-
-/** Returns whether a field is set. Empty objects are treated as unset, because defaulting may add them. */
-function isSet(value: unknown): boolean {
-  return (
-    value !== undefined && value !== null && (typeof value !== 'object' || Object.keys(value).length > 0)
-  );
 }
 
 function* validateRunning(container: Container, context: PodContext, path: string): Errors {

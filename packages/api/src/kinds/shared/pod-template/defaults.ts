@@ -5,6 +5,7 @@ import type {
   DownwardAPIVolumeFile,
   EphemeralContainer,
   HTTPGetAction,
+  ObjectMeta,
   PodSpec,
   PodTemplateSpec,
   Probe,
@@ -43,6 +44,18 @@ export function defaultPodTemplate(template: PodTemplateSpec | undefined): void 
   if (template === undefined) return;
   template.spec ??= { containers: [] };
   defaultPodSpec(template.spec);
+  dropInitContainerAnnotations(template.metadata);
+}
+
+const INIT_CONTAINER_ANNOTATIONS = ['alpha', 'beta'].flatMap((stage) =>
+  ['init-containers', 'init-container-statuses'].map((name) => `pod.${stage}.kubernetes.io/${name}`),
+);
+
+/** Removes the annotations that declared init containers before the field existed, so that no old kubelet acts on them. */
+export function dropInitContainerAnnotations(metadata: Partial<ObjectMeta> | undefined): void {
+  if (metadata?.annotations === undefined) return;
+  for (const key of INIT_CONTAINER_ANNOTATIONS) Reflect.deleteProperty(metadata.annotations, key);
+  if (Object.keys(metadata.annotations).length === 0) delete metadata.annotations;
 }
 
 function allContainers(spec: PodSpec) {
@@ -70,14 +83,13 @@ function defaultContainer(container: Container | EphemeralContainer): void {
   defaultHttpGet(container.lifecycle?.preStop?.httpGet);
 }
 
-/** Returns the default `imagePullPolicy`. An untagged or `latest` image may change, so it is always pulled. */
+const REGISTRY = /([a-zA-Z0-9]+([-.]+[a-zA-Z0-9]+)*|\[[\da-fA-F:]+\])(:\d+)?/.source;
+const PATH_SEGMENT = /[a-z0-9]+((\.|__?|-+)[a-z0-9]+)*/.source;
+const LATEST_IMAGE = new RegExp(`^(${REGISTRY}/)?${PATH_SEGMENT}(/${PATH_SEGMENT})*(:latest(@.+)?)?$`);
+
+/** Returns the default `imagePullPolicy`. An untagged or `latest` image may change, so it is always pulled, unless its name is malformed. */
 export function pullPolicyOf(image: string): 'Always' | 'IfNotPresent' {
-  const [tagged = '', digest] = image.split('@');
-  const name = tagged.slice(tagged.lastIndexOf('/') + 1);
-  const colon = name.indexOf(':');
-  const tag = colon === -1 ? undefined : name.slice(colon + 1);
-  if (tag === undefined) return digest === undefined ? 'Always' : 'IfNotPresent';
-  return tag === 'latest' ? 'Always' : 'IfNotPresent';
+  return LATEST_IMAGE.test(image) ? 'Always' : 'IfNotPresent';
 }
 
 function defaultProbe(probe: Probe | undefined): void {

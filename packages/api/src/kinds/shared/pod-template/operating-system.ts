@@ -37,7 +37,7 @@ const LINUX_CONTAINER_FIELDS = [
 export function* validateOperatingSystem(spec: PodSpec, path: string): Errors {
   if (spec.os === undefined) return;
   const { name } = spec.os;
-  if (!name) yield required(`${path}.os.name`, 'cannot be empty');
+  if (!name) yield required(`${path}.os.name`);
   else if (!SYSTEMS.includes(name)) yield notSupported(`${path}.os`, name, SYSTEMS);
   else if (name === 'linux') yield* validateLinux(spec, path);
   else yield* validateWindows(spec, path);

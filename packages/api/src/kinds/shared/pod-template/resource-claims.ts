@@ -1,7 +1,7 @@
 /** Validates a pod's `resourceClaims` (dynamic resource allocation) and the containers' references to them. */
 import { duplicate, fieldNotFound, invalid, required, unique, withPaths } from '../../../field-errors.ts';
 import type { PodResourceClaim, ResourceRequirements } from '../../../generated/types.ts';
-import { dnsLabel, dnsSubdomain, type Errors } from '../checks.ts';
+import { dnsLabel, dnsSubdomain, type Errors, requiredAs } from '../checks.ts';
 
 export function* validatePodResourceClaims(
   claims: readonly PodResourceClaim[] | undefined,
@@ -10,7 +10,7 @@ export function* validatePodResourceClaims(
   const names = new Set<string>();
   for (const [claim, at] of withPaths(claims, path)) {
     yield* unique(`${at}.name`, claim.name, names);
-    yield* dnsLabel(`${at}.name`, claim.name ?? '');
+    yield* requiredAs(dnsLabel, `${at}.name`, claim.name);
     const { resourceClaimName, resourceClaimTemplateName } = claim;
     const either = 'must specify one of: `resourceClaimName`, `resourceClaimTemplateName`';
     if (resourceClaimName !== undefined && resourceClaimTemplateName !== undefined)

@@ -41,6 +41,6 @@ export function* validateResizePolicy(
     yield* oneOf(path, resourceName, RESIZABLE);
     yield* oneOf(path, restartPolicy, RESIZE_POLICIES);
     if (podRestartPolicy === 'Never' && restartPolicy !== 'NotRequired')
-      yield invalid(path, restartPolicy, "must be 'NotRequired' when `restartPolicy` is 'Never'");
+      yield invalid(path, restartPolicy, "must be 'NotRequired' when pod `restartPolicy` is 'Never'");
   }
 }

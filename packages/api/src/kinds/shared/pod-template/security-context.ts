@@ -1,17 +1,27 @@
 /** Validates the security context of a pod or a container: users, groups, profiles, capabilities. */
-import { duplicate, forbidden, invalid, notSupported, required, tooLong } from '../../../field-errors.ts';
+import {
+  duplicate,
+  forbidden,
+  invalid,
+  notSupported,
+  ratcheted,
+  required,
+  tooLong,
+} from '../../../field-errors.ts';
 import type { AppArmorProfile, PodSpec, SeccompProfile, SecurityContext } from '../../../generated/types.ts';
 import { type Errors, optionalOneOf, userId } from '../checks.ts';
 import { containersOf } from './annotations.ts';
 import { descendingPath } from './file-paths.ts';
 import { validateWindowsOptions } from './windows.ts';
 
-const SYSCTL = /^[a-z0-9]([-_a-z0-9]*[a-z0-9])?([./][a-z0-9]([-_a-z0-9]*[a-z0-9])?)*$/;
+const SYSCTL_SEGMENT = '[a-z0-9]([-_a-z0-9]*[a-z0-9])?';
+const SYSCTL_FORMAT = `^(${SYSCTL_SEGMENT}[\\./])*${SYSCTL_SEGMENT}$`;
+const SYSCTL = new RegExp(SYSCTL_FORMAT);
+const SYSCTL_CHARACTERS_MAX = 253;
 
 const POLICIES = [
   ['fsGroupChangePolicy', ['Always', 'OnRootMismatch']],
   ['supplementalGroupsPolicy', ['Merge', 'Strict']],
-  ['seLinuxChangePolicy', ['MountOption', 'Recursive']],
 ] as const;
 
 export function* validatePodSecurityContext(spec: PodSpec, path: string): Errors {
@@ -34,14 +44,25 @@ export function* validatePodSecurityContext(spec: PodSpec, path: string): Errors
   for (const [index, { name }] of (context.sysctls ?? []).entries()) {
     const at = `${path}.sysctls[${index}].name`;
     if (!name) yield required(at);
-    else if (!SYSCTL.test(name))
-      yield invalid(at, name, `must have at most 253 characters and match regex ${SYSCTL.source}`);
+    else if (name.length > SYSCTL_CHARACTERS_MAX || !SYSCTL.test(name))
+      yield* ratcheted([
+        invalid(
+          at,
+          name,
+          `must have at most ${SYSCTL_CHARACTERS_MAX} characters and match regex ${SYSCTL_FORMAT}`,
+        ),
+      ]);
     else if (names.has(name)) yield duplicate(at, name);
     names.add(name);
     const shared = sharedWithHost(name, spec);
     if (shared !== undefined) yield invalid(at, name, `may not be specified when '${shared}' is true`);
   }
   for (const [field, choices] of POLICIES) yield* optionalOneOf(`${path}.${field}`, context[field], choices);
+  // `MountOption` needs the SELinuxMount feature, which is off by default.
+  if (context.seLinuxChangePolicy !== undefined)
+    yield* ratcheted(
+      optionalOneOf(`${path}.seLinuxChangePolicy`, context.seLinuxChangePolicy, ['Recursive']),
+    );
   yield* validateSeccomp(context.seccompProfile, `${path}.seccompProfile`);
   yield* validateWindowsOptions(context.windowsOptions, `${path}.windowsOptions`);
   yield* validateAppArmor(context.appArmorProfile, `${path}.appArmorProfile`);
@@ -54,7 +75,7 @@ export function* validatePodSecurityContext(spec: PodSpec, path: string): Errors
 function sharedWithHost(sysctl: string, spec: PodSpec): 'hostNetwork' | 'hostIPC' | undefined {
   const name = (sysctl ?? '').replaceAll('/', '.');
   if (spec.hostNetwork === true && name.startsWith('net.')) return 'hostNetwork';
-  const isIpc = /^(kernel\.(shm|msg|sem)|fs\.mqueue\.)/.test(name);
+  const isIpc = /^(kernel\.(sem|shm(all|max|mni|_rmid_forced)?|msg(max|mnb|mni)?)$|fs\.mqueue\.)/.test(name);
   return spec.hostIPC === true && isIpc ? 'hostIPC' : undefined;
 }
 

@@ -3,13 +3,14 @@ import {
   fieldNotFound,
   forbidden,
   invalid,
+  ratcheted,
   required,
   tooLong,
   unique,
   withPaths,
 } from '../../../field-errors.ts';
 import type { PodDNSConfig, PodSpec, PodTemplateSpec, Volume } from '../../../generated/types.ts';
-import { dns1123SubdomainErrors } from '../../../names.ts';
+import { searchDomainErrors } from '../../../names.ts';
 import { ipAddress } from '../addresses.ts';
 import { because, dnsLabel, dnsSubdomain, type Errors, oneOf, qualifiedName } from '../checks.ts';
 import { validateAnnotations, validateLabels } from '../labels.ts';
@@ -76,6 +77,10 @@ export function* validatePodSpec(spec: PodSpec, path: string, rules: PodSpecRule
   }
   if (spec.overhead !== undefined) yield* validateRequirements({ limits: spec.overhead }, `${path}.overhead`);
   yield* validateOperatingSystem(spec, path);
+  if (spec.schedulingGroup !== undefined)
+    yield* ratcheted(
+      dnsSubdomain(`${path}.schedulingGroup.podGroupName`, spec.schedulingGroup.podGroupName ?? ''),
+    );
   yield* validateEnvFiles(spec, path);
 }
 
@@ -142,8 +147,7 @@ function* validateDns(config: PodDNSConfig | undefined, policy: string | undefin
   for (const [index, search] of searches.entries()) {
     if (search === '.') continue;
     const name = search.replace(/\.$/, '');
-    // Underscores are allowed, because DNS itself allows them.
-    yield* because(`${path}.searches[${index}]`, name, dns1123SubdomainErrors(name.replaceAll('_', 'x')));
+    yield* ratcheted(because(`${path}.searches[${index}]`, name, searchDomainErrors(name)));
   }
   for (const [index, option] of options.entries()) {
     if (!option.name) yield required(`${path}.options[${index}]`, 'must not be empty');

@@ -111,6 +111,9 @@ function* validateSource(volume: Volume, path: string, podName: string | undefin
   }
   yield* validateSourceOf(SOURCES, volume, first, { path, isPersistent: false, name: volume.name });
   for (const kind of more) yield forbidden(`${path}.${kind}`, 'may not specify more than 1 volume type');
+  // A template may leave the reference for another tool to fill in.
+  if (first === 'image' && podName !== undefined && !volume.image?.reference)
+    yield required(`${path}.image.reference`);
   if (volume.ephemeral === undefined || !podName || !volume.name) return;
   const claim = `${podName}-${volume.name}`;
   for (const why of dns1123SubdomainErrors(claim))
@@ -146,8 +149,7 @@ function* validateDownward({ defaultMode, items }: Source<'downwardAPI'>, path: 
   for (const item of items ?? []) yield* validateDownwardFile(item, path);
 }
 
-function* validateImage({ reference, pullPolicy }: Source<'image'>, path: string): Errors {
-  if (!reference) yield required(`${path}.reference`);
+function* validateImage({ pullPolicy }: Source<'image'>, path: string): Errors {
   yield* oneOf(`${path}.pullPolicy`, pullPolicy, PULL_POLICIES);
 }
 

@@ -3,18 +3,27 @@ import { validateEach, withPaths } from '../../../field-errors.ts';
 import type {
   Container,
   ContainerPort,
+  NodeSelectorRequirement,
   PodAffinityTerm,
   PodSpec,
   PodTemplateSpec,
   Volume,
 } from '../../../generated/types.ts';
 import { ownValue } from '../../../helpers/own-value.ts';
+import { semanticEqual } from '../../../helpers/semantic-equal.ts';
+import { labelValueErrors } from '../../../names.ts';
 import { ipWarnings } from '../addresses.ts';
 import { storageWarnings } from '../claim-spec.ts';
 import { nodeTermWarnings, oldLabel } from '../node-labels.ts';
 import { fractionWarnings } from '../resources.ts';
 import { PREFERRED, REQUIRED } from './affinity.ts';
-import { APPARMOR, SECCOMP, SECCOMP_CONTAINER } from './annotations.ts';
+import {
+  APPARMOR,
+  appArmorProfileOf,
+  profilesFromAnnotations,
+  SECCOMP,
+  SECCOMP_CONTAINER,
+} from './annotations.ts';
 import { overlapWarnings } from './volume-paths.ts';
 
 const OLD_ANNOTATIONS: Readonly<Record<string, string>> = {
@@ -26,7 +35,7 @@ const OLD_ANNOTATIONS: Readonly<Record<string, string>> = {
 
 const OLD_VOLUMES: Readonly<Record<string, string>> = {
   photonPersistentDisk: 'deprecated in v1.11, non-functional in v1.16+',
-  gitRepo: 'deprecated in v1.11',
+  gitRepo: 'deprecated in v1.11, and disabled by default in v1.33+',
   scaleIO: 'deprecated in v1.16, non-functional in v1.22+',
   flocker: 'deprecated in v1.22, non-functional in v1.25+',
   storageos: 'deprecated in v1.22, non-functional in v1.25+',
@@ -85,14 +94,25 @@ function* placementWarnings(spec: PodSpec, path: string): Iterable<string> {
   const ofNode = `${path}.affinity.nodeAffinity`;
   const terms = nodeAffinity?.[REQUIRED]?.nodeSelectorTerms;
   yield* validateEach(terms, `${ofNode}.${REQUIRED}.nodeSelectorTerms`, nodeTermWarnings);
-  for (const [term, at] of withPaths(nodeAffinity?.[PREFERRED], `${ofNode}.${PREFERRED}`))
+  for (const [term, at] of withPaths(nodeAffinity?.[PREFERRED], `${ofNode}.${PREFERRED}`)) {
     yield* nodeTermWarnings(term.preference, `${at}.preference`);
+    yield* validateEach(
+      term.preference?.matchExpressions,
+      `${at}.preference.matchExpressions`,
+      valueWarnings,
+    );
+  }
   for (const [name, affinity] of Object.entries({ podAffinity, podAntiAffinity })) {
     const at = `${path}.affinity.${name}`;
     yield* validateEach(affinity?.[REQUIRED], `${at}.${REQUIRED}`, podTermWarnings);
     for (const [index, term] of (affinity?.[PREFERRED] ?? []).entries())
       yield* podTermWarnings(term.podAffinityTerm, `${at}.${PREFERRED}[${index}].podAffinityTerm`);
   }
+}
+
+function* valueWarnings({ values }: NodeSelectorRequirement, path: string): Iterable<string> {
+  for (const [value, at] of withPaths(values, `${path}.values`))
+    for (const why of labelValueErrors(value)) yield `${at}: ${value} is invalid, ${why}`;
 }
 
 function* podTermWarnings(term: PodAffinityTerm | undefined, path: string): Iterable<string> {
@@ -116,9 +136,13 @@ function* annotationWarnings(
   for (const [{ securityContext: own, name }] of containers) {
     if (SECCOMP_CONTAINER + name in annotations && own?.seccompProfile === undefined)
       yield `${path}[${SECCOMP_CONTAINER}${name}]: ${USE_SECCOMP_FIELD}`;
-    const hasAppArmor = (own?.appArmorProfile ?? spec.securityContext?.appArmorProfile) !== undefined;
-    if (APPARMOR + name in annotations && !hasAppArmor)
-      yield `${path}[${APPARMOR}${name}]: ${USE_APPARMOR_FIELD}`;
+    const annotation = annotations[APPARMOR + name];
+    const inherited = spec.securityContext?.appArmorProfile;
+    const hasField =
+      own?.appArmorProfile === undefined
+        ? inherited !== undefined && semanticEqual(inherited, appArmorProfileOf(annotation))
+        : !profilesFromAnnotations.has(own.appArmorProfile);
+    if (annotation !== undefined && !hasField) yield `${path}[${APPARMOR}${name}]: ${USE_APPARMOR_FIELD}`;
   }
 }
 
