@@ -192,3 +192,18 @@ suite('CEL', () => {
     assert.equal(escapeField('a b'), undefined);
   });
 });
+
+test('literal durations, timestamps and patterns are checked when an expression is compiled', () => {
+  const environment = new Environment({ variables: {} });
+  assert.throws(() => environment.compile('duration("x")'), /invalid duration argument/);
+  assert.throws(() => environment.compile('timestamp("x")'), /invalid timestamp argument/);
+  assert.throws(() => environment.compile('"a".matches("[")'), /invalid matches argument/);
+});
+
+test('flatten keeps the type of the items', () => {
+  assert.deepEqual(new Environment({ variables: {} }).compile('[[1], [2]].flatten()').type.params, [INT]);
+});
+
+test('an integer that a double would round is not converted to JSON', () => {
+  assert.throws(() => toJson(2n ** 63n - 1n), /too large/);
+});

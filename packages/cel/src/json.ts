@@ -108,9 +108,9 @@ class JsonStruct extends CelStruct {
   }
 }
 
-/** Converts the result of an expression to JSON. All numbers become doubles, so integers beyond 2⁵³ may lose precision. */
+/** Converts the result of an expression to JSON. Throws EvaluationError for an integer that a double would round. */
 export function toJson(value: CelValue): unknown {
-  if (typeof value === 'bigint') return Number(value);
+  if (typeof value === 'bigint') return exactNumber(value);
   if (value === null || typeof value !== 'object') return value;
   if (isList(value)) return value.map(toJson);
   if (value instanceof CelMap) {
@@ -121,7 +121,7 @@ export function toJson(value: CelValue): unknown {
       value.fieldNames().map((name) => [unescapeField(name), toJson(value.find(name) ?? null)]),
     );
   }
-  if (value instanceof Uint) return Number(value.value);
+  if (value instanceof Uint) return exactNumber(value.value);
   if (value instanceof Uint8Array) return Buffer.from(value).toString('base64');
   if (value instanceof Timestamp) return formatTimestamp(value);
   if (value instanceof Duration) return formatDuration(value);
@@ -129,6 +129,11 @@ export function toJson(value: CelValue): unknown {
   throw new EvaluationError(
     `a value of type '${value instanceof TypeValue ? 'type' : value.type.name}' cannot be converted to JSON`,
   );
+}
+
+function exactNumber(value: bigint): number {
+  if (String(Number(value)) === String(value)) return Number(value);
+  throw new EvaluationError(`the integer ${value} is too large to be converted to JSON`);
 }
 
 const isKeyword = (word: string): boolean =>

@@ -16,12 +16,14 @@ import {
   Environment,
   EvaluationError,
   fromJson,
+  INT,
   listOf,
   mapOf,
   type Program,
   resourceCheckValue,
   STRING,
   structOf,
+  TIMESTAMP,
   type Variables,
 } from '@kubelab/cel';
 import type { Authorizer } from '../authz/authorizer.ts';
@@ -55,6 +57,26 @@ const REQUEST = struct('AdmissionRequest', {
   options: DYN,
 });
 
+const strings = (...names: string[]) => Object.fromEntries(names.map((name) => [name, STRING]));
+const CONDITION = { ...strings('type', 'status', 'reason', 'message'), lastTransitionTime: TIMESTAMP };
+const NAMESPACE = struct('Namespace', {
+  metadata: struct('NamespaceMetadata', {
+    ...strings('name', 'generateName', 'namespace', 'UID', 'resourceVersion'),
+    labels: mapOf(STRING, STRING),
+    annotations: mapOf(STRING, STRING),
+    finalizers: listOf(STRING),
+    generation: INT,
+    creationTimestamp: TIMESTAMP,
+    deletionTimestamp: TIMESTAMP,
+    deletionGracePeriodSeconds: INT,
+  }),
+  spec: struct('NamespaceSpec', { finalizers: listOf(STRING) }),
+  status: struct('NamespaceStatus', {
+    phase: STRING,
+    conditions: listOf(struct('NamespaceCondition', CONDITION)),
+  }),
+});
+
 export interface ExpressionScope {
   /** Whether `params` is declared, which is only the case for policies with parameters. */
   readonly hasParams?: boolean;
@@ -78,7 +100,7 @@ export function environmentOf(scope: ExpressionScope): Environment {
     object: scope.objectType ?? DYN,
     oldObject: scope.objectType ?? DYN,
     request: REQUEST,
-    namespaceObject: DYN,
+    namespaceObject: NAMESPACE,
   };
   if (scope.hasParams === true) variables['params'] = scope.paramsType ?? DYN;
   const authorizer = {

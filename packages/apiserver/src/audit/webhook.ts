@@ -1,3 +1,4 @@
+import { parseExactJson } from '@kubelab/api/server';
 import type { Clock, Logger, Timer } from '@kubelab/component-base';
 import { JsonClient, type Remote } from '../authn/json-client.ts';
 import type { AuditSink } from './audit.ts';
@@ -80,7 +81,7 @@ export class AuditWebhook implements AuditSink {
   }
 
   async #post(lines: readonly string[]): Promise<void> {
-    const items = lines.map((line) => JSON.parse(line) as object);
+    const items = lines.map((line) => parseExactJson(line) as object);
     await this.#client.send(TIMEOUT_MS, {
       kind: 'EventList',
       apiVersion: 'audit.k8s.io/v1',

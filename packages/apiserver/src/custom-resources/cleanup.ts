@@ -4,7 +4,7 @@
  */
 import { type CustomResourceDefinition, ignoring, type KubeObject } from '@kubelab/api';
 import { planDeletion, type ServedResource } from '@kubelab/api/server';
-import { errorMessage, rfc3339 } from '@kubelab/component-base';
+import { errorMessage, logFailure, rfc3339 } from '@kubelab/component-base';
 import type { Change, Objects } from '../registry/objects.ts';
 import { CLEANUP_FINALIZER, conditionOf, withCondition } from './conditions.ts';
 
@@ -47,7 +47,7 @@ export class Cleanup {
       try {
         await this.#pass(name);
       } catch (error) {
-        log.warn('cannot delete a custom resource definition', { key: name, err: errorMessage(error) });
+        logFailure(log, 'cannot delete a custom resource definition', error, { key: name });
         await clock.sleep(retryMs);
         retryMs = Math.min(2 * retryMs, RETRY_MS.max);
         this.#requested.add(name);

@@ -51,6 +51,8 @@ function cellOf(type: string, values: readonly unknown[], nowMs: number): Cell {
   const nothing = null as unknown as Cell;
   const [value] = values;
   if (value === undefined || value === null) return nothing;
+  // A 64-bit integer is written to JSON like a number.
+  if (typeof value === 'bigint' && (type === 'integer' || type === 'number')) return value as unknown as Cell;
   switch (type) {
     case 'string':
       return typeof value === 'object' ? JSON.stringify(value) : textOf(value);

@@ -7,7 +7,7 @@
  */
 import { CustomResourceDefinition, ignoring, type KubeObject, semanticEqual } from '@kubelab/api';
 import type { ServedResource } from '@kubelab/api/server';
-import { errorMessage, rfc3339 } from '@kubelab/component-base';
+import { contain, logFailure, rfc3339 } from '@kubelab/component-base';
 import type { CacheEntry } from '../cache/entry.ts';
 import type { ResourceCache } from '../cache/resource-cache.ts';
 import type { Change, Objects } from '../registry/objects.ts';
@@ -107,7 +107,7 @@ export class CustomResources {
     const include = (set: Set<string>, isIn: boolean): unknown => (isIn ? set.add(name) : set.delete(name));
     include(this.#conflicted, conditionOf(crd, 'NamesAccepted')?.status !== 'True');
     include(this.#terminating, crd.metadata.deletionTimestamp !== undefined);
-    this.#show(entry);
+    contain(this.#deps.objects.log, 'serving a custom resource', () => this.#show(entry));
     return crd.spec.group;
   }
 
@@ -126,6 +126,8 @@ export class CustomResources {
     if (this.#shown.get(entry.name)?.served === served) return;
     const prefix = `/registry/${spec.group}/${spec.names.plural}`;
     this.#deps.objects.open(prefix);
+    // Open watches use the previous schema, so their clients have to reconnect. They stay open while the objects are being deleted.
+    if (!isBeingDeleted) this.#deps.objects.of({ storagePrefix: prefix }).closeWatchers('stopped');
     this.#shown.set(entry.name, { served, prefix });
     this.#deps.served.set(entry.name, servedKind(crd, entry.revision, this.#deps.callWebhook));
   }
@@ -156,9 +158,8 @@ export class CustomResources {
         try {
           await this.#settle(name);
         } catch (error) {
-          log.warn('failed to update the status of a custom resource definition', {
+          logFailure(log, 'failed to update the status of a custom resource definition', error, {
             key: name,
-            err: errorMessage(error),
           });
           failed.push(name);
         }

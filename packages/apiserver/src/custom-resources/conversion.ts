@@ -1,49 +1,51 @@
 import { type CustomResourceDefinition, groupVersion, type KubeObject } from '@kubelab/api';
 import type { VersionConversion } from '@kubelab/api/server';
 import { type CallWebhook, convertByWebhook } from './conversion-webhook.ts';
-import type { Json, Schema } from './schema.ts';
+import { schemaOf } from './schema.ts';
 import { applySchemaDefaults, shape } from './shape.ts';
 
 export function converterOf(
   crd: CustomResourceDefinition,
   version: string,
-  schema: Schema,
-  revision: number,
   callWebhook: CallWebhook,
 ): VersionConversion {
   const { group, versions, conversion } = crd.spec;
   const here = groupVersion(group, version);
   const storage = versions.find((one) => one.storage);
   const stored = groupVersion(group, storage?.name ?? version);
-  const storedSchema = storage?.schema?.openAPIV3Schema ?? schema;
+  const schemas = new Map(versions.map((one) => [groupVersion(group, one.name), schemaOf(one)]));
+  const pruned = (object: KubeObject): KubeObject => {
+    const schema = schemas.get(object.apiVersion ?? '');
+    return schema === undefined
+      ? object
+      : (shape(schema, { ...object }, { isStored: true }).object as unknown as KubeObject);
+  };
+  // As in upstream, a read applies the defaults of the version in which the object is stored, and not those of the requested version.
+  const read = (object: KubeObject): KubeObject => {
+    const copy = pruned(object);
+    applySchemaDefaults(schemas.get(object.apiVersion ?? '') ?? {}, copy);
+    copy.metadata.generation ||= 1;
+    return copy;
+  };
   const convert = async (
     objects: readonly KubeObject[],
     apiVersion: string,
   ): Promise<readonly KubeObject[]> => {
     const others = objects.filter((object) => object.apiVersion !== apiVersion);
     if (others.length === 0) return objects;
-    if (conversion?.strategy !== 'Webhook') return objects.map((object) => ({ ...object, apiVersion }));
-    const converted = await convertByWebhook(crd, others, apiVersion, callWebhook);
-    return objects.map((object) => {
-      const at = others.indexOf(object);
-      return at < 0 ? object : (converted[at] ?? object);
-    });
+    const converted =
+      conversion?.strategy === 'Webhook'
+        ? await convertByWebhook(crd, others, apiVersion, callWebhook)
+        : others.map((object) => ({ ...object, apiVersion }));
+    const results = new Map(others.map((object, i) => [object, pruned(converted[i] ?? object)]));
+    return objects.map((object) => results.get(object) ?? object);
   };
   return {
-    sinceRevision: revision,
+    // Any stored object may lack defaults or have unknown fields.
+    sinceRevision: Number.POSITIVE_INFINITY,
     storedApiVersion: stored,
     asksWebhook: conversion?.strategy === 'Webhook',
-    fromStored: async (objects) => (await convert(objects, here)).map((object) => inShape(schema, object)),
-    toStored: async (object) => {
-      if (object.apiVersion === stored) return object;
-      const [converted = object] = await convert([object], stored);
-      return inShape(storedSchema, converted);
-    },
+    fromStored: (objects) => convert(objects.map(read), here),
+    toStored: async (object) => (await convert([object], stored))[0] ?? object,
   };
-}
-
-function inShape(schema: Schema, object: KubeObject): KubeObject {
-  const shaped = shape(schema, object as unknown as Json, { isStored: true }).object;
-  applySchemaDefaults(schema, shaped);
-  return shaped as unknown as KubeObject;
 }

@@ -31,11 +31,11 @@ function markDefinition(crd: CustomResourceDefinition, deletionTimestamp: string
   return { ...crd, metadata: { ...crd.metadata, deletionTimestamp, finalizers }, status };
 }
 
-/** Returns the string formats in a CRD that Kubernetes does not recognize. */
+/** Returns the formats in a CRD that Kubernetes does not recognize. */
 function unknownFormats(crd: CustomResourceDefinition | undefined): Set<string> {
   const found = new Set<string>();
   const visit = (schema: Schema): void => {
-    if (schema.type === 'string' && schema.format && !isKnownFormat(schema.format)) found.add(schema.format);
+    if (schema.format && !isKnownFormat(schema.format, schema.type)) found.add(schema.format);
     for (const [inner] of innerOf(schema, rootPlace(''))) visit(inner);
   };
   for (const { schema } of crd?.spec.versions ?? []) visit(schema?.openAPIV3Schema ?? {});

@@ -7,7 +7,7 @@ import {
   pathSegmentErrors,
   required,
 } from '@kubelab/api';
-import { conform, isObject, validateAnnotations, validateLabels } from '@kubelab/api/server';
+import { conform, isObject, validate } from '@kubelab/api/server';
 import { errorMessage } from '@kubelab/component-base';
 import {
   childPath,
@@ -64,11 +64,12 @@ export function* objectErrors(value: Json, path: string): Generator<FieldError> 
     }
   }
   if (metadata === undefined) return;
-  const at = childPath(path, 'metadata');
-  const { name, labels, annotations } = metadata.read;
-  if (name) for (const why of pathSegmentErrors(name)) yield invalid(`${at}.name`, name, why);
-  yield* validateAnnotations(annotations, `${at}.annotations`);
-  yield* validateLabels(labels, `${at}.labels`);
+  // An embedded object needs no name, and may have any name that fits into a URL path.
+  const { read } = metadata;
+  const rules = { nameErrors: pathSegmentErrors, acceptsAnyFinalizer: true };
+  const resource = { group: '', resource: '', namespaced: Boolean(read.namespace), rules };
+  for (const error of validate(resource, { metadata: { ...read, name: read.name || 'unnamed' } }))
+    yield { ...error, field: childPath(path, error.field) };
 }
 
 function metadataOf(

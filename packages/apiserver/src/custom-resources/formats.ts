@@ -52,8 +52,11 @@ const OTHER_FORMATS = new Set(
   'bsonobjectid creditcard hexcolor isbn isbn10 isbn13 password rgbcolor ssn'.split(' '),
 );
 
-/** Returns whether Kubernetes recognizes the format. Dashes in the format name are ignored. */
-export function isKnownFormat(format: string): boolean {
+/** Returns whether Kubernetes recognizes the format for values of this type. Dashes in the format name are ignored. */
+export function isKnownFormat(format: string, type = 'string'): boolean {
+  if (type === 'integer') return format === 'int32' || format === 'int64';
+  if (type === 'number') return format === 'float' || format === 'double';
+  if (type !== 'string') return true;
   const name = format.replaceAll('-', '');
   return Object.hasOwn(FORMATS, name) || OTHER_FORMATS.has(name);
 }

@@ -5,7 +5,6 @@ import {
   invalid,
   OMITTED,
   ownValue,
-  semanticEqual,
   type ValidationRule,
 } from '@kubelab/api';
 import { isObject } from '@kubelab/api/server';
@@ -36,9 +35,10 @@ import {
   shownPath,
   valuesOf,
 } from './schema.ts';
-import { correlatedItems } from './validate.ts';
+import { correlatedItems, isSameAsOld } from './validate.ts';
 
 const MESSAGE_BYTES_MAX = 5 * 1024;
+const NO_TYPE = 'failed to convert to declType for CEL validation rules';
 
 export interface CompiledRule {
   readonly rule: ValidationRule;
@@ -66,7 +66,7 @@ export function compileRules(schema: Schema, isResource = isEmbedded(schema)): r
 
 function compileRule(rule: ValidationRule, type: CelType | undefined): CompiledRule {
   const none = { rule, program: undefined, message: undefined, messageError: undefined, usesOldSelf: false };
-  if (type === undefined) return { ...none, error: 'failed to convert to declType for CEL validation rules' };
+  if (type === undefined) return { ...none, error: NO_TYPE };
   const oldSelf = rule.optionalOldSelf === true ? optionalOf(type) : type;
   const environment = new Environment({ variables: { self: type, oldSelf } });
   const attempt = (
@@ -145,10 +145,15 @@ class Judge {
     if (rules.length > 0) this.#evaluateRules(schema, rules, place);
     const inner = (part: Schema | undefined, item: unknown, before: unknown, at: string): void => {
       if (part === undefined) return;
-      const isUnchanged = place.isUnchanged || (before !== undefined && semanticEqual(item, before));
+      const isUnchanged = place.isUnchanged || isSameAsOld(part, item, before);
       this.check(part, { value: item, old: before, path: at, isResource: isEmbedded(part), isUnchanged });
     };
-    if (Array.isArray(value)) {
+    if (Array.isArray(value) && schema.type === 'object' && hasRules(itemsOf(schema) ?? {})) {
+      // The schema has `items` although it is not that of a list, so their rules have no type.
+      this.errors.push(
+        invalid(shownPath(path), schema.type, `rule compiler initialization error: ${NO_TYPE}`),
+      );
+    } else if (Array.isArray(value)) {
       const before = correlatedItems(schema, old);
       for (const [i, item] of value.entries()) inner(itemsOf(schema), item, before(item), indexPath(path, i));
     } else if (isObject(value)) {

@@ -1,9 +1,13 @@
 /** The OpenAPI schema of a custom resource, interpreted like upstream's structural schemas. */
-import { type JSONSchemaProps, ownValue } from '@kubelab/api';
+import { type CustomResourceDefinitionVersion, type JSONSchemaProps, ownValue } from '@kubelab/api';
 import { isObject } from '@kubelab/api/server';
 
 export type Schema = JSONSchemaProps;
 export type Json = Record<string, unknown>;
+
+export function schemaOf(version: CustomResourceDefinitionVersion): Schema {
+  return version.schema?.openAPIV3Schema ?? { type: 'object', 'x-kubernetes-preserve-unknown-fields': true };
+}
 
 export function itemsOf({ items }: Schema): Schema | undefined {
   return isObject(items) ? items : undefined;

@@ -12,6 +12,13 @@ const schema = {
     metadata: { type: 'object', properties: { name: { type: 'string', maxLength: 5 } } },
     id: { type: 'string', format: 'k8s-short-name' },
     tags: { type: 'array', 'x-kubernetes-list-type': 'set', items: { type: 'string' } },
+    ports: {
+      type: 'array',
+      maxItems: 1,
+      'x-kubernetes-list-type': 'map',
+      'x-kubernetes-list-map-keys': ['name'],
+      items: { type: 'object', properties: { name: { type: 'string' } } },
+    },
     count: { type: 'integer', format: 'int32' },
     inner: {
       type: 'object',
@@ -105,4 +112,16 @@ test('a duplicate is reported once, and only if the stored object has none', () 
 
 test('lists have the kind that the definition names', () => {
   assert.equal(resources[0]?.listKind, 'Crate');
+});
+
+test('reordering a list of type map does not count as a change', () => {
+  const ports = [{ name: 'a' }, { name: 'b' }];
+  assert.deepEqual(errorsOf({ ports: ports.toReversed() }, { ports }), []);
+  assert.match(errorsOf({ ports }, { ports: [ports[0]] })[0] ?? '', /^ports: Too many/);
+});
+
+test("all of an embedded object's metadata is validated, but errors that are already stored are tolerated", () => {
+  const object = { inner: { apiVersion: 'v1', kind: 'Pod', metadata: { finalizers: ['a b'] } } };
+  assert.match(errorsOf(object)[0] ?? '', /^inner\.metadata\.finalizers: Invalid value: "a b"/);
+  assert.deepEqual(errorsOf({ ...object, count: 1 }, object), []);
 });

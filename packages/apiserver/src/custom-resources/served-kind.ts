@@ -23,8 +23,16 @@ import { converterOf } from './conversion.ts';
 import type { CallWebhook } from './conversion-webhook.ts';
 import { parseJsonPath, textOf } from './json-path.ts';
 import { type Kind, openapiList, openapiSchema, selectableFieldsOf } from './openapi.ts';
-import { isEmbedded, itemsOf, type Json, preservesUnknown, type Schema, valuesOf } from './schema.ts';
-import { applySchemaDefaults, shape } from './shape.ts';
+import {
+  isEmbedded,
+  itemsOf,
+  type Json,
+  preservesUnknown,
+  type Schema,
+  schemaOf,
+  valuesOf,
+} from './schema.ts';
+import { applySchemaDefaults, shape, type ShapeOptions } from './shape.ts';
 import { validatorOf } from './validate-object.ts';
 
 const VERBS = ['delete', 'deletecollection', 'get', 'list', 'patch', 'create', 'update', 'watch'];
@@ -36,10 +44,7 @@ export interface ServedKind {
   readonly definitions: ReadonlyMap<string, () => Definition>;
 }
 
-/**
- * Builds the resources that a CRD serves. `revision` is the CRD's revision; objects written before it may not conform to the current
- * schema.
- */
+/** Builds the resources that a CRD serves. `revision` is the CRD's revision. */
 export function servedKind(
   crd: CustomResourceDefinition,
   revision: number,
@@ -101,7 +106,7 @@ function servedVersion(
     hasStatus: version.subresources?.status !== undefined,
     hasScale: version.subresources?.scale !== undefined,
     rules: rulesOf(crd, version, schema),
-    conversion: converterOf(crd, version.name, schema, revision, callWebhook),
+    conversion: converterOf(crd, version.name, callWebhook),
     ...(version.deprecated === true
       ? { deprecation: version.deprecationWarning ?? deprecationOf(crd, version.name) }
       : {}),
@@ -116,10 +121,6 @@ function deprecationOf({ spec: { group, names, versions } }: CustomResourceDefin
     .sort(compareVersions);
   const text = `${groupVersion(group, name)} ${names.kind} is deprecated`;
   return better === undefined ? text : `${text}; use ${groupVersion(group, better)} ${names.kind}`;
-}
-
-export function schemaOf(version: CustomResourceDefinitionVersion): Schema {
-  return version.schema?.openAPIV3Schema ?? { type: 'object', 'x-kubernetes-preserve-unknown-fields': true };
 }
 
 type WithStatus = KubeObject & { status?: unknown };
@@ -148,6 +149,7 @@ function rulesOf(
       if (hasStatus) delete object.status;
     },
     subresources: { status: keepMetadata },
+    statusIgnores: ['labels', 'annotations', 'finalizers', 'ownerReferences'],
     validate,
     validateStatus: validate,
     warnings: finalizerWarnings,
@@ -212,7 +214,7 @@ function defineKind(
     ...objectDefinition(definitions, name, schema, true),
     id,
     gvk,
-    conform: (object) => shape(schema, object),
+    conform: (object, options?: ShapeOptions) => shape(schema, object, options),
     openapi: () => ({ schema: openapiSchema(schema, gvk, selectable), uses: ['ObjectMeta'] }),
   }));
   definitions.set(`${name}List`, () => ({

@@ -37,6 +37,13 @@ test('embedded metadata of the wrong type is rejected in a request, and dropped 
 
 test('a null in a map is removed unless it is allowed', () => {
   const object = { sizes: { a: 1, b: null } };
-  applySchemaDefaults(schema, object);
-  assert.deepEqual(object, { sizes: { a: 1 } });
+  assert.deepEqual(shape(schema, object).object, { sizes: { a: 1 } });
+  assert.deepEqual(shape(schema, object, { keepsNulls: true }).object, object);
+});
+
+test("unknown fields are removed from the default of an embedded object's metadata", () => {
+  const object = {};
+  const inner = { ...schema.properties.inner, default: { metadata: { name: 'a', x: 1 } } };
+  applySchemaDefaults({ properties: { inner } }, object);
+  assert.deepEqual(object, { inner: { metadata: { name: 'a' } } });
 });

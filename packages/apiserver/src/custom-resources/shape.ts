@@ -17,20 +17,25 @@ import {
 const UNKNOWN_MAX = 100;
 const TYPE_FIELDS = new Set(['apiVersion', 'kind']);
 
+export interface ShapeOptions {
+  readonly isStored?: boolean;
+  /** Keeps a null where the schema does not allow it, so that validation rejects it. This applies to server-side apply. */
+  readonly keepsNulls?: boolean;
+}
+
 /** The messages about unknown fields, in the three groups in which upstream reports them. */
-interface Walk {
+interface Walk extends ShapeOptions {
   readonly inMetadata: string[];
   readonly pruned: string[];
   readonly inEmbeddedMetadata: string[];
-  readonly isStored: boolean;
 }
 
 /**
  * Returns a deep copy of the object without unknown fields, and a list of those fields. Throws DecodeError if `apiVersion`, `kind` or a
  * metadata field has the wrong type. In a stored object, such a field is dropped instead, so that the object can still be read.
  */
-export function shape(schema: Schema, object: Readonly<Json>, { isStored = false } = {}): Conformed {
-  const walk: Walk = { inMetadata: [], pruned: [], inEmbeddedMetadata: [], isStored };
+export function shape(schema: Schema, object: Readonly<Json>, options: ShapeOptions = {}): Conformed {
+  const walk: Walk = { inMetadata: [], pruned: [], inEmbeddedMetadata: [], ...options };
   const shaped = shapeObject(schema, object, '', preservesUnknown(schema), walk);
   const unknown = [...walk.inMetadata, ...walk.pruned.sort(), ...walk.inEmbeddedMetadata.sort()];
   return { object: shaped, unknown: unknown.slice(0, UNKNOWN_MAX) };
@@ -54,6 +59,8 @@ function shapeObject(
       if (typeof item === 'string') result[name] = item;
       else if (path !== '' && item !== null && !walk.isStored)
         throw new DecodeError(fieldErrorMessage(invalid(at, item, 'must be a string')));
+    } else if (property !== undefined && isMissing(property, item) && property.default === undefined) {
+      if (walk.keepsNulls) result[name] = item;
     } else if (property !== undefined || (schema.additionalProperties ?? false) !== false)
       result[name] = shapeValue(property ?? {}, item, at, false, walk);
     else if (keepsUnknown) result[name] = structuredClone(item);
@@ -113,12 +120,14 @@ export function applySchemaDefaults(schema: Schema, value: unknown): void {
   for (const [name, item] of Object.entries(value)) {
     const property = propertyOf(schema, name) ?? values;
     if (property === undefined) continue;
-    if (isMissing(property, item)) {
-      if (property.default === undefined) delete value[name];
-      else value[name] = structuredClone(property.default);
-    }
+    if (isMissing(property, item) && property.default !== undefined)
+      value[name] = structuredClone(property.default);
     applySchemaDefaults(property, value[name]);
   }
+  // The defaults for an embedded object's metadata may have unknown fields.
+  const { metadata } = value;
+  if (isEmbedded(schema) && isObject(metadata))
+    value['metadata'] = attempt(() => conform('ObjectMeta', metadata).object) ?? metadata;
 }
 
 function isMissing(schema: Schema, value: unknown): boolean {

@@ -1,5 +1,11 @@
 /** Validates a custom object: against its schema, the paths of its scale subresource, and its CEL rules. */
-import { type CustomResourceSubresourceScale, type FieldError, invalid, ownValue } from '@kubelab/api';
+import {
+  type CustomResourceSubresourceScale,
+  type FieldError,
+  fieldErrorMessage,
+  invalid,
+  ownValue,
+} from '@kubelab/api';
 import { type Errors, isObject, type KindRules } from '@kubelab/api/server';
 import { embeddedErrors } from './embedded.ts';
 import { checkRules, hasRules } from './rules.ts';
@@ -42,15 +48,22 @@ export function validatorOf(
 }
 
 function objectErrors(schema: Schema, object: object, old: object | undefined): FieldError[] {
-  // As in upstream, the root never counts as unchanged, so that keywords such as `required` are always checked there.
-  const before = old && { ...old, kind: null };
-  return [...validateValue(schema, object, '', before), ...embeddedErrors(schema, object, '')];
+  // As in upstream, `apiVersion` and `kind` never count as unchanged, and so neither does the root.
+  const found = validateValue(schema, object, '', old && { ...old, apiVersion: null, kind: null });
+  const embedded = [...embeddedErrors(schema, object, '')];
+  if (embedded.length === 0) return found;
+  // Errors that the stored object already has must not block its updates.
+  const known = new Set([...embeddedErrors(schema, old, '')].map(fieldErrorMessage));
+  return [...found, ...embedded.filter((error) => !known.has(fieldErrorMessage(error)))];
 }
 
 function statusErrors(schema: Schema, object: object, old: object | undefined): FieldError[] {
   const [ofStatus, status] = [propertyOf(schema, 'status'), valueAt(object, '.status')];
   if (ofStatus === undefined || status === undefined) return [];
-  return validateValue(ofStatus, status, 'status', valueAt(old, '.status'));
+  return validateValue(ofStatus, status, '', valueAt(old, '.status')).map((error) => ({
+    ...error,
+    field: error.field === shownPath('') ? 'status' : `status.${error.field}`,
+  }));
 }
 
 /** Checks that the changed fields fit into a Scale. */
@@ -67,10 +80,10 @@ function* scaleErrors(
       `${path} accessor error: ${JSON.stringify(value)} is of the type ${typeof value}, expected ${wanted}`;
     if (path === labelSelectorPath) {
       if (typeof value !== 'string') yield invalid(path, '', wrongType('string'));
-    } else if (typeof value !== 'number' || !Number.isInteger(value))
+    } else if (typeof value !== 'bigint' && !Number.isInteger(value))
       yield invalid(path, 0, wrongType('int64'));
-    else if (value < 0) yield invalid(path, value, 'should be a non-negative integer');
-    else if (value > REPLICAS_MAX)
+    else if (Number(value) < 0) yield invalid(path, value, 'should be a non-negative integer');
+    else if (Number(value) > REPLICAS_MAX)
       yield invalid(path, value, `should be less than or equal to ${REPLICAS_MAX}`);
   }
 }

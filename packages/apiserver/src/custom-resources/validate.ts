@@ -29,7 +29,7 @@ import {
 
 /** Validates `value` against the schema. Parts that are unchanged from `old` are skipped. */
 export function validateValue(schema: Schema, value: unknown, path: string, old?: unknown): FieldError[] {
-  if (old !== undefined && semanticEqual(value, old)) return [];
+  if (isSameAsOld(schema, value, old)) return [];
   if (value === null && schema.nullable === true) return [];
   const typeError = checkType(schema, value, path);
   if (typeError !== undefined) return [typeError];
@@ -40,7 +40,24 @@ export function validateValue(schema: Schema, value: unknown, path: string, old?
   ];
 }
 
+/** Whether an update leaves a value unchanged. The order of the items in a list of type `map` does not matter. */
+export function isSameAsOld(schema: Schema | undefined, value: unknown, old: unknown): boolean {
+  if (old === undefined) return false;
+  if (Array.isArray(value) && Array.isArray(old) && schema?.['x-kubernetes-list-type'] === 'map') {
+    const before = correlatedItems(schema, old);
+    return (
+      value.length === old.length && value.every((item) => isSameAsOld(itemsOf(schema), item, before(item)))
+    );
+  }
+  if (schema === undefined || !isObject(value) || !isObject(old)) return semanticEqual(value, old);
+  const names = Object.keys(value);
+  const isSame = (name: string) =>
+    isSameAsOld(propertyOf(schema, name) ?? valuesOf(schema), value[name], ownValue(old, name));
+  return names.length === Object.keys(old).length && names.every(isSame);
+}
+
 function typeOf(value: unknown): string {
+  if (typeof value === 'bigint') return 'integer';
   if (value === null) return 'null';
   if (Array.isArray(value)) return 'array';
   if (typeof value === 'number') return Number.isInteger(value) ? 'integer' : 'number';
@@ -68,7 +85,7 @@ function* checkEnum(schema: Schema, value: unknown, path: string): Generator<Fie
 
 function checkKeywords(schema: Schema, value: unknown, path: string, old: unknown): Iterable<FieldError> {
   if (typeof value === 'string') return checkText(schema, value, path);
-  if (typeof value === 'number') return checkNumber(schema, value, path);
+  if (typeof value === 'number' || typeof value === 'bigint') return checkNumber(schema, value, path);
   if (Array.isArray(value)) return checkList(schema, value, path, old);
   return isObject(value) ? checkObject(schema, value, path, old) : [];
 }
@@ -85,9 +102,9 @@ function* checkText(schema: Schema, value: string, path: string): Generator<Fiel
   if (format !== undefined && formatError(format, value)) yield wrongType(path, format, value);
 }
 
-function* checkNumber(schema: Schema, value: number, path: string): Generator<FieldError> {
+function* checkNumber(schema: Schema, value: number | bigint, path: string): Generator<FieldError> {
   const { minimum, maximum, exclusiveMinimum, exclusiveMaximum, multipleOf, format } = schema;
-  if (schema.type === 'integer' && format === 'int32' && (value | 0) !== value) {
+  if (schema.type === 'integer' && format === 'int32' && (Number(value) | 0) !== value) {
     const detail = `Checked value must be of type integer with format int32 in ${path}`;
     yield invalid(shownPath(''), '', detail);
   }
@@ -101,7 +118,10 @@ function* checkNumber(schema: Schema, value: number, path: string): Generator<Fi
       exclusiveMinimum === true ? `greater than ${minimum}` : `greater than or equal to ${minimum}`,
     );
   }
-  if (multipleOf !== undefined && !Number.isInteger(Number((value / multipleOf).toPrecision(12)))) {
+  if (
+    multipleOf !== undefined &&
+    !Number.isInteger(Number((Number(value) / Number(multipleOf)).toPrecision(12)))
+  ) {
     yield wrong(`a multiple of ${multipleOf}`);
   }
 }

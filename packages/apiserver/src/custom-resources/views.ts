@@ -101,7 +101,9 @@ async function convertAll(
   return entries.map((entry, i) => {
     const object = objects[i];
     if (object === undefined) throw errors.internalError('a conversion returned too few objects');
-    return CacheEntry.fromStored(entry.key, entry.revision, encodeForStore(object, entry), 'MODIFIED');
+    const view = CacheEntry.fromStored(entry.key, entry.revision, encodeForStore(object, entry), 'MODIFIED');
+    // Most objects do not change, and then need no second copy in memory.
+    return view.bytes.equals(entry.bytes) ? entry : view;
   });
 }
 

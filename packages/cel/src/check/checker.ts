@@ -52,6 +52,8 @@ export function check(root: Expression, scope: Scope): Issue[] {
   return checker.issues;
 }
 
+const PARSING_FUNCTIONS = new Set(['duration', 'timestamp', 'matches']);
+
 class Checker {
   readonly issues: Issue[] = [];
   readonly #scope: Scope;
@@ -193,6 +195,7 @@ class Checker {
     }
     if (result !== undefined) {
       node.overloads = fitting;
+      this.#checkLiteral(node, fitting[0]);
       return result;
     }
     const types = argTypes.map((type) => formatType(this.#bindings.resolve(type, true)));
@@ -201,6 +204,19 @@ class Checker {
       node,
       `found no matching overload for '${name}' applied to '${receiver}(${types.join(', ')})'`,
     );
+  }
+
+  /** Reports a literal that is not a valid duration, timestamp or pattern for the function that it is passed to. */
+  #checkLiteral({ name, args }: CallNode, overload: Overload | undefined): void {
+    const literal = args.at(-1);
+    if (!PARSING_FUNCTIONS.has(name) || literal?.kind !== 'literal' || typeof literal.value !== 'string')
+      return;
+    const values = name === 'matches' ? ['', literal.value] : [literal.value];
+    try {
+      overload?.run(...values);
+    } catch {
+      this.#fail(literal, `invalid ${name} argument`);
+    }
   }
 
   #join(node: Expression, previous: CelType | undefined, current: CelType): CelType {

@@ -94,7 +94,6 @@ export const LISTS: readonly Overload[] = [
   ),
   declareMember('slice(list(A), int, int) list(A)', slice),
   declareMember('flatten(list(list(A))) list(A)', flatten),
-  declareMember('flatten(list(dyn)) list(dyn)', flatten),
   declareMember('flatten(list(dyn), int) list(dyn)', flatten),
   declareMember('distinct(list(A)) list(A)', distinct),
   declareMember('reverse(list(A)) list(A)', (list: List) => list.toReversed()),

@@ -1,4 +1,5 @@
 import { type ApiError, apiErrorFrom, errors, qualifiedNameErrors, type Status } from '@kubelab/api';
+import { parseExactJson } from '@kubelab/api/server';
 import { type Clock, errorMessage, type Random } from '@kubelab/component-base';
 import type { Attributes } from '../plugin.ts';
 import type { WebhookClient } from './client.ts';
@@ -87,7 +88,7 @@ export async function callWebhook(
 function decodedPatch(name: string, text: string): readonly unknown[] {
   let why = 'it is not a list of operations';
   try {
-    const patch: unknown = JSON.parse(Buffer.from(text, 'base64').toString());
+    const patch = parseExactJson(Buffer.from(text, 'base64').toString());
     if (Array.isArray(patch)) return patch;
     // Treat null as an empty patch. Go webhooks send null when there is nothing to change, because Go encodes a nil slice that way.
     if (patch === null) return [];

@@ -1,6 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import { type Agent, request as httpsRequest } from 'node:https';
 import type { WebhookClientConfig } from '@kubelab/api';
+import { parseExactJson } from '@kubelab/api/server';
 import { type Clock, errorMessage } from '@kubelab/component-base';
 import { HEADER_BYTES_MAX } from '@kubelab/component-base/http';
 import type { Credentials } from '../../authn/json-client.ts';
@@ -55,7 +56,7 @@ export class WebhookClient {
       throw new Error(`failed to call webhook: ${what}`);
     }
     try {
-      return JSON.parse(text);
+      return parseExactJson(text);
     } catch (error) {
       const what = `couldn't get version/kind; json parse error: ${errorMessage(error)}`;
       throw new Error(`failed to call webhook: ${what}`, { cause: error });
