@@ -138,3 +138,25 @@ suite('admission plugins that are off by default', () => {
     assert.equal((await api.ask(`POST ${NS}/pods`, { body: pod('d', container('new:1')) })).code, 403);
   });
 });
+
+test("ResourceQuota's limitedResources admit a resource or scope only where a quota covers it", async (t) => {
+  const scope = { scopeName: 'PriorityClass', operator: 'In', values: ['system-node-critical'] };
+  const limitedResources = [
+    { resource: 'secrets', matchContains: ['count/'] },
+    { resource: 'pods', matchScopes: [scope] },
+  ];
+  const api = await having(t, 'ResourceQuota', JSON.stringify({ limitedResources }));
+  await api.make('/api/v1/namespaces', { metadata: { name: 'shop' } });
+  await api.make(`${NS}/serviceaccounts`, { metadata: { name: 'default' } });
+  const critical = pod('critical', { priorityClassName: 'system-node-critical' });
+  const secret = await api.ask(`POST ${NS}/secrets`, { body: { metadata: { name: 's' } } });
+  assert.match(secret.json.message, /insufficient quota to consume: count\/secrets$/);
+  const refusal = await api.ask(`POST ${NS}/pods`, { body: critical });
+  assert.match(refusal.json.message, /these scopes: \[{PriorityClass In \[system-node-critical]}]$/);
+  await api.make(`${NS}/pods`, pod('plain'));
+  await api.make(`${NS}/resourcequotas`, {
+    metadata: { name: 'q' },
+    spec: { scopeSelector: { matchExpressions: [scope] } },
+  });
+  await api.make(`${NS}/pods`, critical);
+});

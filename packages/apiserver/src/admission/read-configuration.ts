@@ -3,6 +3,7 @@ import { dirname, resolve } from 'node:path';
 import { parse } from '../parse-yaml.ts';
 import { type EventLimit, eventLimitsOf } from './event-rate-limit.ts';
 import { type ImagePolicyConfig, imagePolicyConfigOf } from './image-policy-webhook.ts';
+import { type LimitedResource, limitedResourcesOf } from './limited-resources.ts';
 import type { PodSecurityDefaults } from './pod-security/policy.ts';
 import { type PodTolerationDefaults, podTolerationDefaultsOf } from './pod-toleration-restriction.ts';
 import { type WebhookCredentials, webhookCredentialsOf } from './webhooks/credentials.ts';
@@ -13,6 +14,7 @@ export interface AdmissionConfiguration {
   readonly eventLimits?: readonly EventLimit[] | undefined;
   readonly imagePolicy?: ImagePolicyConfig | undefined;
   readonly podTolerations?: PodTolerationDefaults | undefined;
+  readonly limitedResources?: readonly LimitedResource[] | undefined;
   readonly mutatingCredentials?: WebhookCredentials | undefined;
   readonly validatingCredentials?: WebhookCredentials | undefined;
 }
@@ -32,6 +34,7 @@ const READERS: Readonly<Record<string, Read>> = {
   MutatingAdmissionWebhook: (...given) => ({ mutatingCredentials: webhookCredentialsOf(...given) }),
   PodSecurity: (value) => ({ podSecurity: podSecurityOf(value) }),
   PodTolerationRestriction: (value) => ({ podTolerations: podTolerationDefaultsOf(value) }),
+  ResourceQuota: (value) => ({ limitedResources: limitedResourcesOf(value) }),
   ValidatingAdmissionWebhook: (...given) => ({ validatingCredentials: webhookCredentialsOf(...given) }),
 };
 

@@ -23,7 +23,9 @@ import type { Clock } from '@kubelab/component-base';
 import { type CacheEntry, encodeForStore } from '../cache/entry.ts';
 import { type Lookup, served } from '../registry/lookup.ts';
 import type { Amendment } from '../registry/objects.ts';
+import { requireCoveringQuotas } from './limited-resources.ts';
 import { type AdmissionPlugin, type Attributes, type Charge, refused } from './plugin.ts';
+import type { AdmissionConfiguration } from './read-configuration.ts';
 
 /** How long a write waits for the controller to put a quota's new limits into its status. */
 const STATUS_WAIT_MS = 5000;
@@ -41,8 +43,9 @@ export function resourceQuotaAdmission(deps: {
   /** Resolves when the cache has caught up with etcd. */
   readonly upToDate: () => Promise<void>;
   readonly flags: { readonly envtest: boolean };
+  readonly configuration: AdmissionConfiguration;
 }): AdmissionPlugin {
-  const { lookup, clock, upToDate, flags } = deps;
+  const { lookup, clock, upToDate, flags, configuration } = deps;
   const locks = new NamespaceLocks();
   /**
    * The quotas for which `waitForStatus` has timed out. Later writes do not wait for these quotas again, so an outage of the quota
@@ -81,7 +84,11 @@ export function resourceQuotaAdmission(deps: {
         operation === 'CREATE'
           ? subresource === ''
           : countsUpdates(resource, subresource) || quotas.some(entersScope);
-      if (!counts || quotas.length === 0) return undefined;
+      const limits =
+        configuration.limitedResources?.filter(
+          (limit) => (limit.apiGroup ?? '') === resource.group && limit.resource === resource.resource,
+        ) ?? [];
+      if (!counts || quotas.length + limits.length === 0) return undefined;
       const settle = await locks.take(namespace);
       try {
         await upToDate();
@@ -93,6 +100,12 @@ export function resourceQuotaAdmission(deps: {
           pod: (name: string) => lookup.get(Pod, `${namespace}/${name}`),
         };
         const usageOf = (counted: KubeObject) => quotaUsage(resource, counted, clock.now(), related);
+        const more = limits.length === 0 ? {} : growth(usageOf(object), old ? usageOf(old) : {});
+        if (Object.keys(more).length > 0)
+          requireCoveringQuotas(attributes, object, more, {
+            limits,
+            quotas: lookup.list(ResourceQuota, namespace),
+          });
         const amend = lookup
           .cache(ResourceQuota)
           .list(`${namespace}/`)
