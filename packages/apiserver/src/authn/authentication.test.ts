@@ -125,7 +125,7 @@ const CERTIFICATES: [string, object, number][] = [
   [
     'a certificate that does not verify, with a good token',
     { peer: 'invalid', headers: { authorization: 'Bearer secret-token' } },
-    401,
+    201,
   ],
   [
     'a certificate that expired while its connection stayed open',

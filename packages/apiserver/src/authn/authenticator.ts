@@ -1,5 +1,5 @@
 import { errors } from '@kubelab/api';
-import type { Clock, MetricFamily } from '@kubelab/component-base';
+import { attempt, type Clock, type MetricFamily } from '@kubelab/component-base';
 import type { ApiRequest, ClientCertificate } from '../core/messages.ts';
 import { anonymous, authenticated, type User } from '../core/user.ts';
 import { bearerToken } from './bearer.ts';
@@ -43,7 +43,7 @@ export interface FrontProxy {
 /**
  * Determines the user of a request: from a trusted proxy's headers, by certificate, or by token; otherwise it is `system:anonymous`.
  * Invariants
- *   S1 an invalid credential leads to a 401, never to an anonymous request
+ *   S1 a request whose credentials are all invalid gets 401, and is never anonymous
  */
 export class Authenticator {
   /** The token audiences that identify the API server itself. */
@@ -68,11 +68,15 @@ export class Authenticator {
     const proxied = this.frontProxy?.userOf(request);
     if (proxied !== undefined) return authenticated(proxied);
     const { certificate } = request.peer;
-    if (certificate === 'invalid') throw errors.unauthorized();
-    if (certificate !== 'none') return authenticated(userOfCertificate(certificate, this.#clock.now()));
+    const holder =
+      typeof certificate === 'string'
+        ? undefined
+        : attempt(() => userOfCertificate(certificate, this.#clock.now()));
+    if (holder !== undefined) return authenticated(holder);
+    // As in upstream, a valid token is accepted even if it comes with an invalid certificate.
     const token = bearerToken(request);
     if (token === undefined) {
-      if (!this.#isAnonymous(request.path)) throw errors.unauthorized();
+      if (certificate !== 'none' || !this.#isAnonymous(request.path)) throw errors.unauthorized();
       return anonymous;
     }
     const found = await this.token(token, this.audiences);

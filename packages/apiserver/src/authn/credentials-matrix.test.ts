@@ -11,14 +11,10 @@ import { Harness, TEST_CONFIG } from '../testing/harness.ts';
 const DAY_MS = 86_400_000;
 const HOUR_SECONDS = 3600;
 
-/**
- * Returns the expected status code. The client certificate decides the result if there is one, and otherwise the token does. An invalid
- * certificate is rejected even if the token is valid.
- */
+/** Returns the expected status code. One valid credential is enough, and a request with only invalid ones is never anonymous. */
 function expected(certificate: 'none' | 'right' | 'wrong', token: 'none' | 'right' | 'wrong'): number {
-  if (certificate !== 'none') return certificate === 'right' ? 201 : 401;
-  if (token !== 'none') return token === 'right' ? 201 : 401;
-  return 403;
+  if (certificate === 'right' || token === 'right') return 201;
+  return certificate === 'none' && token === 'none' ? 403 : 401;
 }
 
 test('S1 every combination of certificate and token gets the expected status over TLS', async (t) => {
