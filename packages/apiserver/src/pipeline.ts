@@ -31,6 +31,7 @@ import type { Handler } from './registry/dispatch.ts';
 import { errorBody } from './respond/body.ts';
 import { respond } from './respond/outcome.ts';
 import { asProtobuf } from './respond/protobuf.ts';
+import { yamlIfWanted } from './respond/yaml.ts';
 import { prettyIfWanted } from './respond/pretty.ts';
 import { StoreError } from './store/store.ts';
 import type { TraceRing } from './trace/ring.ts';
@@ -171,7 +172,7 @@ export class Pipeline {
     const { aggregator, nonResource, dispatch, clock, ring } = this.#deps;
     const relayed = await aggregator.relay(request, info.path, user);
     if (relayed !== undefined) return relayed;
-    if (!info.isResource) return await nonResource(request, info, user);
+    if (!info.isResource) return yamlIfWanted(request, await nonResource(request, info, user));
     const call = await this.#call(record?.observed ?? request, info, user, warnings, record?.annotations);
     const output = outputFor(call);
     if (ring !== undefined && isTraced(info, call.resource, request))
@@ -336,7 +337,7 @@ function outputFor({ request, info, resource }: Call): Negotiated {
 /** Converts an error response to protobuf if the client prefers that format. */
 function refusalFor(request: ApiRequest, response: BodyResponse): BodyResponse {
   const output = request.isUpgrade === true ? undefined : negotiate(request.headers['accept']);
-  return output?.format === 'protobuf' ? asProtobuf(response) : response;
+  return output?.format === 'protobuf' ? asProtobuf(response) : yamlIfWanted(request, response);
 }
 
 /** Checks that the path has a namespace if, and only if, the resource is namespaced: `/api/v1/nodes/x`, `/api/v1/namespaces/ns/pods/x`. */

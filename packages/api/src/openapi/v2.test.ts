@@ -56,7 +56,7 @@ describe('the OpenAPI v2 document', () => {
     const patch = paths.path.find(({ name }) => name === path)?.value.patch;
     assert.ok(patch?.parameters.some(({ parameter }) => parameter.other?.query?.name === 'dryRun'));
     const kind = patch?.vendorExtension.find(({ name }) => name === 'x-kubernetes-group-version-kind');
-    assert.equal(kind?.value.yaml, '{"group":"apps","version":"v1","kind":"Deployment"}');
+    assert.equal(kind?.value.yaml, 'group: apps\nversion: v1\nkind: Deployment\n');
   });
 
   test("can be decoded from protobuf with gnostic's field names", () => {
@@ -120,7 +120,7 @@ describe('the OpenAPI v2 document', () => {
     assert.deepEqual(pod?.vendorExtension, [
       {
         name: 'x-kubernetes-group-version-kind',
-        value: { yaml: '[{"group":"","version":"v1","kind":"Pod"}]' },
+        value: { yaml: '- group: ""\n  version: v1\n  kind: Pod\n' },
       },
     ]);
   });

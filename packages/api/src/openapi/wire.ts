@@ -2,6 +2,7 @@
  * Encodes the protobuf field types that OpenAPI documents need. The fields are collected in a tree, and then written with `ProtobufWriter`.
  */
 import { ProtobufWriter } from '../codec/protobuf-writer.ts';
+import { yaml } from '../codec/yaml.ts';
 
 /** A field, or a sequence of fields. */
 export type Fields = { readonly field: number; readonly value: string | true | Fields } | readonly Fields[];
@@ -26,11 +27,20 @@ export function named(field: number, name: string, ...value: Fields[]): Fields {
   return message(field, text(1, name), message(2, value));
 }
 
-/** Encodes the `x-...` extensions of an object. Their values must be YAML, and JSON is valid YAML. */
+/** Encodes the `x-...` extensions of an object. Their values are YAML, in which a scalar may be written as in JSON. */
 export function extensions(field: number, object: object): Fields[] {
   return Object.entries(object)
     .filter(([key]) => key.startsWith('x-'))
-    .map(([key, value]) => named(field, key, text(2, JSON.stringify(value))));
+    .map(([key, value]) =>
+      named(
+        field,
+        key,
+        text(
+          2,
+          typeof value === 'object' ? yaml().stringify(value, { compat: 'yaml-1.1' }) : JSON.stringify(value),
+        ),
+      ),
+    );
 }
 
 export function toBuffer(fields: Fields): Buffer {

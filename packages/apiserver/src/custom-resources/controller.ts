@@ -6,7 +6,7 @@
  * Reads: customresourcedefinitions and all custom objects (cache). Writes: customresourcedefinitions/status, deletions.
  */
 import { CustomResourceDefinition, ignoring, type KubeObject, semanticEqual } from '@kubelab/api';
-import type { ServedResource } from '@kubelab/api/server';
+import { everyResource, type ServedResource } from '@kubelab/api/server';
 import { contain, logFailure, rfc3339 } from '@kubelab/component-base';
 import type { CacheEntry } from '../cache/entry.ts';
 import type { ResourceCache } from '../cache/resource-cache.ts';
@@ -125,6 +125,8 @@ export class CustomResources {
     const served = JSON.stringify([metadata.uid, metadata.generation, status?.acceptedNames, isBeingDeleted]);
     if (this.#shown.get(entry.name)?.served === served) return;
     const prefix = `/registry/${spec.group}/${spec.names.plural}`;
+    // The objects of a built-in resource must never be served or deleted as custom objects.
+    if (everyResource.some(({ storagePrefix }) => storagePrefix === prefix)) return;
     this.#deps.objects.open(prefix);
     // Open watches use the previous schema, so their clients have to reconnect. They stay open while the objects are being deleted.
     if (!isBeingDeleted) this.#deps.objects.of({ storagePrefix: prefix }).closeWatchers('stopped');

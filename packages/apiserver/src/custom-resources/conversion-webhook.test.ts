@@ -110,7 +110,11 @@ suite('conversion webhooks', () => {
   };
 
   test('an object is converted when it is written, read, listed, patched and watched', async () => {
-    const made = await api.make(sites('v2'), { metadata: { name: 'a' }, spec: { address: 'x.example' } });
+    const made = await api.make(sites('v2'), {
+      kind: 'Site',
+      metadata: { name: 'a' },
+      spec: { address: 'x.example' },
+    });
     assert.deepEqual(made.spec, { address: 'x.example' });
     assert.deepEqual((await api.ask(`GET ${sites('v1')}/a`)).json.spec, { host: 'x.example' });
     const type = 'application/merge-patch+json';
@@ -124,8 +128,12 @@ suite('conversion webhooks', () => {
 
   test('list, watch and deletecollection can select by a field of a non-storage version', async () => {
     const selected = `${sites('v2')}?fieldSelector=spec.address=here`;
-    const { metadata } = await api.make(sites('v2'), { metadata: { name: 'in' }, spec: { address: 'here' } });
-    await api.make(sites('v2'), { metadata: { name: 'out' }, spec: { address: 'there' } });
+    const { metadata } = await api.make(sites('v2'), {
+      kind: 'Site',
+      metadata: { name: 'in' },
+      spec: { address: 'here' },
+    });
+    await api.make(sites('v2'), { kind: 'Site', metadata: { name: 'out' }, spec: { address: 'there' } });
     const names = async (line: string) =>
       (await api.ask(line)).json.items.map((item: Converted) => item.metadata['name']);
     assert.deepEqual(await names(`GET ${selected}`), ['in']);
@@ -255,7 +263,11 @@ suite('conversion webhooks', () => {
   };
 
   test("a CRD's deletion is blocked while its objects cannot be converted, and a condition names the failing webhook", async () => {
-    await api.make(sites('v2'), { metadata: { name: 'held', finalizers: ['example.com/hold'] }, spec: {} });
+    await api.make(sites('v2'), {
+      kind: 'Site',
+      metadata: { name: 'held', finalizers: ['example.com/hold'] },
+      spec: {},
+    });
     await patchDefinition(definition('v1').spec);
     answer = () => 'no json';
     await api.ask(`DELETE ${CRDS}/${NAME}`);
@@ -272,7 +284,7 @@ suite('conversion webhooks', () => {
   test('objects in the storage version are deleted without the webhook, even if no version is served', async () => {
     await api.make(CRDS, definition('v2'));
     await eventually('v2 is served', async () => (await api.ask(`GET ${sites('v2')}`)).code === 200);
-    await api.make(sites('v2'), { metadata: { name: 'a' }, spec: {} });
+    await api.make(sites('v2'), { kind: 'Site', metadata: { name: 'a' }, spec: {} });
     answer = () => 'no json';
     await patchDefinition({
       versions: definition('v2').spec.versions.map((one) => ({ ...one, served: false })),

@@ -439,7 +439,7 @@ suite('custom resources', () => {
     await api.make(CRDS, definition('widgets', 'Widget', { versions }));
     await established('widgets.stable.example.com');
     const path = (version: string) => `/apis/stable.example.com/${version}/namespaces/default/widgets`;
-    const made = await api.make(path('v2'), { metadata: { name: 'w' }, spec: { a: 'x' } });
+    const made = await api.make(path('v2'), { kind: 'Widget', metadata: { name: 'w' }, spec: { a: 'x' } });
     // The storage version has no field `c`, and a read only applies the defaults of the storage version.
     assert.deepEqual([made.apiVersion, made.spec], ['stable.example.com/v2', { a: 'x' }]);
     const old = (await api.ask(`GET ${path('v1')}/w`)).json;

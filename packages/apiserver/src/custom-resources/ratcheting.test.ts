@@ -28,7 +28,7 @@ test('an unchanged spec or status value that fails a new CEL rule causes a warni
     },
   });
   await eventually('boxes', async () => (await api.ask(`GET ${BOXES}`)).code === 200);
-  await api.make(BOXES, { metadata: { name: 'a' }, spec: { note: 'long' } });
+  await api.make(BOXES, { kind: 'Box', metadata: { name: 'a' }, spec: { note: 'long' } });
   await patch(`${BOXES}/a/status`, { status: { note: 'longer' } });
   await patch(`${CRDS}/boxes.example.com`, { spec: { versions: versions([{ rule: 'size(self) < 3' }]) } });
   await api.ask(`GET ${CRDS}`);

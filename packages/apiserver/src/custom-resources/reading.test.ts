@@ -49,3 +49,26 @@ test('a change of the definition ends the open watches', async () => {
   await api.ask(`PATCH ${CRDS}/boxes.example.com`, { body, type: 'application/merge-patch+json' });
   await eventually('the watch has ended', () => api.server.objects.cache.watcherCount === 0);
 });
+
+test('errors and discovery documents are YAML if the client asks for that', async () => {
+  const headers = { accept: 'application/yaml' };
+  assert.match((await api.ask(`GET ${BOXES}/none`, { headers })).text, /^reason: NotFound$/m);
+  assert.match((await api.ask('GET /apis/example.com/v1', { headers })).text, /^kind: APIResourceList$/m);
+});
+
+test("deleting a definition with a built-in resource's name leaves the built-in objects alone", async () => {
+  const name = 'customresourcedefinitions.apiextensions.k8s.io';
+  const metadata = { name, annotations: { 'api-approved.kubernetes.io': 'unapproved' } };
+  const names = { plural: 'customresourcedefinitions', kind: 'Double' };
+  const versions = [{ name: 'v1', served: true, storage: true, schema }];
+  await api.make(CRDS, {
+    metadata,
+    spec: { group: 'apiextensions.k8s.io', scope: 'Cluster', names, versions },
+  });
+  await eventually('it is established', async () =>
+    (await api.ask(`GET ${CRDS}/${name}`)).text.includes('Established'),
+  );
+  await api.ask(`DELETE ${CRDS}/${name}`);
+  await eventually('it is deleted', async () => (await api.ask(`GET ${CRDS}/${name}`)).code === 404);
+  assert.equal((await api.ask(`GET ${CRDS}/boxes.example.com`)).code, 200);
+});

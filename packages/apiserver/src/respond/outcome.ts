@@ -6,6 +6,7 @@ import type { Negotiated } from '../core/media-type.ts';
 import type { AnyBodyResponse, ApiResponse, ListMeta, Outcome } from '../core/messages.ts';
 import { body, jsonBody } from './body.ts';
 import { includeObjectOf, metadataList, partialMetadata, type Projection } from './projection.ts';
+import { yamlBody } from './yaml.ts';
 import { asProtobuf, protobufEntry, protobufList } from './protobuf.ts';
 import { watchEncoder } from './watch-encoder.ts';
 
@@ -152,12 +153,8 @@ function table(entries: readonly CacheEntry[], meta: ListMeta, projection: Proje
   return { ...made, apiVersion: `meta.k8s.io/${projection.output.version}` };
 }
 
-async function text(code: number, object: object, { output }: Projection): Promise<AnyBodyResponse> {
-  if (output.format === 'yaml') {
-    const { stringify } = await import('yaml');
-    // Kubernetes clients read YAML 1.1, in which an unquoted `yes` is a boolean.
-    return body(code, 'application/yaml', Buffer.from(stringify(object, { compat: 'yaml-1.1' })));
-  }
+function text(code: number, object: object, { output }: Projection): AnyBodyResponse {
+  if (output.format === 'yaml') return yamlBody(code, object);
   if (output.format === 'protobuf') return asProtobuf(jsonBody(code, object));
   return jsonBody(code, object, { contentType: typeFor(object, output) });
 }

@@ -96,7 +96,7 @@ suite('how admission policies are evaluated', () => {
       await api.make(CONFIG_MAPS, { metadata: { name, labels: { role: 'limit' } }, data: { most: data } });
     const paramKind = { apiVersion: 'v1', kind: 'ConfigMap' };
     const validations = [
-      { expression: "params.data.most != '2'", messageExpression: 'params.metadata.name' },
+      { expression: "params.data.most != '2'", messageExpression: 'string(params.metadata.name)' },
     ];
     const paramRef = (role: string, parameterNotFoundAction: string) => ({
       paramRef: { selector: { matchLabels: { role } }, parameterNotFoundAction },

@@ -133,7 +133,8 @@ const UNKNOWN_AUTHORITY = new Set([
   'CERT_SIGNATURE_FAILURE',
 ]);
 
-function goText(error: unknown, { hostname, port }: URL): string {
+/** Describes a failed connection in the words of Go's HTTP client. */
+export function goText(error: unknown, { hostname, port }: URL): string {
   const { code = '', address = hostname, name } = error as Error & { code?: string; address?: string };
   if (name === 'AbortError' || name === 'TimeoutError') return 'context deadline exceeded';
   const at = `${address}:${port || '443'}`;

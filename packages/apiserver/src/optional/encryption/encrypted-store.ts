@@ -35,6 +35,10 @@ export class EncryptedStore implements Store {
     this.#plugins = plugins;
   }
 
+  async metrics(): Promise<string> {
+    return (await this.#store.metrics?.()) ?? '';
+  }
+
   /** Whether all KMS plugins are available. */
   get hasKeys(): boolean {
     return this.#plugins().every(({ failure }) => failure === undefined);
