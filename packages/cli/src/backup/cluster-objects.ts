@@ -29,6 +29,7 @@ const DEFAULTS: ReadonlySet<string> = new Set([
     `${kind} kube-system/kube-dns`,
   ]),
   'ConfigMap kube-system/extension-apiserver-authentication',
+  'ConfigMap kube-system/kube-apiserver-legacy-service-account-token-tracking',
   'ServiceCIDR kubernetes',
   'PriorityClass system-cluster-critical',
   'PriorityClass system-node-critical',

@@ -206,7 +206,6 @@ suite('kubeadm patches', () => {
 
   const rejected: [patch: string, message: RegExp][] = [
     [apiArgs('{allow-privileged: false}'), /less restricted/],
-    [apiArgs('{oidc-signing-algs: RS256}'), /less restricted/],
     [apiArgs('{tls-min-version: VersionTLS13}'), /less restricted/],
     [apiArgs('{egress-selector-config-file: /etc/egress.yaml}'), /less restricted/],
     [apiArgs('{authorization-moed: RBAC}'), /less restricted/],

@@ -77,15 +77,11 @@ const RULES: Readonly<Record<Part, Readonly<Record<string, FlagRule>>>> = {
 /** Matches the flags that affect access control. */
 const ACCESS_FLAG = /auth|admission|encryption|^oidc-|^service-account-/;
 
-/** All the signing algorithms that upstream supports. */
-const OIDC_ALGORITHMS = ['RS', 'ES', 'PS'].flatMap((family) => [256, 384, 512].map((bits) => family + bits));
-
 /**
  * Flags that the API server accepts but does not implement. Each function reports whether the given value asks for stricter behaviour than
  * the server has.
  */
 const RESTRICTS: Readonly<Record<string, (value: string) => boolean>> = {
-  'oidc-signing-algs': (value) => !OIDC_ALGORITHMS.every((name) => splitList(value).includes(name)),
   'tls-min-version': (value) => !/^(VersionTLS1[012])?$/.test(value),
   'egress-selector-config-file': (value) => value !== '',
   'service-account-signing-endpoint': (value) => value !== '',
