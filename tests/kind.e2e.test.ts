@@ -52,6 +52,10 @@ test('a script that calls kind creates, uses and deletes a cluster', { timeout: 
     await caller.output('kubectl config current-context; kubectl get nodes -o name | cut -d / -f 2'),
     `kind-${name}\n${nodes}`,
   );
+  assert.equal(
+    await caller.output(`kubectl auth whoami -o jsonpath='{.status.userInfo.groups[*]}'`),
+    'kubeadm:cluster-admins system:authenticated',
+  );
   await checkObjects(caller, name);
   assert.deepEqual(await caller.run('kind create cluster', { env }), {
     code: 1,

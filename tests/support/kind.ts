@@ -1,8 +1,9 @@
 import { mkdtempSync } from 'node:fs';
-import { rm } from 'node:fs/promises';
+import { readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execute, must, type Outcome, ROOT, type RunOptions } from './lab.ts';
+import { searchLabLogs } from './logged-errors.ts';
 
 export const KIND_HEADER = 'kind: Cluster\napiVersion: kind.x-k8s.io/v1alpha4\n';
 
@@ -33,6 +34,8 @@ export class KindCaller {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    for (const lab of await readdir(join(this.home, 'labs')).catch(() => []))
+      await searchLabLogs(join(this.home, 'labs', lab));
     await this.run('for lab in $(ls labs); do kubelab down --name "$lab"; done');
     await rm(this.home, { recursive: true, force: true });
   }

@@ -30,7 +30,7 @@ export interface PkiPlan {
   readonly apiNames?: readonly string[] | undefined;
   /** The type of the key that signs service account tokens. The default is RSA. */
   readonly tokenKey?: 'rsa' | 'ec' | undefined;
-  /** Whether to create kubeadm's `admin.conf` and `super-admin.conf` in `pki/`, for the control-plane nodes. */
+  /** Whether to create kubeadm's `admin.conf` and `super-admin.conf` in `pki/`, for the control-plane nodes and for kind's users. */
   readonly hasKubeadmAdmins?: boolean | undefined;
 }
 

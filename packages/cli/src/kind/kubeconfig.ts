@@ -1,5 +1,5 @@
 /** Manages a cluster's entries in the user's kubeconfig, using the same names and files as kind. */
-import { statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { mkdir, readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
@@ -71,6 +71,10 @@ async function internalServer(plan: DriverLab['plan']): Promise<object> {
 /** Returns a function that adds the cluster to the text of a kubeconfig. */
 async function adding({ folder, plan }: DriverLab, isInternal: boolean, file: string) {
   const own = JSON.parse(await readFile(folder.kubeconfig, 'utf8')) as Kubeconfig;
+  // As with kind, the user is kubeadm's administrator, who does not bypass authorization. A cluster from an earlier version of kubelab
+  // gets that certificate when it is next started.
+  const admin = join(folder.path, 'pki/admin.conf');
+  const { users } = existsSync(admin) ? (JSON.parse(await readFile(admin, 'utf8')) as Kubeconfig) : own;
   const cluster = {
     ...own.clusters?.[0]?.cluster,
     ...(isInternal ? await internalServer(plan) : {}),
@@ -79,7 +83,9 @@ async function adding({ folder, plan }: DriverLab, isInternal: boolean, file: st
   const name = contextOf(plan.kindCluster ?? '');
   // Do not restore the previous context on "kind delete cluster", so that a script's next kubectl call cannot reach another cluster.
   return (text: string) =>
-    addContext(text, file, { ...own, clusters: [{ cluster }] }, name, { restoresPrevious: false });
+    addContext(text, file, { ...own, ...(users && { users }), clusters: [{ cluster }] }, name, {
+      restoresPrevious: false,
+    });
 }
 
 function markOf(folder: LabFolder) {

@@ -57,6 +57,6 @@ export function labPkiPlan(plan: LabPlan): PkiPlan {
     clusterDomain: plan.clusterDomain,
     apiNames: plan.certSans,
     tokenKey,
-    hasKubeadmAdmins: plan.layout === 'kubeadm',
+    hasKubeadmAdmins: plan.layout === 'kubeadm' || plan.kindCluster !== undefined,
   };
 }
