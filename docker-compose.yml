@@ -37,6 +37,8 @@ services:
     image: kubelab:latest
     pull_policy: never
     hostname: etcd-1
+    dns_opt:
+      - ndots:0
     restart: unless-stopped
     security_opt:
       - label=disable
@@ -74,6 +76,8 @@ services:
     image: kubelab:latest
     pull_policy: never
     hostname: etcd-2
+    dns_opt:
+      - ndots:0
     restart: unless-stopped
     security_opt:
       - label=disable
@@ -111,6 +115,8 @@ services:
     image: kubelab:latest
     pull_policy: never
     hostname: etcd-3
+    dns_opt:
+      - ndots:0
     restart: unless-stopped
     security_opt:
       - label=disable
@@ -148,6 +154,8 @@ services:
     image: kubelab:latest
     pull_policy: never
     hostname: apiserver-1
+    dns_opt:
+      - ndots:0
     restart: unless-stopped
     security_opt:
       - label=disable
@@ -195,6 +203,8 @@ services:
     image: kubelab:latest
     pull_policy: never
     hostname: apiserver-2
+    dns_opt:
+      - ndots:0
     restart: unless-stopped
     security_opt:
       - label=disable
@@ -242,6 +252,8 @@ services:
     image: kubelab:latest
     pull_policy: never
     hostname: lb-1
+    dns_opt:
+      - ndots:0
     restart: unless-stopped
     security_opt:
       - label=disable
@@ -267,6 +279,8 @@ services:
     image: kubelab:latest
     pull_policy: never
     hostname: images-1
+    dns_opt:
+      - ndots:0
     restart: unless-stopped
     security_opt:
       - label=disable
@@ -296,6 +310,8 @@ services:
     image: kubelab:latest
     pull_policy: never
     hostname: node-1
+    dns_opt:
+      - ndots:0
     restart: unless-stopped
     security_opt:
       - label=disable
@@ -362,6 +378,8 @@ services:
     image: kubelab:latest
     pull_policy: never
     hostname: node-2
+    dns_opt:
+      - ndots:0
     restart: unless-stopped
     security_opt:
       - label=disable
@@ -428,6 +446,8 @@ services:
     image: kubelab:latest
     pull_policy: never
     hostname: node-3
+    dns_opt:
+      - ndots:0
     restart: unless-stopped
     security_opt:
       - label=disable
@@ -494,6 +514,8 @@ services:
     image: kubelab:latest
     pull_policy: never
     hostname: controller-manager-1
+    dns_opt:
+      - ndots:0
     restart: unless-stopped
     security_opt:
       - label=disable
@@ -534,6 +556,8 @@ services:
     image: kubelab:latest
     pull_policy: never
     hostname: controller-manager-2
+    dns_opt:
+      - ndots:0
     restart: unless-stopped
     security_opt:
       - label=disable
@@ -574,6 +598,8 @@ services:
     image: kubelab:latest
     pull_policy: never
     hostname: scheduler-1
+    dns_opt:
+      - ndots:0
     restart: unless-stopped
     security_opt:
       - label=disable
@@ -597,6 +623,8 @@ services:
     image: kubelab:latest
     pull_policy: never
     hostname: scheduler-2
+    dns_opt:
+      - ndots:0
     restart: unless-stopped
     security_opt:
       - label=disable
@@ -620,6 +648,8 @@ services:
     image: kubelab:latest
     pull_policy: never
     hostname: dashboard-1
+    dns_opt:
+      - ndots:0
     restart: unless-stopped
     security_opt:
       - label=disable
@@ -649,6 +679,8 @@ services:
     pull_policy: never
     profiles:
       - tools
+    dns_opt:
+      - ndots:0
     entrypoint:
       - kubectl
       - --server=https://lb-1:6443

@@ -204,6 +204,15 @@ suite('a lab with the docker driver', { skip: await unavailable(), timeout: 1_20
     await readyPods(4);
   });
 
+  test("Docker answers for a killed member's name itself, instead of asking the machine's DNS server", async () => {
+    await lab.ok(['kill', 'scheduler-1']);
+    // A forwarded query would end with ENOTFOUND, ESERVFAIL or a timeout.
+    const script = `dns.resolve4('scheduler-1', (error) => console.log(error?.code))`;
+    const answer = await docker('exec', `${lab.name}-node-1`, 'node', '-e', script);
+    await lab.ok(['start', 'scheduler-1']);
+    assert.equal(answer, 'ENODATA\n');
+  });
+
   // Do not run this test directly after the one that kills the controller manager. A newly elected controller manager must first observe
   // the nodes' heartbeats for a while before it marks a node NotReady.
   test('a node that is cut off becomes NotReady, and stays cut off across a restart until it is reconnected', async () => {

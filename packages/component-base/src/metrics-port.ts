@@ -8,6 +8,7 @@ import type { Flags, FlagSpecs } from './flags.ts';
 import { IDLE_CONNECTION, sendText } from './http.ts';
 import type { Logger } from './log.ts';
 import { type MetricFamily, METRICS_CONTENT_TYPE, metricsText, processMetrics } from './metrics-text.ts';
+import { lookupOnce } from './shared-lookup.ts';
 import { servePort } from './tcp.ts';
 
 export const metricsPortFlags = {
@@ -90,7 +91,12 @@ export async function serveMetricsPort(options: MetricsPortOptions): Promise<() 
   async function review(url: URL, authorization: string, path: string): Promise<number> {
     const spec = { nonResourceAttributes: { path, verb: 'get' } };
     const headers = { authorization, 'content-type': 'application/json' };
-    const connection = { ca: readFileSync(options.ca), servername: 'kubernetes', agent: false };
+    const connection = {
+      ca: readFileSync(options.ca),
+      servername: 'kubernetes',
+      agent: false,
+      lookup: lookupOnce,
+    };
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
       const asked = https().request(url, { ...connection, method: 'POST', headers, timeout: ANSWER_MS });
       asked.once('timeout', () => asked.destroy(new Error(`${url.host} is not responding`)));

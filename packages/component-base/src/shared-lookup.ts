@@ -1,5 +1,7 @@
 import dns from 'node:dns';
+import { readFileSync } from 'node:fs';
 import type { LookupFunction } from 'node:net';
+import { attempt } from './errors.ts';
 
 type Callback = Parameters<LookupFunction>[2];
 
@@ -26,7 +28,24 @@ export function sharedLookup(lookup: LookupFunction): LookupFunction {
   };
 }
 
+const MEMBER_NAME = /^(etcd|apiserver|lb|scheduler|controller-manager|addons|images|dashboard|node)-\d+$/;
+const DOCKER_RESOLVER = /^nameserver\s+127\.0\.0\.11\s*$/m;
+
+/**
+ * In a Docker container, makes a member's name absolute. While that member is down, the resolver would otherwise append the machine's
+ * search domains, and Docker would forward those names to the machine's DNS server. Names in `/etc/hosts` do not match with a final dot.
+ */
+export function nameToAsk(hostname: string, read = (path: string) => readFileSync(path, 'utf8')): string {
+  if (!MEMBER_NAME.test(hostname)) return hostname;
+  const [resolvers = '', hosts = ''] = ['/etc/resolv.conf', '/etc/hosts'].map((path) =>
+    attempt(() => read(path)),
+  );
+  return DOCKER_RESOLVER.test(resolvers) && !hosts.split(/\s+/).includes(hostname)
+    ? `${hostname}.`
+    : hostname;
+}
+
 /** A single shared lookup for the whole process, because all components in the process use the same worker threads. */
 export const lookupOnce = sharedLookup((hostname, options, callback) =>
-  dns.lookup(hostname, options, callback),
+  dns.lookup(nameToAsk(hostname), options, callback),
 );

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { createSecureContext } from 'node:tls';
 import { oncePer } from '@kubelab/component-base';
+import { lookupOnce } from '@kubelab/component-base/lookup';
 import { describeLab } from './core/description.ts';
 import { balancerOf, fromHost } from './core/plan.ts';
 import type { DriverLab } from './drivers/driver.ts';
@@ -63,6 +64,7 @@ export class ApiClient {
   #connect(): Agent {
     return (this.#agent ??= new Agent({
       keepAlive: true,
+      lookup: lookupOnce,
       secureContext: createSecureContext(credentialsOf(this.#pki, this.#user)),
     }));
   }

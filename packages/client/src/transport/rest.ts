@@ -3,6 +3,7 @@ import https from 'node:https';
 import { createSecureContext } from 'node:tls';
 import { TRACE_HEADER } from '@kubelab/api/trace';
 import { http } from '@kubelab/component-base/http';
+import { lookupOnce } from '@kubelab/component-base/lookup';
 import { type CallRequest, METHOD_OF_VERB } from '@kubelab/rpc/kube-api';
 import type { ClientConfig } from '../types.ts';
 import { refusalOf } from './call.ts';
@@ -37,6 +38,7 @@ export function restTransport(server: string, config: ClientConfig): Transport {
         keepAlive: true,
         keepAliveMsecs: TCP_KEEPALIVE_MS,
         scheduling: 'lifo',
+        lookup: lookupOnce,
         // Without a shared context, the certificates and the key would be parsed again for each connection.
         secureContext: createSecureContext({
           ca: config.ca as string,

@@ -1,5 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 import type { Agent } from 'node:https';
+import { lookupOnce } from '@kubelab/component-base/lookup';
 import { https } from './api.ts';
 
 export interface ControlOptions {
@@ -27,7 +28,13 @@ export class Control {
 
   send(method: string, path: string): Promise<IncomingMessage> {
     const { ca, cert, key } = this.#options;
-    const agent = (this.#agent ??= new (https().Agent)({ keepAlive: true, ca, cert, key }));
+    const agent = (this.#agent ??= new (https().Agent)({
+      keepAlive: true,
+      ca,
+      cert,
+      key,
+      lookup: lookupOnce,
+    }));
     const { hostname: host, port } = this.#url;
     const timeout = method === 'GET' ? ANSWER_MS : ACTION_MS;
     return new Promise((resolve, reject) => {

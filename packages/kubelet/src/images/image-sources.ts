@@ -2,6 +2,7 @@ import { createReadStream, existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
+import { lookupOnce } from '@kubelab/component-base/lookup';
 import { archiveNames, withTag } from '../core/image-names.ts';
 import type { KubeletFlags } from '../flags.ts';
 
@@ -74,7 +75,7 @@ const BODY_BYTES_MAX = 64 * 1024;
 export async function serverSource(options: ImageServerOptions): Promise<ImageSource> {
   const https = await import('node:https');
   const { ca, cert, key, endpoint } = options;
-  const agent = new https.Agent({ ca, cert, key, keepAlive: true, maxSockets: 4 });
+  const agent = new https.Agent({ ca, cert, key, keepAlive: true, maxSockets: 4, lookup: lookupOnce });
   return {
     name: endpoint,
     async lookUp(image, scope) {

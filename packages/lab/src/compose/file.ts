@@ -5,6 +5,7 @@ import { PROXY_VARIABLES } from '../core/proxies.ts';
 import { POD_CAPABILITIES } from '../drivers/docker/capabilities.ts';
 import {
   CONTAINER_PATHS,
+  DNS_OPTION,
   IPV6_SYSCTLS,
   NODE_ENTRY,
   NODE_PRIVILEGES,
@@ -107,6 +108,7 @@ function kubectlService(plan: LabPlan): Service {
     image: IMAGE,
     pull_policy: 'never',
     profiles: ['tools'],
+    dns_opt: [DNS_OPTION],
     entrypoint: ['kubectl', ...servers],
     // Compose passes the host's HTTP proxy settings to containers, but requests to the lab must bypass the proxy.
     environment: { KUBECONFIG: '/project/lab/kubeconfig', NO_PROXY: membersOf(plan, 'lb')[0]?.name },
@@ -146,6 +148,7 @@ function serviceOf(plan: LabPlan, member: MemberPlan): Service {
     // Never pull the image: the `init` service builds it, and it is not in any registry.
     pull_policy: 'never',
     hostname: member.name,
+    dns_opt: [DNS_OPTION],
     restart: 'unless-stopped',
     security_opt: [WITHOUT_SELINUX_LABEL],
     stop_grace_period: '20s',

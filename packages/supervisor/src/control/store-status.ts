@@ -1,6 +1,7 @@
 import { Agent } from 'node:https';
 import { join } from 'node:path';
 import { json, text } from 'node:stream/consumers';
+import { lookupOnce } from '@kubelab/component-base/lookup';
 import type { DriverLab, StoreAccess } from '@kubelab/lab';
 import { readTlsFiles, sendRequest } from '@kubelab/lab/api';
 import { fromHost, membersOf } from '@kubelab/lab/plan';
@@ -59,7 +60,15 @@ export class StoreReader {
     this.#access ??= this.#open().then(
       ({ urls, ca, cert, key }) => ({
         urls,
-        agent: new Agent({ keepAlive: true, maxSockets: 2, timeout: 10_000, ca, cert, key }),
+        agent: new Agent({
+          keepAlive: true,
+          maxSockets: 2,
+          timeout: 10_000,
+          ca,
+          cert,
+          key,
+          lookup: lookupOnce,
+        }),
       }),
       (error: unknown) => {
         this.#access = undefined;

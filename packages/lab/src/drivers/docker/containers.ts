@@ -120,6 +120,12 @@ function deviceWords({ isPodman = false, isRootless = false }: ContainerContext)
  */
 export const WITHOUT_SELINUX_LABEL = 'label=disable';
 
+/**
+ * Docker gives every container this resolver option. But only if it is set explicitly does Docker keep names without a dot, such as that of
+ * a stopped member, from the machine's DNS server.
+ */
+export const DNS_OPTION = 'ndots:0';
+
 /** Returns a container's `docker run --detach` arguments and their hash, which is used to detect an outdated container. Pure. */
 export function containerSpec(
   plan: LabPlan,
@@ -144,7 +150,7 @@ function containerWords(plan: LabPlan, member: MemberPlan, context: ContainerCon
     joinsKind ? ['--label', `${LABELS.otherNetwork}=${KIND_NETWORK}`] : [],
     needsSubnet(plan, member) ? ['--env', `${OWN_NETWORK}=${context.subnet ?? ''}`] : [],
     labels.flatMap((label) => ['--label', label]),
-    ['--network', networkName(plan)],
+    ['--network', networkName(plan), '--dns-option', DNS_OPTION],
     sharing.flatMap((each) => ['--network-alias', each.name]),
     // The engine restarts a container that exits, unless it was stopped or killed on request.
     ['--restart', 'unless-stopped', '--stop-timeout', '20'],
