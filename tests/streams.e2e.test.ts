@@ -182,7 +182,9 @@ suite('streams to real containers', { skip: unavailable(), timeout: 600_000 }, (
 
   test('the API server proxies to pods, Services and nodes', async () => {
     const raw = (path: string) => lab.kubectlOk(['get', '--raw', `/api/v1/${path}`]);
-    assert.equal(await raw('namespaces/default/pods/web:9090/proxy/'), 'kubelab\n');
+    assert.equal(await raw('namespaces/default/pods/web:8080/proxy/'), 'kubelab\n');
+    // Unlike port-forward, the API server connects to the pod's IP address. Webhooks and aggregated APIs are dialled in the same way.
+    await assert.rejects(raw('namespaces/default/pods/web:9090/proxy/'), /ECONNREFUSED/);
     assert.match(await raw('namespaces/default/services/web:http/proxy/cgi-bin/who'), /^web /);
     assert.equal(await raw('nodes/node-1/proxy/healthz'), 'ok');
   });

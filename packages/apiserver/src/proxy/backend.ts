@@ -79,7 +79,7 @@ async function serviceBackend(namespace: string, target: Target, deps: BackendDe
   const { ip, targetRef } = picked.address;
   const pod = targetRef?.kind === 'Pod' ? lookup.get(Pod, `${namespace}/${targetRef.name}`) : undefined;
   return throughTls(scheme, (signal) =>
-    pod === undefined ? dialAddress(ip, picked.port, signal) : podDialer(deps)(pod, picked.port, signal),
+    pod === undefined ? dialAddress(ip, picked.port, signal) : podDialer(deps)(pod, picked.port, signal, ip),
   );
 }
 

@@ -6,14 +6,21 @@ import { kubeletOf } from '../kubelet/locate.ts';
 import type { Lookup } from '../registry/lookup.ts';
 import { dialMember } from './dial-address.ts';
 
-export type DialPod = (pod: DeepReadonly<Pod>, port: number, signal: AbortSignal) => Promise<Duplex>;
+/** `ip` chooses one of a dual-stack pod's addresses. The default is its first. */
+export type DialPod = (
+  pod: DeepReadonly<Pod>,
+  port: number,
+  signal: AbortSignal,
+  ip?: string,
+) => Promise<Duplex>;
 
 /**
  * Returns a function that connects to pods. API servers have no route to pods, so each connection is port-forwarded through the pod's
- * kubelet. Errors after connecting are emitted on the stream.
+ * kubelet. The kubelet dials the pod's IP address as upstream's API server would, so a server that only listens on the pod's `localhost`
+ * is not reached. Errors after connecting are emitted on the stream.
  */
 export function podDialer(deps: { readonly kubelets: KubeletClient; readonly lookup: Lookup }): DialPod {
-  return async (pod, port, signal) => {
+  return async (pod, port, signal, ip = '') => {
     if (isMemberPod(pod)) return dialMember(pod, port, signal);
     const { metadata, spec } = pod;
     if (!spec.nodeName) throw new Error(`pod ${metadata.name} does not have a host assigned`);
@@ -23,7 +30,7 @@ export function podDialer(deps: { readonly kubelets: KubeletClient; readonly loo
       upgrade: 'SPDY/3.1',
       'x-stream-protocol-version': PORT_FORWARD_PROTOCOL,
     };
-    const asked = { method: 'POST', path: `/portForward/${place}`, headers };
+    const asked = { method: 'POST', path: `/portForward/${place}?podIP=${encodeURIComponent(ip)}`, headers };
     const backend = await deps.kubelets.upgrade(kubeletOf(spec.nodeName, deps.lookup), asked, signal);
     if ('refused' in backend) throw new Error(backend.refused.text);
     const connection = new SpdyConnection(backend.socket, { role: 'client', head: backend.head });

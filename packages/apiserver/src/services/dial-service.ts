@@ -70,7 +70,7 @@ export async function dialEndpoint(
   const early = await Promise.race([direct.catch(() => undefined), headStart]);
   if (early !== undefined) return early;
 
-  const throughNode = dialPod(pod, port, signal);
+  const throughNode = dialPod(pod, port, signal, host);
   const first = await Promise.any([direct, throughNode]).catch(() => throughNode);
   over.abort();
   for (const way of [direct, throughNode]) {

@@ -50,6 +50,7 @@ export async function servePort(
       authorizer: new Authorizer({ ...context, nodeName }),
       pods: () => pods.pods(),
       find: (namespace, name) => pods.find(namespace, name),
+      podIps: ({ metadata }) => pods.byUid.get(metadata.uid)?.podIps ?? [],
     });
     const close = () => server.close().closeAllConnections();
     if (signal.aborted) return close();

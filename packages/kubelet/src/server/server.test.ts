@@ -139,6 +139,7 @@ describe('the kubelet’s port', () => {
       log: { ...silentLogger, info: (message) => void logged.push(message) },
       pods: () => [pod],
       find: (namespace, name) => (namespace === 'default' && name === 'web' ? pod : undefined),
+      podIps: () => [],
     });
     port = (server.address() as AddressInfo).port;
   });

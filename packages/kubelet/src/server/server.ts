@@ -17,10 +17,11 @@ import { acceptPortForward, refuseUpgrade } from '@kubelab/streams';
 import type { KubeletContext } from '../context.ts';
 import type { PodObject } from '../core/types.ts';
 import type { KubeletFlags } from '../flags.ts';
-import type { PodListing, Runtime } from '../runtime/types.ts';
+import type { PodListing } from '../runtime/types.ts';
 import type { Authorizer } from './authorizer.ts';
 import { HttpError } from '../http-error.ts';
 import { Attacher } from './attach.ts';
+import { dialPod, dialPodIp } from './dial-pod.ts';
 import { isWholeLog, logQuery, runForLog, sendLog } from './logs.ts';
 import { type NodeLogPlaces, serveNodeLogs } from './node-logs.ts';
 import { serveRemoteCommand } from './remote-command.ts';
@@ -40,6 +41,7 @@ export interface KubeletServerOptions extends Pick<KubeletContext, 'runtime' | '
   readonly authorizer: Authorizer;
   pods(): readonly PodObject[];
   find(namespace: string, name: string): PodObject | undefined;
+  podIps(pod: PodObject): readonly string[];
 }
 
 interface Endpoints extends KubeletServerOptions {
@@ -172,7 +174,10 @@ async function upgrade(
     const [what, namespace, podName, container = ''] = pathOf(url);
     if (what === 'portForward') {
       const pod = podOf(options, namespace, podName);
-      const dial = (port: number) => dialPod(options.runtime, pod, port);
+      // `podIP` is kubelab's own parameter. A simulated pod's address leads nowhere, so its runtime rejects the connection instead.
+      const ip = options.runtime.isHollow ? null : url.searchParams.get('podIP');
+      const dial = (port: number) =>
+        ip === null ? dialPod(options.runtime, pod, port) : dialPodIp(options.podIps(pod), ip, port);
       await acceptPortForward(request, socket, head, { ports: url.searchParams.getAll('port'), dial });
       return;
     }
@@ -182,20 +187,6 @@ async function upgrade(
     await serveRemoteCommand(options, command, request, socket, head);
   } catch (error) {
     refuseUpgrade(socket, error instanceof HttpError ? error.status : 500, errorMessage(error));
-  }
-}
-
-/** Connects to a port in a pod. Errors contain the message that kubectl prints. */
-async function dialPod(runtime: Runtime, pod: PodObject, port: number): Promise<Duplex> {
-  const { name, uid } = pod.metadata;
-  try {
-    const { sandboxes } = await runtime.listPods(uid);
-    const sandbox = sandboxes.find(({ isReady }) => isReady);
-    if (sandbox === undefined) throw new Error('the pod has no running sandbox');
-    return await runtime.portForward(sandbox.id, port);
-  } catch (error) {
-    const where = `error forwarding port ${port} to pod ${name}, uid ${uid}`;
-    throw new Error(`${where}: ${errorMessage(error)}`, { cause: error });
   }
 }
 
