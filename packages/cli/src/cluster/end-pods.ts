@@ -1,13 +1,11 @@
-import { Node } from '@kubelab/api';
+import { isStatus, Node } from '@kubelab/api';
 import { askSupervisor, type OpenLab } from '@kubelab/lab';
-import { describeLab, KUBELET_KUBECONFIG, type MemberPlan } from '@kubelab/lab/plan';
+import { describeLab, KUBELET_KUBECONFIG, type MemberPlan, stoppingPatch } from '@kubelab/lab/plan';
 import { tryRun } from '@kubelab/lab/processes';
 import { adminClient } from './clients.ts';
 
-/** The taint that is added to a node while it is being stopped, so that replacement pods are scheduled on other nodes. */
-export const STOPPING = { key: 'kubelab.dev/stopping', effect: 'NoSchedule' };
-
 const API_MS = 5000;
+const ATTEMPTS_MAX = 5;
 
 /**
  * A script that tells the kubelet that its node is shutting down. The kubelet then terminates its pods in order and exits. The script finds
@@ -26,20 +24,22 @@ for pid in $(ls /proc); do
   esac
 done`;
 
-/** Adds or removes the taint of a stopping node. Errors are ignored, so that a node can be stopped and started while the API is down. */
+/**
+ * Adds or removes the taint of a stopping node. Errors are ignored, so that a node can be stopped and started while the API is down. The
+ * supervisor removes a taint that is left behind.
+ */
 export async function setStopping(lab: OpenLab, { name }: MemberPlan, isStopping: boolean): Promise<void> {
   // Skip a node that joined another lab, because this machine has no administrator credentials for that lab.
   if (!describeLab(lab.plan).hasControlPlane) return;
   using client = await adminClient(lab);
-  try {
-    const node = await client.get(Node, { name }, { timeoutMs: API_MS });
-    const before = node.spec.taints ?? [];
-    const others = before.filter(({ key }) => key !== STOPPING.key);
-    if (!isStopping && others.length === before.length) return;
-    const taints = isStopping ? [...others, STOPPING] : others;
-    await client.patch(Node, { name }, { spec: { taints } }, { type: 'merge' });
-  } catch {
-    // Ignore the error, because the taint is only an optimization.
+  for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+    try {
+      const patch = stoppingPatch(await client.get(Node, { name }, { timeoutMs: API_MS }), isStopping);
+      if (patch !== undefined) await client.patch(Node, { name }, patch, { type: 'merge' });
+      return;
+    } catch (error) {
+      if (!isStatus(error, 'Conflict')) return;
+    }
   }
 }
 

@@ -13,9 +13,10 @@ import {
   type MemberPlan,
   membersOf,
   NODES_MAX,
+  stoppingPatch,
 } from '@kubelab/lab/plan';
 import { storeClient } from '../cluster/clients.ts';
-import { setStopping, STOPPING } from '../cluster/end-pods.ts';
+import { setStopping } from '../cluster/end-pods.ts';
 import { registersItself } from '../core/kubelet-args.ts';
 import type { FailingMembers } from './failing.ts';
 
@@ -245,8 +246,7 @@ async function labelNodes(lab: OpenLab): Promise<void> {
   for (const member of membersOf(lab.plan, 'node')) {
     const { name } = member;
     const node = nodes.get(name);
-    if (node?.spec.taints?.some(({ key }) => key === STOPPING.key) === true)
-      await setStopping(lab, member, false);
+    if (node !== undefined && stoppingPatch(node, false) !== undefined) await setStopping(lab, member, false);
     const patch = node === undefined ? undefined : marksPatch(node, marksOf(lab.plan, member));
     if (patch !== undefined) await patchObject(lab, `${NODES_PATH}/${name}`, patch);
   }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { marksPatch } from './node-marks.ts';
+import { marksPatch, STOPPING, stoppingPatch } from './node-marks.ts';
 
 test("a Node's role, labels and taints are applied only once, and existing taints are preserved", () => {
   const annotations = { 'kubelab.dev/settings-applied': 'true' };
@@ -9,9 +9,29 @@ test("a Node's role, labels and taints are applied only once, and existing taint
     { key: 'b', value: 'c', effect: 'NoSchedule' },
   ];
   const marks = { labels: { zone: 'a' }, taints: ['a:NoExecute', 'b=c:NoSchedule'] };
-  assert.deepEqual(marksPatch({ metadata: { name: 'n' }, spec: { taints: [own] } }, marks), {
-    metadata: { labels: { 'node-role.kubernetes.io/worker': '', zone: 'a' }, annotations },
-    spec: { taints: [own, given] },
-  });
+  assert.deepEqual(
+    marksPatch({ metadata: { name: 'n', resourceVersion: '7' }, spec: { taints: [own] } }, marks),
+    {
+      metadata: {
+        resourceVersion: '7',
+        labels: { 'node-role.kubernetes.io/worker': '', zone: 'a' },
+        annotations,
+      },
+      spec: { taints: [own, given] },
+    },
+  );
   assert.equal(marksPatch({ metadata: { name: 'n', annotations }, spec: {} }, marks), undefined);
+});
+
+test('the patch for the taint of a stopping node keeps other taints, and fails if the Node has changed', () => {
+  const own = { key: 'a', effect: 'NoExecute' };
+  const node = (...taints: (typeof own)[]) => ({
+    metadata: { name: 'n', resourceVersion: '7' },
+    spec: { taints },
+  });
+  const metadata = { resourceVersion: '7' };
+  assert.deepEqual(stoppingPatch(node(own), true), { metadata, spec: { taints: [own, STOPPING] } });
+  assert.deepEqual(stoppingPatch(node(STOPPING, own), false), { metadata, spec: { taints: [own] } });
+  assert.equal(stoppingPatch(node(own), false), undefined);
+  assert.equal(stoppingPatch(node(STOPPING), true), undefined);
 });

@@ -8,6 +8,9 @@ import type { NodeSettings } from './settings.ts';
 const DONE = 'kubelab.dev/settings-applied';
 const ROLE = 'node-role.kubernetes.io/';
 
+/** The taint that is added to a node while it is being stopped, so that replacement pods are scheduled on other nodes. */
+export const STOPPING = { key: 'kubelab.dev/stopping', effect: 'NoSchedule' };
+
 export interface NodeMarks extends Pick<NodeSettings, 'labels' | 'taints'> {
   /** Only set for the nodes of a kind cluster. Nodes with a provider ID get no worker role label, because kind does not set one. */
   readonly providerId?: string | undefined;
@@ -28,7 +31,9 @@ export function marksOf(plan: LabPlan, { name, node = {} }: MemberPlan): NodeMar
 }
 
 export interface MarkedNode {
-  readonly metadata: Pick<ObjectMeta, 'name' | 'labels' | 'annotations'>;
+  readonly metadata: Pick<ObjectMeta, 'name' | 'labels' | 'annotations'> & {
+    readonly resourceVersion?: string;
+  };
   readonly spec: DeepReadonly<NodeSpec>;
 }
 
@@ -52,10 +57,23 @@ export function marksPatch(
   };
   return {
     metadata: {
+      // A merge patch replaces all taints, so it must fail if somebody else has changed them.
+      ...(added.length === 0 ? {} : { resourceVersion: metadata.resourceVersion }),
       labels: { ...(hasRole || providerId !== undefined ? {} : { [`${ROLE}worker`]: '' }), ...labels },
       annotations: { [DONE]: 'true' },
     },
     ...(Object.keys(specPatch).length === 0 ? {} : { spec: specPatch }),
+  };
+}
+
+/** Returns the merge patch that adds or removes the `STOPPING` taint, or undefined if nothing has to change. */
+export function stoppingPatch({ metadata, spec }: MarkedNode, isStopping: boolean): object | undefined {
+  const before = spec.taints ?? [];
+  const others = before.filter(({ key }) => key !== STOPPING.key);
+  if (isStopping === others.length < before.length) return undefined;
+  return {
+    metadata: { resourceVersion: metadata.resourceVersion },
+    spec: { taints: isStopping ? [...others, STOPPING] : others },
   };
 }
 

@@ -41,7 +41,7 @@ export {
 } from '../core/member-command.ts';
 export { listNames } from '../core/member-ranges.ts';
 export { holdsPodLogs, isWithin, mountAt, NODE_LOGS } from '../core/mounts.ts';
-export { type MarkedNode, marksOf, marksPatch, type NodeMarks } from '../core/node-marks.ts';
+export { type MarkedNode, marksOf, marksPatch, type NodeMarks, stoppingPatch } from '../core/node-marks.ts';
 export { isNodeName, NODE_NAME_MAX } from '../core/node-names.ts';
 export {
   type ApiListener,

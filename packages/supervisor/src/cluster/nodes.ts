@@ -2,12 +2,13 @@ import { type Clock, errorMessage, type Logger, type Timer } from '@kubelab/comp
 import type { ApiClient } from '@kubelab/lab/api';
 import {
   JOIN_LINKS,
-  type MarkedNode,
   marksPatch,
   type NodeLink,
   type NodeMarks,
   parseLinks,
+  stoppingPatch,
 } from '@kubelab/lab/plan';
+import { StoppingNodes, type WatchedNode } from '../core/stopping-nodes.ts';
 
 export interface Connection {
   readonly api: ApiClient;
@@ -18,20 +19,24 @@ export interface Connection {
 }
 
 /**
- * Applies the lab's labels and taints to each Node when it registers, including when it registers again after deletion. Returns a function
- * that stops the watch.
+ * Applies the lab's labels and taints to each Node when it registers, including when it registers again after deletion. Also removes the
+ * taint that `kubelab stop` adds, once the node is back. Returns a function that stops the watch.
  */
 export function keepMarks(
   connection: Connection,
   marks: () => Promise<Readonly<Record<string, NodeMarks>>>,
 ): () => void {
   const url = `${connection.server}/api/v1/nodes`;
+  const stopping = new StoppingNodes();
   return followList(connection, {
     url,
     // Pause between list requests, so that the nodes of a large lab are not listed constantly.
     pauseMs: { min: 2000, max: 2000 },
     failure: 'could not apply node labels and taints; retrying',
-    async apply(nodes: readonly MarkedNode[]) {
+    isPolling: () => stopping.isWaiting,
+    async apply(nodes: readonly WatchedNode[]) {
+      for (const node of stopping.back(nodes, connection.clock.monotonic()))
+        await connection.api.ask('PATCH', `${url}/${node.metadata.name}`, stoppingPatch(node, false));
       const wanted = new Map(Object.entries(await marks()));
       for (const node of nodes) {
         const own = wanted.get(node.metadata.name);
@@ -63,6 +68,8 @@ interface FollowedList<T> {
   /** The log message for a failure. */
   readonly failure: string;
   apply(items: readonly T[]): Promise<void>;
+  /** Whether to list again after the pause, even if nothing changes. */
+  isPolling?(): boolean;
 }
 
 /**
@@ -85,7 +92,7 @@ function followList<T>({ api, clock, log }: Connection, list: FollowedList<T>): 
       };
       await list.apply(items);
       pauseMs = list.pauseMs.min;
-      if (isStopped) return;
+      if (isStopped || list.isPolling?.() === true) return later();
       const query = `${url.includes('?') ? '&' : '?'}watch=true&resourceVersion=${metadata.resourceVersion}`;
       const watch = api.watch(url + query, { event: () => watch.destroy(), close: later });
     } catch (error) {
