@@ -1,13 +1,25 @@
-import { rename, writeFile } from 'node:fs/promises';
+import { randomUUID } from 'node:crypto';
+import { rename, rm, writeFile } from 'node:fs/promises';
 
-/** Replaces the file atomically, so that a crash or a full disk leaves the old content. */
+/** Replaces the file atomically, so that a crash or a full disk leaves the old content. Of concurrent writers, the last one wins. */
 export async function replaceFile(
   path: string,
   text: string,
   options?: { mode?: number; flush?: boolean },
 ): Promise<void> {
-  await writeFile(`${path}.new`, text, options);
-  await rename(`${path}.new`, path);
+  const draft = `${path}.${randomUUID()}.new`;
+  try {
+    await writeFile(draft, text, options);
+    await rename(draft, path);
+  } catch (error) {
+    await rm(draft, { force: true });
+    throw error;
+  }
+}
+
+/** For the temporary file that an interrupted `replaceFile` left behind, returns the name of its target. Other names are unchanged. */
+export function targetOfDraft(name: string): string {
+  return name.replace(/(?<=\.json)(\.[\da-f-]{36})?\.new$/, '');
 }
 
 /** Reports whether `error` is a system error with one of these codes. */

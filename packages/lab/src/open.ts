@@ -70,7 +70,7 @@ export async function setDown(
   // Record nothing for a Compose lab, because the container engine remembers which containers are stopped. Also, if the lab's folder had a
   // state file, `kubelab down` would remove the folder.
   if (!describeLab(lab.plan).managesMembers) return;
-  await lab.folder.write({ ...lab.state, down: [...new Set(change(lab.state.down))] });
+  await lab.folder.update((state) => ({ ...state, down: [...new Set(change(state.down))] }));
 }
 
 /**

@@ -2,7 +2,8 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { ignoring, isMirrorPod, Node, type PersistentVolume, Pod } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import { UsageError } from '@kubelab/component-base';
-import { type OpenLab, openLab, requireMember } from '@kubelab/lab';
+import { LabFolder, type OpenLab, openLab, requireMember } from '@kubelab/lab';
+import { takeCreationLock } from '@kubelab/lab/folder';
 import { findMember, hostedBy, membersOf, requireManagedMembers } from '@kubelab/lab/plan';
 import { withPlan } from '@kubelab/lab/saves';
 import { adminClient } from '../cluster/clients.ts';
@@ -31,6 +32,8 @@ export const remove = defineCommand({
   words: [1, 1],
   suggest: [nodeNames],
   async run({ flags, words: [wanted = ''] }) {
+    // Lock before reading the plan, because another command may be adding or removing nodes too.
+    await using _lock = await takeCreationLock(new LabFolder(flags.name), tell);
     const lab = await openLab(flags.name);
     if (findMember(lab.plan, wanted) === undefined && (await removeJoined(lab, wanted, flags))) return 0;
     const node = requireMember(lab.plan, wanted);
@@ -57,11 +60,7 @@ export const remove = defineCommand({
     await lab.driver.discard(lab, node);
     await deleteVolumes(client, lost);
     const plan = { ...lab.plan, members: lab.plan.members.filter(({ name }) => name !== node.name) };
-    await withPlan(
-      lab,
-      plan,
-      lab.state.down.filter((name) => name !== node.name),
-    );
+    await withPlan(lab, plan, (name) => name !== node.name);
     await client.delete(Node, { name: node.name }).catch(ignoring('NotFound'));
     process.stdout.write(`${node.name} removed\n`);
     return 0;

@@ -7,6 +7,7 @@ import { lastError } from '../core/last-error.ts';
 import type { MemberPaths } from '../core/member-command.ts';
 import { type MemberPlan, membersOf } from '../core/plan.ts';
 import { isPart, isUpstream, onlyOwnPart } from '../core/upstream.ts';
+import { takeBriefLock } from '../folder/locks.ts';
 import { endLeftovers } from '../processes/leftovers.ts';
 import type { KeptProcess, KeptState } from '../processes/process-manager.ts';
 import { spawnDetached } from '../processes/spawn.ts';
@@ -201,6 +202,9 @@ async function ask(lab: DriverLab, request: SupervisorRequest): Promise<void> {
 /** Starts the lab's supervisor, detached from this terminal, unless it already runs. */
 async function ensureSupervisor({ folder, plan }: DriverLab): Promise<void> {
   const isReady = async () => (await askSupervisor(folder.socket, { op: 'status' }))?.ok === true;
+  if (await isReady()) return;
+  // A second supervisor would kill the members of the first.
+  await using _lock = await takeBriefLock(folder.path, 'starting-supervisor');
   if (await isReady()) return;
   // In a light lab, the API server runs in the supervisor's process, so that process is sized like an API server.
   const sizedAs = plan.light === true ? 'apiserver' : 'supervisor';

@@ -6,7 +6,8 @@ import { dirname, join } from 'node:path';
 import { attempt, UsageError } from '@kubelab/component-base';
 import { COMPOSE_LAB } from '../compose/plan.ts';
 import type { LabPlan } from '../core/plan.ts';
-import { hasCode, replaceFile } from '../files.ts';
+import { hasCode, replaceFile, targetOfDraft } from '../files.ts';
+import { takeBriefLock } from './locks.ts';
 
 const STATE_FILE = 'lab.json';
 const COPY_FILE = 'lab.copy.json';
@@ -24,10 +25,6 @@ const OWN_ENTRIES = [
   'data',
   'logs',
   'images',
-  'processes.json.new',
-  'proxy.json.new',
-  `${STATE_FILE}.new`,
-  `${COPY_FILE}.new`,
   STATE_FILE,
   COPY_FILE,
 ];
@@ -99,7 +96,7 @@ export class LabFolder {
         `${this.path} is the folder of the Compose lab`,
         'choose another --name, or another KUBELAB_HOME',
       );
-    const stranger = (await readdir(this.path)).find((entry) => !OWN_ENTRIES.includes(entry));
+    const stranger = (await readdir(this.path)).find((entry) => !OWN_ENTRIES.includes(targetOfDraft(entry)));
     if (stranger === undefined) return;
     throw new UsageError(
       `${this.path} is not a lab's folder: it contains "${stranger}"`,
@@ -147,6 +144,21 @@ export class LabFolder {
   }
 
   async write(state: LabState): Promise<void> {
+    await using _lock = await takeBriefLock(this.path, 'writing-state');
+    await this.#write(state);
+  }
+
+  /** Changes the latest state, so that no change by a concurrent command is lost. Returns the result. */
+  async update(change: (state: LabState) => LabState): Promise<LabState> {
+    await using _lock = await takeBriefLock(this.path, 'writing-state');
+    const before = await this.read();
+    if (before === undefined) throw new Error(`lab "${this.name}" has been removed`);
+    const state = change(before);
+    await this.#write(state);
+    return state;
+  }
+
+  async #write(state: LabState): Promise<void> {
     const text = `${JSON.stringify(state, undefined, 2)}\n`;
     for (const file of [STATE_FILE, COPY_FILE])
       await replaceFile(join(this.path, file), text, { mode: 0o600, flush: true });
@@ -167,7 +179,11 @@ export class LabFolder {
    */
   async remove(): Promise<string[]> {
     if (!(await this.isLab())) return [];
-    for (const entry of OWN_ENTRIES) await rm(join(this.path, entry), { recursive: true, force: true });
+    const drafts = (await readdir(this.path)).filter(
+      (entry) => entry !== targetOfDraft(entry) && OWN_ENTRIES.includes(targetOfDraft(entry)),
+    );
+    for (const entry of [...drafts, ...OWN_ENTRIES])
+      await rm(join(this.path, entry), { recursive: true, force: true });
     await rm(this.socket, { force: true });
     const others = await readdir(this.path);
     if (others.length > 0) return others;

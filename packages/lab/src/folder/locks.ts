@@ -5,7 +5,8 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { startTimeOf } from '../processes/start-time.ts';
 import { claimsPathOf } from './claims.ts';
 
-type Activity = 'creating' | 'removing';
+type Activity = 'creating' | 'removing' | BriefActivity;
+type BriefActivity = 'writing-state' | 'starting-supervisor';
 
 /**
  * Runs `remove` under a lock that excludes other removals of the lab. It does not wait for a process that is creating the lab, because that
@@ -32,6 +33,11 @@ export async function takeCreationLock(
   const lock = await takeLock(path, 'creating', waiting('starting'));
   await withRemovalLock(path, waiting('removing'), () => Promise.resolve());
   return lock;
+}
+
+/** Waits silently until no other command does the same to this lab. */
+export function takeBriefLock(folder: string, activity: BriefActivity): Promise<AsyncDisposable> {
+  return takeLock(folder, activity, () => undefined);
 }
 
 /**

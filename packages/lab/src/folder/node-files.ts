@@ -13,6 +13,7 @@ import {
   type ProxyFiles,
 } from '../drivers/docker/core/engine-registries.ts';
 import type { DriverLab } from '../drivers/driver.ts';
+import { replaceFile } from '../files.ts';
 import { tryRun } from '../run.ts';
 import { privateAuthorities, readCertificates } from './authorities.ts';
 import {
@@ -108,7 +109,7 @@ const MARKS_FILE = 'node-marks.json';
 /** Records the nodes' labels and taints, so that saves can include them and a deleted Node gets them back when it registers again. */
 export async function recordMarks({ folder, plan }: DriverLab): Promise<void> {
   const marks = membersOf(plan, 'node').map((member) => [member.name, marksOf(plan, member)]);
-  await writeFile(join(folder.images, MARKS_FILE), JSON.stringify(Object.fromEntries(marks)));
+  await replaceFile(join(folder.images, MARKS_FILE), JSON.stringify(Object.fromEntries(marks)));
 }
 
 /** Returns the recorded labels and taints by node name. The result is empty until `kubelab up` has labelled the nodes. */

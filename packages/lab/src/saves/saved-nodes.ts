@@ -65,10 +65,17 @@ function takeNumber(taken: Set<number | undefined>): number {
   return number;
 }
 
-/** Stores a plan whose nodes have changed. */
-export async function withPlan(lab: OpenLab, plan: LabPlan, down: readonly string[] = []): Promise<OpenLab> {
-  const state = { ...lab.state, plan, down };
-  await lab.folder.write(state);
+/** Stores a plan whose nodes have changed. `staysDown` selects the stopped members that remain recorded as stopped. */
+export async function withPlan(
+  lab: OpenLab,
+  plan: LabPlan,
+  staysDown = (_name: string) => false,
+): Promise<OpenLab> {
+  const state = await lab.folder.update((latest) => ({
+    ...latest,
+    plan,
+    down: latest.down.filter(staysDown),
+  }));
   await recordMarks({ folder: lab.folder, plan });
   await writeClaim(claimOf(lab.folder.path, plan));
   return { ...lab, state, plan };
