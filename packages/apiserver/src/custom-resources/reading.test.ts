@@ -72,3 +72,15 @@ test("deleting a definition with a built-in resource's name leaves the built-in 
   await eventually('it is deleted', async () => (await api.ask(`GET ${CRDS}/${name}`)).code === 404);
   assert.equal((await api.ask(`GET ${CRDS}/boxes.example.com`)).code, 200);
 });
+
+test('a custom resource is not served in a built-in group and version', async () => {
+  const metadata = {
+    name: 'nets.networking.k8s.io',
+    annotations: { 'api-approved.kubernetes.io': 'unapproved' },
+  };
+  const versions = ['v1', 'v9'].map((name) => ({ name, served: true, storage: name === 'v1', schema }));
+  const names = { plural: 'nets', kind: 'Net' };
+  await api.make(CRDS, { metadata, spec: { group: 'networking.k8s.io', scope: 'Cluster', names, versions } });
+  await eventually('v9', async () => (await api.ask('GET /apis/networking.k8s.io/v9/nets')).code === 200);
+  assert.equal((await api.ask('GET /apis/networking.k8s.io/v1/nets')).code, 404);
+});

@@ -50,13 +50,15 @@ export class Served {
     for (const name of old?.definitions.keys() ?? []) removeDefinition(name);
     for (const resource of old?.resources ?? [])
       if (this.#byPlural.get(pathOf(resource)) === resource) this.#byPlural.delete(pathOf(resource));
+    // A custom resource is never served in the group and version of a built-in one.
+    const resources = (kind?.resources ?? []).filter(
+      ({ apiVersion }) => !this.#builtIn.some((one) => one.apiVersion === apiVersion),
+    );
     if (kind === undefined) this.#custom.delete(definition);
-    else this.#custom.set(definition, kind);
+    else this.#custom.set(definition, { ...kind, resources });
     for (const [name, make] of kind?.definitions ?? []) addDefinition(name, make);
-    for (const resource of kind?.resources ?? []) {
-      // A built-in resource is never replaced by a custom one with the same name.
+    for (const resource of resources)
       if (!this.#byPlural.has(pathOf(resource))) this.#byPlural.set(pathOf(resource), resource);
-    }
     this.#all = undefined;
     this.#version += 1;
   }
