@@ -88,7 +88,10 @@ function wantedUser(request: Headers): User | undefined {
   const hasExtra = Object.keys(extra).length > 0;
   if (name !== '') return { name, uid, groups, ...(hasExtra && { extra }) };
   if (uid === undefined && groups.length === 0 && !hasExtra) return undefined;
+  // The message shows the request in Go's syntax, as upstream's does.
+  const list = groups.length === 0 ? '(nil)' : `{${groups.map((group) => JSON.stringify(group)).join(', ')}}`;
+  const fields = `UID:${JSON.stringify(uid ?? '')}, Groups:[]string${list}, Extra:map[string][]string${hasExtra ? JSON.stringify(extra) : '(nil)'}`;
   throw errors.badRequest(
-    `requested ${JSON.stringify({ uid, groups, extra })} without impersonating a user name`,
+    `requested &user.DefaultInfo{Name:"", ${fields}} without impersonating a user name`,
   );
 }

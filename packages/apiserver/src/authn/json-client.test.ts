@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { realClock } from '@kubelab/component-base';
 import { WebhookServer } from '../testing/webhook-server.ts';
-import { JsonClient } from './json-client.ts';
+import { JsonClient, remoteOf } from './json-client.ts';
 
 test('a keep-alive connection that the server has closed is replaced', async (t) => {
   const server = await WebhookServer.start();
@@ -42,4 +42,17 @@ test('a webhook call gets up to five attempts on 429, 500 or 504, and is not ret
   assert.deepEqual(await asked(429, 500, 504, 500), {});
   await assert.rejects(asked(500, 500, 500, 500, 504), /unexpected status 504/);
   await assert.rejects(asked(403), /unexpected status 403/);
+});
+
+test("a server's certificate is verified unless the kubeconfig sets insecure-skip-tls-verify", async (t) => {
+  const server = await WebhookServer.start();
+  t.after(() => server.close());
+  server.respond = () => '{}';
+  const ask = (skips: boolean) => {
+    const cluster = { server: `https://127.0.0.1:${server.port}/`, 'insecure-skip-tls-verify': skips };
+    const remote = remoteOf(JSON.stringify({ clusters: [{ cluster }] }), () => Buffer.of());
+    return new JsonClient(remote).ask(10_000, {});
+  };
+  await assert.rejects(ask(false), /certificate/);
+  assert.deepEqual(await ask(true), {});
 });

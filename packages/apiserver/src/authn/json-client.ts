@@ -10,6 +10,8 @@ export interface Remote extends Credentials {
   readonly url: string;
   readonly ca?: string | Buffer | undefined;
   readonly serverName?: string | undefined;
+  /** `insecure-skip-tls-verify`. */
+  readonly skipsVerification?: boolean;
 }
 
 export interface Credentials {
@@ -41,7 +43,14 @@ export function remoteOf(kubeconfig: string, readFile: ReadFile): Remote {
   const url = cluster['server'];
   if (url === undefined) throw new Error('the kubeconfig does not specify a server');
   const ca = contentOf(cluster, 'certificate-authority', readFile);
-  return { url, ca, ...credentialsOf(user, readFile), serverName: cluster['tls-server-name'] };
+  const skipsVerification = String(cluster['insecure-skip-tls-verify']) === 'true';
+  const server = {
+    url,
+    ca,
+    serverName: cluster['tls-server-name'],
+    ...(skipsVerification && { skipsVerification }),
+  };
+  return { ...server, ...credentialsOf(user, readFile) };
 }
 
 /** Returns the clusters, the users and the current context of a kubeconfig. */
@@ -89,7 +98,15 @@ export class JsonClient {
     const { ca, cert, key, serverName } = remote;
     this.#remote = remote;
     const name = serverName === undefined ? {} : { servername: serverName };
-    this.#agent = new Agent({ keepAlive: true, minVersion: 'TLSv1.2', ca, cert, key, ...name });
+    this.#agent = new Agent({
+      keepAlive: true,
+      minVersion: 'TLSv1.2',
+      ca,
+      cert,
+      key,
+      ...name,
+      rejectUnauthorized: remote.skipsVerification !== true,
+    });
   }
 
   /** Sends a POST if there is a body, and a GET otherwise. Throws an Error unless the response is successful and is JSON. */

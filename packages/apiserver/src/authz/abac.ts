@@ -1,5 +1,6 @@
+import { isObject } from '@kubelab/api/server';
 import { attempt } from '@kubelab/component-base';
-import type { User } from '../core/user.ts';
+import { GROUP_AUTHENTICATED, type User } from '../core/user.ts';
 import type { AccessRequest, Authorizer, Decision, ListedRules } from './authorizer.ts';
 import type { Rule } from './rules.ts';
 
@@ -27,8 +28,9 @@ export class Abac implements Authorizer {
     this.#policies = text.split('\n').flatMap((line, index) => {
       const trimmed = line.trim();
       if (trimmed === '' || trimmed.startsWith('#')) return [];
-      const { spec, kind } = attempt(() => JSON.parse(trimmed) as { kind?: string; spec?: Policy }) ?? {};
-      if (kind === 'Policy' && spec !== undefined) return [spec];
+      const value = attempt(() => JSON.parse(trimmed) as unknown);
+      if (isObject(value) && value['kind'] === undefined) return [fromUnversioned(value)];
+      if (isObject(value) && value['kind'] === 'Policy' && isObject(value['spec'])) return [value['spec']];
       throw new Error(
         `authorization policy file line ${index + 1}: expected an object of kind Policy with a spec`,
       );
@@ -54,11 +56,24 @@ export class Abac implements Authorizer {
   }
 }
 
+/** Converts a policy in the old format without `kind` and `spec`, in which an omitted field matches everything. */
+function fromUnversioned(policy: Policy): Policy {
+  const { user, group, namespace, resource } = policy;
+  return {
+    ...policy,
+    ...(!user && !group && { group: '*' }),
+    apiGroup: '*',
+    namespace: namespace || '*',
+    resource: resource || '*',
+    nonResourcePath: namespace || resource ? '' : '*',
+  };
+}
+
 function isSubject({ user, group }: Policy, { user: who }: Pick<AccessRequest, 'user'>): boolean {
   if (!user && !group) return false;
-  return (
-    (!user || user === '*' || user === who.name) && (!group || group === '*' || who.groups.includes(group))
-  );
+  // A wildcard does not include anonymous requests.
+  if (user === '*' || group === '*') return who.groups.includes(GROUP_AUTHENTICATED);
+  return (!user || user === who.name) && (!group || who.groups.includes(group));
 }
 
 function covers(policy: Policy, request: AccessRequest): boolean {

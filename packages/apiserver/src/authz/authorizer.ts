@@ -31,9 +31,6 @@ export interface ListedRules {
   readonly problem?: string | undefined;
 }
 
-/** Health check paths. They are always allowed, because they are requested even before the RBAC caches have loaded. */
-const PROBES = new Set(['/healthz', '/livez', '/readyz']);
-
 /**
  * Calls each authorizer in turn until one allows the request. If none does, the request is forbidden, and the error includes each
  * authorizer's reason. Members of `system:masters` may do anything.
@@ -57,8 +54,7 @@ export class UnionAuthorizer implements Authorizer {
   }
 
   async authorize(request: AccessRequest): Promise<Decision> {
-    const isProbe = !request.isResource && request.verb === 'get' && PROBES.has(request.path);
-    if (isProbe || request.user.groups.includes(GROUP_MASTERS)) return { allowed: true, reason: '' };
+    if (request.user.groups.includes(GROUP_MASTERS)) return { allowed: true, reason: '' };
     const decision = await this.#decide(request);
     if (decision.allowed || request.user.name === ANONYMOUS || !(await this.#catchUp())) return decision;
     return this.#decide(request);

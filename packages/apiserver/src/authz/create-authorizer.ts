@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs';
+import { ClusterRole, ClusterRoleBinding } from '@kubelab/api';
 import { UsageError } from '@kubelab/component-base';
 import { remoteOfFile } from '../authn/json-client.ts';
 import type { Context } from '../context.ts';
@@ -6,6 +7,7 @@ import { reviewVersionOf } from '../core/review-version.ts';
 import { followFile, ofFlag, readIfGiven, readText } from '../flag-files.ts';
 import type { ApiServerFlags } from '../flags.ts';
 import type { Storage } from '../registry/create-storage.ts';
+import type { Lookup } from '../registry/lookup.ts';
 import { Abac } from './abac.ts';
 import { type Authorizer, UnionAuthorizer } from './authorizer.ts';
 import { type AuthorizerEntry, authorizersOf } from './configuration.ts';
@@ -15,6 +17,8 @@ import { Rbac } from './rbac.ts';
 import { WebhookAuthorizer } from './webhook.ts';
 
 const WEBHOOK_TIMEOUT_MS = 30_000;
+const PROBES = new Set(['/healthz', '/livez', '/readyz']);
+const PUBLIC_ROLE = 'system:public-info-viewer';
 
 /** Creates the chain of configured authorizers. The chain is replaced when the `--authorization-config` file changes. */
 export function createAuthorizer(context: Context<ApiServerFlags> & Storage) {
@@ -29,7 +33,7 @@ export function createAuthorizer(context: Context<ApiServerFlags> & Storage) {
       case 'Node':
         return node;
       case 'RBAC':
-        return rbac;
+        return withEarlyProbes(rbac, lookup);
       case 'ABAC':
         return new Abac(abacPolicy ?? '');
       case 'Webhook':
@@ -48,6 +52,20 @@ export function createAuthorizer(context: Context<ApiServerFlags> & Storage) {
     followFile({ path, what: 'authorization configuration', apply }, context);
   }
   return { authorizer, rbac, useAuthorizers };
+}
+
+/** Allows health checks while the role that allows them is not in the cache, because they begin before it has been created or loaded. */
+function withEarlyProbes(rbac: Rbac, lookup: Lookup): Authorizer {
+  const isLoaded = () =>
+    lookup.get(ClusterRole, PUBLIC_ROLE) !== undefined &&
+    lookup.get(ClusterRoleBinding, PUBLIC_ROLE) !== undefined;
+  return {
+    authorize: (request) =>
+      !request.isResource && request.verb === 'get' && PROBES.has(request.path) && !isLoaded()
+        ? { allowed: true, reason: '' }
+        : rbac.authorize(request),
+    listRules: (user, namespace) => rbac.listRules(user, namespace),
+  };
 }
 
 function entriesOf(flags: ApiServerFlags): AuthorizerEntry[] {
