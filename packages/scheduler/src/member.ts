@@ -121,7 +121,7 @@ async function serveMetrics(
     ...reviews,
     clock,
     log,
-    checks: { 'informer-sync': isSynced },
+    readyChecks: { 'sched-handler-sync': isSynced, shutdown: () => !context.signal.aborted },
     metrics: async () => metricsText([features.metrics]) + (await registry.metrics()),
   });
   onStop(stopServing);

@@ -21,6 +21,8 @@ export interface ReviewClients {
   readonly accessClient?: KubeClient | undefined;
   /** If true and `--client-ca-file` is not set, the component trusts the client CA that the API server publishes. */
   readonly looksUpClientCa?: boolean | undefined;
+  /** Paths that need no review. A trailing `*` matches a prefix. */
+  readonly publicPaths?: readonly string[] | undefined;
 }
 
 const CACHE_MS = 10_000;

@@ -15,6 +15,11 @@ export const delegationFlags = {
     type: 'string',
     description: 'kubeconfig for the SubjectAccessReviews that authorize callers; default: --kubeconfig',
   },
+  'authorization-always-allow-paths': {
+    type: 'list',
+    description:
+      'paths that anyone may request, such as /metrics; a trailing * matches a prefix. Health checks are always public',
+  },
   'requestheader-client-ca-file': {
     type: 'string',
     description: 'has no effect: users that a proxy names in headers are never accepted',
@@ -36,6 +41,7 @@ export async function reviewClients(context: Context): Promise<ReviewClients> {
   };
   return {
     looksUpClientCa: true,
+    publicPaths: flags['authorization-always-allow-paths'],
     tokenClient: await open(flags['authentication-kubeconfig']),
     accessClient: await open(flags['authorization-kubeconfig']),
   };

@@ -61,6 +61,7 @@ test('health checks are public, and metrics require authorization by the API ser
     client,
     clock: realClock,
     log: silentLogger,
+    publicPaths: ['/metric', '/open/*'],
     metrics: () => metricsText([passes.family, passes.family]),
   });
   t.after(close);
@@ -72,6 +73,8 @@ test('health checks are public, and metrics require authorization by the API ser
     codes.map(({ code }) => code),
     [401, 401, 403],
   );
+  assert.equal((await get(port, '/metric')).code, 404, 'a public path needs no credentials');
+  assert.equal((await get(port, '/open/a')).code, 404);
   const { code, text } = await get(port, '/metrics', 'prometheus');
   assert.equal(code, 200);
   assert.equal(text.match(/^# TYPE passes_total counter$/gm)?.length, 1);

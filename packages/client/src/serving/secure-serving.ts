@@ -152,14 +152,19 @@ async function answer(
       const { code, text } = runHealthChecks(checks, url, slis);
       return send(code, text);
     }
-    const user = await auth.identify(request);
-    if (user === undefined) return send(401, 'Unauthorized\n');
-    const verb = (request.method ?? 'GET').toLowerCase();
-    const isAllowed =
-      user.groups.includes('system:masters') ||
-      (await auth.mayAccess(user, { nonResourceAttributes: { path: url.pathname, verb } }));
-    if (!isAllowed)
-      return send(403, `Forbidden: User "${user.username}" cannot ${verb} path "${url.pathname}"\n`);
+    const isPublic = options.publicPaths?.some((path) =>
+      path.endsWith('*') ? url.pathname.startsWith(path.slice(0, -1)) : url.pathname === path,
+    );
+    if (isPublic !== true) {
+      const user = await auth.identify(request);
+      if (user === undefined) return send(401, 'Unauthorized\n');
+      const verb = (request.method ?? 'GET').toLowerCase();
+      const isAllowed =
+        user.groups.includes('system:masters') ||
+        (await auth.mayAccess(user, { nonResourceAttributes: { path: url.pathname, verb } }));
+      if (!isAllowed)
+        return send(403, `Forbidden: User "${user.username}" cannot ${verb} path "${url.pathname}"\n`);
+    }
     if (url.pathname === '/metrics/slis') return send(200, metricsText(slis.families), METRICS_CONTENT_TYPE);
     if (url.pathname !== '/metrics') return send(404, '404 page not found\n');
     send(200, (await options.metrics()) + metricsText(processMetrics()), METRICS_CONTENT_TYPE);
