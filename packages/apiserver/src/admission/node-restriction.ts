@@ -73,8 +73,11 @@ async function pods(attributes: Attributes, node: string, lookup: Lookup): Promi
       );
     case 'status':
       return podStatus(attributes, node);
-    case 'eviction':
-      return ownPod(attributes, node, await lookup.fresh(Pod, `${namespace}/${name}`), 'evict pods');
+    case 'eviction': {
+      const pod = await lookup.fresh(Pod, `${namespace}/${name}`);
+      if (pod === undefined) throw errors.notFound(Pod, name);
+      return ownPod(attributes, node, pod, 'evict pods');
+    }
     default:
       throw refused(
         attributes,
@@ -179,16 +182,13 @@ async function token(attributes: Attributes, node: string, deps: NodeRestriction
     throw refused(attributes, `node requested token not bound to a pod`);
   }
   if (!ref.uid) throw refused(attributes, `node requested token with a pod binding without a uid`);
-  const pod = await lookup.fresh(
-    Pod,
-    `${attributes.namespace}/${ref.name}`,
-    (found) => found.metadata.uid === ref.uid,
-  );
-  if (pod === undefined)
-    throw refused(
-      attributes,
-      `the UID in the bound object reference (${ref.uid}) does not match the UID in record`,
-    );
+  const key = `${attributes.namespace}/${ref.name}`;
+  const pod = await lookup.fresh(Pod, key, (found) => found.metadata.uid === ref.uid);
+  if (pod === undefined) {
+    if (lookup.get(Pod, key) === undefined) throw errors.notFound(Pod, ref.name);
+    const why = `the UID in the bound object reference (${ref.uid}) does not match the UID in record`;
+    throw refused(attributes, `${why}. The object might have been deleted and then recreated`);
+  }
   if (pod.spec.nodeName !== node)
     throw refused(attributes, `node requested token bound to a pod scheduled on a different node`);
   if (features.enabled('ServiceAccountNodeAudienceRestriction')) {

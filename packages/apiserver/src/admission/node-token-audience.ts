@@ -1,4 +1,5 @@
-import type { Pod, Volume } from '@kubelab/api';
+import { aggregateMessages, type Pod, type Volume } from '@kubelab/api';
+import { errorMessage } from '@kubelab/component-base';
 import { permission } from '../authz/authorizer.ts';
 import { PARTS } from '../optional/parts.ts';
 import type { Lookup } from '../registry/lookup.ts';
@@ -17,14 +18,23 @@ export async function checkTokenAudience(
 ): Promise<void> {
   if (audiences.length > 1) throw refused(attributes, 'node may only request 0 or 1 audiences');
   const [audience = ''] = audiences;
-  for (const volume of pod.spec.volumes ?? []) if (await names(volume, audience, pod, lookup)) return;
+  const results = await Promise.allSettled(
+    (pod.spec.volumes ?? []).map((volume) => names(volume, audience, pod, lookup)),
+  );
+  if (results.some((result) => result.status === 'fulfilled' && result.value)) return;
+  const problems = results.flatMap((result) =>
+    result.status === 'rejected' ? errorMessage(result.reason) : [],
+  );
+  if (problems.length > 0)
+    throw refused(attributes, `error validating audience "${audience}": ${aggregateMessages(problems)}`);
   const { user, name, namespace } = attributes;
   const verb = 'request-serviceaccounts-token-audience';
   const { allowed } = await authorizer.authorize(
     permission(user, verb, { resource: audience, namespace, name }),
   );
-  if (!allowed)
-    throw refused(attributes, `${user.name} is not authorized to request tokens for audience "${audience}"`);
+  if (allowed) return;
+  const why = `${user.name} is not authorized to request tokens for this audience`;
+  throw refused(attributes, `audience "${audience}" not found in pod spec volume, ${why}`);
 }
 
 async function names(volume: Volume, audience: string, pod: Pod, lookup: Lookup): Promise<boolean> {

@@ -1,6 +1,6 @@
 import { isIP } from 'node:net';
 import type { ObjectMeta } from '@kubelab/api';
-import { objectOfProtobuf, parseExactJson } from '@kubelab/api/server';
+import { decodeAs, objectOfProtobuf, parseExactJson } from '@kubelab/api/server';
 import { attempt, type Clock, rfc3339Micro } from '@kubelab/component-base';
 import type { Impersonated } from '../authn/impersonation.ts';
 import { hasEnvelope } from '../cache/upstream-values.ts';
@@ -140,7 +140,11 @@ export class AuditRecord {
 /** Parses a body in JSON or protobuf. Throws an Error for other formats. */
 function objectIn(bytes: Uint8Array): unknown {
   const body = Buffer.from(bytes);
-  return hasEnvelope(body) ? objectOfProtobuf(body) : parseExactJson(body.toString());
+  if (!hasEnvelope(body)) return parseExactJson(body.toString());
+  // Clients send DeleteOptions with the API version of the resource, in which that kind is not registered.
+  return (
+    objectOfProtobuf(body) ?? decodeAs('DeleteOptions', body, 'application/vnd.kubernetes.protobuf').object
+  );
 }
 
 type WithMetadata = { metadata?: { managedFields?: unknown } };

@@ -1,11 +1,12 @@
 import {
   claimNamesOf,
   parseFieldSelector,
-  PersistentVolumeClaim,
+  PersistentVolume,
   Pod,
   qualifiedResource,
   ResourceSlice,
   type Volume,
+  VolumeAttachment,
 } from '@kubelab/api';
 import { attempt } from '@kubelab/component-base';
 import { nodeOf, type User } from '../core/user.ts';
@@ -38,6 +39,8 @@ export class NodeAuthorizer implements Authorizer {
       case 'secrets':
       case 'configmaps':
         return this.#related(request, node, ['get', 'list', 'watch']);
+      case 'volumeattachments.storage.k8s.io':
+        return this.#attachment(request, node);
       case 'persistentvolumeclaims':
         return subresource === 'status'
           ? this.#related(request, node, ['update', 'patch'])
@@ -46,9 +49,7 @@ export class NodeAuthorizer implements Authorizer {
       case 'resourceclaims.resource.k8s.io':
         return this.#related(request, node, ['get']);
       case 'serviceaccounts':
-        return subresource === 'token'
-          ? this.#related(request, node, ['create'])
-          : refused('can only create tokens for individual service accounts');
+        return this.#related(request, node, subresource === 'token' ? ['create'] : ['get']);
       case 'leases.coordination.k8s.io':
         return ownLease(request, node);
       case 'csinodes.storage.k8s.io':
@@ -80,11 +81,22 @@ export class NodeAuthorizer implements Authorizer {
       return refused('cannot read subresource');
     }
     if (name === '') return refused(`can only ${verb} individual resources of this type`);
-    const isRelated = this.#podsOn(node).some(
-      (pod) =>
-        (resource === 'persistentvolumes' || pod.metadata.namespace === namespace) &&
-        this.#refersTo(pod, resource, name),
-    );
+    const pods = this.#podsOn(node);
+    const isMounted = ({ spec }: PersistentVolume) =>
+      pods.some(
+        (pod) =>
+          pod.metadata.namespace === spec?.claimRef?.namespace &&
+          claimNamesOf(pod).includes(spec?.claimRef?.name ?? ''),
+      );
+    if (resource === 'persistentvolumes') {
+      const volume = this.#lookup.get(PersistentVolume, name);
+      return allowedIfRelated(volume !== undefined && isMounted(volume), node);
+    }
+    const isOfVolume = (volume: PersistentVolume) =>
+      mountSecretsOf(volume).includes(`${namespace}/${name}`) && isMounted(volume);
+    const isRelated =
+      pods.some((pod) => pod.metadata.namespace === namespace && this.#refersTo(pod, resource, name)) ||
+      (resource === 'secrets' && this.#lookup.list(PersistentVolume).some(isOfVolume));
     return allowedIfRelated(isRelated, node);
   }
 
@@ -103,10 +115,6 @@ export class NodeAuthorizer implements Authorizer {
         return configMapsOf(pod).has(name);
       case 'persistentvolumeclaims':
         return claimNamesOf(pod).includes(name);
-      case 'persistentvolumes':
-        return claimNamesOf(pod).some(
-          (claim) => this.#volumeOf(pod.metadata.namespace ?? '', claim) === name,
-        );
       case 'resourceclaims':
         return resourceClaimsOf(pod).has(name);
       case 'serviceaccounts':
@@ -116,8 +124,12 @@ export class NodeAuthorizer implements Authorizer {
     }
   }
 
-  #volumeOf(namespace: string, claim: string): string | undefined {
-    return this.#lookup.get(PersistentVolumeClaim, `${namespace}/${claim}`)?.spec?.volumeName;
+  /** A kubelet may read its own node's VolumeAttachments, and find out that one does not exist yet. */
+  #attachment(request: AccessRequest, node: string): Decision {
+    const attachment = this.#lookup.get(VolumeAttachment, request.name);
+    return attachment === undefined || attachment.spec.nodeName === node
+      ? byRules(request)
+      : allowedIfRelated(false, node);
   }
 
   /** A kubelet may access its own node's ResourceSlices. A create request has no name in its path, so NodeRestriction checks the body. */
@@ -280,4 +292,24 @@ function volumeSecrets(volume: Volume): (string | undefined)[] {
     volume.scaleIO?.secretRef?.name,
     volume.storageos?.secretRef?.name,
   ];
+}
+
+/** Returns the Secrets, as `namespace/name`, that a kubelet needs to mount a PersistentVolume. Those of the CSI controller are left out. */
+function mountSecretsOf({ spec = {} }: PersistentVolume): string[] {
+  const { csi, azureFile, claimRef } = spec;
+  const references: (
+    | { readonly name?: string | undefined; readonly namespace?: string | undefined }
+    | undefined
+  )[] = [
+    csi?.nodeStageSecretRef,
+    csi?.nodePublishSecretRef,
+    csi?.nodeExpandSecretRef,
+    azureFile && { name: azureFile.secretName, namespace: azureFile.secretNamespace },
+    ...[spec.cephfs, spec.cinder, spec.flexVolume, spec.iscsi, spec.rbd, spec.scaleIO, spec.storageos].map(
+      (source) => source?.secretRef,
+    ),
+  ];
+  return references.flatMap((one) =>
+    one?.name ? `${one.namespace || claimRef?.namespace}/${one.name}` : [],
+  );
 }

@@ -9,13 +9,26 @@ import { CSIDriver, PersistentVolume, PersistentVolumeClaim, type Pod, type Volu
 import type { Lookup } from '../../registry/lookup.ts';
 import type { OptionalPart } from '../part.ts';
 
+/** The CSI drivers that have replaced built-in volume types. */
+const MIGRATED = {
+  awsElasticBlockStore: 'ebs.csi.aws.com',
+  azureDisk: 'disk.csi.azure.com',
+  azureFile: 'file.csi.azure.com',
+  cinder: 'cinder.csi.openstack.org',
+  gcePersistentDisk: 'pd.csi.storage.gke.io',
+  portworxVolume: 'pxd.portworx.com',
+  vsphereVolume: 'csi.vsphere.vmware.com',
+};
+
 export const csi: OptionalPart = {
   async needsToken(volume, pod, audience, lookup) {
-    const driver = volume.csi?.driver ?? (await driverOfClaim(volume, pod, lookup));
+    const driver = driverOf(volume) ?? (await driverOfClaim(volume, pod, lookup));
     if (driver === undefined) return false;
     const isNamed = ({ spec }: CSIDriver) =>
       (spec.tokenRequests ?? []).some((request) => (request.audience ?? '') === audience);
-    return (await lookup.fresh(CSIDriver, driver, isNamed)) !== undefined;
+    if ((await lookup.fresh(CSIDriver, driver, isNamed)) !== undefined) return true;
+    if (lookup.get(CSIDriver, driver) === undefined) throw missing('csidriver.storage.k8s.io', driver);
+    return false;
   },
 };
 
@@ -25,7 +38,15 @@ async function driverOfClaim(volume: Volume, { metadata }: Pod, lookup: Lookup):
     (volume.ephemeral === undefined ? undefined : `${metadata.name}-${volume.name}`);
   if (claimName === undefined) return undefined;
   const claim = await lookup.fresh(PersistentVolumeClaim, `${metadata.namespace}/${claimName}`);
-  const volumeName = claim?.spec?.volumeName;
-  if (!volumeName) return undefined;
-  return (await lookup.fresh(PersistentVolume, volumeName))?.spec?.csi?.driver;
+  if (claim === undefined) throw missing('persistentvolumeclaim', claimName);
+  const volumeName = claim.spec?.volumeName ?? '';
+  const found = await lookup.fresh(PersistentVolume, volumeName);
+  if (found === undefined) throw missing('persistentvolume', volumeName);
+  return driverOf(found.spec ?? {});
 }
+
+function driverOf(source: { readonly csi?: { readonly driver: string } | undefined }): string | undefined {
+  return source.csi?.driver ?? Object.entries(MIGRATED).find(([type]) => type in source)?.[1];
+}
+
+const missing = (kind: string, name: string): Error => new Error(`${kind} "${name}" not found`);
