@@ -25,8 +25,9 @@ const OWN_FLAGS = {
     type: 'string',
     default: 'lease',
     description:
-      'lease adds this server to the endpoints of the kubernetes Service; none leaves them unchanged',
-    check: ([type]) => (type === 'lease' || type === 'none' ? undefined : 'must be lease or none'),
+      'lease and master-count add this server to the endpoints of the kubernetes Service; none leaves them unchanged',
+    check: ([type = '']) =>
+      ['lease', 'master-count', 'none'].includes(type) ? undefined : 'must be lease, master-count or none',
   },
   'tls-cert-file': { type: 'string', description: 'the serving certificate' },
   'tls-private-key-file': { type: 'string', description: 'the key of the serving certificate' },

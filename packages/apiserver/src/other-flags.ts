@@ -99,7 +99,7 @@ const GROUPS: readonly Group[] = [
   },
   {
     why: 'each API server has a lease that lists it in the endpoints of the Service kubernetes',
-    flags: { 'apiserver-count': '' },
+    flags: { 'apiserver-count': '1|2|3|4|5' },
   },
   {
     why: 'the Service kubernetes is always of type ClusterIP',

@@ -161,7 +161,7 @@ function createParts(flags: ApiServerFlags, deps: Required<ApiServerDeps>, relea
     address,
     port: flags['secure-port'],
     serviceCidr: () => wantedServiceCidr(base),
-    keepsEndpoints: flags['endpoint-reconciler-type'] === 'lease',
+    keepsEndpoints: flags['endpoint-reconciler-type'] !== 'none',
   });
   const workers = [
     new Compactor(base, flags['etcd-compaction-interval']),

@@ -141,10 +141,12 @@ export class MasterService {
   }
 
   async #writeEndpoints(alive: readonly string[]): Promise<void> {
-    const byPort = Object.entries(groupByPort(alive)).map(([port, addresses]) => ({
-      addresses,
-      ports: [{ name: 'https', port: Number(port), protocol: 'TCP' }],
-    }));
+    const byPort = [...Map.groupBy(alive, (place) => place.slice(place.lastIndexOf(':') + 1))].map(
+      ([port, places]) => ({
+        addresses: places.map((place) => place.slice(0, -port.length - 1)),
+        ports: [{ name: 'https', port: Number(port), protocol: 'TCP' }],
+      }),
+    );
     const endpoints: Endpoints = {
       kind: 'Endpoints',
       apiVersion: 'v1',
@@ -203,16 +205,6 @@ export class MasterService {
 /** Builds the name, namespace and labels. The rest of the metadata is set when the object is created. */
 function meta(labels: Record<string, string>): KubeObject['metadata'] {
   return { name: NAME, namespace: NAMESPACE, labels } as unknown as KubeObject['metadata'];
-}
-
-/** Groups addresses such as `10.0.0.1:6443` by port. The ports are in ascending order, because JavaScript sorts integer keys. */
-function groupByPort(alive: readonly string[]): Record<string, string[]> {
-  const groups: Record<string, string[]> = {};
-  for (const place of alive) {
-    const colon = place.lastIndexOf(':');
-    (groups[place.slice(colon + 1)] ??= []).push(place.slice(0, colon));
-  }
-  return groups;
 }
 
 /**

@@ -5,6 +5,8 @@ import type { Duplex } from 'node:stream';
 import { connect as connectTls } from 'node:tls';
 import { apiErrorFrom, errors } from '@kubelab/api';
 import { attempt, errorMessage } from '@kubelab/component-base';
+import { hostPort } from '@kubelab/component-base/ip';
+import { goText } from '../admission/webhooks/client.ts';
 import { readIfGiven } from '../flag-files.ts';
 import type { ApiServerFlags } from '../flags.ts';
 import type { KubeletAddress } from './locate.ts';
@@ -44,7 +46,7 @@ export class KubeletClient {
    * kubelet's message.
    */
   async get(kubelet: KubeletAddress, path: string, signal: AbortSignal): Promise<IncomingMessage> {
-    const url = `https://${kubelet.host}:${kubelet.port}${path}`;
+    const url = `https://${hostPort(kubelet.host, kubelet.port)}${path}`;
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
       const request = httpsRequest({
         ...this.#options(kubelet),
@@ -60,7 +62,13 @@ export class KubeletClient {
         request.setTimeout(0);
         resolve(answer);
       });
-      request.once('error', (error) => reject(errors.internalError(`Get "${url}": ${errorMessage(error)}`)));
+      request.once('error', (error) =>
+        reject(
+          errors.internalError(
+            `Get "${url}": ${goText(error, URL.parse(url) ?? new URL('https://kubelet'))}`,
+          ),
+        ),
+      );
       request.end();
     });
     const code = response.statusCode ?? 500;

@@ -10,7 +10,7 @@ import {
 } from '@kubelab/api/server';
 import type { Aggregator, RemoteVersion } from '../aggregation/aggregator.ts';
 import { remoteGroup, withRemoteGroups, withRemoteResources } from '../aggregation/merge.ts';
-import { acceptedClauses } from '../core/media-type.ts';
+import { acceptedClauses, acceptedTypes, negotiate } from '../core/media-type.ts';
 import type { ApiRequest, BodyResponse } from '../core/messages.ts';
 import type { Served } from '../custom-resources/served.ts';
 import { body, jsonBody, withHeaders } from '../respond/body.ts';
@@ -43,8 +43,9 @@ export function discoveryRoutes(
   };
   const root = (base: 'core' | 'apis', plain: () => object) => (request: ApiRequest) => {
     const version = aggregatedVersion(request.headers['accept']);
-    if (version === undefined) return withHeaders(jsonBody(200, plain()), { vary: 'Accept' });
-    return aggregated(base, version, request);
+    if (version !== undefined) return aggregated(base, version, request);
+    if (negotiate(request.headers['accept']) === undefined) throw errors.notAcceptable(acceptedTypes(true));
+    return withHeaders(jsonBody(200, plain()), { vary: 'Accept' });
   };
   return [
     { path: '/api', handle: root('core', () => apiVersions(serverAddress())) },

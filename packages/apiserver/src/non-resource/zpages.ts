@@ -4,6 +4,7 @@ import { KUBERNETES_VERSION } from '@kubelab/component-base';
 import { acceptedClauses } from '../core/media-type.ts';
 import type { ApiRequest, BodyResponse } from '../core/messages.ts';
 import { jsonBody, textBody } from '../respond/body.ts';
+import { yamlBody } from '../respond/yaml.ts';
 import type { NonResourceRoute } from './handler.ts';
 
 const COMPONENT = 'apiserver';
@@ -23,7 +24,7 @@ export interface StatuszFacts {
 
 export function statuszRoute({ now, startedMs, paths }: StatuszFacts): NonResourceRoute {
   const version = KUBERNETES_VERSION.slice(1);
-  const folders = [...new Set(paths.map((path) => `/${path.split('/')[1] ?? ''}`))]
+  const folders = [...new Set([...paths, '/statusz'].map((path) => `/${path.split('/')[1] ?? ''}`))]
     .filter((folder) => folder !== '/' && !WITHOUT_STATUS.has(folder))
     .toSorted();
   return {
@@ -71,7 +72,7 @@ function twoDigits(number: number): string {
 }
 
 /**
- * Builds the response, which is plain text by default. JSON is only returned if the `Accept` header explicitly names the kind and version,
+ * Builds the response, which is plain text by default. JSON or YAML is only returned if the `Accept` header explicitly names the kind and version,
  * because the JSON format may change between versions.
  */
 function answer(
@@ -85,11 +86,12 @@ function answer(
   for (const { type, params } of accepted) {
     if (type === 'text/plain' || type === '*/*' || type === 'text/*' || type === '') break;
     const { as, v, g } = params;
-    if (type !== 'application/json' || as !== kind || g !== GROUP) continue;
+    if ((type !== 'application/json' && type !== 'application/yaml') || as !== kind || g !== GROUP) continue;
     if (v !== 'v1beta1' && v !== 'v1alpha1') continue;
     const object = { kind, apiVersion: `${GROUP}/${v}`, metadata: { name: COMPONENT }, ...fields };
     const old = `This version of the ${name} endpoint is deprecated. Please use a newer version.`;
-    return jsonBody(200, object, { warnings: v === 'v1alpha1' ? [old] : [] });
+    const warnings = v === 'v1alpha1' ? [old] : [];
+    return { ...(type === 'application/json' ? jsonBody : yamlBody)(200, object), warnings };
   }
   if (!accepted.some(({ type }) => type === '' || type.startsWith('text/') || type === '*/*')) {
     throw errors.notAcceptable([`text/plain`, `application/json;as=${kind};v=v1beta1;g=${GROUP}`]);

@@ -28,7 +28,11 @@ const NO_WATCH_LIST = forbidden(
 
 /** Finds the handler for a request: either a special handler, or the generic one for stored resources. */
 export async function dispatch(call: Call, registry: Registry, handlers: Handlers): Promise<Outcome> {
-  const { info } = call;
+  const { resource, subresource, info } = call;
+  if (call.request.method === 'HEAD' && subresource?.name !== 'proxy') throw errors.methodNotAllowed();
+  // A resource that can only be created has no paths for single objects.
+  if (info.name !== '' && subresource === undefined && resource.verbs.every((verb) => verb === 'create'))
+    throw errors.noSuchPath();
   const special = handlers[handlerKey(call)];
   const handler = special?.[info.verb];
   if (special === undefined ? !allowsStoredVerb(call) : handler === undefined)

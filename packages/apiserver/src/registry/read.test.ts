@@ -72,3 +72,9 @@ test('the root path lists the API groups and versions', async () => {
   const { paths } = (await api.ask('GET /')).json;
   for (const path of ['/api/v1', '/apis/apps', '/apis/apps/v1']) assert.ok(paths.includes(path), path);
 });
+
+test('unsupported methods, paths and formats get the status codes of Kubernetes', async () => {
+  assert.equal((await api.ask(`HEAD ${NAMESPACES}`)).code, 405);
+  assert.equal((await api.ask(`GET ${NAMESPACES}/default/bindings/a`)).code, 404);
+  assert.equal((await api.ask('GET /api', { headers: { accept: 'application' } })).code, 406);
+});

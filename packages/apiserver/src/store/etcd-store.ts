@@ -191,7 +191,12 @@ async function orStoreError<T>(call: Promise<T>): Promise<T> {
   try {
     return await call;
   } catch (error) {
-    throw new StoreError(kindOf(error), errorMessage(error), { cause: error });
+    // Upstream's etcd client rejects such a message itself, and users know its wording.
+    const message = errorMessage(error).replace(
+      /^grpc: received(?= message larger)/,
+      'rpc error: code = ResourceExhausted desc = trying to send',
+    );
+    throw new StoreError(kindOf(error), message, { cause: error });
   }
 }
 
