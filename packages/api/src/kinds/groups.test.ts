@@ -1,11 +1,12 @@
 /** Tests rules of the kinds outside the core group, each with the smallest object that shows the rule. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { CSIDriver } from '../generated/types.ts';
+import type { CSIDriver, EventsV1Event, StatefulSet } from '../generated/types.ts';
 import { findResource } from '../scheme.ts';
 import { prepareForCreate, prepareForUpdate } from '../steps/prepare.ts';
 import { warningsFor } from '../steps/validate.ts';
 import { type Place, problems } from '../testing/problems.ts';
+import { newEventRules } from './events/event/index.ts';
 
 const CRON_JOBS: Place = ['batch', 'cronjobs'];
 const JOBS: Place = ['batch', 'jobs'];
@@ -80,4 +81,27 @@ test('a CSIDriver gets a generation when its spec first changes, and a warning a
   assert.equal(driver.metadata.generation, 1);
   assert.match([...warningsFor(resource, driver, old)].join(), /serviceAccountTokenInSecrets is unset/);
   assert.deepEqual([...warningsFor(resource, driver, driver)], []);
+});
+
+test('a claim template that was stored with both forms of its data source accepts either', () => {
+  const resource = findResource('apps', 'v1', 'statefulsets');
+  assert.ok(resource);
+  const source = { kind: 'PersistentVolumeClaim', name: 'a' };
+  const set = (spec: object) =>
+    ({ metadata: { name: 's' }, spec: { volumeClaimTemplates: [{ spec }] } }) as StatefulSet;
+  const [old, applied] = [set({ dataSource: source, dataSourceRef: source }), set({ dataSource: source })];
+  prepareForUpdate(resource, applied, old);
+  assert.deepEqual(applied.spec, old.spec);
+});
+
+test('only the series of an events.k8s.io Event can change', () => {
+  const conversion = newEventRules.conversions?.['events.k8s.io/v1'];
+  const event = (fields: object) => ({ metadata: { name: 'e' }, note: 'a', ...fields }) as EventsV1Event;
+  const fieldsOf = (fields: object) =>
+    [...(conversion?.validateUpdate?.(event(fields), event({})) ?? [])].map(({ field }) => field);
+  assert.deepEqual(fieldsOf({ series: { count: 2, lastObservedTime: 't' } }), []);
+  assert.deepEqual(fieldsOf({ series: { count: 1, lastObservedTime: 't' }, note: 'b' }), [
+    'series.count',
+    'message',
+  ]);
 });

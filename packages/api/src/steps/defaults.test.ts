@@ -86,7 +86,10 @@ test("DEF-1 each kind gets upstream's defaults, and defaulting is idempotent", (
     [
       'daemonsets',
       { spec: { template, updateStrategy: { type: 'OnDelete' } } },
-      { spec: { template: wantTemplate, updateStrategy: { type: 'OnDelete' }, revisionHistoryLimit: 10 } },
+      {
+        metadata: { name: 'x', annotations: { 'deprecated.daemonset.template.generation': '0' } },
+        spec: { template: wantTemplate, updateStrategy: { type: 'OnDelete' }, revisionHistoryLimit: 10 },
+      },
     ],
     [
       'replicationcontrollers',

@@ -5,7 +5,7 @@ import { CLEANUP_FINALIZER, withCondition } from './conditions.ts';
 import { isKnownFormat } from './formats.ts';
 import type { Schema } from './schema.ts';
 import { innerOf, rootPlace } from './schema-places.ts';
-import { validateDefinition } from './validate-definition.ts';
+import { validateDefinition, validateDefinitionStatus } from './validate-definition.ts';
 
 const definitionRules: KindRules<CustomResourceDefinition> = {
   applyDefaults,
@@ -20,6 +20,7 @@ const definitionRules: KindRules<CustomResourceDefinition> = {
       .map((format) => `unrecognized format ${JSON.stringify(format)}`);
   },
   validate: validateDefinition,
+  validateStatus: validateDefinitionStatus,
 };
 
 /** Marks the CRD as terminating and adds the cleanup finalizer, which the controller removes once all custom objects are deleted. */

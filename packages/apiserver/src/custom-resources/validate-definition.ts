@@ -10,6 +10,7 @@ import {
   type FieldError,
   forbidden,
   invalid,
+  ratcheted,
   required,
   type SelectableField,
   semanticEqual,
@@ -66,7 +67,8 @@ function* specErrors({ spec }: CustomResourceDefinition, old: CustomResourceDefi
     yield invalid('spec.group', group, 'should be a domain with at least one dot');
   yield* oneOf('spec.scope', scope, ['Cluster', 'Namespaced']);
   for (const [i, { schema }] of versions.entries())
-    if (schema?.openAPIV3Schema === undefined) yield required(`spec.versions[${i}].schema.openAPIV3Schema`);
+    if (schema?.openAPIV3Schema === undefined)
+      yield* ratcheted([required(`spec.versions[${i}].schema.openAPIV3Schema`)]);
 
   const [first] = versions;
   const own = PARTS.filter(({ field }) => differsByVersion(versions, field));
@@ -81,7 +83,8 @@ function* specErrors({ spec }: CustomResourceDefinition, old: CustomResourceDefi
     yield invalid('spec.versions', shown, 'must contain unique version names');
   if (versions.filter(({ storage }) => storage).length !== 1)
     yield invalid('spec.versions', shown, 'must have exactly one version marked as storage version');
-  yield* nameErrors(names);
+  for (const key of NAMES) if (!names[key]) yield required(`spec.names.${key}`);
+  yield* nameErrors(names, 'spec.names');
   for (const { field, shared = field, check } of PARTS.filter((part) => !own.includes(part)))
     if (first !== undefined)
       yield* check(field === 'schema' ? (versions.find(hasStatus) ?? first) : first, `spec.${shared}`, old);
@@ -256,20 +259,24 @@ function* selectableErrors(
     yield tooMany(path, seen.size, SELECTABLE_FIELDS_MAX);
 }
 
-function* nameErrors(names: CustomResourceDefinitionNames): Errors {
-  const keys = ['plural', 'singular', 'kind', 'listKind'] as const;
-  for (const key of keys) if (!names[key]) yield required(`spec.names.${key}`);
-  for (const key of keys) {
+const NAMES = ['plural', 'singular', 'kind', 'listKind'] as const;
+
+export function validateDefinitionStatus({ status }: CustomResourceDefinition): Errors {
+  return status?.acceptedNames === undefined ? [] : nameErrors(status.acceptedNames, 'status.acceptedNames');
+}
+
+function* nameErrors(names: CustomResourceDefinitionNames, path: string): Errors {
+  for (const key of NAMES) {
     const name = names[key] ?? '';
     const isKind = key === 'kind' || key === 'listKind';
     const found = name === '' ? [] : dns1035LabelErrors(isKind ? name.toLowerCase() : name);
     const head = isKind ? 'may have mixed case, but should otherwise match: ' : '';
-    if (found.length > 0) yield invalid(`spec.names.${key}`, name, `${head}${found.join(',')}`);
+    if (found.length > 0) yield invalid(`${path}.${key}`, name, `${head}${found.join(',')}`);
   }
-  yield* validateEach(names.shortNames, 'spec.names.shortNames', wordErrors);
+  yield* validateEach(names.shortNames, `${path}.shortNames`, wordErrors);
   if (names.kind && names.kind === names.listKind)
-    yield invalid('spec.names.listKind', names.listKind, 'kind and listKind may not be the same');
-  yield* validateEach(names.categories, 'spec.names.categories', wordErrors);
+    yield invalid(`${path}.listKind`, names.listKind, 'kind and listKind may not be the same');
+  yield* validateEach(names.categories, `${path}.categories`, wordErrors);
 }
 
 function* wordErrors(word: string, field: string): Errors {

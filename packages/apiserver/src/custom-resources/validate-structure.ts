@@ -233,7 +233,7 @@ function* typeErrors(schema: Schema, path: string, level: SchemaPlace['level']):
     yield required(`${path}.properties`, `must not be empty if ${EMBEDDED} is true without ${PRESERVE}`);
   if (level === 'root' && type !== '' && type !== 'object')
     yield invalid(`${path}.type`, type, 'must be object at the root');
-  if (type === 'array' && schema.items === undefined) yield required(`${path}.items`, 'must be specified');
+  if (type === 'array' && itemsOf(schema) === undefined) yield required(`${path}.items`, 'must be specified');
   const mapType = schema[MAP_TYPE];
   if (mapType !== undefined && type !== 'object')
     yield typeNeeded(path, type, 'must be object if x-kubernetes-map-type is specified');

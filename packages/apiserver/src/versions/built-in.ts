@@ -95,7 +95,8 @@ function rulesThrough({ rules }: ServedResource, stored: ServedResource, convers
     replaceAll(object, conversion.fromStored(other));
   };
   const validateStored: KindRules['validate'] = (object, old, subresource, options) => [
-    ...(old === undefined ? (conversion.validateNew?.(object) ?? []) : []),
+    ...((old === undefined ? conversion.validateNew?.(object) : conversion.validateUpdate?.(object, old)) ??
+      []),
     ...validate(stored, toStored(object), old && toStored(old), subresource, options),
   ];
   const prepareStored = (object: KubeObject, old: KubeObject, subresource?: string): void =>

@@ -1,4 +1,4 @@
-import { invalid, required, validateEach } from '../../field-errors.ts';
+import { invalid, ratcheted, required, validateEach } from '../../field-errors.ts';
 import type { APIService } from '../../generated/types.ts';
 import { CLIENT_METADATA, type KindRules } from '../../kind-rules.ts';
 import {
@@ -9,7 +9,6 @@ import {
 } from '../../names.ts';
 import { type Errors, optionalOneOf } from '../shared/checks.ts';
 import { finalizerWarnings } from '../shared/metadata.ts';
-import { newErrors } from '../shared/new-errors.ts';
 import { withNameAndAge } from '../shared/table.ts';
 
 const GROUP_PRIORITY_MAX = 20_000;
@@ -24,7 +23,7 @@ export const apiServiceRules: KindRules<APIService> = {
     if (spec?.service !== undefined) spec.service.port ??= HTTPS_PORT;
   },
   nameErrors: pathSegmentErrors,
-  validate: (service, old) => newErrors(service, old, validateApiService),
+  validate: (service) => ratcheted(validateApiService(service)),
   validateStatus: ({ status }) =>
     validateEach(status?.conditions, 'status.conditions', (condition, at) =>
       optionalOneOf(`${at}.status`, condition.status, ['True', 'False', 'Unknown']),

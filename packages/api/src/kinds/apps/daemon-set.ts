@@ -67,6 +67,7 @@ export const daemonSetRules: KindRules<DaemonSet> = {
 };
 
 function defaultDaemonSet(set: DaemonSet): void {
+  set.metadata.annotations = { [TEMPLATE_GENERATION]: '0', ...set.metadata.annotations };
   const spec = set.spec;
   if (spec === undefined) return;
   defaultPodTemplate(spec.template);

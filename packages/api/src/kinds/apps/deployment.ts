@@ -1,4 +1,4 @@
-import { forbidden, invalid, required } from '../../field-errors.ts';
+import { forbidden, invalid, ratcheted, required } from '../../field-errors.ts';
 import type { Deployment, DeploymentStrategy } from '../../generated/types.ts';
 import type { KindRules } from '../../kind-rules.ts';
 import { formatLabelSelector } from '../../selectors/labels.ts';
@@ -74,9 +74,7 @@ function* validateDeployment({ metadata, spec }: Deployment, old?: Deployment): 
   yield* validateStrategy(spec.strategy ?? {}, 'spec.strategy');
   yield* nonNegative('spec.minReadySeconds', spec.minReadySeconds);
   yield* nonNegative('spec.revisionHistoryLimit', spec.revisionHistoryLimit);
-  const rollback = metadata.annotations?.[ROLLBACK_TO];
-  if (rollback !== old?.metadata.annotations?.[ROLLBACK_TO])
-    yield* nonNegative('spec.rollback.version', Number(rollback));
+  yield* ratcheted(nonNegative('spec.rollback.version', Number(metadata.annotations?.[ROLLBACK_TO])));
   const deadline = spec.progressDeadlineSeconds;
   yield* nonNegative('spec.progressDeadlineSeconds', deadline);
   if (deadline !== undefined && deadline <= (spec.minReadySeconds ?? 0)) {

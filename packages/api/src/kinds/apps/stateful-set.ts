@@ -1,4 +1,4 @@
-import { forbidden, invalid, required } from '../../field-errors.ts';
+import { forbidden, invalid, ratcheted, required } from '../../field-errors.ts';
 import type { StatefulSet, StatefulSetSpec } from '../../generated/types.ts';
 import { semanticEqual } from '../../helpers/semantic-equal.ts';
 import type { KindRules } from '../../kind-rules.ts';
@@ -6,7 +6,6 @@ import { dns1123LabelErrors } from '../../names.ts';
 import { defaultPersistentVolumeClaim } from '../core/persistent-volume-claim/index.ts';
 import { dnsLabel, type Errors, intOrPercent, nonNegative, notMoreThanAll, oneOf } from '../shared/checks.ts';
 import { storageWarnings, validateClaimSpec } from '../shared/claim-spec.ts';
-import { newErrors } from '../shared/new-errors.ts';
 import { defaultPodTemplate } from '../shared/pod-template/defaults.ts';
 import { containerCells, withNameAndAge } from '../shared/table.ts';
 import { onNewSpec } from '../shared/warnings.ts';
@@ -30,6 +29,7 @@ export const statefulSetRules: KindRules<StatefulSet> = {
   applyDefaults: defaultStatefulSet,
   desiredState: ({ spec }) => spec,
   firstStatus: () => ({ availableReplicas: 0, replicas: 0 }),
+  prepareForUpdate: keepDataSources,
   validate: validateStatefulSet,
   validateStatus: validateStatefulSetStatus,
   warnings: onNewSpec(statefulSetWarnings),
@@ -61,6 +61,16 @@ function defaultStatefulSet(set: StatefulSet): void {
     claim.apiVersion = 'v1';
     claim.kind = 'PersistentVolumeClaim';
     defaultPersistentVolumeClaim(claim);
+  }
+}
+
+/** A stored claim template may have both forms of a data source of which the manifest has only one. That is not a change. */
+function keepDataSources({ spec }: StatefulSet, old: StatefulSet): void {
+  for (const [index, { spec: claim }] of (spec.volumeClaimTemplates ?? []).entries()) {
+    const { dataSource, dataSourceRef } = old.spec.volumeClaimTemplates?.[index]?.spec ?? {};
+    if (dataSource === undefined || dataSourceRef === undefined) continue;
+    if (claim.dataSource !== undefined) claim.dataSourceRef ??= dataSourceRef;
+    if (claim.dataSourceRef !== undefined) claim.dataSource ??= dataSource;
   }
 }
 
@@ -99,7 +109,7 @@ function* validateStatefulSet({ spec }: StatefulSet, old?: StatefulSet): Errors 
   yield* nonNegative('spec.replicas', spec.replicas);
   yield* nonNegative('spec.minReadySeconds', spec.minReadySeconds);
   yield* nonNegative('spec.ordinals.start', spec.ordinals?.start);
-  yield* newErrors(spec, old?.spec, validateTemplate);
+  yield* ratcheted(validateTemplate(spec));
   if (old !== undefined && !semanticEqual(withoutMutable(spec), withoutMutable(old.spec))) {
     const quoted = MUTABLE.map((field) => `'${field}'`);
     const list = `${quoted.slice(0, -1).join(', ')} and ${quoted.at(-1)}`;

@@ -7,12 +7,11 @@ import { dns1123SubdomainErrors } from '../../names.ts';
 import { formatLabelSelector } from '../../selectors/labels.ts';
 import { ageOf } from '../shared/age.ts';
 import { type Errors, nonNegative, oneOf } from '../shared/checks.ts';
-import { newErrors } from '../shared/new-errors.ts';
 import { boolText, containerCells, NONE, withNameAndAge } from '../shared/table.ts';
 import { hostnameWarnings, onNewSpec } from '../shared/warnings.ts';
 import { WIDE } from '../shared/workloads.ts';
 import { defaultJobSpec, jobWarnings } from './job/index.ts';
-import { validateIndexedOnly, validateJobSpec } from './job/validation.ts';
+import { validateJobSpec } from './job/validation.ts';
 
 /** Job names are derived from the CronJob's name, and pod names from the Job's name, so the name must leave room for suffixes. */
 const CRON_JOB_NAME_MAX = 52;
@@ -77,9 +76,7 @@ function* validateCronJob({ spec }: CronJob, old?: CronJob): Errors {
     yield required('spec.jobTemplate.spec');
     return;
   }
-  const path = 'spec.jobTemplate.spec';
-  yield* validateJobSpec(template, path);
-  yield* newErrors(template, old?.spec.jobTemplate.spec, (job) => validateIndexedOnly(job, path));
+  yield* validateJobSpec(template, 'spec.jobTemplate.spec');
   if (template.selector !== undefined)
     yield invalid('spec.jobTemplate.spec.selector', template.selector, '`selector` will be auto-generated');
   if (template.manualSelector === true)

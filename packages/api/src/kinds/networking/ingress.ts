@@ -1,4 +1,4 @@
-import { invalid, notSupported, required, validateEach, withPaths } from '../../field-errors.ts';
+import { invalid, notSupported, ratcheted, required, validateEach, withPaths } from '../../field-errors.ts';
 import type {
   HTTPIngressPath,
   Ingress,
@@ -19,7 +19,6 @@ import {
   requiredAs,
 } from '../shared/checks.ts';
 import { balancerAddresses, reportedAddresses, validateHostname } from '../shared/load-balancer.ts';
-import { newErrors } from '../shared/new-errors.ts';
 import { NONE, shortened, withNameAndAge } from '../shared/table.ts';
 import { onCreate } from '../shared/warnings.ts';
 
@@ -28,7 +27,7 @@ const OLD_CLASS = 'kubernetes.io/ingress.class';
 export const ingressRules: KindRules<Ingress> = {
   desiredState: ({ spec }) => spec,
   firstStatus: () => ({ loadBalancer: {} }),
-  validate: (ingress, old) => newErrors(ingress, old, (one) => validateIngress(one, old === undefined)),
+  validate: (ingress, old) => ratcheted(validateIngress(ingress, old === undefined)),
   validateStatus: validateIngressStatus,
   warnings: onCreate(ingressWarnings),
   printer: withNameAndAge(['Name', 'Class', 'Hosts', 'Address', 'Ports', 'Age'], ({ spec, status }) => {

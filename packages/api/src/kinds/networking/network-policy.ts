@@ -1,18 +1,17 @@
 import { type IpNetwork, isInNetwork, parseNetwork } from '@kubelab/component-base/ip';
-import { forbidden, invalid, required, validateEach, withPaths } from '../../field-errors.ts';
+import { forbidden, invalid, ratcheted, required, validateEach, withPaths } from '../../field-errors.ts';
 import type { IPBlock, NetworkPolicy, NetworkPolicyPeer, NetworkPolicyPort } from '../../generated/types.ts';
 import type { KindRules } from '../../kind-rules.ts';
 import { formatLabelSelector } from '../../selectors/labels.ts';
 import { cidr, cidrWarnings } from '../shared/addresses.ts';
 import { type Errors, optionalOneOf, portNumber, portNumberOrName } from '../shared/checks.ts';
 import { validateLabelSelector } from '../shared/labels.ts';
-import { newErrors } from '../shared/new-errors.ts';
 import { withNameAndAge } from '../shared/table.ts';
 
 export const networkPolicyRules: KindRules<NetworkPolicy> = {
   applyDefaults: defaultNetworkPolicy,
   desiredState: ({ spec }) => spec,
-  validate: (policy, old) => newErrors(policy, old, validateNetworkPolicy),
+  validate: (policy) => ratcheted(validateNetworkPolicy(policy)),
   warnings: policyWarnings,
   printer: withNameAndAge(['Name', 'Pod-Selector', 'Age'], ({ spec }) => [
     formatLabelSelector(spec?.podSelector ?? {}),

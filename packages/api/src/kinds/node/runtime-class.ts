@@ -1,9 +1,8 @@
-import { duplicate } from '../../field-errors.ts';
+import { duplicate, ratcheted } from '../../field-errors.ts';
 import type { RuntimeClass } from '../../generated/types.ts';
 import type { KindRules } from '../../kind-rules.ts';
 import { dnsLabel, type Errors, immutable, requiredAs } from '../shared/checks.ts';
 import { validateLabels } from '../shared/labels.ts';
-import { newErrors } from '../shared/new-errors.ts';
 import { oldLabel } from '../shared/node-labels.ts';
 import { validateTolerations } from '../shared/pod-template/affinity.ts';
 import { validateRequirements } from '../shared/resources.ts';
@@ -19,7 +18,7 @@ export const runtimeClassRules: KindRules<RuntimeClass> = {
 };
 
 function* validateRuntimeClass(runtimeClass: RuntimeClass, old?: RuntimeClass): Errors {
-  yield* newErrors(runtimeClass, old, validateFields);
+  yield* ratcheted(validateFields(runtimeClass));
   if (old !== undefined) yield* immutable('handler', runtimeClass.handler, old.handler);
 }
 

@@ -1,5 +1,13 @@
 /** Checks shared by the kinds of `resource.k8s.io`: driver, pool and attribute names, taints, configuration, and lists. */
-import { duplicate, invalid, required, tooLong, tooMany, validateEach } from '../../field-errors.ts';
+import {
+  duplicate,
+  invalid,
+  ratcheted,
+  required,
+  tooLong,
+  tooMany,
+  validateEach,
+} from '../../field-errors.ts';
 import type {
   Device,
   DeviceTaint,
@@ -132,10 +140,10 @@ const EFFECTS = ['NoExecute', 'NoSchedule', 'None'];
 
 type Taint = Partial<DeviceTaint>;
 
-export function* validateDeviceTaint({ key, value = '', effect }: Taint, path: string, old?: Taint): Errors {
+export function* validateDeviceTaint({ key, value = '', effect }: Taint, path: string): Errors {
   yield* qualifiedName(`${path}.key`, key);
   yield* because(`${path}.value`, value, labelValueErrors(value));
-  if (old === undefined || old.effect !== effect) yield* oneOf(`${path}.effect`, effect, EFFECTS);
+  yield* ratcheted(oneOf(`${path}.effect`, effect, EFFECTS));
 }
 
 const OPERATORS = ['Equal', 'Exists'];

@@ -44,10 +44,10 @@ function* validateTaintRuleStatus({ status }: DeviceTaintRule): Errors {
   yield* atMostItems('status.conditions', conditions, CONDITIONS_MAX);
 }
 
-function* validateDeviceTaintRule({ spec }: DeviceTaintRule, old: DeviceTaintRule | undefined): Errors {
+function* validateDeviceTaintRule({ spec }: DeviceTaintRule): Errors {
   const { driver, pool, device } = spec?.deviceSelector ?? {};
   if (driver !== undefined) yield* check.driverName(driver, 'spec.deviceSelector.driver');
   if (pool !== undefined) yield* check.poolName(pool, 'spec.deviceSelector.pool');
   if (device !== undefined) yield* dnsLabel('spec.deviceSelector.device', device);
-  yield* check.validateDeviceTaint(spec?.taint ?? {}, 'spec.taint', old?.spec?.taint);
+  yield* check.validateDeviceTaint(spec?.taint ?? {}, 'spec.taint');
 }

@@ -1,9 +1,8 @@
-import { duplicate, invalid, withPaths } from '../../field-errors.ts';
+import { duplicate, invalid, ratcheted, withPaths } from '../../field-errors.ts';
 import type { CSIDriver } from '../../generated/types.ts';
 import { semanticEqual } from '../../helpers/semantic-equal.ts';
 import type { KindRules } from '../../kind-rules.ts';
 import { type Errors, immutable, optionalOneOf, tokenSeconds } from '../shared/checks.ts';
-import { newErrors } from '../shared/new-errors.ts';
 import { NONE, UNSET, withNameAndAge } from '../shared/table.ts';
 
 export const csiDriverRules: KindRules<CSIDriver> = {
@@ -59,7 +58,7 @@ function* validateCsiDriver({ spec }: CSIDriver, old?: CSIDriver): Errors {
   yield* validateTokenRequests(spec.tokenRequests ?? []);
   for (const mode of spec.volumeLifecycleModes ?? [])
     yield* optionalOneOf('spec.volumeLifecycleModes', mode, LIFECYCLE_MODES);
-  yield* newErrors(spec, old?.spec, validateKubeletSettings);
+  yield* ratcheted(validateKubeletSettings(spec));
   if (old === undefined) return;
   // The misspelling `attachedRequired` is intentional, because upstream's error has it too.
   yield* immutable('spec.attachedRequired', spec.attachRequired, old.spec.attachRequired);

@@ -1,11 +1,10 @@
-import { duplicate, invalid, required, tooLong } from '../../field-errors.ts';
+import { duplicate, invalid, ratcheted, required, tooLong } from '../../field-errors.ts';
 import type { StorageClass } from '../../generated/types.ts';
 import { semanticEqual } from '../../helpers/semantic-equal.ts';
 import type { KindRules } from '../../kind-rules.ts';
 import { labelKeyErrors } from '../../names.ts';
 import { ageOf } from '../shared/age.ts';
 import { because, type Errors, immutable, oneOf, optionalOneOf, qualifiedName } from '../shared/checks.ts';
-import { newErrors } from '../shared/new-errors.ts';
 import { oldLabel } from '../shared/node-labels.ts';
 import { columns } from '../shared/table.ts';
 
@@ -51,7 +50,7 @@ function* validateStorageClass(storageClass: StorageClass, old?: StorageClass): 
   if (storageClass.reclaimPolicy)
     yield* optionalOneOf('reclaimPolicy', storageClass.reclaimPolicy, ['Delete', 'Retain']);
   yield* oneOf('volumeBindingMode', storageClass.volumeBindingMode, ['Immediate', 'WaitForFirstConsumer']);
-  yield* newErrors(storageClass, old, ({ allowedTopologies = [] }) => validateTopologies(allowedTopologies));
+  yield* ratcheted(validateTopologies(storageClass.allowedTopologies ?? []));
   if (old === undefined) return;
   yield* immutable('parameters', storageClass.parameters ?? {}, old.parameters ?? {});
   for (const field of ['provisioner', 'reclaimPolicy', 'volumeBindingMode'] as const)

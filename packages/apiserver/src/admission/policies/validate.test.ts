@@ -105,7 +105,7 @@ test("an invalid policy is rejected with upstream's field path and message", () 
   ]);
   const apply = { patchType: 'ApplyConfiguration', applyConfiguration: { expression: 'Object{}' } };
   assert.deepEqual(mutating(apply, ['DELETE']), [
-    'spec.matchConstraints.resourceRules.operations: Unsupported value: "DELETE": supported values: "CREATE", "UPDATE"',
+    'spec.matchConstraints.resourceRules.operations: Unsupported value: "DELETE": supported values: "*", "CONNECT", "CREATE", "UPDATE"',
   ]);
 });
 

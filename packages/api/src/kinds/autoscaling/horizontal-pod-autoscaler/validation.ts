@@ -1,4 +1,11 @@
-import { forbidden, invalid, notSupported, required, validateEach } from '../../../field-errors.ts';
+import {
+  forbidden,
+  invalid,
+  notSupported,
+  ratcheted,
+  required,
+  validateEach,
+} from '../../../field-errors.ts';
 import type {
   CrossVersionObjectReference,
   HorizontalPodAutoscaler,
@@ -19,7 +26,6 @@ import {
   pathSegment,
   requiredAs,
 } from '../../shared/checks.ts';
-import { newErrors } from '../../shared/new-errors.ts';
 import { validateAmount, validateContainerResourceName } from '../../shared/resources.ts';
 
 export function* validateHorizontalPodAutoscaler(
@@ -37,9 +43,9 @@ export function* validateHorizontalPodAutoscaler(
   if (maxReplicas < 0) yield invalid('spec.maxReplicas', maxReplicas, 'must be greater than or equal to 1');
   if (minReplicas !== undefined && maxReplicas < minReplicas)
     yield invalid('spec.maxReplicas', maxReplicas, 'must be greater than or equal to `minReplicas`');
-  yield* newErrors(spec, old?.spec, (one) => validateReference(one.scaleTargetRef, 'spec.scaleTargetRef'));
+  yield* validateReference(spec.scaleTargetRef, 'spec.scaleTargetRef');
   yield* validateTargetGroup(spec.scaleTargetRef, old?.spec.scaleTargetRef);
-  yield* newErrors(spec, old?.spec, (one) => validateEach(one.metrics, 'spec.metrics', validateMetric));
+  yield* validateEach(metrics, 'spec.metrics', validateMetric);
   // Only Object and External metrics can trigger a scale-up from zero pods.
   const canScaleFromZero = metrics.some(({ type }) => type === 'Object' || type === 'External');
   if (minReplicas === 0 && !canScaleFromZero) {
@@ -71,7 +77,9 @@ function* validateReference(reference: CrossVersionObjectReference | undefined, 
   }
   const { apiVersion = '' } = reference ?? {};
   if (apiVersion.split('/').length > 2)
-    yield invalid(`${path}.apiVersion`, apiVersion, `unexpected GroupVersion string: ${apiVersion}`);
+    yield* ratcheted([
+      invalid(`${path}.apiVersion`, apiVersion, `unexpected GroupVersion string: ${apiVersion}`),
+    ]);
 }
 
 /** The order matters: if several sources are set, the first one is used. */

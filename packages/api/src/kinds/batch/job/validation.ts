@@ -1,4 +1,4 @@
-import { invalid, notSupported, required, tooLong } from '../../../field-errors.ts';
+import { invalid, notSupported, ratcheted, required, tooLong } from '../../../field-errors.ts';
 import type { Container, Job, JobSpec } from '../../../generated/types.ts';
 import { semanticEqual } from '../../../helpers/semantic-equal.ts';
 import { dns1123LabelErrors } from '../../../names.ts';
@@ -11,7 +11,6 @@ import {
   optionalOneOf,
 } from '../../shared/checks.ts';
 import { validateLabelSelector } from '../../shared/labels.ts';
-import { newErrors } from '../../shared/new-errors.ts';
 import { validatePodTemplateSpec } from '../../shared/pod-template/spec.ts';
 import { validateTemplateLabels } from '../../shared/workloads.ts';
 import { validateFailurePolicy, validateSuccessPolicy } from './policies.ts';
@@ -22,9 +21,8 @@ const MANAGER_BYTES_MAX = 63;
 
 export function* validateJob(job: Job, old?: Job): Errors {
   const { spec } = job;
-  yield* newErrors(job, old, validateGeneratedSelector);
+  yield* ratcheted(validateGeneratedSelector(job));
   yield* validateJobSpec(spec, 'spec');
-  yield* validateIndexedOnly(spec, 'spec');
   if (spec.selector === undefined) yield required('spec.selector');
   else yield* validateLabelSelector(spec.selector, 'spec.selector');
   if (spec.template !== undefined)
@@ -61,6 +59,7 @@ export function* validateJobSpec(spec: JobSpec, path: string): Errors {
     if (spec.managedBy.length > MANAGER_BYTES_MAX) yield tooLong(`${path}.managedBy`, MANAGER_BYTES_MAX);
   }
   yield* validateCompletionMode(spec, path);
+  yield* ratcheted(validateIndexedOnly(spec, path));
   yield* validatePolicies(spec, path);
   if (spec.template === undefined) {
     yield required(`${path}.template`);
@@ -93,7 +92,7 @@ function* validateCompletionMode(spec: JobSpec, path: string): Errors {
 }
 
 /** Rejects the fields that only an indexed job can have. */
-export function* validateIndexedOnly(spec: JobSpec, path: string): Errors {
+function* validateIndexedOnly(spec: JobSpec, path: string): Errors {
   if (spec.completionMode === 'Indexed') return;
   for (const field of ['backoffLimitPerIndex', 'maxFailedIndexes'] as const)
     if (spec[field] !== undefined)
