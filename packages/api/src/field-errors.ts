@@ -105,7 +105,7 @@ export function* unique<T>(field: string, value: T, seen: Set<T>): Iterable<Fiel
 
 /**
  * Marks errors that do not reject an update if the stored object already breaks the same rule. This is for rules that are newer than
- * some stored objects, which must stay updatable. Unlike `newErrors`, it works where the stored value is not at hand, as in a pod spec.
+ * some stored objects, which must stay updatable. The rule itself does not need to see the stored object.
  */
 export function* ratcheted(errors: Iterable<FieldError>): Iterable<FieldError> {
   for (const error of errors) yield { ...error, isRatcheted: true };

@@ -272,6 +272,16 @@ test('resize and ephemeralcontainers leave the metadata alone, and resize needs 
   assert.match(write('pods/resize', pod(), running).errors, /without support for resize/);
 });
 
+test('a resize cannot change the resize policy', () => {
+  const { errors } = write('pods/resize', pod({ containers: [{ ...restarts, name: 'c' }] }), pod());
+  assert.match(errors, /only cpu and memory resources are mutable/);
+});
+
+test('a new pod keeps the QoS class that the client sent', () => {
+  const { object } = write<Pod>('pods', pod({}, { status: { phase: 'Running', qosClass: 'Burstable' } }));
+  assert.deepEqual(object.status, { phase: 'Pending', qosClass: 'Burstable' });
+});
+
 test('a quota warns if its requests exceed its limits', () => {
   const { warnings } = write('resourcequotas', { spec: { hard: { cpu: '2', 'limits.cpu': '1' } } });
   assert.equal(warnings, 'ResourceQuota cpu (2) should be less than limits.cpu (1)');

@@ -4,7 +4,7 @@ import type { PodSpec, ResourceRequirements } from '../../generated/types.ts';
 import { ownValue } from '../../helpers/own-value.ts';
 import { podRequests, quantityOf, resourceAmounts } from '../../helpers/pod-resources.ts';
 import { qualifiedNameErrors } from '../../names.ts';
-import { compareQuantities, formatQuantity, isQuantity, parseQuantity } from '../../quantity.ts';
+import { bytesOf, compareQuantities, formatQuantity, isQuantity, parseQuantity } from '../../quantity.ts';
 import { because, type Errors } from './checks.ts';
 
 type Quantities = Readonly<Record<string, string | number>> | undefined;
@@ -96,7 +96,7 @@ export function* positiveAmount(amount: string | number, path: string): Errors {
 
 export function* notBelowZero(amount: string | number, path: string): Errors {
   if (isQuantity(amount) && parseQuantity(amount).nanos < 0n)
-    yield invalid(path, Number(amount), 'must be a valid resource quantity');
+    yield invalid(path, bytesOf(amount), 'must be a valid resource quantity');
 }
 
 /** Checks that a huge pages quantity is a multiple of the page size. */

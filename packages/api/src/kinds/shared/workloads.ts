@@ -9,6 +9,7 @@ import type {
   Scale,
   StatefulSet,
 } from '../../generated/types.ts';
+import { percentOf } from '../../helpers/int-or-percent.ts';
 import type { ScaleRules } from '../../kind-rules.ts';
 import type { KubeObject } from '../../meta.ts';
 import { formatLabelSelector, labelSelectorMatcher } from '../../selectors/labels.ts';
@@ -93,7 +94,7 @@ export function* validateReplicaTemplate({ selector, template }: ReplicaSet['spe
 }
 
 export function isZero(value: number | string | undefined): boolean {
-  return value === undefined || value === 0 || value === '0%';
+  return value === undefined || value === 0 || percentOf(value) === 0;
 }
 
 export type Counters<Status> = readonly (keyof Status & string)[];

@@ -53,7 +53,7 @@ function* validateContainer(
   const { resources, resizePolicy = [] } = container;
   const isInit = kind === 'initContainers';
   yield* validateNothingRemoved(resources, old.resources, `${path}.resources`, 'resource');
-  if (changesOthers(resources, old.resources))
+  if (changesOthers(resources, old.resources) || !semanticEqual(resizePolicy, old.resizePolicy))
     yield isInit
       ? forbidden(path, 'only cpu and memory resources for init or sidecar containers are mutable')
       : forbidden('spec', 'only cpu and memory resources are mutable');

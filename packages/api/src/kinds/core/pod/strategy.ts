@@ -5,7 +5,8 @@ import { podQosClass } from '../../../helpers/pod-resources.ts';
 import { keepMetadata, replaceAll } from '../../shared/subresources.ts';
 
 export function firstPodStatus(pod: Pod): Pod['status'] {
-  const status: Pod['status'] = { phase: 'Pending', qosClass: podQosClass(pod) };
+  // As in upstream, the QoS class is the one part of a new pod's status that the client can set.
+  const status: Pod['status'] = { phase: 'Pending', qosClass: pod.status?.qosClass || podQosClass(pod) };
   if ((pod.spec.schedulingGates ?? []).length === 0) return status;
   const message = 'Scheduling is blocked due to non-empty scheduling gates';
   const lastTransitionTime = pod.metadata.creationTimestamp;

@@ -83,13 +83,14 @@ function defaultContainer(container: Container | EphemeralContainer): void {
   defaultHttpGet(container.lifecycle?.preStop?.httpGet);
 }
 
+const IMAGE_CHARACTERS_MAX = 1024;
 const REGISTRY = /([a-zA-Z0-9]+([-.]+[a-zA-Z0-9]+)*|\[[\da-fA-F:]+\])(:\d+)?/.source;
 const PATH_SEGMENT = /[a-z0-9]+((\.|__?|-+)[a-z0-9]+)*/.source;
 const LATEST_IMAGE = new RegExp(`^(${REGISTRY}/)?${PATH_SEGMENT}(/${PATH_SEGMENT})*(:latest(@.+)?)?$`);
 
 /** Returns the default `imagePullPolicy`. An untagged or `latest` image may change, so it is always pulled, unless its name is malformed. */
 export function pullPolicyOf(image: string): 'Always' | 'IfNotPresent' {
-  return LATEST_IMAGE.test(image) ? 'Always' : 'IfNotPresent';
+  return image.length <= IMAGE_CHARACTERS_MAX && LATEST_IMAGE.test(image) ? 'Always' : 'IfNotPresent';
 }
 
 function defaultProbe(probe: Probe | undefined): void {

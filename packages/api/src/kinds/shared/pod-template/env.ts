@@ -112,7 +112,7 @@ export function* validateResourceRef(ref: ResourceFieldSelector, path: string, i
   if (isVolume && !containerName) yield required(`${path}.containerName`);
   else if (resource === '') yield required(`${path}.resource`);
   else if (!RESOURCES.includes(resource) && !isHugePages)
-    yield notSupported(`${path}.resource`, resource, RESOURCES);
+    yield notSupported(`${path}.resource`, resource, RESOURCES.toSorted());
   if (divisor === undefined || !isQuantity(divisor) || parseQuantity(divisor).nanos === 0n) return;
   const [, kind = ''] =
     /^(?:limits|requests)\.(cpu|memory|ephemeral-storage|hugepages-)/.exec(resource) ?? [];
