@@ -36,3 +36,9 @@ test('requests for unknown resources create no new metric series', () => {
   assert.match(text, /^apiserver_request_duration_seconds_count\{.*resource="pods".*\} 2$/m);
   assert.match(text, /^apiserver_request_duration_seconds_bucket\{.*resource="pods".*le="0.025"\} 0$/m);
 });
+
+test('a create has the scope of one resource, although its path has no name', () => {
+  const metrics = new RequestMetrics(() => true);
+  metrics.observe({ ...info('pods'), verb: 'create', name: '' }, 201, 1);
+  assert.match(metrics.text(), /verb="POST".*scope="resource",component="apiserver",code="201"/);
+});

@@ -81,12 +81,13 @@ export class RequestMetrics {
 
 function labelsOf(info: RequestInfo | undefined): string {
   if (info === undefined || !info.isResource)
-    return `verb="${verbOf(info?.verb)}",group="",version="",resource="",subresource="",scope=""`;
-  const scope = info.name !== '' ? 'resource' : info.namespace !== '' ? 'namespace' : 'cluster';
+    return `verb="${verbOf(info?.verb)}",group="",version="",resource="",subresource="",scope="",component="apiserver"`;
+  const scope =
+    info.name !== '' || info.verb === 'create' ? 'resource' : info.namespace !== '' ? 'namespace' : 'cluster';
   const { group, version, resource, subresource } = info;
   const words = [group, version, resource, subresource].map(labelText);
   const what = `group="${words[0]}",version="${words[1]}",resource="${words[2]}",subresource="${words[3]}"`;
-  return `verb="${verbOf(info.verb)}",${what},scope="${scope}"`;
+  return `verb="${verbOf(info.verb)}",${what},scope="${scope}",component="apiserver"`;
 }
 
 const VERBS = new Set([
