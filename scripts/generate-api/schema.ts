@@ -51,12 +51,14 @@ const SCALARS: Readonly<Record<string, string>> = {
 const SCHEMA_OR_ANY = /\.JSONSchemaPropsOr\w+$/;
 const SCHEMA = 'JSONSchemaProps';
 
-/** The gated fields whose `+featureGate` marker is missing or names another gate than the one that upstream's API server checks. */
-const UNMARKED_GATES: Readonly<Record<string, readonly string[]>> = {
+/** Corrections to upstream's `+featureGate` markers, where one is missing or differs from what upstream's API server does. */
+const CORRECTED_GATES: Readonly<Record<string, readonly string[]>> = {
   'DeploymentStatus.terminatingReplicas': ['DeploymentReplicaSetTerminatingReplicas'],
   'Lifecycle.stopSignal': ['ContainerStopSignals'],
   'ReplicaSetStatus.terminatingReplicas': ['DeploymentReplicaSetTerminatingReplicas'],
   'TopologySpreadConstraint.matchLabelKeys': ['MatchLabelKeysInPodTopologySpread'],
+  // The rules of a PersistentVolumeClaim drop the whole reference, because it would otherwise name a local object.
+  'TypedObjectReference.namespace': [],
   'VolumeProjection.podCertificate': ['PodCertificateRequest'],
 };
 
@@ -98,7 +100,7 @@ function definitionRow(
     const zero = zeroOf(go, typeOf(property));
     if (zero !== undefined) zeros[name] = zero;
     if (go.defaultText !== undefined) defaults[name] = JSON.parse(go.defaultText);
-    const needed = UNMARKED_GATES[`${names.get(id)}.${name}`] ?? go.gates;
+    const needed = CORRECTED_GATES[`${names.get(id)}.${name}`] ?? go.gates;
     if (needed.length > 0) gates[name] = needed;
   }
   const fromGo = Object.entries({ zeros, defaults, gates }).filter(

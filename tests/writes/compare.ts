@@ -8,7 +8,9 @@ import { STATUS_BY_SERVER } from '../../packages/apiserver/src/testing/writes/su
 export function differencesOf(ours: Result, theirs: Result): string[] {
   const verdictOf = ({ code, body }: Result) =>
     code < 300 ? `${code}` : `${code} ${String(body['message'])}`;
-  if (ours.code !== theirs.code) return [`verdict: ${verdictOf(ours)} ≠ ${verdictOf(theirs)}`];
+  // Kubernetes answers some malformed patches with 500. Any rejection is then the same verdict.
+  const isSameVerdict = ours.code === theirs.code || (theirs.code === 500 && ours.code >= 400);
+  if (!isSameVerdict) return [`verdict: ${verdictOf(ours)} ≠ ${verdictOf(theirs)}`];
   return [...differencesAt('', comparable(ours.stored), comparable(theirs.stored))];
 }
 

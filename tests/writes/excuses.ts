@@ -6,8 +6,13 @@ import type { Request } from '../../packages/apiserver/src/testing/writes/sequen
 const CHANGED_SINCE: readonly (readonly [reason: string, pattern: RegExp])[] = [
   [
     '1.36 resets the status of a ServiceCIDR, and its spec in a status write',
-    /^ServiceCIDR .*(status|spec\.cidrs)/,
+    /^ServiceCIDR (\.status|\.managedFields|verdict.*409)/,
   ],
+  [
+    '1.36 does not let a status write own the metadata of a ResourceClaim or a custom resource',
+    /^(ResourceClaim|Widget|Blob) (\.managedFields.*f:metadata|verdict: 200 ≠ 409.*\.metadata)/s,
+  ],
+  ['1.36 omits an empty list of devices', /^ResourceSlice \.managedFields.*f:devices/],
 ];
 
 /** Returns the reason why a difference after this request does not count, or undefined. */

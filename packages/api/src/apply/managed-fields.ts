@@ -40,7 +40,7 @@ export function isSameOwner(a: OwnerName, b: OwnerName): boolean {
   );
 }
 
-/** If a client has given several entries the same name, only the last one counts. */
+/** If several entries have the same name, only the last one counts. */
 function withoutRepeats(entries: readonly ManagedFieldsEntry[]): ManagedFieldsEntry[] {
   const byName = new Map<string, ManagedFieldsEntry>();
   for (const entry of entries) {
@@ -51,7 +51,7 @@ function withoutRepeats(entries: readonly ManagedFieldsEntry[]): ManagedFieldsEn
 }
 
 export function readOwners(entries: readonly ManagedFieldsEntry[] | undefined): Owner[] {
-  return (entries ?? []).map((entry) => ({
+  return withoutRepeats(entries ?? []).map((entry) => ({
     ...nameOf(entry),
     time: entry.time,
     fields: entry.fieldsV1 === undefined ? emptySet() : fromFieldsV1(entry.fieldsV1),

@@ -1,7 +1,16 @@
 /** The two steps of server-side apply: merge the applied fields into the live object, and remove fields that are no longer applied. */
-import type { Place } from '../schema/index.ts';
+import { isObject, type Place } from '../schema/index.ts';
 import { type FieldSet, pathText } from './field-set.ts';
-import { declaredFields, elementOf, isAssociative, isGranular, type Part, partsOf, restOf } from './shape.ts';
+import {
+  declaredFields,
+  definitionAt,
+  elementOf,
+  isAssociative,
+  isGranular,
+  type Part,
+  partsOf,
+  restOf,
+} from './shape.ts';
 
 /**
  * Merges the applied object into the live object and returns a new object. Applied values replace live values, and associative lists are
@@ -114,15 +123,24 @@ function objectOf(entries: readonly (readonly [string, unknown])[]): unknown {
 }
 
 /** Returns a message for each element of an associative list within `value` that has no keys, or the same keys as another. */
-export function keyProblems(place: Place, value: unknown, path: readonly string[] = []): string[] {
-  return [...(partsOf(place, value) ?? [])].flatMap(([element, part]) => {
-    if (isAssociative(place) && element === 'k:{}')
+export function keyProblems(place: Place, value: unknown, path = ''): string[] {
+  if (isObject(value))
+    return Object.entries(value).flatMap(([name, item]) => {
+      const at = definitionAt(place)?.fields.get(name) ?? restOf(place);
+      return at === undefined ? [] : keyProblems(at, item, `${path}.${name}`);
+    });
+  if (!Array.isArray(value) || place.type !== 'array' || place.items === undefined) return [];
+  const { items, listMapKeys } = place;
+  const seen = new Set<string>();
+  return value.flatMap((item: unknown, index) => {
+    const element = isAssociative(place) ? elementOf(place, item) : `i:${index}`;
+    if (element === 'k:{}')
       return [
-        `${pathText(path)}: associative list with keys has an element that omits all key fields ${JSON.stringify(place.listMapKeys)}`,
+        `${path}: element ${index}: associative list with keys has an element that omits all key fields ${JSON.stringify(listMapKeys)}`,
       ];
-    if (isAssociative(place) && part.place !== place.items)
-      return [`${pathText(path)}: duplicate entries for key ${pathText([element])}`];
-    return keyProblems(part.place, part.value, [...path, element]);
+    if (seen.has(element)) return [`${path}: duplicate entries for key ${pathText([element])}`];
+    seen.add(element);
+    return keyProblems(items, item, path + pathText([element]));
   });
 }
 

@@ -3,7 +3,7 @@ import type { ManagedFieldsEntry } from '../generated/types.ts';
 import type { KubeObject } from '../meta.ts';
 import type { ServedResource } from '../scheme.ts';
 import { difference, type FieldSet, fromFieldsV1, intersection, isEmpty } from './field-set.ts';
-import { type Owner, readOwners, writeOwners } from './managed-fields.ts';
+import { isSameOwner, type Owner, readOwners, writeOwners } from './managed-fields.ts';
 import { fieldsOf } from './ownership.ts';
 
 type Entries = readonly ManagedFieldsEntry[] | undefined;
@@ -17,8 +17,6 @@ function replicasOf({ rules, schema }: ServedResource): FieldSet {
 }
 
 const owns = ({ fields }: Owner, field: FieldSet) => !isEmpty(intersection(fields, field));
-const nameOf = ({ manager, operation, subresource }: Owner) =>
-  JSON.stringify([manager, operation, subresource]);
 
 /** Returns the managed fields of an object's Scale: one entry for each manager of the replica count. */
 export function ownersOfScale(resource: ServedResource, entries: Entries): ManagedFieldsEntry[] {
@@ -35,16 +33,17 @@ export function ownersAfterScale(
 ): ManagedFieldsEntry[] {
   const replicas = replicasOf(resource);
   const now = readOwners(ofScale).filter((owner) => owns(owner, IN_SCALE));
-  const added = new Map(now.map((owner) => [nameOf(owner), owner]));
-  const before = readOwners(entries).map((owner) =>
-    !owns(owner, replicas) || added.delete(nameOf(owner))
+  const stored = readOwners(entries);
+  const before = stored.map((owner) =>
+    now.some((other) => isSameOwner(owner, other))
       ? owner
       : { ...owner, fields: difference(owner.fields, replicas) },
   );
+  const added = now.filter((owner) => !stored.some((other) => isSameOwner(owner, other)));
   const { apiVersion } = resource;
   // As in upstream, a new entry for the scale subresource has no time.
   return writeOwners([
     ...before,
-    ...added.values().map((owner) => ({ ...owner, apiVersion, time: undefined, fields: replicas })),
+    ...added.map((owner) => ({ ...owner, apiVersion, time: undefined, fields: replicas })),
   ]);
 }

@@ -96,8 +96,14 @@ function parseBody(body: Uint8Array, contentType: string | undefined, wanted: st
     const text = type === YAML_TYPE ? decodeYamlText(body) : new TextDecoder().decode(body);
     const { value, duplicates } = type === YAML_TYPE ? parseYaml(text) : parseJson(text);
     const withDuplicates = (unknown: string[], isCustom: boolean) => {
-      const all = [...duplicates, ...unknown];
-      return isCustom || type === YAML_TYPE || duplicates.length === 0 ? all : inTextOrder(text, all);
+      if (isCustom) return [...duplicates, ...unknown];
+      // Upstream converts YAML to JSON with sorted keys before it looks for unknown fields.
+      if (type === YAML_TYPE) return [...duplicates, ...unknown.toSorted()];
+      if (duplicates.length === 0) return unknown;
+      const known = duplicates.filter(
+        (message) => !unknown.includes(message.replace('duplicate', 'unknown')),
+      );
+      return inTextOrder(text, [...known, ...unknown]);
     };
     const { apiVersion, kind } = typeMetaOf(value);
     return { apiVersion, kind, withDuplicates, value: () => value };

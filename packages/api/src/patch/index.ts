@@ -1,4 +1,5 @@
 /** Parses PATCH bodies and applies them to objects. */
+import { attempt } from '@kubelab/component-base';
 import { type Decoded, conformObject } from '../codec/index.ts';
 import { type Parsed, parseJson } from '../codec/json.ts';
 import { decodeYamlText } from '../codec/text.ts';
@@ -7,6 +8,7 @@ import { errors } from '../errors.ts';
 import { rulesOf } from '../kinds/index.ts';
 import { parseGroupVersion } from '../meta.ts';
 import { asSerialized, DecodeError, isObject } from '../schema/index.ts';
+import { STRICT_ERRORS_MAX } from '../schema/conform.ts';
 import { kindFor, type ServedResource } from '../scheme.ts';
 import { jsonPatch } from './json-patch.ts';
 import { mergePatch } from './merge-patch.ts';
@@ -35,7 +37,7 @@ export interface Patch {
   readonly value: unknown;
   /** The text of the body, for messages. */
   readonly text: string;
-  /** One message per duplicate field in the body, such as `duplicate field "spec.replicas"`. */
+  /** One message per duplicate field in the body, and per unknown field of a JSON patch's operations, such as `duplicate field "spec.replicas"`. */
   readonly duplicates: readonly string[];
 }
 
@@ -46,17 +48,36 @@ export function parsePatch(body: Uint8Array, contentType: string | undefined): P
   try {
     const text = kind === 'apply' ? decodeYamlText(body) : new TextDecoder().decode(body);
     const { value, duplicates } = kind === 'apply' ? parseApplied(text) : parseJson(text);
-    return { kind, value, text, duplicates };
+    return {
+      kind,
+      value,
+      text,
+      duplicates: kind === 'json' ? operationProblems(value, duplicates) : duplicates,
+    };
   } catch (error) {
     if (error instanceof DecodeError) throw errors.badRequest(`error decoding patch: ${error.message}`);
     throw error;
   }
 }
 
+const OPERATION_FIELDS = new Set(['op', 'path', 'from', 'value']);
+
+/** Returns the messages about unknown and duplicate fields in the operations of a JSON patch. */
+function operationProblems(operations: unknown, duplicates: readonly string[]): string[] {
+  const unknown = (Array.isArray(operations) ? operations : []).flatMap((operation: unknown, index) =>
+    Object.keys(isObject(operation) ? operation : {})
+      .filter((name) => !OPERATION_FIELDS.has(name))
+      .map((name) => `unknown field "[${index}].${name}"`),
+  );
+  return [...unknown, ...duplicates].slice(0, STRICT_ERRORS_MAX).map((message) => `json patch ${message}`);
+}
+
 /** Parses the YAML body of a server-side apply request. Tries JSON first, because most clients send JSON and it is much faster to parse. */
 function parseApplied(text: string): Parsed {
   try {
-    if (text.trimStart().startsWith('{')) return parseJson(text);
+    const parsed = text.trimStart().startsWith('{') ? parseJson(text) : undefined;
+    // Duplicate fields are reported in the words of the YAML parser.
+    if (parsed?.duplicates.length === 0) return parsed;
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
   }
@@ -74,7 +95,10 @@ export function applyPatch(resource: ServedResource, object: object, patch: Patc
   if (patch.kind !== 'strategic') refuseOtherKind(resource, patched, patch.text);
   try {
     const { object: conformed, unknown } = conformObject(resource, patched);
-    return { object: conformed, unknown: [...patch.duplicates, ...unknown] };
+    return {
+      object: conformed,
+      unknown: [...patch.duplicates, ...(rulesOf(resource).isCustom === true ? unknown : unknown.toSorted())],
+    };
   } catch (error) {
     if (error instanceof DecodeError) throw invalidPatch(patch.text, error.message);
     throw error;
@@ -97,9 +121,11 @@ function refuseOtherKind(resource: ServedResource, patched: unknown, text: strin
 
 function patchedValue(resource: ServedResource, object: object, { kind, value }: Patch): unknown {
   // Go clients send null for a patch without changes.
-  // A JSON patch may refer to fields that only Go serializes, as in `/spec/containers/0/resources/limits`.
-  if (kind === 'json')
-    return jsonPatch(asSerialized({ type: 'object', ref: resource.schema }, object) as object, value ?? []);
+  if (kind === 'json') {
+    // A JSON patch may also refer to fields that only Go serializes, as in `/spec/containers/0/resources/limits`.
+    const withZeros = () => asSerialized({ type: 'object', ref: resource.schema }, object) as object;
+    return attempt(() => jsonPatch(object, value ?? [])) ?? jsonPatch(withZeros(), value ?? []);
+  }
   if (kind === 'strategic' && rulesOf(resource).hasMergeKeys === false) {
     throw errors.unsupportedMediaType(PATCH_TYPES.filter((type) => KIND_OF_TYPE.get(type) !== 'strategic'));
   }

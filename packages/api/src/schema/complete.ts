@@ -62,6 +62,8 @@ function emptyOf(field: Field): unknown {
       return field.zeroIsValue ? undefined : '';
     case 'boolean':
       return field.zeroIsValue ? undefined : false;
+    case 'quantity':
+      return field.zeroIsValue ? undefined : '0';
     case 'int32':
     case 'int64':
       return field.zeroIsValue ? undefined : 0;

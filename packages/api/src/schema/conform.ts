@@ -15,7 +15,7 @@ import { type Conformed, type Definition, definitionOf, type Field } from './tab
 import { isObject } from './values.ts';
 
 /** The maximum number of strict decoding errors that are reported. Upstream has the same limit. */
-const STRICT_ERRORS_MAX = 100;
+export const STRICT_ERRORS_MAX = 100;
 
 /**
  * Decodes a value according to the named definition. Throws DecodeError if a field has the wrong type. With `keepsZeros`, zero values such

@@ -59,8 +59,16 @@ export function checkUnknown(
 ): void {
   const mode = query.get('fieldValidation') || 'Warn';
   if (mode === 'Ignore' || decoded.unknown.length === 0) return;
-  if (mode === 'Strict') throw refuse(`strict decoding error: ${decoded.unknown.join(', ')}`);
+  if (mode === 'Strict') throw refuse(`strict decoding error: ${strictErrors(decoded.unknown).join(', ')}`);
   for (const text of decoded.unknown) warnings.add(text);
+}
+
+/** The duplicate keys of a YAML body are reported together, as one error. */
+function strictErrors(messages: readonly string[]): readonly string[] {
+  const { ofYaml, others = [] } = Object.groupBy(messages, (text) =>
+    text.startsWith('line ') ? 'ofYaml' : 'others',
+  );
+  return ofYaml === undefined ? others : [['yaml: unmarshal errors:', ...ofYaml].join('\n  '), ...others];
 }
 
 /** Reports whether `dryRun=All` is set. Throws for any other value, so that an intended dry run never writes by mistake. */

@@ -20,6 +20,7 @@ import {
 } from '@kubelab/api/server';
 import type { CacheEntry } from '../cache/entry.ts';
 import type { Outcome } from '../core/messages.ts';
+import { entryAs } from '../custom-resources/views.ts';
 import { applyOptions } from '../registry/apply.ts';
 import { bodyAs, checkUnknown, withMetadata, patchOfBody } from '../registry/body.ts';
 import type { Call } from '../registry/call.ts';
@@ -37,7 +38,7 @@ const REPLICAS_MAX = 2 ** 31 - 1;
 export async function getScale(call: Call, { objects }: Registry): Promise<Outcome> {
   const { resource, info } = call;
   try {
-    return answer(await getObject(call, objects), resource);
+    return await answer(await getObject(call, objects), resource);
   } catch (error) {
     const group = scaleRulesOf(resource).missingInGroup;
     if (group === undefined || !isStatus(error, 'NotFound')) throw error;
@@ -55,13 +56,13 @@ export async function patchScale(call: Call, registry: Registry): Promise<Outcom
   if (patch.kind === 'apply') {
     const options = applyOptions(call, registry);
     return rescale(call, registry, (current) => {
-      const scale = withMetadata(applyServerSide(scaleResource(), current, patch.value, options).object);
+      const scale = withMetadata(applyServerSide(scaleResource(call), current, patch.value, options).object);
       scale.metadata.name ||= call.info.name;
       return scale as Scale & KubeObject;
     });
   }
   return rescale(call, registry, (current) => {
-    const decoded = applyPatch(scaleResource(), current, patch);
+    const decoded = applyPatch(scaleResource(call), current, patch);
     checkUnknown(call, decoded, (why) => invalidPatch(patch.text, why));
     return tracked(call, registry, current, decoded.object as Scale & KubeObject);
   });
@@ -75,7 +76,7 @@ function tracked(
   scale: Scale & KubeObject,
 ): Scale & KubeObject {
   const updated = withManagedFields(withMetadata(scale), []);
-  return trackUpdate(scaleResource(), current, updated, trackingOf(call, objects.clock)) as Scale &
+  return trackUpdate(scaleResource(call), current, updated, trackingOf(call, objects.clock)) as Scale &
     KubeObject;
 }
 
@@ -131,8 +132,9 @@ function scaleRulesOf({ rules, resource }: ServedResource): ScaleRules {
   return rules.scale;
 }
 
-function answer(entry: CacheEntry, resource: ServedResource): Outcome {
-  return { kind: 'object', code: 200, object: scaleOf(entry.object, resource), printer: scalePrinter };
+async function answer(entry: CacheEntry, resource: ServedResource): Promise<Outcome> {
+  const { object } = await entryAs(resource, entry);
+  return { kind: 'object', code: 200, object: scaleOf(object, resource), printer: scalePrinter };
 }
 
 function scaleOf(object: KubeObject, resource: ServedResource): Scale {
@@ -149,9 +151,10 @@ function scaleOf(object: KubeObject, resource: ServedResource): Scale {
 }
 
 /** Returns a stand-in ServedResource for Scale, because patching needs the target's schema and Scale is not a resource itself. */
-function scaleResource(): ServedResource {
+function scaleResource({ resource }: Call): ServedResource {
   return {
     ...served(Deployment),
+    rules: { hasMergeKeys: resource.rules.hasMergeKeys ?? true },
     group: 'autoscaling',
     version: 'v1',
     apiVersion: 'autoscaling/v1',

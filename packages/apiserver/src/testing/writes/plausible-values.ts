@@ -9,6 +9,7 @@ const WORDS = ['a', 'b', 'c', 'web', 'a', 'b', 'example.com/a', 'A_b', ''];
 
 /** The first pattern that matches the name is used. A name is written as `parent.field`. */
 const TEXTS: readonly (readonly [RegExp, readonly string[]])[] = [
+  [/\.name$/, ['a', 'b', 'c', 'web', 'a', 'b', 'a.example.com', 'A_b']],
   [/\.clusterIPs?$/, ['None', '']],
   [/(cidrs?|Ranges|except)$/i, ['10.1.0.0/24', '10.2.0.0/16', 'fd00::/64', '10.1.0.0/28']],
   [/(\.ip|IPs?|nameservers|addresses|\.address)$/, ['10.1.1.1', '10.1.1.2', 'fd00::1', 'a']],

@@ -172,7 +172,7 @@ export class Sequence {
     const spec = { replicas: pick(this.#random, [0, 1, 2, 3, -1]) };
     const body = { apiVersion: 'autoscaling/v1', kind: 'Scale', metadata: this.#sample['metadata'], spec };
     const path = this.#url('scale', manager);
-    const request = pick<Request>(this.#random, [
+    const requests: Request[] = [
       { method: 'PUT', path, body },
       { method: 'PATCH', path, type: MERGE, body: { spec } },
       {
@@ -181,7 +181,9 @@ export class Sequence {
         type: 'application/apply-patch+yaml',
         body,
       },
-    ]);
+    ];
+    // Kubernetes fails with an internal error when an apply changes the scale of a custom resource.
+    const request = pick(this.#random, this.subject.kind === 'Widget' ? requests.slice(0, -1) : requests);
     return { request: () => request };
   }
 
