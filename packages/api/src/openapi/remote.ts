@@ -15,7 +15,7 @@ const KIND = 'x-kubernetes-group-version-kind';
 
 /** Extracts the paths below `prefix`, and the definitions that they use. Returns undefined if `value` is not an OpenAPI v2 document. */
 export function remoteDocumentOf(value: unknown, prefix: string): RemoteDocument | undefined {
-  const { swagger, paths, definitions = {}, parameters = {} } = (value ?? {}) as Record<string, Json>;
+  const { swagger = '2.0', paths, definitions = {}, parameters = {} } = (value ?? {}) as Record<string, Json>;
   if (swagger !== ('2.0' as unknown) || paths === undefined) return undefined;
   const own = Object.entries(paths).filter(([path]) => path.startsWith(prefix));
   const selected = Object.fromEntries(

@@ -77,5 +77,9 @@ function byGroup(remote: readonly RemoteVersion[]): Map<string, RemoteVersion[]>
 }
 
 function discoveryVersion({ version, resources, isAvailable }: RemoteVersion) {
-  return { version, freshness: isAvailable ? 'Current' : 'Stale', resources };
+  return {
+    version,
+    freshness: isAvailable ? 'Current' : 'Stale',
+    ...(resources.length > 0 && { resources }),
+  };
 }

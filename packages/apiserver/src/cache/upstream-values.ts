@@ -14,6 +14,8 @@ import { toStoredVersion } from '../versions/built-in.ts';
 import { encodeForStore } from './entry.ts';
 
 const NEWLINE = 0x0a;
+const DEFINITION_KEYS = '/registry/apiextensions.k8s.io/customresourcedefinitions/';
+const OLD_DEFINITIONS = 'apiextensions.k8s.io/v1beta1';
 const ENCRYPTED = 'k8s:enc:';
 
 /** Returns whether the value begins with `k8s`, as protobuf and encrypted values do. */
@@ -24,7 +26,7 @@ export function hasEnvelope(value: Uint8Array): boolean {
 /** Converts a value to this server's storage format. If the value cannot be read, the result's `unreadable` field contains the reason. */
 export function inOwnForm(kv: KeyValue): KeyValue {
   const { key, value } = kv;
-  if (!hasEnvelope(value) && value.at(-1) !== NEWLINE) return kv;
+  if (!hasEnvelope(value) && value.at(-1) !== NEWLINE && !isOldDefinition(kv)) return kv;
   try {
     return { ...kv, value: encodeForStore(canonical(fromOldDefinition(decoded(Buffer.from(value))))) };
   } catch (error) {
@@ -36,6 +38,11 @@ export function inOwnForm(kv: KeyValue): KeyValue {
       unreadable: `the value of ${key} cannot be read: ${errorMessage(error)}`,
     };
   }
+}
+
+/** Recognizes a v1beta1 CRD that a tool has written without the final newline. */
+function isOldDefinition({ key, value }: KeyValue): boolean {
+  return key.startsWith(DEFINITION_KEYS) && Buffer.from(value.subarray(0, 200)).includes(OLD_DEFINITIONS);
 }
 
 function decoded(value: Buffer): KubeObject {
@@ -66,7 +73,7 @@ interface OldVersion extends Fields {
 }
 
 interface OldDefinitionSpec extends OldVersion {
-  readonly versions: readonly OldVersion[];
+  readonly versions?: readonly OldVersion[];
   readonly conversion?: Fields;
 }
 
@@ -75,9 +82,12 @@ interface OldDefinitionSpec extends OldVersion {
  * versions are at the top level of the spec.
  */
 function fromOldDefinition(object: KubeObject): KubeObject {
-  if (object.apiVersion !== 'apiextensions.k8s.io/v1beta1') return object;
+  if (object.apiVersion !== OLD_DEFINITIONS) return object;
   const { spec } = object as KubeObject & { readonly spec: OldDefinitionSpec };
-  const versions = spec.versions.map((version) => ({
+  const listed: readonly OldVersion[] = spec.versions ?? [
+    { name: spec['version'], served: true, storage: true },
+  ];
+  const versions = listed.map((version) => ({
     ...version,
     schema: version['schema'] ?? spec['validation'],
     subresources: version['subresources'] ?? spec['subresources'],
