@@ -126,5 +126,5 @@ function namesOf(served: Served): Set<string> {
     `${schema}List`,
     ...subresources.flatMap((s) => s.schema ?? []),
   ]);
-  return new Set(['DeleteOptions', 'Status', ...names].filter(hasDefinition));
+  return new Set(['APIResourceList', 'DeleteOptions', 'Status', ...names].filter(hasDefinition));
 }
