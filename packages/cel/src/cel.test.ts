@@ -207,3 +207,8 @@ test('flatten keeps the type of the items', () => {
 test('an integer that a double would round is not converted to JSON', () => {
   assert.throws(() => toJson(2n ** 63n - 1n), /too large/);
 });
+
+test('has() is false for a field of null', () => {
+  const program = new Environment({ variables: { params: DYN } }).compile('has(params.metadata)');
+  assert.equal(program.evaluate({ params: null }).value, false);
+});

@@ -110,7 +110,8 @@ function select({ operand, field, isTest }: SelectNode, places: Places): Step {
     return (run) => {
       const value = target(run);
       const inner = value instanceof Optional ? value.value : value;
-      return inner !== undefined && find(inner) !== undefined;
+      // As in cel-go, a value without fields, such as null, does not cause an error here.
+      return (inner instanceof CelMap || inner instanceof CelStruct) && inner.find(field) !== undefined;
     };
   }
   return (run) => {
