@@ -29,12 +29,20 @@ export interface MatchingDeps {
   readonly kinds: () => readonly ServedResource[];
 }
 
-/** Webhooks and policies do not apply to their own configuration, because a broken webhook or policy could otherwise block its own fix. */
+/** Webhooks do not apply to the configuration of admission, because a broken webhook could otherwise block its own fix. */
 export function isExempt({ resource }: Attributes): boolean {
   return resource.group === 'admissionregistration.k8s.io';
 }
 
-/** Whether the request is a review of a token or of permissions. Policies do not apply to those, because a mistake could lock everyone out. */
+/** Policies do not apply to policies and their bindings, for the same reason, or to reviews. */
+export function isExemptFromPolicies(attributes: Attributes): boolean {
+  return (
+    isReview(attributes) ||
+    (isExempt(attributes) && !attributes.resource.kind.endsWith('WebhookConfiguration'))
+  );
+}
+
+/** Whether the request is a review of a token or of permissions. */
 export function isReview({ resource }: Attributes): boolean {
   return resource.group === 'authentication.k8s.io' || resource.group === 'authorization.k8s.io';
 }

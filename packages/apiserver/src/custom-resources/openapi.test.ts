@@ -45,7 +45,7 @@ test('the OpenAPI schemas of a custom kind and of its list have x-kubernetes-sel
   });
   const expected = [{ fieldPath: 'spec.color' }];
   deepEqual(openapiSchema({}, gvk, fields)['x-kubernetes-selectable-fields'], expected);
-  const list = openapiList('com.example.tins.v1.Can', gvk, 'cans', fields);
+  const list = openapiList('com.example.tins.v1.Can', gvk, { plural: 'cans', listKind: 'CanList' }, fields);
   deepEqual(list['x-kubernetes-selectable-fields'], expected);
   equal(list['description'], 'A list of objects of the kind Can.');
 });

@@ -14,7 +14,7 @@ import type { ServedResource } from '@kubelab/api/server';
 import { errorMessage } from '@kubelab/component-base';
 import type { Authorizer } from '../../authz/authorizer.ts';
 import type { AdmissionMetrics } from '../metrics.ts';
-import { isReview, matchedAs, type MatchingDeps, matchRules } from '../matching.ts';
+import { matchedAs, type MatchingDeps, matchRules } from '../matching.ts';
 import type { Attributes } from '../plugin.ts';
 
 export interface PolicyDeps extends MatchingDeps {
@@ -51,7 +51,6 @@ export async function invocationsFor<P extends Policy, B extends Binding>(
 ): Promise<{ readonly found: Invocation<P, B>[]; readonly wrong: Misconfigured<P, B>[] }> {
   const found: Invocation<P, B>[] = [];
   const wrong: Misconfigured<P, B>[] = [];
-  if (isReview(attributes)) return { found, wrong };
   const byName = (a: KubeObject, b: KubeObject) => (a.metadata.name < b.metadata.name ? -1 : 1);
   for (const policy of policies.toSorted(byName)) {
     const resource = await versionMatched(attributes, policy.spec?.matchConstraints, deps);

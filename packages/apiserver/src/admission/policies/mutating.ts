@@ -9,7 +9,7 @@ import { COST_PER_OBJECT_MAX, toJson } from '@kubelab/cel';
 import { errorMessage } from '@kubelab/component-base';
 import type { Authorizer } from '../../authz/authorizer.ts';
 import { conditionsHold, ExpressionInput } from '../expressions.ts';
-import { isExempt, namespaceOf } from '../matching.ts';
+import { isExemptFromPolicies, namespaceOf } from '../matching.ts';
 import { changeThrough, viewAs } from '../equivalents.ts';
 import type { AdmissionMetrics } from '../metrics.ts';
 import type { Repeats } from '../round.ts';
@@ -26,7 +26,7 @@ export function mutatingPolicies(deps: PolicyDeps): AdmissionPlugin {
   return {
     name: 'MutatingAdmissionPolicy',
     async admit(attributes, round) {
-      if (lookup.cache(MutatingAdmissionPolicyBinding).size === 0 || isExempt(attributes)) return;
+      if (lookup.cache(MutatingAdmissionPolicyBinding).size === 0 || isExemptFromPolicies(attributes)) return;
       if (attributes.object === undefined) return;
       const policies = lookup.list(MutatingAdmissionPolicy);
       const bindings = lookup.list(MutatingAdmissionPolicyBinding);

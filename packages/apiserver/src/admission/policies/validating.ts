@@ -10,7 +10,7 @@ import { errorMessage } from '@kubelab/component-base';
 import { compileProblem, conditionsHold, ExpressionInput, OutOfBudgetError } from '../expressions.ts';
 import { viewAs } from '../equivalents.ts';
 import type { AdmissionMetrics } from '../metrics.ts';
-import { isExempt, namespaceOf } from '../matching.ts';
+import { isExemptFromPolicies, namespaceOf } from '../matching.ts';
 import { type AdmissionPlugin, type Attributes, refused } from '../plugin.ts';
 import { type CompiledValidation, compiledValidation } from './compile.ts';
 import { invocationsFor, type PolicyDeps } from './invocations.ts';
@@ -41,7 +41,8 @@ export function validatingPolicies(deps: PolicyDeps): AdmissionPlugin {
   return {
     name: 'ValidatingAdmissionPolicy',
     async validate(attributes) {
-      if (lookup.cache(ValidatingAdmissionPolicyBinding).size === 0 || isExempt(attributes)) return;
+      if (lookup.cache(ValidatingAdmissionPolicyBinding).size === 0 || isExemptFromPolicies(attributes))
+        return;
       const policies = lookup.list(ValidatingAdmissionPolicy);
       const bindings = lookup.list(ValidatingAdmissionPolicyBinding);
       const { found, wrong } = await invocationsFor(attributes, policies, bindings, deps);

@@ -1,7 +1,7 @@
 import type { PolicyRule } from '@kubelab/api';
 import { allow, events, READ } from './rule.ts';
 
-/** The permissions that every kubelet has, regardless of which pods it runs (upstream: `NodeRules`). Only the node authorizer uses them. */
+/** The rules of the role `system:node` (upstream: `NodeRules`). The node authorizer limits many of them to a node's own objects. */
 export const NODE_RULES: readonly PolicyRule[] = [
   allow('create').of('authentication.k8s.io', 'tokenreviews'),
   allow('create').of('authorization.k8s.io', 'subjectaccessreviews localsubjectaccessreviews'),
@@ -19,6 +19,14 @@ export const NODE_RULES: readonly PolicyRule[] = [
   allow(READ).of('node.k8s.io', 'runtimeclasses'),
   allow(READ).of('storage.k8s.io', 'csidrivers'),
   allow('get').of('storage.k8s.io', 'volumeattachments'),
+  allow(READ).of('', 'secrets configmaps'),
+  allow('get').of('', 'serviceaccounts'),
+  allow('create').of('', 'serviceaccounts/token'),
+  allow('get update patch').of('', 'persistentvolumeclaims/status'),
+  allow('get create update patch delete').of('coordination.k8s.io', 'leases'),
+  allow('get create update patch delete').of('storage.k8s.io', 'csinodes'),
+  allow('get').of('resource.k8s.io', 'resourceclaims'),
+  allow('deletecollection').of('resource.k8s.io', 'resourceslices'),
   allow('get').paths(
     '/api /api/* /apis /apis/* /healthz /livez /openapi /openapi/* /readyz /version /version/',
   ),
