@@ -17,6 +17,7 @@ interface Fields {
 }
 
 /** Runs the steps of a create, or of an update if the stored object's fields are given. */
+// oxlint-disable-next-line no-unnecessary-type-parameters -- each test names the kind that it reads
 function write<T extends KubeObject = KubeObject>(target: string, fields: Fields, stored?: Fields) {
   const [plural = '', subresource] = target.split('/');
   const resource = findResource('', 'v1', plural);

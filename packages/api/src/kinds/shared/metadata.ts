@@ -47,7 +47,7 @@ function* validateNamespace(namespace: string | undefined, isNamespaced: boolean
 function* validateOwnerReferences(owners: readonly OwnerReference[], path: string): Errors {
   let controller: string | undefined;
   for (const owner of owners) {
-    const { apiVersion = '', kind, name } = owner;
+    const { apiVersion, kind, name } = owner;
     if (!/^([^/]*\/)?[^/]+$/.test(apiVersion))
       yield* ratcheted([invalid(`${path}.apiVersion`, apiVersion, 'version must not be empty')]);
     for (const field of ['kind', 'name', 'uid'] as const)

@@ -59,7 +59,7 @@ function prepareStatus(node: Node, old?: Node): void {
   // Clients such as `kubectl describe` and scripts expect these fields even on a node without a kubelet.
   const { daemonEndpoints, nodeInfo = {} } = node.status ?? {};
   const kubeletEndpoint = daemonEndpoints?.kubeletEndpoint ?? { Port: 0 };
-  complete('NodeSystemInfo', nodeInfo as Record<string, unknown>);
+  complete('NodeSystemInfo', nodeInfo);
   Object.assign((node.status ??= {}), { daemonEndpoints: { kubeletEndpoint }, nodeInfo });
 }
 

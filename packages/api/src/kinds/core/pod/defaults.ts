@@ -34,7 +34,7 @@ function mirrorPodIp(status: PodStatus): void {
 }
 
 /**
- * Restores the stored pod-level resources if an update only adds defaults to them. Pods stored by older kubelab versions lack some defaults.
+ * Restores the stored pod-level resources if an update only adds defaults to them. Pods stored by older kubelab versions lack some.
  * Adding those would count as a change to the spec, and the update would be rejected.
  */
 export function keepStoredPodLevelResources({ spec }: Pod, old: Pod): void {

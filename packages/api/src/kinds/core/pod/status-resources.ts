@@ -50,7 +50,7 @@ const NO_RESOURCE =
 
 /** Validates the claim that the scheduler creates for extended resources. Each of its requests must belong to a container's request. */
 function* validateExtendedClaim(
-  { requestMappings = [], resourceClaimName }: PodExtendedResourceClaimStatus,
+  { requestMappings, resourceClaimName }: PodExtendedResourceClaimStatus,
   spec: PodSpec,
 ): Errors {
   const path = 'status.extendedResourceClaimStatus';

@@ -64,7 +64,7 @@ export function appArmorProfileOf(annotation: string | undefined): AppArmorProfi
   return localhostProfile === undefined ? undefined : { type: 'Localhost', localhostProfile };
 }
 
-/** The profiles that the server copied from annotations. Unlike a field that the client set, they do not silence the deprecation warning. */
+/** The profiles that the server copied from annotations. Only a field that the client set silences the deprecation warning. */
 export const profilesFromAnnotations = new WeakSet<AppArmorProfile>();
 
 /** Gives each container of a new pod the AppArmor profile that its annotation names, unless the container sets or inherits that field. */

@@ -88,7 +88,7 @@ const REGISTRY = /([a-zA-Z0-9]+([-.]+[a-zA-Z0-9]+)*|\[[\da-fA-F:]+\])(:\d+)?/.so
 const PATH_SEGMENT = /[a-z0-9]+((\.|__?|-+)[a-z0-9]+)*/.source;
 const LATEST_IMAGE = new RegExp(`^(${REGISTRY}/)?${PATH_SEGMENT}(/${PATH_SEGMENT})*(:latest(@.+)?)?$`);
 
-/** Returns the default `imagePullPolicy`. An untagged or `latest` image may change, so it is always pulled, unless its name is malformed. */
+/** Returns the default `imagePullPolicy`. An untagged or `latest` image may change, so it is always pulled if its name is valid. */
 export function pullPolicyOf(image: string): 'Always' | 'IfNotPresent' {
   return image.length <= IMAGE_CHARACTERS_MAX && LATEST_IMAGE.test(image) ? 'Always' : 'IfNotPresent';
 }
