@@ -49,8 +49,8 @@ async function start(context: Context): Promise<void> {
   if (ignored.length > 0) log.warn('ignoring unsupported configuration file fields', { fields: ignored });
   const profiles = profileConfigs(config, flags['scheduler-name']).map((profile) => buildProfile(profile));
   for (const { name, args = {} } of config.profiles?.flatMap(({ pluginConfig = [] }) => pluginConfig) ?? [])
-    if (name === 'VolumeBinding' || name === 'DynamicResources')
-      log.warn('the arguments of this plugin have no effect in kubelab', { plugin: name, args });
+    if (name === 'VolumeBinding' || 'bindingTimeout' in args)
+      log.warn('some arguments of this plugin have no effect in kubelab', { plugin: name, args });
   const extenders = (config.extenders ?? []).map((extender) => new Extender(extender, log));
   const features = new FeatureGates(flags['feature-gates']);
 

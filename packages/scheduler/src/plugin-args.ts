@@ -1,5 +1,5 @@
 import type { NodeAffinity } from '@kubelab/api';
-import { errorMessage } from '@kubelab/component-base/errors';
+import { errorMessage, parseDuration } from '@kubelab/component-base';
 import { type ProfileConfig, type Shape, unknownFields } from './configuration.ts';
 import type { FilterPlugin, PreemptionSearch, ScorePlugin } from './core/framework.ts';
 import type { DefaultConstraint } from './core/topology-spread.ts';
@@ -23,6 +23,7 @@ export interface ConfiguredPlugin {
   readonly filter?: FilterPlugin;
   readonly score?: ScorePlugin;
   readonly preemption?: PreemptionSearch;
+  readonly deviceSearchMs?: number;
 }
 
 interface FitArgs {
@@ -104,7 +105,15 @@ const KINDS: Readonly<Record<string, PluginKind>> = {
     make: (preemption: PreemptionSearch) => ({ preemption: checkedSearch(preemption) }),
   },
   VolumeBinding: { shape: { bindTimeoutSeconds: 'any', shape: points } },
-  DynamicResources: { shape: { filterTimeout: 'any', bindingTimeout: 'any' } },
+  DynamicResources: {
+    shape: { filterTimeout: 'any', bindingTimeout: 'any' },
+    make: ({ filterTimeout = '0s' }: { readonly filterTimeout?: string }) => {
+      const deviceSearchMs = parseDuration(filterTimeout);
+      if (deviceSearchMs === undefined || deviceSearchMs < 0)
+        throw new Error('filterTimeout must be a duration of 0s or more');
+      return { deviceSearchMs };
+    },
+  },
 };
 
 /** Builds the plugins from `pluginConfig`, keyed by name. Throws if an argument is invalid. */

@@ -65,6 +65,7 @@ export function buildProfile(config: ProfileConfig = {}, registry: PluginRegistr
         weight: entryAt('score', plugin.name)?.weight ?? weight,
       })),
     preemption: configured.get(PREEMPTION)?.preemption,
+    deviceSearchMs: configured.get('DynamicResources')?.deviceSearchMs,
     percentageOfNodesToScore: config.percentageOfNodesToScore,
     canPreempt: entryAt('postFilter', PREEMPTION) !== undefined,
   };

@@ -177,6 +177,8 @@ export interface Profile {
   readonly scores: readonly { readonly plugin: ScorePlugin; readonly weight: number }[];
   readonly canPreempt: boolean;
   readonly preemption?: PreemptionSearch | undefined;
+  /** The time limit for choosing a pod's devices on one node (`filterTimeout`). If 0 or unset, only the number of steps is limited. */
+  readonly deviceSearchMs?: number | undefined;
   /**
    * The search for feasible nodes stops once it has found this percentage of the cluster's nodes. If 0 or unset, the percentage depends on
    * the cluster's size.

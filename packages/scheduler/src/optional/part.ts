@@ -4,6 +4,7 @@ import type {
   ClusterObjects,
   FilterPlugin,
   PreBindPlugin,
+  Profile,
   ScorePlugin,
 } from '../core/framework.ts';
 
@@ -16,6 +17,6 @@ export interface OptionalPart {
   start(
     deps: ControllerDeps,
     happened: (event: ClusterEvent) => void,
-    options: { readonly hasDeviceTaintRules?: boolean },
+    options: { readonly hasDeviceTaintRules?: boolean; readonly profiles: readonly Profile[] },
   ): { readonly objects: Partial<ClusterObjects>; readonly preBind?: PreBindPlugin };
 }

@@ -46,13 +46,13 @@ const one = (expression?: string, count = 1): DeviceClaim => ({
 const using = (name: string, claimName: string) =>
   newPod(name, { spec: { resourceClaims: [{ name: 'gpu', resourceClaimName: claimName }] } });
 
-async function start() {
+async function start(profile = buildProfile()) {
   const clock = new FakeClock();
   const client = new FakeKubeClient({ clock });
   const deps = { clock, random: seededRandom(3), log: silentLogger };
   const informers = createInformerFactory(client, deps);
   const events = { event: () => undefined };
-  const scheduler = new Scheduler({ client, informers, events, ...deps }, { profiles: [buildProfile()] });
+  const scheduler = new Scheduler({ client, informers, events, ...deps }, { profiles: [profile] });
   client.seed(Node, newNode('a'), newNode('b'));
   client.seed(DeviceClass, {
     metadata: { name: 'gpu' },
@@ -74,7 +74,7 @@ async function start() {
     client
       .find(ResourceClaim, `default/${name}`)
       ?.status?.allocation?.devices?.results?.map(({ device }) => device);
-  return { client, placed, settle, devices, stop: () => stop.abort() };
+  return { client, clock, placed, settle, devices, stop: () => stop.abort() };
 }
 
 test("a claim gets a device that matches its selectors, and its pod is bound to that device's node", async (t) => {
@@ -282,4 +282,29 @@ test('an unused claim whose devices are on a deleted node is reallocated', async
   client.seed(Pod, using('p', 'moved'));
   const node = await placed('p');
   assert.deepEqual(devices('moved'), [`${node}0`]);
+});
+
+test('a search that exceeds filterTimeout fails the scheduling attempt', async (t) => {
+  const pluginConfig = [{ name: 'DynamicResources', args: { filterTimeout: '5ms' } }];
+  const { client, clock, settle, stop } = await start(buildProfile({ pluginConfig }));
+  t.after(stop);
+  let nowMs = clock.monotonic();
+  t.mock.method(clock, 'monotonic', () => nowMs++);
+  client.seed(Node, newNode('c'));
+  client.seed(
+    ResourceSlice,
+    slice(
+      'c',
+      Array.from({ length: 20 }, (_, index) => gpu(`c${index}`, 'small', '8Gi')),
+    ),
+  );
+  client.seed(ResourceClaim, claim('many', one(undefined, 21)));
+  client.seed(Pod, using('p', 'many'));
+  const condition = await eventually('the attempt has failed', async () => {
+    await settle('p');
+    return client
+      .find(Pod, 'default/p')
+      ?.status?.conditions?.find(({ reason }) => reason === 'SchedulerError');
+  });
+  assert.match(condition.message ?? '', /node c: timed out trying to allocate devices/);
 });

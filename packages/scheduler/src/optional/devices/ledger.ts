@@ -15,7 +15,7 @@ import {
 } from '@kubelab/api';
 import type { ControllerDeps } from '@kubelab/client';
 import { assert, oncePer } from '@kubelab/component-base';
-import type { DevicePlans, PreBindPlugin } from '../../core/framework.ts';
+import type { DevicePlans, PreBindPlugin, Profile } from '../../core/framework.ts';
 import type { AnyNode } from '../../core/node-info.ts';
 import type { AnyPod } from '../../core/pod-info.ts';
 import { anyChange } from '../../shell/events.ts';
@@ -43,6 +43,7 @@ const READINESS_POLL_MS = 5_000;
 export interface LedgerDeps extends Omit<ControllerDeps, 'log'> {
   /** Whether the cluster serves DeviceTaintRules. */
   readonly hasTaintRules: boolean;
+  readonly profiles: readonly Profile[];
 }
 
 type Selectors = Pick<DeviceWorld, 'matches'>;
@@ -138,7 +139,9 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
       return 'cannot schedule extended resource claim';
     }
     const nowMs = this.#deps.clock.now();
-    const worldOf = (node: AnyNode) => this.#worldOf(node);
+    const profile = this.#deps.profiles.find(({ schedulerName }) => schedulerName === pod.spec.schedulerName);
+    const worldOf = (node: AnyNode) =>
+      this.#worldOf(node, profile?.deviceSearchMs || Number.POSITIVE_INFINITY);
     return new PodPlan({ pod, claims, resources: new Map(resources), nowMs, worldOf });
   }
 
@@ -183,7 +186,9 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
     return undefined;
   }
 
-  #worldOf(node: AnyNode): DeviceWorld {
+  #worldOf(node: AnyNode, searchMs: number): DeviceWorld {
+    const { clock } = this.#deps;
+    const deadlineMs = clock.monotonic() + searchMs;
     const selectors = this.#selectors;
     return {
       node,
@@ -193,6 +198,7 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
       deviceClass: (name) => this.#classes.get(name),
       matches: (expression, driver, device) => selectors?.matches(expression, driver, device) ?? false,
       newShareId: () => this.#deps.random.uuid(),
+      isLate: () => clock.monotonic() > deadlineMs,
     };
   }
 

@@ -15,9 +15,9 @@ import { dynamicResourcesScore } from './score.ts';
 export const devices: OptionalPart = {
   filter: { plugin: dynamicResources, before: 'PodTopologySpread' },
   score: { plugin: dynamicResourcesScore, weight: 2 },
-  start(deps, happened, { hasDeviceTaintRules = false }) {
+  start(deps, happened, { hasDeviceTaintRules = false, profiles }) {
     const changed = () => happened('Device');
-    const ledger = new DeviceLedger({ ...deps, hasTaintRules: hasDeviceTaintRules }, changed);
+    const ledger = new DeviceLedger({ ...deps, hasTaintRules: hasDeviceTaintRules, profiles }, changed);
     deps.informers.of(ResourceClaim).addHandler(anyChange(changed));
     deps.informers.of(ResourceSlice).addHandler(anyChange(changed));
     deps.informers.of(DeviceClass).addHandler(anyChange(changed));

@@ -22,9 +22,10 @@ import type { AnyClaim, AnyDeviceClass, Candidate, Capacity, DeviceWorld } from 
 const DEVICES_PER_CLAIM_MAX = 32;
 /** The search stops after this many steps, so that a hard combination of claims cannot block the scheduler. */
 const STEPS_MAX = 50_000;
+const STEPS_PER_TIME_CHECK = 100;
 const TAINT_EFFECTS = ['NoSchedule', 'NoExecute'];
 
-/** Thrown if the claim or its DeviceClass is invalid, so that no node can satisfy it. */
+/** Fails the scheduling attempt on all nodes. Thrown if the claim or its DeviceClass is invalid, or if the search times out. */
 export class AllocationError extends Error {
   override readonly name = 'AllocationError';
 }
@@ -167,6 +168,10 @@ class Search {
     if (open.chosen.length + option.count - taken > DEVICES_PER_CLAIM_MAX) return 'too-many';
     for (let index = firstIndex; index < this.#candidates.length; index++) {
       if (++this.#steps > STEPS_MAX) return 'none';
+      if (this.#steps % STEPS_PER_TIME_CHECK === 0 && this.#world.isLate?.() === true)
+        throw new AllocationError(
+          `node ${this.#world.node.metadata.name}: timed out trying to allocate devices`,
+        );
       const candidate = must(this.#candidates[index]);
       if (!this.#isFree(open, option, candidate) || !this.#isSelected(open.claim, option, candidate))
         continue;
