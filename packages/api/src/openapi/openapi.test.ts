@@ -152,3 +152,8 @@ test('no document has an empty list or map, which Go clients would drop when re-
   for (const path of Object.keys(openapiV3Index().paths)) JSON.stringify(openapiV3(path), note);
   assert.deepEqual([...new Set(empty)], []);
 });
+
+test('every OpenAPI v3 document describes APIResourceList', () => {
+  for (const [path, { components }] of documents)
+    assert.ok('io.k8s.apimachinery.pkg.apis.meta.v1.APIResourceList' in components.schemas, path);
+});
