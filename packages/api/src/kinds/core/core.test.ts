@@ -56,6 +56,7 @@ const restarts = {
 };
 const volume = { accessModes: ['ReadWriteOnce'], capacity: { storage: '1Gi' }, hostPath: { path: '/data' } };
 const claim = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
+const cloned = { spec: { ...claim, dataSource: { kind: 'PersistentVolumeClaim', name: 'a' } } };
 const newEvent = {
   eventTime: NOW,
   reportingComponent: 'c',
@@ -162,6 +163,7 @@ const VALID: [name: string, target: string, Fields, stored?: Fields][] = [
     'events',
     { ...newEvent, involvedObject: { namespace: 'other' } },
   ],
+  ['a stored claim that has only the older source field', 'persistentvolumeclaims', cloned, cloned],
   ['a limit range without a name', 'limitranges', { metadata: { name: '' }, spec: { limits: [] } }],
   ['endpoints whose invalid subsets are unchanged', 'endpoints', { subsets: [{}] }, { subsets: [{}] }],
   [

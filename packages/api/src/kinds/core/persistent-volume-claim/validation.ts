@@ -65,6 +65,10 @@ function isUnchanged(claim: PersistentVolumeClaim, old: PersistentVolumeClaim): 
       ...now,
       ...(!before.volumeName && { volumeName: before.volumeName }),
       ...(getsClass && { storageClassName: undefined }),
+      // A stored claim may name its source in only one of the two fields. Every update fills in the other.
+      ...((before.dataSource === undefined) !== (before.dataSourceRef === undefined) && {
+        [before.dataSource === undefined ? 'dataSource' : 'dataSourceRef']: undefined,
+      }),
       ...(isBound && {
         resources: {
           ...now.resources,
