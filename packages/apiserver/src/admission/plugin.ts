@@ -2,9 +2,10 @@ import { type ApiError, errors, type KubeObject, type Pod, type StatusCause } fr
 import type { ServedResource } from '@kubelab/api/server';
 import type { User } from '../core/user.ts';
 import type { Amendment } from '../registry/objects.ts';
-import type { ManagedFields } from '../registry/ownership.ts';
 import type { RequestTracer } from '../trace/request-tracer.ts';
 import { Round } from './round.ts';
+
+type ManagedFields = KubeObject['metadata']['managedFields'];
 
 /** The request attributes that are passed to admission plugins. */
 export interface Attributes {

@@ -90,7 +90,8 @@ function wantedUser(request: Headers): User | undefined {
   if (uid === undefined && groups.length === 0 && !hasExtra) return undefined;
   // The message shows the request in Go's syntax, as upstream's does.
   const list = groups.length === 0 ? '(nil)' : `{${groups.map((group) => JSON.stringify(group)).join(', ')}}`;
-  const fields = `UID:${JSON.stringify(uid ?? '')}, Groups:[]string${list}, Extra:map[string][]string${hasExtra ? JSON.stringify(extra) : '(nil)'}`;
+  const map = hasExtra ? JSON.stringify(extra) : '(nil)';
+  const fields = `UID:${JSON.stringify(uid ?? '')}, Groups:[]string${list}, Extra:map[string][]string${map}`;
   throw errors.badRequest(
     `requested &user.DefaultInfo{Name:"", ${fields}} without impersonating a user name`,
   );

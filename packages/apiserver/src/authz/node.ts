@@ -295,7 +295,7 @@ function volumeSecrets(volume: Volume): (string | undefined)[] {
 }
 
 /** Returns the Secrets, as `namespace/name`, that a kubelet needs to mount a PersistentVolume. Those of the CSI controller are left out. */
-function mountSecretsOf({ spec = {} }: PersistentVolume): string[] {
+function mountSecretsOf({ spec }: PersistentVolume): string[] {
   const { csi, azureFile, claimRef } = spec;
   const references: (
     | { readonly name?: string | undefined; readonly namespace?: string | undefined }

@@ -24,6 +24,9 @@ export interface OptionalPart<F = object> {
   guard?(context: Context<F> & { readonly lookup: Lookup; readonly authorizer: Authorizer }): AdmissionPlugin;
   /** An API group that is only served if the admission plugin from `guard` is installed. */
   readonly guardedGroup?: string;
-  /** Reports whether the volume needs a service account token with this audience. If so, the pod's kubelet may request that token. Throws an Error if an object that decides this is missing. */
+  /**
+   * Reports whether the volume needs a service account token with this audience. If so, the pod's kubelet may request that token. Throws
+   * an Error if an object that decides this is missing.
+   */
   needsToken?(volume: Volume, pod: Pod, audience: string, lookup: Lookup): Promise<boolean>;
 }

@@ -159,6 +159,24 @@ suite('admission policies', () => {
     });
   });
 
+  test('policies apply to webhook configurations, but not to policies and their bindings', async () => {
+    const everything = {
+      apiGroups: ['admissionregistration.k8s.io'],
+      apiVersions: ['*'],
+      operations: ['*'],
+      resources: ['*'],
+    };
+    const spec = {
+      matchConstraints: { resourceRules: [everything] },
+      validations: [{ expression: 'false' }],
+    };
+    await having('validating', spec, { validationActions: ['Deny'] }, async () => {
+      const body = { metadata: { name: 'hooks' } };
+      assert.equal((await api.ask(`POST ${GROUP}/validatingwebhookconfigurations`, { body })).code, 422);
+    });
+    assert.equal((await api.ask(`GET ${GROUP}/validatingadmissionpolicies/limits`)).code, 404);
+  });
+
   test('mutating policies apply configurations and JSON patches', async () => {
     const spec = {
       matchConstraints: deployments,

@@ -5,7 +5,9 @@ import { withManagedFields } from '../../registry/ownership.ts';
 import type { Attributes } from '../plugin.ts';
 
 const INVALID =
-  '.metadata.managedFields was in an invalid state after admission; this could be caused by an outdated mutating admission controller; please fix your requests: an entry is incomplete or malformed';
+  '.metadata.managedFields was in an invalid state after admission; ' +
+  'this could be caused by an outdated mutating admission controller; ' +
+  'please fix your requests: an entry is incomplete or malformed';
 
 /** Returns the object as a webhook sees it. A body of another kind, such as a Scale, has no managed fields. */
 export function wholeObject({ object, resource, owners }: Attributes): KubeObject | undefined {
