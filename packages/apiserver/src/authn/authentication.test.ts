@@ -221,12 +221,21 @@ test("a TokenRequest's metadata must match the service account in the path", asy
     (await ask({ name: 'other' })).json.message,
     /metadata.name: Invalid value: "other": must match/,
   );
+  assert.equal((await ask({ namespace: 'other' })).code, 400);
   const stale = await ask({ uid: 'old' });
   assert.equal(stale.code, 409);
   assert.match(
     stale.json.message,
     /^Operation cannot be fulfilled on TokenRequest.authentication.k8s.io "default": the UID/,
   );
+});
+
+test("a pod's token names the pod's node even if that node does not exist", async () => {
+  await api.make('/api/v1/namespaces/ns/pods', pod('placed', { nodeName: 'gone' }));
+  const bound = await newToken({ boundObjectRef: { apiVersion: 'v1', kind: 'Pod', name: 'placed' } });
+  const { extra } = (await api.ask(whoAmI, { body: {}, token: bound })).json.status.userInfo;
+  assert.deepEqual(extra['authentication.kubernetes.io/node-name'], ['gone']);
+  assert.equal(extra['authentication.kubernetes.io/node-uid'], undefined);
 });
 
 test('impersonation requires permission, and results in exactly the requested identity', async () => {

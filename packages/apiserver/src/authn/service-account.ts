@@ -20,6 +20,7 @@ export interface KubernetesClaims {
 
 export interface Named {
   readonly name: string;
+  /** Empty for the node of a pod if that node did not exist when the token was issued. */
   readonly uid: string;
 }
 
@@ -169,7 +170,7 @@ function userOf({ namespace, serviceaccount, pod, node }: KubernetesClaims, id: 
   }
   if (node !== undefined) {
     extra['authentication.kubernetes.io/node-name'] = [node.name];
-    extra['authentication.kubernetes.io/node-uid'] = [node.uid];
+    if (node.uid !== '') extra['authentication.kubernetes.io/node-uid'] = [node.uid];
   }
   return {
     name: serviceAccountUserName(namespace, serviceaccount.name),

@@ -3,7 +3,6 @@ import {
   invalid,
   type KubeObject,
   Node,
-  type ObjectMeta,
   Pod,
   type ResourceType,
   Secret,
@@ -18,7 +17,7 @@ import type { Outcome } from '../core/messages.ts';
 import type { ApiServerFlags } from '../flags.ts';
 import { bodyAs } from '../registry/body.ts';
 import type { Call } from '../registry/call.ts';
-import { attributesOf } from '../registry/create.ts';
+import { attributesOf, checkPlace } from '../registry/create.ts';
 import type { Lookup } from '../registry/lookup.ts';
 import type { Registry } from '../registry/registry.ts';
 
@@ -40,8 +39,12 @@ export async function createToken(call: Call, deps: TokenDeps): Promise<Outcome>
   const request = await bodyAs<TokenRequest & KubeObject>(call, 'TokenRequest');
   const { namespace, name } = call.info;
   const { uid: wantedUid } = request.metadata ?? {};
-  checkIdentity(call, request.metadata);
-  request.metadata = { ...request.metadata, name, namespace };
+  request.metadata = { ...request.metadata, name: request.metadata?.name || name };
+  checkPlace(call, request);
+  if (request.metadata.name !== name) {
+    const why = 'must match the service account name if specified';
+    throw errors.invalid(KIND, name, [invalid('metadata.name', request.metadata.name, why)]);
+  }
   const asked = request.spec.audiences ?? [];
   const audiences = asked.length === 0 ? [...deps.audiences] : asked;
   const spec = { ...request.spec, audiences };
@@ -71,6 +74,9 @@ export async function createToken(call: Call, deps: TokenDeps): Promise<Outcome>
   const wanted = spec.expirationSeconds;
   const secondsMax = Math.floor(deps.flags['service-account-max-token-expiration'] / 1000);
   const seconds = secondsMax > 0 ? Math.min(wanted, secondsMax) : wanted;
+  if (seconds < wanted)
+    call.warnings.add(`requested expiration of ${wanted} seconds shortened to ${seconds} seconds`);
+  spec.expirationSeconds = seconds;
   // Pod tokens get a longer lifetime, because programs that only read their token at startup would lose access after an hour.
   const isOfPod = bound.pod !== undefined && seconds === KUBELET_SECONDS;
   const isForApi = audiences.every((audience) => deps.audiences.includes(audience));
@@ -97,16 +103,6 @@ export async function createToken(call: Call, deps: TokenDeps): Promise<Outcome>
 
 const KIND = { group: 'authentication.k8s.io', kind: 'TokenRequest' };
 
-/** If the request body sets a name or namespace, it must match the service account in the path. */
-function checkIdentity({ info }: Call, metadata: Partial<ObjectMeta> | undefined): void {
-  for (const field of ['name', 'namespace'] as const) {
-    const value = metadata?.[field];
-    if (!value || value === info[field]) continue;
-    const why = `must match the service account ${field} if specified`;
-    throw errors.invalid(KIND, info.name, [invalid(`metadata.${field}`, value, why)]);
-  }
-}
-
 type BoundRef = TokenRequest['spec']['boundObjectRef'];
 
 async function boundClaims(
@@ -126,8 +122,12 @@ async function boundClaims(
           `cannot bind token for serviceaccount "${account}" to pod running with different serviceaccount name.`,
         );
       }
-      const node = pod.spec.nodeName ? lookup.get(Node, pod.spec.nodeName) : undefined;
-      return { pod: named(pod), ...(node === undefined ? {} : { node: named(node) }) };
+      const { nodeName } = pod.spec;
+      if (!nodeName) return { pod: named(pod) };
+      return {
+        pod: named(pod),
+        node: { name: nodeName, uid: lookup.get(Node, nodeName)?.metadata.uid ?? '' },
+      };
     }
     case 'v1 Secret':
       return { secret: named(await bind(lookup, Secret, key, name, ref.uid)) };
