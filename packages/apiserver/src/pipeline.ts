@@ -15,7 +15,7 @@ import type { Authenticator } from './authn/authenticator.ts';
 import type { Impersonation } from './authn/impersonation.ts';
 import { type AccessRequest, type Authorizer, accessRequestOf, forbiddenError } from './authz/authorizer.ts';
 import { NotFreshError } from './cache/freshness.ts';
-import { acceptedTypes, negotiate, type Negotiated } from './core/media-type.ts';
+import { acceptedClauses, acceptedTypes, negotiate, type Negotiated } from './core/media-type.ts';
 import type { ApiRequest, ApiResponse, BodyResponse, Outcome } from './core/messages.ts';
 import { isLongRunning, type RequestInfo, requestInfo } from './core/request-info.ts';
 import { removedVersionHint } from './core/removed-versions.ts';
@@ -331,6 +331,13 @@ function outputFor({ request, info, resource }: Call): Negotiated {
   const hasTable = info.subresource !== '' || resource.verbs.some((verb) => verb !== 'create');
   const output = negotiate(isOwnForm ? undefined : request.headers['accept'], { hasMessages, hasTable });
   if (output === undefined) throw errors.notAcceptable(acceptedTypes(hasMessages));
+  // YAML cannot be streamed. A client that also accepts another format gets JSON.
+  if (
+    output.format === 'yaml' &&
+    info.verb === 'watch' &&
+    acceptedClauses(request.headers['accept'] ?? '').every(({ type }) => type.endsWith('yaml'))
+  )
+    throw errors.notAcceptable(['application/json', 'application/json;stream=watch']);
   return output;
 }
 

@@ -155,10 +155,11 @@ test('in a Table watch, the bookmark after the initial events is a row annotated
   }
 });
 
-test('a watch that accepts only YAML gets whole objects', async () => {
+test('a watch that prefers YAML gets whole objects as JSON, and one that accepts only YAML is refused', async () => {
   await api.make(CM, { metadata: { name: 'whole' }, data: { a: 'b' } });
   const line = `GET ${CM}?watch=true&fieldSelector=metadata.name=whole`;
-  const events = await watch(line, { accept: 'application/yaml' });
+  assert.equal((await api.ask(line, { headers: { accept: 'application/yaml' } })).code, 406);
+  const events = await watch(line, { accept: 'application/yaml, application/json' });
   await eventually('one event', () => events.seen.length === 1);
   await events.stop();
   assert.deepEqual([events.objects[0].kind, events.objects[0].data], ['ConfigMap', { a: 'b' }]);
