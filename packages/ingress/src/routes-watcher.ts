@@ -1,6 +1,6 @@
 import { Ingress, IngressClass } from '@kubelab/api';
 import type { Informer, InformerFactory } from '@kubelab/client';
-import { errorMessage } from '@kubelab/component-base';
+import { contain, errorMessage } from '@kubelab/component-base';
 import { customHeadersFrom } from './core/annotations.ts';
 import { compileRoutes, isOurs, missingClassOf } from './core/compile.ts';
 import type { RouteTable } from './core/routes.ts';
@@ -35,7 +35,7 @@ export class RoutesWatcher {
     const { signal } = this.#deps;
     this.#informers.start(signal);
     await this.#informers.waitForSync(signal);
-    this.#ingressesChanged();
+    contain(this.#deps.log, 'reading Ingresses', () => this.#ingressesChanged());
   }
 
   /** The table is compiled on the first access after a change, so that a burst of changes is only compiled once. */
