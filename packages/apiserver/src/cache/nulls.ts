@@ -19,6 +19,7 @@ const PROBED = { status: { conditions: { lastProbeTime: true, lastTransitionTime
 const PLACES: Readonly<Record<string, Places>> = {
   'v1 Pod': PROBED,
   'v1 PersistentVolumeClaim': PROBED,
+  'v1 Namespace': { status: { conditions: { lastTransitionTime: true } } },
   'v1 Event': { eventTime: true, firstTimestamp: true, lastTimestamp: true },
   'events.k8s.io/v1 Event': {
     eventTime: true,
