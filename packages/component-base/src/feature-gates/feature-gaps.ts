@@ -21,8 +21,7 @@ export const FEATURE_GAPS: Readonly<Record<string, string>> = {
   CPUManagerPolicyOptions: 'The option `prefer-align-cpus-by-uncorecache` is rejected.',
   CustomCPUCFSQuotaPeriod: `The period is always 100 ms. ${CONFIG} \`cpuCFSQuotaPeriod\`.`,
   DisableCPUQuotaWithExclusiveCPUs: 'Containers with exclusive CPUs keep their CPU quota.',
-  DRASchedulerFilterTimeout:
-    'Allocation stops after 50,000 steps. The scheduler logs a warning if `filterTimeout` is set.',
+  DRASchedulerFilterTimeout: 'Allocation also stops after 50,000 steps, whatever `filterTimeout` allows.',
   EnvFiles: 'The kubelet does not read `fileKeyRef`.',
   ExternalServiceAccountTokenSigner: '`--service-account-signing-endpoint` is rejected.',
   GracefulNodeShutdownBasedOnPodPriority: `${CONFIG} \`shutdownGracePeriodByPodPriority\`.`,
