@@ -17,7 +17,7 @@ const UNOWNED_MS = 60_000;
 export class IpAddressRepair {
   readonly #objects: Objects;
   readonly #lookup: Lookup;
-  #seenVersion = -1;
+  #seenVersion = '';
   #timer: Timer | undefined;
   #isWorking = false;
   #isStopped = false;
@@ -38,7 +38,7 @@ export class IpAddressRepair {
   }
 
   #schedule(): void {
-    const { version } = this.#lookup.cache(IPAddress);
+    const version = `${this.#lookup.cache(IPAddress).version} ${this.#lookup.cache(Service).size}`;
     if (this.#isWorking || this.#isStopped || version === this.#seenVersion) return;
     this.#timer?.cancel();
     this.#seenVersion = version;
@@ -66,7 +66,7 @@ export class IpAddressRepair {
     const cache = this.#lookup.cache(IPAddress);
     const owned = new Set<string>();
     for (const service of this.#lookup.list(Service)) {
-      for (const address of service.spec?.clusterIPs ?? []) {
+      for (const address of service.spec?.clusterIPs ?? [service.spec?.clusterIP ?? '']) {
         const ip = parseIp(address);
         if (ip === undefined) continue;
         const object = ipAddressObject(service, formatIp(ip), { clock, random });

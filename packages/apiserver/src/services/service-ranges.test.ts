@@ -34,3 +34,26 @@ test('the default ServiceCIDR gets a second range when the cluster becomes dual-
   t.after(() => api.stop());
   assert.deepEqual((await api.ask(`GET ${DEFAULT_CIDR}`)).json.spec.cidrs, ['10.96.0.0/24', 'fd00::/112']);
 });
+
+test('a stored Service that has only clusterIP can be updated, and gets an IPAddress', async (t) => {
+  const api = await Harness.start();
+  t.after(() => api.stop());
+  const metadata = { name: 'old', namespace: 'default', uid: 'u', creationTimestamp: '2020-01-01T00:00:00Z' };
+  const body = {
+    kind: 'Service',
+    apiVersion: 'v1',
+    metadata,
+    spec: { clusterIP: '10.96.0.11', ports: [{ port: 80 }] },
+  };
+  const put = {
+    type: 'put',
+    key: '/registry/services/specs/default/old',
+    value: Buffer.from(`${JSON.stringify(body)}\n`),
+  } as const;
+  await api.store.txn({ compare: [], success: [put], failure: [] });
+  assert.deepEqual((await api.ask(`PUT ${SERVICES}/old`, { body })).json.spec?.clusterIPs, ['10.96.0.11']);
+  await eventually(
+    'the IPAddress exists',
+    async () => (await api.ask('GET /apis/networking.k8s.io/v1/ipaddresses/10.96.0.11')).code === 200,
+  );
+});

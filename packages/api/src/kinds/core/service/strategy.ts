@@ -13,6 +13,8 @@ export function prepareService({ spec }: Service): void {
 export function prepareServiceUpdate(service: Service, old: Service): void {
   keepAllocated(service.spec, old.spec);
   normalizeClusterIPs(service.spec, old.spec);
+  // A Service that was stored before Kubernetes 1.20 has only `clusterIP`.
+  if (old.spec.clusterIPs === undefined && needsClusterIP(service.spec)) prepareService(service);
   dropWhatTypeNoLongerHas(service.spec, old.spec);
   if (service.spec.type !== 'LoadBalancer') service.status = { ...service.status, loadBalancer: {} };
 }
