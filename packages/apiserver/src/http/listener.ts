@@ -149,13 +149,15 @@ export class RestListener {
 
   async #serve(raw: AnyRequest, response: AnyResponse): Promise<void> {
     const { pipeline, clock, log, hsts } = this.#options;
-    if (hsts !== undefined) response.setHeader('strict-transport-security', hsts.join('; '));
     const gone = new AbortController();
     response.once('close', () => gone.abort(GONE));
     response.on('error', () => gone.abort(GONE));
     const request = this.#request(raw, gone.signal);
     try {
-      await writeResponse(response, await pipeline.handle(request), { clock, signal: gone.signal });
+      let answer = await pipeline.handle(request);
+      if (hsts !== undefined)
+        answer = { ...answer, headers: { ...answer.headers, 'strict-transport-security': hsts.join('; ') } };
+      await writeResponse(response, answer, { clock, signal: gone.signal });
       // The rest of the body is discarded, because the connection could otherwise not be reused.
       if (!raw.complete) raw.resume();
     } catch (error) {

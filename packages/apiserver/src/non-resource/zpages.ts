@@ -72,8 +72,8 @@ function twoDigits(number: number): string {
 }
 
 /**
- * Builds the response, which is plain text by default. JSON or YAML is only returned if the `Accept` header explicitly names the kind and version,
- * because the JSON format may change between versions.
+ * Builds the response, which is plain text by default. JSON or YAML is only returned if the `Accept` header explicitly names the kind and
+ * version, because their format may change between versions.
  */
 function answer(
   { headers }: ApiRequest,

@@ -38,6 +38,15 @@ test("a table's rows have the whole metadata", async () => {
   );
 });
 
+test('the rows of a v1beta1 table have v1beta1 metadata', async () => {
+  const headers = { accept: 'application/json;as=Table;g=meta.k8s.io;v=v1beta1' };
+  const { json } = await api.ask(`GET ${NAMESPACES}`, { headers });
+  assert.deepEqual(
+    [json.apiVersion, json.rows[0].object.apiVersion],
+    ['meta.k8s.io/v1beta1', 'meta.k8s.io/v1beta1'],
+  );
+});
+
 test('many concurrent patches of one object all succeed', async () => {
   const patch = (_: unknown, index: number) =>
     api.ask(`PATCH ${NAMESPACES}/default`, {

@@ -5,7 +5,7 @@ import { bodyOfParts, type LargeBody } from '../core/large-body.ts';
 import type { Negotiated } from '../core/media-type.ts';
 import type { AnyBodyResponse, ApiResponse, ListMeta, Outcome } from '../core/messages.ts';
 import { body, jsonBody } from './body.ts';
-import { includeObjectOf, metadataList, partialMetadata, type Projection } from './projection.ts';
+import { includeObjectOf, metadataList, partialMetadata, type Projection, tableAs } from './projection.ts';
 import { yamlBody } from './yaml.ts';
 import { asProtobuf, protobufEntry, protobufList } from './protobuf.ts';
 import { watchEncoder } from './watch-encoder.ts';
@@ -46,7 +46,7 @@ async function respondObject(
   if (printer === undefined || output.as !== 'table') return text(code, object, projection);
   const options = { includeObject: includeObjectOf(query), nowMs: nowMs() };
   const made = tableOf({ ...resource, rules: { printer } }, [object as KubeObject], options);
-  return text(code, { ...made, apiVersion: `meta.k8s.io/${output.version}` }, projection);
+  return text(code, tableAs(made, projection), projection);
 }
 
 async function respondEntry(
@@ -150,7 +150,7 @@ function table(entries: readonly CacheEntry[], meta: ListMeta, projection: Proje
     includeObject,
     nowMs: projection.nowMs(),
   });
-  return { ...made, apiVersion: `meta.k8s.io/${projection.output.version}` };
+  return tableAs(made, projection);
 }
 
 function text(code: number, object: object, { output }: Projection): AnyBodyResponse {

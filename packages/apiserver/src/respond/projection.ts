@@ -1,7 +1,9 @@
 import { errors, type KubeObject } from '@kubelab/api';
-import type { ServedResource } from '@kubelab/api/server';
+import type { ServedResource, tableOf } from '@kubelab/api/server';
 import type { Negotiated } from '../core/media-type.ts';
 import type { ListMeta } from '../core/messages.ts';
+
+type Table = ReturnType<typeof tableOf>;
 
 export interface Projection {
   readonly output: Negotiated;
@@ -30,4 +32,15 @@ export function metadataList(objects: readonly KubeObject[], meta: ListMeta, ver
     metadata: meta,
     items: objects.map((object) => partialMetadata(object, version)),
   };
+}
+
+/** Converts a Table, and the metadata in its rows, to the requested version of `meta.k8s.io`. */
+export function tableAs(table: Table, { output, query }: Pick<Projection, 'output' | 'query'>): Table {
+  if (output.version === 'v1') return table;
+  const apiVersion = `meta.k8s.io/${output.version}`;
+  const rows =
+    includeObjectOf(query) === 'Metadata'
+      ? table.rows.map((row) => ({ ...row, object: { ...(row.object as object), apiVersion } }))
+      : table.rows;
+  return Object.assign({ ...table }, { apiVersion, rows });
 }

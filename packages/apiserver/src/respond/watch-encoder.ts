@@ -2,7 +2,7 @@ import { encodeProtobuf, protobufBody, protobufOf, protobufWatchFrame, tableOf }
 import { must } from '@kubelab/component-base';
 import type { OutEvent } from '../cache/watcher.ts';
 import type { WatchEncoder } from '../core/messages.ts';
-import { includeObjectOf, partialMetadata, type Projection } from './projection.ts';
+import { includeObjectOf, partialMetadata, type Projection, tableAs } from './projection.ts';
 import { protobufEntry, typeOf } from './protobuf.ts';
 
 /** The annotation on the bookmark that marks the end of the initial events. */
@@ -96,12 +96,15 @@ function tableProjection({ resource, query, output, nowMs }: Projection): (event
     const objects = event.type === 'BOOKMARK' ? [] : [event.entry.whole()];
     const revision = event.type === 'BOOKMARK' ? event.revision : event.entry.revision;
     const listMeta = { resourceVersion: String(revision) };
-    const table = tableOf(resource, objects, { listMeta, includeObject, nowMs: nowMs() });
+    const table = tableAs(tableOf(resource, objects, { listMeta, includeObject, nowMs: nowMs() }), {
+      output,
+      query,
+    });
     const columnDefinitions = hasColumns ? null : table.columnDefinitions;
     hasColumns = true;
     const rows =
       event.type === 'BOOKMARK' ? [bookmarkRow(event, table.columnDefinitions.length)] : table.rows;
-    return { ...table, apiVersion, columnDefinitions, rows };
+    return { ...table, columnDefinitions, rows };
   };
 }
 
