@@ -38,6 +38,10 @@ const apiService = (spec: object) => ({
   spec: { group: 'example.com', version: 'v1', groupPriorityMinimum: 1, versionPriority: 1, ...spec },
 });
 const badSelector = { handler: 'h', scheduling: { nodeSelector: { 'a b': 'c' } } };
+const device = { name: 'd', nodeAllocatableResourceMappings: { cpu: { capacityKey: 'cores' } } };
+const mapped = {
+  spec: { driver: 'd', pool: { name: 'p', resourceSliceCount: 1 }, nodeName: 'n', devices: [device] },
+};
 
 type Row = readonly [what: string, place: Place, wanted: RegExp, object: object, old?: object];
 const VALID = /^$/;
@@ -63,6 +67,7 @@ const ROWS: readonly Row[] = [
   ['a system priority class has a fixed value', ['scheduling.k8s.io', 'priorityclasses'], /must be 2000001000$/, { metadata: { name: 'system-node-critical' }, value: 1 }],
   ['an IPv6 endpoint is in canonical form', SLICES, /canonical form/, { addressType: 'IPv6', endpoints: [{ addresses: ['FD00::1'] }] }],
   ['each label of a domain is short', SLICES, /no more than 63/, { addressType: 'FQDN', endpoints: [{ addresses: [`${'a'.repeat(64)}.io`] }] }],
+  ['a mapping refers to a capacity of its device', ['resource.k8s.io', 'resourceslices'], /\[cpu\]\.capacityKey: Not found: "cores"$/, mapped],
   ['an APIService keeps the version in its name', SERVICES, /^metadata\.name: /, apiService({ version: 'v2' }), apiService({})],
   ['an APIService has a valid port', SERVICES, /^spec\.service\.port: /, apiService({ service: { namespace: 'n', name: 's', port: 70_000 } })],
 ];

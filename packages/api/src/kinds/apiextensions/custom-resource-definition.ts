@@ -5,7 +5,5 @@ import type { KindRules } from '../../kind-rules.ts';
 export const customResourceDefinitionRules: KindRules<CustomResourceDefinition> = {
   acceptsAnyFinalizer: true,
   allowsUnconditionalUpdate: false,
-  // A write to the status can change the metadata, but does not take ownership of it.
-  resetFields: { status: ['spec', 'metadata'] },
   desiredState: ({ spec }) => spec,
 };

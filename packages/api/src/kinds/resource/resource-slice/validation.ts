@@ -1,8 +1,10 @@
 /** Validates ResourceSlices, in which drivers publish their devices. */
 import {
   type FieldError,
+  fieldNotFound,
   forbidden,
   invalid,
+  ratcheted,
   required,
   tooMany,
   validateEach,
@@ -183,6 +185,24 @@ function* validateDevice(device: Device, path: string): Errors {
     key: ({ counterSet }) => counterSet,
   });
   yield* check.validateBindingConditions(device, path);
+  yield* ratcheted(validateMappings(device, `${path}.nodeAllocatableResourceMappings`));
+}
+
+function* validateMappings(
+  { nodeAllocatableResourceMappings = {}, capacity = {} }: Device,
+  path: string,
+): Errors {
+  for (const [name, mapping] of Object.entries(nodeAllocatableResourceMappings)) {
+    const { allocationMultiplier: multiplier = '1', capacityKey: key } = mapping;
+    const at = `${path}[${name}]`;
+    if (name.includes('/') && !name.includes('kubernetes.io/'))
+      yield invalid(at, name, 'must be a node allocatable resource name');
+    if (parseQuantity(multiplier).nanos <= 0n)
+      yield invalid(`${at}.allocationMultiplier`, multiplier, 'must be positive');
+    if (key === '') yield invalid(`${at}.capacityKey`, key, 'capacityKey must not be an empty string');
+    else if (key !== undefined && !Object.hasOwn(capacity, key))
+      yield fieldNotFound(`${at}.capacityKey`, key);
+  }
 }
 
 function countOf({ bools, ints, strings, versions }: DeviceAttribute): number {
