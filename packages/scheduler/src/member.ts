@@ -85,6 +85,7 @@ async function start(context: Context): Promise<void> {
       backoffMaxMs: msOf(config.podMaxBackoffSeconds),
       isGangScheduling: features.enabled('GangScheduling'),
       hasDeviceTaintRules: features.enabled('DRADeviceTaintRules'),
+      hasExtendedDevices: features.enabled('DRAExtendedResource'),
     },
   );
   informers.start(signal);

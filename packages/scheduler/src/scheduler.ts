@@ -83,6 +83,8 @@ export interface SchedulerOptions {
   readonly isGangScheduling?: boolean;
   /** Whether taints from DeviceTaintRules apply to devices, in addition to the taints that drivers set. */
   readonly hasDeviceTaintRules?: boolean;
+  /** Whether DRA drivers can provide extended resources. Default: true. */
+  readonly hasExtendedDevices?: boolean;
 }
 
 const BACKOFF_FIRST_MS = 1_000;

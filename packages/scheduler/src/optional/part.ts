@@ -17,6 +17,10 @@ export interface OptionalPart {
   start(
     deps: ControllerDeps,
     happened: (event: ClusterEvent) => void,
-    options: { readonly hasDeviceTaintRules?: boolean; readonly profiles: readonly Profile[] },
+    options: {
+      readonly hasDeviceTaintRules?: boolean;
+      readonly hasExtendedDevices?: boolean;
+      readonly profiles: readonly Profile[];
+    },
   ): { readonly objects: Partial<ClusterObjects>; readonly preBind?: PreBindPlugin };
 }

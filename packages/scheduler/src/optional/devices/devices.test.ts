@@ -14,7 +14,7 @@ import { FakeKubeClient, startInformers } from '@kubelab/client/testing';
 import { seededRandom, silentLogger } from '@kubelab/component-base';
 import { eventually, FakeClock } from '@kubelab/component-base/testing';
 import { buildProfile } from '../../profile.ts';
-import { Scheduler } from '../../scheduler.ts';
+import { Scheduler, type SchedulerOptions } from '../../scheduler.ts';
 import { newNode, newPod } from '../../testing/fixtures.ts';
 
 const DRIVER = 'gpu.example.com';
@@ -46,13 +46,16 @@ const one = (expression?: string, count = 1): DeviceClaim => ({
 const using = (name: string, claimName: string) =>
   newPod(name, { spec: { resourceClaims: [{ name: 'gpu', resourceClaimName: claimName }] } });
 
-async function start(profile = buildProfile()) {
+async function start(options: Partial<SchedulerOptions> = {}) {
   const clock = new FakeClock();
   const client = new FakeKubeClient({ clock });
   const deps = { clock, random: seededRandom(3), log: silentLogger };
   const informers = createInformerFactory(client, deps);
   const events = { event: () => undefined };
-  const scheduler = new Scheduler({ client, informers, events, ...deps }, { profiles: [profile] });
+  const scheduler = new Scheduler(
+    { client, informers, events, ...deps },
+    { profiles: [buildProfile()], ...options },
+  );
   client.seed(Node, newNode('a'), newNode('b'));
   client.seed(DeviceClass, {
     metadata: { name: 'gpu' },
@@ -286,7 +289,7 @@ test('an unused claim whose devices are on a deleted node is reallocated', async
 
 test('a search that exceeds filterTimeout fails the scheduling attempt', async (t) => {
   const pluginConfig = [{ name: 'DynamicResources', args: { filterTimeout: '5ms' } }];
-  const { client, clock, settle, stop } = await start(buildProfile({ pluginConfig }));
+  const { client, clock, settle, stop } = await start({ profiles: [buildProfile({ pluginConfig })] });
   t.after(stop);
   let nowMs = clock.monotonic();
   t.mock.method(clock, 'monotonic', () => nowMs++);
@@ -307,4 +310,15 @@ test('a search that exceeds filterTimeout fails the scheduling attempt', async (
       ?.status?.conditions?.find(({ reason }) => reason === 'SchedulerError');
   });
   assert.match(condition.message ?? '', /node c: timed out trying to allocate devices/);
+});
+
+test('without the DRAExtendedResource feature, a DeviceClass provides no extended resource', async (t) => {
+  const { client, settle, stop } = await start({ hasExtendedDevices: false });
+  t.after(stop);
+  client.seed(Pod, newPod('p', { requests: { 'deviceclass.resource.kubernetes.io/gpu': '1' } }));
+  assert.equal(await settle('p'), undefined);
+  assert.match(
+    client.find(Pod, 'default/p')?.status?.conditions?.[0]?.message ?? '',
+    /2 Insufficient deviceclass/,
+  );
 });

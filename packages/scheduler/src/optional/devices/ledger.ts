@@ -43,6 +43,7 @@ const READINESS_POLL_MS = 5_000;
 export interface LedgerDeps extends Omit<ControllerDeps, 'log'> {
   /** Whether the cluster serves DeviceTaintRules. */
   readonly hasTaintRules: boolean;
+  readonly hasExtendedDevices: boolean;
   readonly profiles: readonly Profile[];
 }
 
@@ -115,7 +116,9 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
   }
 
   #classFor(resource: string): AnyDeviceClass | undefined {
-    return resource.includes('/') ? classForResource(resource, this.#classes.list()) : undefined;
+    return this.#deps.hasExtendedDevices && resource.includes('/')
+      ? classForResource(resource, this.#classes.list())
+      : undefined;
   }
 
   #makePlan(pod: AnyPod): PodPlan | string | undefined {

@@ -15,9 +15,12 @@ import { dynamicResourcesScore } from './score.ts';
 export const devices: OptionalPart = {
   filter: { plugin: dynamicResources, before: 'PodTopologySpread' },
   score: { plugin: dynamicResourcesScore, weight: 2 },
-  start(deps, happened, { hasDeviceTaintRules = false, profiles }) {
+  start(deps, happened, { hasDeviceTaintRules = false, hasExtendedDevices = true, profiles }) {
     const changed = () => happened('Device');
-    const ledger = new DeviceLedger({ ...deps, hasTaintRules: hasDeviceTaintRules, profiles }, changed);
+    const ledger = new DeviceLedger(
+      { ...deps, hasTaintRules: hasDeviceTaintRules, hasExtendedDevices, profiles },
+      changed,
+    );
     deps.informers.of(ResourceClaim).addHandler(anyChange(changed));
     deps.informers.of(ResourceSlice).addHandler(anyChange(changed));
     deps.informers.of(DeviceClass).addHandler(anyChange(changed));
