@@ -5,13 +5,13 @@ import type {
   DownwardAPIVolumeFile,
   EphemeralContainer,
   HTTPGetAction,
-  ObjectMeta,
   PodSpec,
   PodTemplateSpec,
   Probe,
   Volume,
   VolumeProjection,
 } from '../../../generated/types.ts';
+import type { NewMeta } from '../../../meta.ts';
 import { defaultClaimSpec } from '../claim-spec.ts';
 import { canonicalizeRequirements, canonicalizeResources } from '../resources.ts';
 import { defaultDriverSources } from '../volume-sources.ts';
@@ -52,7 +52,7 @@ const INIT_CONTAINER_ANNOTATIONS = ['alpha', 'beta'].flatMap((stage) =>
 );
 
 /** Removes the annotations that declared init containers before the field existed, so that no old kubelet acts on them. */
-export function dropInitContainerAnnotations(metadata: Partial<ObjectMeta> | undefined): void {
+export function dropInitContainerAnnotations(metadata: NewMeta | undefined): void {
   if (metadata?.annotations === undefined) return;
   for (const key of INIT_CONTAINER_ANNOTATIONS) Reflect.deleteProperty(metadata.annotations, key);
   if (Object.keys(metadata.annotations).length === 0) delete metadata.annotations;
