@@ -42,7 +42,7 @@ export function buildProfile(config: ProfileConfig = {}, registry: PluginRegistr
         throw new Error(`unknown scheduler plugin "${name}"`);
     }
   }
-  /** Returns the entry that enables the plugin, `{}` if it is on by default, or undefined if it is off. An extension point overrides `multiPoint`. */
+  /** Returns the plugin's settings, or undefined if it is disabled. An extension point overrides `multiPoint`. */
   const entryAt = (point: ExtensionPoint, name: string) => {
     for (const set of [config.plugins?.[point], config.plugins?.multiPoint]) {
       const entry = set?.enabled?.find((each) => each.name === name);

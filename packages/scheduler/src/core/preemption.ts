@@ -84,7 +84,7 @@ function candidatesWanted(nodeCount: number, search: PreemptionSearch = {}): num
   return Math.max(share, minCandidateNodesAbsolute);
 }
 
-/** Reports whether preempted pods are still terminating on the pod's nominated node, and the pod can use that node once they are deleted. */
+/** Reports whether preempted pods are still terminating on the pod's nominated node, and their deletion can still help. */
 function waitsForVictims({ pod, priority }: PodInfo, { cluster, diagnosis }: PreemptionInput): boolean {
   const node = cluster.nodes.find(({ name }) => name === pod.status?.nominatedNodeName);
   if (node === undefined || isHopeless(node, diagnosis)) return false;
