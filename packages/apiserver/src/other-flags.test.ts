@@ -26,6 +26,6 @@ test('flags that have an effect are not listed as unsupported', () => {
 
 test('the error for a rejected flag gives its reason and the accepted value', () => {
   assert.throws(() => parse(['--request-timeout=5m']), /request timeout .*accepted value: 1m0s/);
-  assert.throws(() => parse(['--min-request-timeout=5']), /duration of watches/);
+  assert.throws(() => parse(['--goaway-chance=0.01']), /rebalance clients/);
   assert.throws(() => parse(['--emulated-version=1.30']), /cannot emulate another version/);
 });

@@ -27,7 +27,7 @@ before(async () => {
     },
   });
   await eventually('dogs are served', async () => (await api.ask(`GET ${DOGS}`)).code === 200);
-  await api.make(DOGS, { metadata: { name: 'rex' } });
+  await api.make(DOGS, { apiVersion: 'pets.io/v1', kind: 'Dog', metadata: { name: 'rex' } });
 });
 after(() => api.stop());
 

@@ -14,7 +14,7 @@ import {
   successStatus,
 } from '@kubelab/api';
 import { checkDeletionOptions } from '@kubelab/api/server';
-import { rfc3339 } from '@kubelab/component-base';
+import { attempt, rfc3339 } from '@kubelab/component-base';
 import { Admission } from '../admission/plugin.ts';
 import type { Outcome } from '../core/messages.ts';
 import { podOf } from '../kubelet/locate.ts';
@@ -34,8 +34,7 @@ const VIOLATION = "Cannot evict pod as it would violate the pod's disruption bud
 /** Handles POST pods/x/eviction: deletes the pod if its PodDisruptionBudgets allow it. */
 export async function evictPod(call: Call, registry: Registry, lookup: Lookup): Promise<Outcome> {
   const eviction = await bodyAs<Eviction & KubeObject>(call, 'Eviction');
-  if (eviction.apiVersion && !VERSIONS.includes(eviction.apiVersion))
-    throw errors.badRequest(`no kind "Eviction" is registered for version "${eviction.apiVersion}"`);
+  checkVersion(await call.request.body());
   const { namespace, name } = call.info;
   eviction.metadata = { ...eviction.metadata, namespace };
   if (eviction.metadata.name && eviction.metadata.name !== name) {
@@ -68,6 +67,13 @@ export async function evictPod(call: Call, registry: Registry, lookup: Lookup): 
     throw error;
   }
   return { kind: 'object', code: 201, object: successStatus(undefined, 201) };
+}
+
+/** Rejects an unknown version of the policy group. The decoded object no longer has the version that the client sent. */
+function checkVersion(body: Uint8Array): void {
+  const version = String(attempt(() => (JSON.parse(Buffer.from(body).toString()) as Eviction).apiVersion));
+  if (version.startsWith('policy/') && !VERSIONS.includes(version))
+    throw errors.badRequest(`no kind "Eviction" is registered for version "${version}"`);
 }
 
 async function deletePod(
