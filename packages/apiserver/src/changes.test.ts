@@ -27,7 +27,7 @@ const REFUSED: [string, unknown, number, RegExp][] = [
     /name of the object \(b\) does not match the name on the URL \(a\)/,
   ],
   ['no metadata', { metadata: null }, 400, /undeterminable: name must be provided/],
-  ['another uid', { metadata: { uid: 'b' } }, 409, /UID in precondition: b/],
+  ['another uid', { metadata: { uid: 'b' } }, 422, /metadata.uid: .*field is immutable/],
   ['another kind', { kind: 'Secret' }, 422, /converting \(Secret\) to \(ConfigMap\)/],
   ['an unknown version', { apiVersion: 'v2' }, 422, /no kind "ConfigMap" is registered for version "v2"/],
   [
