@@ -12,7 +12,14 @@ const CHANGED_SINCE: readonly (readonly [reason: string, pattern: RegExp])[] = [
     '1.36 does not let a status write own the metadata of a ResourceClaim or a custom resource',
     /^(ResourceClaim|Widget|Blob) (\.managedFields.*f:metadata|verdict: 200 ≠ 409.*\.metadata)/s,
   ],
-  ['1.36 rejects a ResourceSlice with both devices and counters', /^ResourceSlice verdict: 422.*only one of `sharedCounters`/],
+  [
+    '1.36 rejects a ResourceSlice with both devices and counters',
+    /^ResourceSlice verdict: 422.*only one of `sharedCounters`/,
+  ],
+  [
+    "1.36 lets all of a suspended Job's template metadata change",
+    /^Job verdict: 200 ≠ 422.*spec\.template: .*field is immutable/s,
+  ],
   ['1.36 omits an empty list of devices', /^ResourceSlice \.managedFields.*f:devices/],
 ];
 

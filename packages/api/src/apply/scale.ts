@@ -4,16 +4,18 @@ import type { KubeObject } from '../meta.ts';
 import type { ServedResource } from '../scheme.ts';
 import { difference, type FieldSet, fromFieldsV1, intersection, isEmpty } from './field-set.ts';
 import { isSameOwner, type Owner, readOwners, writeOwners } from './managed-fields.ts';
-import { fieldsOf } from './ownership.ts';
 
 type Entries = readonly ManagedFieldsEntry[] | undefined;
 
 const IN_SCALE = fromFieldsV1({ 'f:spec': { 'f:replicas': {} } });
 
-function replicasOf({ rules, schema }: ServedResource): FieldSet {
+/** Returns the set that has only the path of the replica count. */
+function replicasOf({ rules }: ServedResource): FieldSet {
   const object = { spec: {} } as KubeObject & { spec: object };
   rules.scale?.write(object, 1);
-  return fieldsOf(schema, object);
+  const asFields = (value: unknown): object =>
+    Object.fromEntries(Object.entries(value as object).map(([name, item]) => [`f:${name}`, asFields(item)]));
+  return fromFieldsV1(asFields(object));
 }
 
 const owns = ({ fields }: Owner, field: FieldSet) => !isEmpty(intersection(fields, field));

@@ -123,7 +123,8 @@ function mediaType(contentType: string | undefined): string {
 function typeMetaOf(value: unknown): { apiVersion: string; kind: string } {
   const meta = (typeof value === 'object' && value !== null ? value : {}) as Record<string, unknown>;
   const text = (field: unknown): string => (typeof field === 'string' ? field : '');
-  return { apiVersion: text(meta['apiVersion']), kind: text(meta['kind']) };
+  // Go clients may write the core group's version as `/v1`.
+  return { apiVersion: text(meta['apiVersion']).replace(/^\//, ''), kind: text(meta['kind']) };
 }
 
 /** Unlike the body of a built-in kind, that of a custom resource must state its kind. A wrong kind is a validation error. */

@@ -37,7 +37,7 @@ export interface Patch {
   readonly value: unknown;
   /** The text of the body, for messages. */
   readonly text: string;
-  /** One message per duplicate field in the body, and per unknown field of a JSON patch's operations, such as `duplicate field "spec.replicas"`. */
+  /** Messages about duplicate fields, and about unknown fields of JSON patch operations, such as `duplicate field "spec.replicas"`. */
   readonly duplicates: readonly string[];
 }
 

@@ -19,7 +19,8 @@ export const STRICT_ERRORS_MAX = 100;
 
 /**
  * Decodes a value according to the named definition. Throws DecodeError if a field has the wrong type. With `keepsZeros`, zero values such
- * as `false` and `[]` are preserved, although Go would omit them. With `keepsNulls`, a custom resource keeps the nulls that its schema does not allow.
+ * as `false` and `[]` are preserved, although Go would omit them. With `keepsNulls`, a custom resource keeps the nulls
+ * that its schema does not allow.
  */
 export function conform(
   definitionName: string,

@@ -54,6 +54,8 @@ export function prepareForUpdate(
   keepIdentity(object, old);
   if (areReleased(rules) && rules.prepareForUpdate !== undefined)
     return rules.prepareForUpdate(object, old, subresource);
+  // The rules of a kind may increment the generation themselves, for a change that they discard.
+  setOrDelete(object.metadata, 'generation', old.metadata.generation);
   if (subresource === undefined) {
     if (rt.hasStatus) setOrDelete(object, 'status', old.status);
     rules.prepareForUpdate?.(object, old);
@@ -91,7 +93,7 @@ function keepToStatus(rules: KindRules, object: WithStatus, old: KubeObject): vo
 function nextGeneration(rules: KindRules, object: KubeObject, old: KubeObject): number | undefined {
   const { generation } = old.metadata;
   const isSame = semanticEqual(rules.desiredState?.(object), rules.desiredState?.(old));
-  return isSame ? generation : (generation ?? 0) + 1;
+  return isSame ? object.metadata.generation : (generation ?? 0) + 1;
 }
 
 function setOrDelete<T extends object, K extends keyof T>(target: T, key: K, value: T[K] | undefined): void {

@@ -1,7 +1,7 @@
 /** Writes whose result depends on how Kubernetes decodes an object into Go types. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { ConfigMap } from '@kubelab/api';
+import { ConfigMap, type KubeObject } from '@kubelab/api';
 import { eventually } from '@kubelab/component-base/testing';
 import { Harness } from '../testing/harness.ts';
 import { SAMPLES } from '../testing/samples.ts';
@@ -19,7 +19,7 @@ after(() => api.stop());
 const apply = (path: string, manager: string, body: object) =>
   api.ask(`PATCH ${path}?fieldManager=${manager}`, { type: 'application/apply-patch+yaml', body });
 const patch = (path: string, body: object, type = MERGE) => api.ask(`PATCH ${path}`, { type, body });
-const managersOf = ({ metadata }) =>
+const managersOf = ({ metadata }: KubeObject) =>
   metadata.managedFields?.map(({ manager, subresource = '' }) => `${manager}/${subresource}`).sort();
 
 function deployment(name: string, container = {}, spec = {}) {

@@ -69,7 +69,7 @@ export function ownersAfterUpdate(
   return trackUpdate(resource, live, object, tracking).metadata.managedFields;
 }
 
-/** Whether etcd rejected a write for its size. The object may still fit without its managed fields, so the write is repeated without them. */
+/** Whether etcd rejected a write for its size. The object may still fit without its managed fields. */
 export function isTooLarge(error: unknown): boolean {
   return error instanceof StoreError && /request is too large|larger than max/.test(error.message);
 }

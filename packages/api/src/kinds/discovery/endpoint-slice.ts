@@ -73,6 +73,8 @@ function dropTopology(slice: EndpointSlice, old?: EndpointSlice): void {
   const endpoints = slice.endpoints ?? [];
   if (endpoints.every(({ deprecatedTopology }) => deprecatedTopology === undefined)) return;
   if (old !== undefined && semanticEqual(endpoints, old.endpoints)) return;
+  // Upstream compares the slices before it drops the field.
+  if (old !== undefined) slice.metadata.generation = (old.metadata.generation ?? 0) + 1;
   const known = new Set(old?.endpoints?.map(({ deprecatedTopology }) => deprecatedTopology?.[HOST_NAME]));
   slice.endpoints = endpoints.map(({ deprecatedTopology, ...endpoint }) => {
     const host = deprecatedTopology?.[HOST_NAME];
