@@ -35,11 +35,15 @@ export function openapiRoutes(
         if (known !== undefined && headers['if-none-match'] === known.etag)
           return answer(304, known.etag, NOTHING);
         if (isZipped && known?.zipped !== undefined) return answer(200, known.etag, known.zipped, ZIPPED);
-        const state = documents.state();
-        const document = must(
-          await written(served, (all) => writeOpenapiV2(form, all, state.documents)),
-          'a document',
-        );
+        let state = documents.state();
+        const write = async () =>
+          must(await written(served, (all) => writeOpenapiV2(form, all, state.documents)), 'a document');
+        let document = await write();
+        // The first build is slow, so an aggregated server may have been added meanwhile. The second reuses its pieces.
+        if (!documents.isCurrent(state)) {
+          state = documents.state();
+          document = await write();
+        }
         const isSame = known !== undefined && documents.isCurrent(state);
         const etag = isSame ? known.etag : `"${await digest(document)}"`;
         if (headers['if-none-match'] === etag) return answer(304, etag, NOTHING);
