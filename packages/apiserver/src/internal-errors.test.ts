@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ConfigMap } from '@kubelab/api';
+import { ConfigMap, Service } from '@kubelab/api';
 import { AssertionError } from '@kubelab/component-base';
 import { takeInternalErrors } from '@kubelab/component-base/testing';
+import { served } from './registry/lookup.ts';
 import { Harness } from './testing/harness.ts';
+import { MemoryStore } from './testing/memory-store.ts';
 
 const CM = '/api/v1/namespaces/default/configmaps';
 
@@ -42,4 +44,17 @@ test('A3 an index, a selector or a listener that throws does not stop the cache 
   assert.deepEqual([broken.ended, healthy.ended, healthy.take().length], ['stopped', undefined, 1]);
   for (const part of [/PART-selector/, /PART-index/, /PART-listener/])
     assert.notEqual(takeInternalErrors(part).length, 0);
+});
+
+test('A3 the server starts even if another program has stored a Service without a spec', async (t) => {
+  const store = new MemoryStore();
+  const value = Buffer.from(
+    '{"kind":"Service","apiVersion":"v1","metadata":{"name":"a","namespace":"default"}}',
+  );
+  const key = `${served(Service).storagePrefix}/default/a`;
+  await store.txn({ compare: [], success: [{ type: 'put', key, value }], failure: [] });
+  const api = await Harness.start({ store });
+  t.after(() => api.stop());
+  await api.make(CM, { metadata: { name: 'a' } });
+  assert.notEqual(takeInternalErrors(/claimsOf/).length, 0);
 });

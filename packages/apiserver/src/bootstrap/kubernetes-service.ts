@@ -8,7 +8,7 @@ import {
   Service,
   SERVICE_NAME_LABEL,
 } from '@kubelab/api';
-import { type Clock, errorMessage, type Logger, rfc3339, type Timer } from '@kubelab/component-base';
+import { type Clock, logFailure, type Logger, rfc3339, type Timer } from '@kubelab/component-base';
 import { ipFamilyOf, splitList } from '@kubelab/component-base/ip';
 import { ownInterfaces } from '@kubelab/component-base/own-network';
 import { hasEnvelope } from '../cache/upstream-values.ts';
@@ -107,9 +107,7 @@ export class MasterService {
       }
     } catch (error) {
       pauseMs = RETRY_MS;
-      this.#options.log.warn('failed to reconcile the kubernetes Service', {
-        err: errorMessage(error),
-      });
+      logFailure(this.#options.log, 'failed to reconcile the kubernetes Service', error);
     }
     if (!this.#isRunning) return;
     this.#timer = this.#options.clock.setTimer(pauseMs, () => void this.#reconcileForever());

@@ -85,10 +85,10 @@ export class GrpcListener {
   }
 
   #watch(stream: KubeWatchStream): Promise<void> {
-    const { pipeline, clock } = this.#options;
+    const { pipeline, clock, log } = this.#options;
     const requestFor = (path: string, query: URLSearchParams, signal: AbortSignal): ApiRequest =>
       this.#request(stream, { method: 'GET', path, query, contentType: '', body: new Uint8Array(), signal });
-    return new WatchStreamServer({ stream, pipeline, clock, requestFor }).serve();
+    return new WatchStreamServer({ stream, pipeline, clock, log, requestFor }).serve();
   }
 
   #request(

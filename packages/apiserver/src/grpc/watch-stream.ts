@@ -1,5 +1,5 @@
 import { errors } from '@kubelab/api';
-import type { Clock } from '@kubelab/component-base';
+import { type Clock, errorMessage, logFailure, type Logger } from '@kubelab/component-base';
 import { EMPTY_BYTES, type KubeWatchStream } from '@kubelab/rpc';
 import type { WatchRequest } from '@kubelab/rpc/kube-api';
 import type { ApiRequest, WatchResponse } from '../core/messages.ts';
@@ -14,6 +14,7 @@ interface Deps {
   readonly stream: KubeWatchStream;
   readonly pipeline: Pipeline;
   readonly clock: Clock;
+  readonly log: Logger;
   readonly requestFor: (path: string, query: URLSearchParams, signal: AbortSignal) => ApiRequest;
 }
 
@@ -55,10 +56,15 @@ export class WatchStreamServer {
   async #run(start: { id: number; path: string; query: string }, signal: AbortSignal): Promise<void> {
     const query = new URLSearchParams(start.query);
     query.set('watch', 'true');
-    const response = await this.#deps.pipeline.handle(this.#deps.requestFor(start.path, query, signal));
     let last: Uint8Array = EMPTY_BYTES;
-    if (response.kind === 'watch') await this.#pump(start.id, response, signal);
-    else if (response.kind === 'body') last = wholeBody(response.body);
+    try {
+      const response = await this.#deps.pipeline.handle(this.#deps.requestFor(start.path, query, signal));
+      if (response.kind === 'watch') await this.#pump(start.id, response, signal);
+      else if (response.kind === 'body') last = wholeBody(response.body);
+    } catch (error) {
+      logFailure(this.#deps.log, 'the watch was interrupted', error, { path: start.path });
+      last = errorBody(errors.internalError(errorMessage(error))).body;
+    }
     this.#open.delete(start.id);
     this.#deps.stream.write({ id: start.id, type: 'CLOSED', object: last });
   }

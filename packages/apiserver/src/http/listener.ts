@@ -10,7 +10,7 @@ import type { AddressInfo } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
 import { type ApiError, errors } from '@kubelab/api';
-import type { Clock, Logger } from '@kubelab/component-base';
+import { type Clock, logFailure, type Logger } from '@kubelab/component-base';
 import { HEADER_BYTES_MAX, IDLE_CONNECTION, rejectMalformedRequest } from '@kubelab/component-base/http';
 import { valuesIn } from '../core/header-values.ts';
 import type { ApiRequest, Peer } from '../core/messages.ts';
@@ -161,7 +161,8 @@ export class RestListener {
       // The rest of the body is discarded, because the connection could otherwise not be reused.
       if (!raw.complete) raw.resume();
     } catch (error) {
-      if (!gone.signal.aborted) log.warn('the response was interrupted', { err: error, path: request.path });
+      if (!gone.signal.aborted)
+        logFailure(log, 'the response was interrupted', error, { path: request.path });
       response.destroy();
     }
   }

@@ -1,4 +1,5 @@
 import { Service } from '@kubelab/api';
+import { contain } from '@kubelab/component-base';
 import { served } from '../registry/lookup.ts';
 import type { Objects } from '../registry/objects.ts';
 import { prefixEnd, type Store } from '../store/store.ts';
@@ -20,7 +21,8 @@ export async function repairClaims(store: Store, objects: Objects): Promise<void
   for (const entry of objects.of(resource).list()) {
     const service = entry.object as Service;
     const unchanged = { key: `${resource.storagePrefix}/${entry.key}`, modRevision: entry.revision };
-    for (const key of claimsOf(service.spec)) {
+    for (const key of contain(objects.log, 'repairing allocations', () => [...claimsOf(service.spec)]) ??
+      []) {
       if (unowned.delete(key)) continue;
       const put = { type: 'put', key, value: claimValue(service) } as const;
       await store.txn({ compare: [unchanged, { key, modRevision: 0 }], success: [put], failure: [] });
