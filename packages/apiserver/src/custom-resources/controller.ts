@@ -80,7 +80,8 @@ export class CustomResources {
       const groups = new Set<string>();
       for (const entry of entries) {
         const known = this.#seen.get(entry.name);
-        if (known?.entry !== entry) groups.add(this.#note(entry));
+        if (known?.entry !== entry)
+          contain(this.#deps.objects.log, 'serving a custom resource', () => groups.add(this.#note(entry)));
       }
       if (this.#seen.size > entries.length) {
         const names = new Set(entries.map(({ name }) => name));
@@ -107,7 +108,7 @@ export class CustomResources {
     const include = (set: Set<string>, isIn: boolean): unknown => (isIn ? set.add(name) : set.delete(name));
     include(this.#conflicted, conditionOf(crd, 'NamesAccepted')?.status !== 'True');
     include(this.#terminating, crd.metadata.deletionTimestamp !== undefined);
-    contain(this.#deps.objects.log, 'serving a custom resource', () => this.#show(entry));
+    this.#show(entry);
     return crd.spec.group;
   }
 
