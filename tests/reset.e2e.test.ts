@@ -9,7 +9,7 @@ import { eventually } from '@kubelab/component-base/testing';
 import { KubeConfig, type KubernetesObject, makeInformer } from '@kubernetes/client-node';
 import { type Damage, OF_MEMBERS, OF_OBJECTS, OF_THE_API } from './support/damage.ts';
 import { ROOT, TestLab } from './support/lab.ts';
-import { APPS, CORE, DEFINITIONS, definitionOf, SavedLab, TABS, WAIT_MS } from './support/saved-lab.ts';
+import { APPS, CORE, definitionOf, DEFINITIONS, SavedLab, TAB, TABS, WAIT_MS } from './support/saved-lab.ts';
 import { longTest, prerequisite, test } from './support/story.ts';
 
 const DAMAGE = { ...OF_OBJECTS, ...OF_THE_API, ...OF_MEMBERS } satisfies Record<string, Damage>;
@@ -119,7 +119,7 @@ suite('saves and resets', { timeout: 900_000 }, () => {
     for (const field of ['first', 'second']) {
       const { spec } = definitionOf('Tab', { properties: { [field]: { type: 'string' } } });
       await lab.ask('PATCH', `${DEFINITIONS}/tabs.stable.example.com`, { spec });
-      const tab = { metadata: { name: 'tried' }, spec: { first: 'a', second: 'a' } };
+      const tab = { ...TAB, metadata: { name: 'tried' }, spec: { first: 'a', second: 'a' } };
       const pruned = async () => (await lab.ask<typeof tab>('POST', `${TABS}?dryRun=All`, tab)).spec;
       await eventually(
         `only ${field} is kept`,

@@ -8,7 +8,16 @@ import { join } from 'node:path';
 import { after, before, suite, test, type TestContext } from 'node:test';
 import { eventually } from '@kubelab/component-base/testing';
 import { execute, must, ROOT } from './support/lab.ts';
-import { CORE, DEFINITIONS, definitionOf, SavedLab, TABS, templateOf, WAIT_MS } from './support/saved-lab.ts';
+import {
+  CORE,
+  definitionOf,
+  DEFINITIONS,
+  SavedLab,
+  TAB,
+  TABS,
+  templateOf,
+  WAIT_MS,
+} from './support/saved-lab.ts';
 
 /** The commit whose code defines version 1 of the save format. */
 const RELEASED = 'bf6499fe';
@@ -244,7 +253,7 @@ suite('a reset loses nothing', { timeout: 900_000, skip: process.platform !== 'l
     await lab.ok(['save', 'operator']);
     await runPod('rival', 'node-1');
     await lab.ask('PATCH', `${LEASES}/leader`, { spec: { holderIdentity: 'rival_2' } });
-    await lab.ask('POST', TABS, { metadata: { name: 'held', finalizers: ['example.com/op'] } });
+    await lab.ask('POST', TABS, { ...TAB, metadata: { name: 'held', finalizers: ['example.com/op'] } });
     const columns = 'jsonpath={.type} {.object.metadata.deletionTimestamp}{"\\n"}';
     const cache = join(lab.home, 'kube-cache');
     const watch = spawn(

@@ -13,6 +13,7 @@ export const WAIT_MS = 120_000;
 export const CORE = '/api/v1/namespaces/shop';
 export const APPS = '/apis/apps/v1/namespaces/shop';
 export const TABS = '/apis/stable.example.com/v1/namespaces/shop/tabs';
+export const TAB = { apiVersion: 'stable.example.com/v1', kind: 'Tab' };
 export const DEFINITIONS = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
 
 const OF_MEMBERS = /^leases\/kube-|^endpoint(slice)?s\/default\/kubernetes$|^pods\/kube-system\//;
@@ -127,8 +128,12 @@ export class SavedLab extends TestLab {
     const once = { template: templateOf('once', { restartPolicy: 'Never' }) };
     await this.ask('POST', '/apis/batch/v1/namespaces/shop/jobs', { metadata: { name: 'once' }, spec: once });
     await eventually('the definition is served', () => this.list(TABS).catch(() => undefined), WAIT_MS);
-    const { metadata } = await this.ask('POST', TABS, { metadata: { name: 'nightly' }, spec: { hour: 3 } });
-    const owner = { apiVersion: 'stable.example.com/v1', kind: 'Tab', name: 'nightly', uid: metadata.uid };
+    const { metadata } = await this.ask('POST', TABS, {
+      ...TAB,
+      metadata: { name: 'nightly' },
+      spec: { hour: 3 },
+    });
+    const owner = { ...TAB, name: 'nightly', uid: metadata.uid };
     await this.ask('POST', `${CORE}/configmaps`, { metadata: { name: 'of-tab', ownerReferences: [owner] } });
     await this.ask('POST', `${CORE}/pods`, { metadata: { name: 'alone' }, spec: templateOf('alone').spec });
     const nowhere = templateOf('waits', { nodeSelector: { size: 'large' } }).spec;
