@@ -107,8 +107,8 @@ const KINDS: Readonly<Record<string, PluginKind>> = {
   VolumeBinding: { shape: { bindTimeoutSeconds: 'any', shape: points } },
   DynamicResources: {
     shape: { filterTimeout: 'any', bindingTimeout: 'any' },
-    make: ({ filterTimeout = '0s' }: { readonly filterTimeout?: string }) => {
-      const deviceSearchMs = parseDuration(filterTimeout);
+    make: ({ filterTimeout }: { readonly filterTimeout?: string | null }) => {
+      const deviceSearchMs = parseDuration(filterTimeout ?? '0s');
       if (deviceSearchMs === undefined || deviceSearchMs < 0)
         throw new Error('filterTimeout must be a duration of 0s or more');
       return { deviceSearchMs };
