@@ -170,6 +170,7 @@ test('a CRD stored as v1beta1 is served with its schema, subresources, columns a
   const version = { name: 'v1', served: true, storage: true };
   const spec = {
     ...kept,
+    preserveUnknownFields: false,
     version: 'v1',
     versions: [version],
     validation: schema,

@@ -89,7 +89,7 @@ function fromOldDefinition(object: KubeObject): KubeObject {
   ];
   const versions = listed.map((version) => ({
     ...version,
-    schema: version['schema'] ?? spec['validation'],
+    schema: schemaOf(version['schema'] ?? spec['validation'], spec['preserveUnknownFields'] !== false),
     subresources: version['subresources'] ?? spec['subresources'],
     selectableFields: version['selectableFields'] ?? spec['selectableFields'],
     additionalPrinterColumns: (version.additionalPrinterColumns ?? spec.additionalPrinterColumns)?.map(
@@ -103,4 +103,11 @@ function fromOldDefinition(object: KubeObject): KubeObject {
     apiVersion: 'apiextensions.k8s.io/v1',
     spec: { ...spec, versions, conversion },
   });
+}
+
+/** A v1beta1 CRD keeps unknown fields by default. In v1, its schema has to say so. */
+function schemaOf(validation: unknown, preserves: boolean): unknown {
+  const { openAPIV3Schema } = (validation ?? {}) as { readonly openAPIV3Schema?: Fields };
+  if (!preserves || openAPIV3Schema === undefined) return validation;
+  return { openAPIV3Schema: { ...openAPIV3Schema, 'x-kubernetes-preserve-unknown-fields': true } };
 }
