@@ -297,6 +297,26 @@ suite('custom resources', () => {
     assert.deepEqual(found, { type: 'object', 'x-kubernetes-group-version-kind': [kind] });
   });
 
+  test('a custom kind does not replace the built-in OpenAPI definition of the same name', async () => {
+    const versions = [
+      { name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object' } } },
+    ];
+    const spec = {
+      group: 'core.api.k8s.io',
+      scope: 'Cluster',
+      names: { plural: 'twins', kind: 'Pod' },
+      versions,
+    };
+    const annotations = { 'api-approved.kubernetes.io': 'unapproved' };
+    await api.make(CRDS, { metadata: { name: 'twins.core.api.k8s.io', annotations }, spec });
+    await eventually(async () => {
+      const { definitions } = (await api.ask('GET /openapi/v2')).json;
+      return (
+        definitions['io.k8s.api.core.v1.Pod_v2'] && definitions['io.k8s.api.core.v1.Pod'].properties.spec
+      );
+    });
+  });
+
   test("an invalid CRD is rejected with upstream's field errors", async () => {
     const at = 'spec.validation.openAPIV3Schema';
     const withSpec = (spec: object) => ({

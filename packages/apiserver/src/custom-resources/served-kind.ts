@@ -200,6 +200,8 @@ function keepMetadata(object: WithStatus, old: KubeObject): void {
   if (object.status === undefined) delete object.status;
 }
 
+const BUILT_IN_IDS = /^io\.k8s\.(api|apimachinery|apiextensions-apiserver|kube-aggregator)\./;
+
 function defineKind(
   definitions: Map<string, () => Definition>,
   name: string,
@@ -209,7 +211,9 @@ function defineKind(
   selectable: Json,
 ): void {
   const prefix = `${gvk.group.split('.').toReversed().join('.')}.${gvk.version}`;
-  const id = `${prefix}.${gvk.kind}`;
+  // The suffix keeps a custom kind from replacing a built-in type of the same name in OpenAPI documents.
+  const suffix = BUILT_IN_IDS.test(prefix) ? '_v2' : '';
+  const id = `${prefix}.${gvk.kind}${suffix}`;
   definitions.set(name, () => ({
     ...objectDefinition(definitions, name, schema, true),
     id,
@@ -220,7 +224,7 @@ function defineKind(
   definitions.set(`${name}List`, () => ({
     ...EMPTY,
     name: `${name}List`,
-    id: `${prefix}.${listKind}`,
+    id: `${prefix}.${listKind}${suffix}`,
     gvk: { ...gvk, kind: listKind },
     openapi: () => ({
       schema: openapiList(id, gvk, { plural, listKind }, selectable),
