@@ -123,6 +123,8 @@ async function serveMetrics(
     clock,
     log,
     readyChecks: { 'sched-handler-sync': isSynced, shutdown: () => !context.signal.aborted },
+    // A released name of the first check.
+    unlistedChecks: { 'informer-sync': isSynced },
     metrics: async () => metricsText([features.metrics]) + (await registry.metrics()),
   });
   onStop(stopServing);

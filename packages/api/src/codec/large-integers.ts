@@ -12,6 +12,7 @@ export function exactInteger(value: bigint): number | bigint {
   if (String(rounded) === String(value) || BigInt.asIntN(64, value) !== value) return rounded;
   // Without this method, `JSON.stringify` throws for a bigint. It is only added once there is such a value.
   if (!('toJSON' in BigInt.prototype))
+    // oxlint-disable-next-line no-extend-native -- objects are serialized in many places, and this is the hook that JSON provides
     Object.defineProperty(BigInt.prototype, 'toJSON', {
       value: bigintToJson,
       configurable: true,

@@ -54,6 +54,8 @@ export interface ServingOptions extends ReviewClients {
   readonly checks?: Readonly<Record<string, () => boolean>>;
   /** Named checks of `/readyz` alone. */
   readonly readyChecks?: Readonly<Record<string, () => boolean>>;
+  /** Checks that are only served under their own path, such as `/healthz/NAME`. */
+  readonly unlistedChecks?: Readonly<Record<string, () => boolean>>;
   /** Returns the component's metrics in the Prometheus text format. The server adds the standard process metrics. */
   metrics(): string | Promise<string>;
 }
@@ -148,7 +150,11 @@ async function answer(
   try {
     const url = new URL(request.url ?? '/', 'https://component');
     if (HEALTH.some((path) => url.pathname === path || url.pathname.startsWith(`${path}/`))) {
-      const checks = { ...options.checks, ...(url.pathname.startsWith('/readyz') && options.readyChecks) };
+      const checks = {
+        ...options.checks,
+        ...(url.pathname.startsWith('/readyz') && options.readyChecks),
+        ...(!HEALTH.includes(url.pathname) && options.unlistedChecks),
+      };
       const { code, text } = runHealthChecks(checks, url, slis);
       return send(code, text);
     }

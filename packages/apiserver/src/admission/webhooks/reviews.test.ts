@@ -89,7 +89,8 @@ suite('webhook requests and responses', () => {
       assert.match(json.metadata.name, /^web-\w{5}$/);
       const { name, object } = hooks.seen[0]?.request ?? {};
       assert.equal(name, undefined);
-      assert.deepEqual(object?.metadata, { generateName: 'web-', namespace: 'shop' });
+      const { managedFields: _, ...metadata } = object?.metadata ?? {};
+      assert.deepEqual(metadata, { generateName: 'web-', namespace: 'shop' });
     });
     await having('validating', [webhook('v')], allow, async () => {
       const { json } = await create({ generateName: 'web-' });
