@@ -346,7 +346,9 @@ test('aggregated discovery, group lists, OpenAPI, version and health are served'
   assert.equal((await api.ask('GET /readyz', { as: null })).text, 'ok');
   assert.equal((await api.ask('GET /nothing')).code, 404);
   assert.match((await api.ask('GET /metrics')).text, /apiserver_request_total\{verb="GET"/);
-  assert.ok((await api.ask('GET /openid/v1/jwks')).text.includes('"kid"'));
+  const keys = await api.ask('GET /openid/v1/jwks');
+  assert.ok(keys.text.includes('"kid"'));
+  assert.equal(keys.headers['cache-control'], 'public, max-age=3600');
 });
 
 test('JSON, including errors, is indented for curl, wget and browsers, and on request', async () => {

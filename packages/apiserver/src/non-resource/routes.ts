@@ -6,7 +6,7 @@ import { dumpLevels, dumpQueues, dumpRequests } from '../flow-control/dump.ts';
 import type { FlowController } from '../flow-control/flow-controller.ts';
 import type { RequestMetrics } from '../metrics.ts';
 import type { Storage } from '../registry/create-storage.ts';
-import { jsonBody, textBody } from '../respond/body.ts';
+import { jsonBody, textBody, withHeaders } from '../respond/body.ts';
 import { discoveryRoutes } from './discovery.ts';
 import type { NonResourceRoute } from './handler.ts';
 import { healthChecks, type ServerState } from './health-checks.ts';
@@ -81,11 +81,13 @@ function issuerRoutes(
   issuer: string,
   jwksUri: () => string,
 ): NonResourceRoute[] {
+  const cacheable = (document: object, contentType = 'application/json') =>
+    withHeaders(jsonBody(200, document, { contentType }), { 'cache-control': 'public, max-age=3600' });
   return [
     {
       path: '/.well-known/openid-configuration',
       handle: () =>
-        jsonBody(200, {
+        cacheable({
           issuer,
           jwks_uri: jwksUri(),
           response_types_supported: ['id_token'],
@@ -95,7 +97,7 @@ function issuerRoutes(
     },
     {
       path: '/openid/v1/jwks',
-      handle: async () => jsonBody(200, await tokens.jwks(), { contentType: 'application/jwk-set+json' }),
+      handle: async () => cacheable(await tokens.jwks(), 'application/jwk-set+json'),
     },
   ];
 }
