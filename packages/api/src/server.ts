@@ -32,7 +32,7 @@ export * from './steps/validate.ts';
 export * from './steps/delete.ts';
 export * from './steps/table.ts';
 export * from './apply/index.ts';
-export { atomicPaths } from './apply/shape.ts';
+export { ATOMIC, atomicPaths } from './apply/shape.ts';
 export { cronError } from './kinds/batch/cron-job.ts';
 export { validateBinding } from './kinds/core/binding.ts';
 export { nodePortRangeError, takenNodePortError } from './kinds/core/service/ports.ts';

@@ -9,13 +9,20 @@
  *
  * Upstream: `sigs.k8s.io/structured-merge-diff` and `k8s.io/apimachinery/pkg/util/managedfields`.
  */
-import { isDeepStrictEqual } from 'node:util';
 import { type Decoded, typed } from '../codec/index.ts';
 import { type ApiError, errors } from '../errors.ts';
 import { required } from '../field-errors.ts';
 import type { ManagedFieldsEntry, ObjectMeta } from '../generated/types.ts';
 import type { KubeObject } from '../meta.ts';
-import { asSerialized, complete, conform, DecodeError, isObject, keepStoredZeros } from '../schema/index.ts';
+import {
+  asSerialized,
+  complete,
+  conform,
+  DecodeError,
+  isObject,
+  isSameJson,
+  keepStoredZeros,
+} from '../schema/index.ts';
 import type { ServedResource } from '../scheme.ts';
 import { conflictError } from './conflicts.ts';
 import { difference, emptySet, type FieldSet, intersection, pathsOf, union } from './field-set.ts';
@@ -81,7 +88,7 @@ export function applyServerSide(
   const { changed, removed } = changesBetween(resource, before, after, subresource);
   if (!options.force && live !== undefined)
     refuseConflicts(others, difference(changed, appliedByClient(resource, before as KubeObject, manager)));
-  const now: Owner = { ...me, time: isDeepStrictEqual(before, after) ? mine?.time : options.nowText, fields };
+  const now: Owner = { ...me, time: isSameJson(before, after) ? mine?.time : options.nowText, fields };
   const left = others.map((owner) => ({
     ...owner,
     fields: difference(owner.fields, union(changed, removed)),
@@ -144,7 +151,12 @@ function changesOfUpdate(
   updated: KubeObject,
   subresource: string,
 ): Comparison {
-  return changesBetween(resource, serialized(resource, live), serialized(resource, updated), subresource);
+  // Most updates change only one of the metadata, the spec and the status.
+  const before: Record<string, unknown> = { ...live };
+  const after: Record<string, unknown> = { ...updated };
+  for (const name of ['spec', 'status'])
+    if (isSameJson(before[name], after[name])) before[name] = after[name] = undefined;
+  return changesBetween(resource, serialized(resource, before), serialized(resource, after), subresource);
 }
 
 function changesBetween(

@@ -13,7 +13,7 @@ import {
 } from './shape.ts';
 
 /**
- * Merges the applied object into the live object and returns a new object. Applied values replace live values, and associative lists are
+ * Merges the applied object into the live object and returns a new object, which shares values with both. Applied values replace live values, and associative lists are
  * merged element by element.
  */
 export function mergeApplied<T extends object>(definitionName: string, live: object, applied: T): T {
@@ -25,7 +25,7 @@ function mergeAt(place: Place, live: unknown, applied: unknown): unknown {
   // A null does not replace a list or map that has contents.
   if (applied === null && old !== undefined && old.size > 0) return live;
   const parts = partsOf(place, applied);
-  if (parts === undefined || old === undefined) return structuredClone(applied);
+  if (parts === undefined || old === undefined) return applied;
   const merged = new Map([...old].map(([element, part]) => [element, part.value]));
   for (const [element, part] of parts) {
     const was = old.get(element);

@@ -1,6 +1,5 @@
 /** Finds the fields that an object sets, and those that differ between two objects. */
-import { isDeepStrictEqual } from 'node:util';
-import { isObject, isZero, type Place, serializedField } from '../schema/index.ts';
+import { isObject, isSameJson, isSet, isZero, type Place } from '../schema/index.ts';
 import { childOf, dropEmpty, emptySet, type FieldSet, inOrder } from './field-set.ts';
 import { declaredFields, definitionAt, isGranular, type Part, partsOf } from './shape.ts';
 
@@ -66,7 +65,7 @@ function compareAt(place: Place, before: unknown, after: unknown, found: Compari
     const was = old.get(element);
     // The places differ if the element has duplicates in only one of the lists.
     if (was?.place !== part.place) addWhole(part, childOf(found.changed, element));
-    else if (!isDeepStrictEqual(was.value, part.value)) {
+    else if (!isSameJson(was.value, part.value)) {
       const below = { changed: childOf(found.changed, element), removed: childOf(found.removed, element) };
       compareAt(part.place, was.value, part.value, below);
     }
@@ -110,9 +109,8 @@ export function fieldsV1OfObject(
 function fieldsV1Of(place: Place, value: unknown, isPresent: boolean): FieldsV1 | undefined {
   if (typeof value !== 'object' || value === null) return undefined;
   const json: FieldsV1 = isPresent ? {} : { '.': {} };
-  const definition = definitionAt(place);
-  const declared = definition?.zeros === undefined ? undefined : declaredFields(place);
-  if (definition === undefined || declared === undefined || !isObject(value)) {
+  const declared = definitionAt(place)?.zeros === undefined ? undefined : declaredFields(place);
+  if (declared === undefined || !isObject(value)) {
     const parts = partsOf(place, value);
     if (parts === undefined || parts.size === 0) return parts && {};
     for (const element of inOrder(parts.keys())) {
@@ -123,8 +121,8 @@ function fieldsV1Of(place: Place, value: unknown, isPresent: boolean): FieldsV1 
   }
   let isEmpty = true;
   for (const [name, { element, place: field, zero }] of declared) {
-    if (value[name] === undefined && (isPresent || zero === undefined)) continue;
-    const item = serializedField(definition, name, value[name]);
+    const given = value[name];
+    const item = given !== undefined && isSet(field, given) ? given : isPresent ? undefined : zero;
     if (item === undefined) continue;
     const isInEmpty = isPresent && zero !== undefined;
     const fields = fieldsV1Of(field, item, isInEmpty);

@@ -16,7 +16,7 @@ export interface Part {
 }
 
 /** The place of a value that is owned as a whole. */
-const ATOMIC: Field = {
+export const ATOMIC: Field = {
   type: 'json',
   ref: undefined,
   items: undefined,
@@ -79,13 +79,14 @@ const declaredBy = oncePer(({ fields, zeros }: Definition): ReadonlyMap<string, 
 
 function partsOfList(place: Field, value: readonly unknown[]): Parts {
   const parts: Parts = new Map();
-  for (const [element, items] of Map.groupBy(value, (item) => elementOf(place, item))) {
+  for (const item of value) {
+    const element = elementOf(place, item);
+    const earlier = parts.get(element);
     // Elements with the same keys are owned together, as one atomic value.
-    const part =
-      items.length === 1
-        ? { value: items[0], place: place.items ?? ATOMIC }
-        : { value: items, place: ATOMIC };
-    parts.set(element, { ...part, isDeclared: false });
+    if (earlier === undefined)
+      parts.set(element, { value: item, place: must(place.items), isDeclared: false });
+    else if (earlier.place === ATOMIC) (earlier.value as unknown[]).push(item);
+    else parts.set(element, { value: [earlier.value, item], place: ATOMIC, isDeclared: false });
   }
   return parts;
 }

@@ -13,5 +13,5 @@ export {
   type Place,
   removeDefinition,
 } from './table.ts';
-export { copyJson, isObject } from './values.ts';
-export { asSerialized, isZero, keepStoredZeros, serializedField } from './zero-values.ts';
+export { copyJson, isObject, isSameJson } from './values.ts';
+export { asSerialized, isSet, isZero, keepStoredZeros } from './zero-values.ts';

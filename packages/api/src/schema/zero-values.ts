@@ -2,16 +2,14 @@
  * Upstream works on Go structs, and kubelab on JSON. The two differ in their zero values: a struct has some fields even when nobody set
  * them, such as a container's `resources: {}`, and lacks others that are set to an empty value.
  */
-import { isDeepStrictEqual } from 'node:util';
+import { must } from '@kubelab/component-base';
 import { isOmitted } from './conform.ts';
-import { type Definition, definitionOf, type Place } from './table.ts';
-import { copyJson, isObject } from './values.ts';
+import { definitionOf, type Field, type Place } from './table.ts';
+import { copyJson, isObject, isSameJson } from './values.ts';
 
-/** Returns the value that Go serializes for a field: `value`, the field's zero value, or undefined if the field is omitted. */
-export function serializedField(definition: Definition, name: string, value: unknown): unknown {
-  const field = definition.fields.get(name);
-  const isUnset = value === undefined || value === null || (field !== undefined && isOmitted(field, value));
-  return isUnset ? definition.zeros?.get(name) : value;
+/** Whether Go serializes the value. Otherwise it writes the field's zero value, or omits the field. */
+export function isSet(field: Field, value: unknown): boolean {
+  return value !== undefined && value !== null && !isOmitted(field, value);
 }
 
 /** Returns the value with exactly the fields that Go would serialize. A custom resource stays as it is, because it is JSON upstream too. */
@@ -26,17 +24,18 @@ export function asSerialized(place: Place, value: unknown): unknown {
   const definition = place.ref === undefined ? undefined : definitionOf(place.ref);
   if (definition?.zeros === undefined || !isObject(value)) return value;
   const copy: Record<string, unknown> = {};
-  for (const name of new Set([...Object.keys(value), ...definition.zeros.keys()])) {
-    const field = definition.fields.get(name);
-    const item = serializedField(definition, name, value[name]);
-    if (field !== undefined && item !== undefined) copy[name] = asSerialized(field, item);
+  for (const name in value) {
+    const [field, item] = [definition.fields.get(name), value[name]];
+    if (field !== undefined && isSet(field, item)) copy[name] = asSerialized(field, item);
   }
+  for (const [name, zero] of definition.zeros)
+    copy[name] ??= zero === null ? null : asSerialized(must(definition.fields.get(name)), zero);
   return copy;
 }
 
 /** Whether Go serializes `value` in the same way as the zero value of its field. */
 export function isZero(place: Place, value: unknown, zero: unknown): boolean {
-  return isDeepStrictEqual(asSerialized(place, value), asSerialized(place, zero));
+  return isSameJson(asSerialized(place, value), asSerialized(place, zero));
 }
 
 /**

@@ -8,6 +8,7 @@ import {
   type KubeObject,
 } from '@kubelab/api';
 import {
+  ATOMIC,
   addDefinition,
   compareVersions,
   type Definition,
@@ -239,24 +240,13 @@ const EMPTY = {
   gvk: undefined,
   mapType: undefined,
 };
-const SCALAR: Field = {
-  type: 'json',
-  ref: undefined,
-  items: undefined,
-  zeroIsValue: true,
-  listType: undefined,
-  listMapKeys: [],
-  mapType: undefined,
-  mergeKey: undefined,
-  patchStrategies: [],
-};
 
 /**
  * The field type for a value without a schema. Server-side apply tracks the owner of each object field in such a value, and treats lists as
  * atomic.
  */
 const ANY: Field = {
-  ...SCALAR,
+  ...ATOMIC,
   type: 'map',
   get items(): Field {
     return ANY;
@@ -277,8 +267,8 @@ function objectDefinition(
     fields.set(key, fieldOf(definitions, `${name}.${key}`, property));
   }
   if (isResource) {
-    fields.set('apiVersion', { ...SCALAR, type: 'string' }).set('kind', { ...SCALAR, type: 'string' });
-    fields.set('metadata', { ...SCALAR, type: 'object', ref: 'ObjectMeta' });
+    fields.set('apiVersion', { ...ATOMIC, type: 'string' }).set('kind', { ...ATOMIC, type: 'string' });
+    fields.set('metadata', { ...ATOMIC, type: 'object', ref: 'ObjectMeta' });
   }
   const rest = preservesUnknown(schema) ? ANY : undefined;
   return { ...EMPTY, name, id: name, fields, mapType: mapTypeOf(schema), rest };
@@ -291,9 +281,9 @@ function fieldOf(definitions: Map<string, () => Definition>, name: string, schem
   if (schema.type === 'array') {
     const items = itemsOf(schema);
     return {
-      ...SCALAR,
+      ...ATOMIC,
       type: 'array',
-      items: items === undefined ? SCALAR : fieldOf(definitions, `${name}[]`, items),
+      items: items === undefined ? ATOMIC : fieldOf(definitions, `${name}[]`, items),
       listType: schema['x-kubernetes-list-type'] as Field['listType'],
       listMapKeys: schema['x-kubernetes-list-map-keys'] ?? [],
       keyDefaults: Object.fromEntries(
@@ -303,17 +293,17 @@ function fieldOf(definitions: Map<string, () => Definition>, name: string, schem
       ),
     };
   }
-  if (schema.type !== 'object' && !preservesUnknown(schema)) return SCALAR;
+  if (schema.type !== 'object' && !preservesUnknown(schema)) return ATOMIC;
   const values = valuesOf(schema);
   const mapType = mapTypeOf(schema);
   if (values !== undefined)
-    return { ...SCALAR, type: 'map', items: fieldOf(definitions, `${name}{}`, values), mapType };
+    return { ...ATOMIC, type: 'map', items: fieldOf(definitions, `${name}{}`, values), mapType };
   // If the schema has no properties, the value is treated as a map.
   if (schema.properties === undefined && !isEmbedded(schema))
-    return preservesUnknown(schema) ? { ...SCALAR, type: 'map', items: ANY, mapType } : SCALAR;
+    return preservesUnknown(schema) ? { ...ATOMIC, type: 'map', items: ANY, mapType } : ATOMIC;
   const make = (): Definition => objectDefinition(definitions, name, schema, isEmbedded(schema));
   addDefinition(name, make);
   // Record the definition, so that it is removed together with the kind's other definitions.
   definitions.set(name, make);
-  return { ...SCALAR, type: 'object', ref: name, mapType };
+  return { ...ATOMIC, type: 'object', ref: name, mapType };
 }

@@ -32,19 +32,23 @@ export function disabledFields(
 /** Removes the fields from `object`, except for those of a feature that the stored object already uses. */
 export function dropFields(fields: readonly GatedField[], object: object, old: object | undefined): void {
   for (const { path, gate } of fields) {
-    const parents = parentsOf(object, path);
-    if (parents.length === 0) continue;
-    if (fields.some((other) => other.gate === gate && parentsOf(old, other.path).length > 0)) continue;
-    // oxlint-disable-next-line typescript/no-dynamic-delete -- the field's name comes from the schema
-    for (const parent of parents) delete parent[path.at(-1) ?? ''];
+    if (!visit(object, path)) continue;
+    if (!fields.some((other) => other.gate === gate && visit(old, other.path))) visit(object, path, true);
   }
 }
 
-/** Returns the objects in which the last segment of the path is set. */
-function parentsOf(value: unknown, path: readonly string[], depth = 0): Record<string, unknown>[] {
+/** Reports whether any field that matches the path is set. With `removes`, those fields are also removed. */
+function visit(value: unknown, path: readonly string[], removes = false, depth = 0): boolean {
   const segment = path[depth];
-  if (segment === undefined || typeof value !== 'object' || value === null) return [];
-  if (segment === '*') return Object.values(value).flatMap((item) => parentsOf(item, path, depth + 1));
-  if (!isObject(value) || value[segment] === undefined) return [];
-  return depth === path.length - 1 ? [value] : parentsOf(value[segment], path, depth + 1);
+  if (segment === undefined || typeof value !== 'object' || value === null) return false;
+  if (segment === '*') {
+    let isFound = false;
+    for (const item of Object.values(value)) isFound = visit(item, path, removes, depth + 1) || isFound;
+    return isFound;
+  }
+  if (!isObject(value) || value[segment] === undefined) return false;
+  if (depth < path.length - 1) return visit(value[segment], path, removes, depth + 1);
+  // oxlint-disable-next-line typescript/no-dynamic-delete -- the field's name comes from the schema
+  if (removes) delete value[segment];
+  return true;
 }
