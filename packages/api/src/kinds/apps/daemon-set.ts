@@ -1,4 +1,4 @@
-import { invalid, required } from '../../field-errors.ts';
+import { invalid, ratcheted, required } from '../../field-errors.ts';
 import type { DaemonSet } from '../../generated/types.ts';
 import { semanticEqual } from '../../helpers/semantic-equal.ts';
 import type { KindRules } from '../../kind-rules.ts';
@@ -83,9 +83,14 @@ function defaultDaemonSet(set: DaemonSet): void {
 
 const TEMPLATE_GENERATION = 'deprecated.daemonset.template.generation';
 
+const isInteger = (text = '0'): boolean => /^[+-]?\d+$/.test(text);
+
 /** Tracks the template generation in an annotation. A client may set the initial value; after that, only the server changes it. */
 function countTemplate(set: DaemonSet, old?: DaemonSet): void {
   const text = (old ?? set).metadata.annotations?.[TEMPLATE_GENERATION] ?? '';
+  const sent = set.metadata.annotations?.[TEMPLATE_GENERATION];
+  // Keep a newly sent value that is not an integer, so that validation rejects it.
+  if (!isInteger(sent) && sent !== old?.metadata.annotations?.[TEMPLATE_GENERATION]) return;
   const count = /^[1-9]\d{0,14}$/.test(text) ? Number(text) : 1;
   const isChanged = old !== undefined && !semanticEqual(set.spec.template, old.spec.template);
   set.metadata.annotations = {
@@ -94,7 +99,12 @@ function countTemplate(set: DaemonSet, old?: DaemonSet): void {
   };
 }
 
-function* validateDaemonSet({ spec }: DaemonSet, old?: DaemonSet): Errors {
+function* validateDaemonSet({ metadata, spec }: DaemonSet, old?: DaemonSet): Errors {
+  const generation = metadata.annotations?.[TEMPLATE_GENERATION];
+  if (!isInteger(generation))
+    yield* ratcheted([
+      invalid(`metadata.annotations[${TEMPLATE_GENERATION}]`, generation, 'must be an integer'),
+    ]);
   yield* validateWorkloadSelector(spec.selector, 'daemonset', 'spec.selector');
   yield* validateLongRunningTemplate(
     spec.template,
