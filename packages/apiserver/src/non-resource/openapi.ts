@@ -9,6 +9,7 @@ import type { BodyResponse } from '../core/messages.ts';
 import type { Served } from '../custom-resources/served.ts';
 import { body, jsonBody, withHeaders } from '../respond/body.ts';
 import type { NonResourceRoute } from './handler.ts';
+import { versionDocument } from './version.ts';
 
 const IMMUTABLE_SECONDS = 31_536_000;
 
@@ -58,12 +59,13 @@ export function openapiRoutes(
       handle: async (request, info) => {
         const { openapiV3Hash, openapiV3Index, writeOpenapiV3 } = await import('@kubelab/api/server');
         if (info.path === '/openapi/v3') {
-          const index = jsonBody(200, withRemoteDocuments(openapiV3Index(served.all), aggregator));
+          const index = jsonBody(200, withOtherDocuments(openapiV3Index(served.all), aggregator));
           const etag = `"${await digest(index.body)}"`;
           const isKnown = request.headers['if-none-match'] === etag;
           return withHeaders(isKnown ? { ...index, code: 304, body: NOTHING } : index, { etag });
         }
         const path = info.path.slice('/openapi/v3/'.length);
+        if (path === 'version') return jsonBody(200, versionDocument());
         const converted = aggregator.convertedDocument(path);
         if (converted !== undefined) return body(200, 'application/json', Buffer.from(converted));
         let hash = openapiV3Hash(path, served.all);
@@ -185,10 +187,11 @@ async function joined(parts: readonly Buffer[]): Promise<Buffer> {
   return all;
 }
 
-/** Adds the documents of aggregated servers to the index. Requests for them are forwarded. */
-function withRemoteDocuments(index: OpenapiIndex, { remote }: Aggregator): OpenapiIndex {
+/** Adds the documents of `/version` and of aggregated servers to the index. Requests for the latter are forwarded. */
+function withOtherDocuments(index: OpenapiIndex, { remote }: Aggregator): OpenapiIndex {
   const added = remote.flatMap(({ group, version, openapi }) =>
     openapi === undefined ? [] : [[`apis/${group}/${version}`, { serverRelativeURL: openapi }] as const],
   );
-  return { paths: { ...index.paths, ...Object.fromEntries(added) } };
+  const version = { serverRelativeURL: '/openapi/v3/version' };
+  return { paths: { ...index.paths, ...Object.fromEntries(added), version } };
 }

@@ -15,6 +15,21 @@ export const VERSION = {
   platform: `${process.platform}/${process.arch === 'x64' ? 'amd64' : process.arch}`,
 } as const;
 
+/** The OpenAPI v3 document that describes `/version`. */
+export function versionDocument(): object {
+  const name = 'io.k8s.apimachinery.pkg.version.Info';
+  const required = Object.keys(VERSION);
+  const properties = Object.fromEntries(required.map((key) => [key, { type: 'string', default: '' }]));
+  const content = { 'application/json': { schema: { $ref: `#/components/schemas/${name}` } } };
+  const responses = { 200: { description: 'OK', content }, 401: { description: 'Unauthorized' } };
+  return {
+    openapi: '3.0.0',
+    info: { title: 'Kubernetes', version: VERSION.gitVersion },
+    paths: { '/version/': { get: { tags: ['version'], operationId: 'getCodeVersion', responses } } },
+    components: { schemas: { [name]: { type: 'object', required, properties } } },
+  };
+}
+
 export function versionRoute(): NonResourceRoute {
   return {
     path: '/version',

@@ -67,6 +67,12 @@ test('OpenAPI describes all served versions, including alpha and beta ones', asy
   for (const { serverRelativeURL } of Object.values(paths)) {
     equal((await api.ask(`GET ${serverRelativeURL}`)).code, 200, serverRelativeURL);
   }
+  equal(paths['version']?.serverRelativeURL, '/openapi/v3/version');
+  const described = (await api.ask('GET /openapi/v3/version')).json.components.schemas;
+  deepEqual(
+    described['io.k8s.apimachinery.pkg.version.Info'].required,
+    Object.keys((await api.ask('GET /version')).json),
+  );
   const types = { accept: 'application/com.github.proto-openapi.spec.v2@v1.0+protobuf' };
   equal((await api.ask('GET /openapi/v2', { headers: types })).code, 200);
   equal((await api.ask('GET /openapi/v2')).json.swagger, '2.0');
