@@ -12,7 +12,8 @@ export function connectSocket(url: string, tls: ClientTls | undefined, protocol:
 
 /** Returns the `net.connect` options for a URL. */
 export function socketOptions(url: string) {
-  if (url.startsWith('unix:')) return { path: url.replace(/^unix:(\/\/)?/, '') };
+  // `unix:///@name` is a socket in Linux's abstract namespace.
+  if (url.startsWith('unix:')) return { path: url.replace(/^unix:(\/\/)?/, '').replace(/^\/@/, '\0') };
   return {
     host: hostOf(url),
     port: Number(hostPort(url).split(':').at(-1)),

@@ -68,7 +68,7 @@ export function healthChecks(
     { name: 'informer-sync', isForReadiness: true, isOk: () => objects.cache.isSynced },
     ...hooks,
     { name: 'autoregister-completion', isOk: () => state.done.has('localApiServices') },
-    { name: 'kms-providers', isOk: () => store.hasKeys !== false },
+    { name: 'kms-providers', isForReadiness: true, isOk: async () => (await store.keysProblem?.()) ?? true },
     { name: 'shutdown', isForReadiness: true, isOk: () => !state.isStopping },
   ];
 }

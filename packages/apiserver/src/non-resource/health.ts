@@ -6,7 +6,8 @@ export interface HealthCheck {
   readonly name: string;
   /** If true, the check is not part of `/livez`. */
   readonly isForReadiness?: boolean;
-  isOk(): boolean | Promise<boolean>;
+  /** A string is the reason for a failure. It is only shown at the check's own path, which anonymous users may not read. */
+  isOk(): boolean | Promise<boolean | string>;
 }
 
 /**
@@ -38,9 +39,14 @@ function route(path: string, checks: readonly HealthCheck[], metrics: HealthMetr
       );
       if (only !== '' && asked.length === 0) return undefined;
       const results = await Promise.all(
-        asked.map(async (check) => ({ name: check.name, isOk: await check.isOk() })),
+        asked.map(async (check) => {
+          const answer = await check.isOk();
+          return { name: check.name, isOk: answer === true, answer };
+        }),
       );
       for (const result of results) metrics.record(name, result.name, result.isOk);
+      const reason = only === '' ? undefined : results[0]?.answer;
+      if (typeof reason === 'string') return textBody(500, `internal server error: ${reason}\n`);
       const { code, text } = healthReport(name, results, query.has('verbose'));
       return textBody(code, text);
     },

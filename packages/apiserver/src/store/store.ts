@@ -10,8 +10,8 @@ export interface Store {
   /** Starts a watch that calls the handlers in revision order, and resumes after a lost connection. */
   watch(request: StoreWatchRequest, handlers: StoreWatchHandlers): StoreWatch;
   close(): void;
-  /** False while a KMS plugin is unavailable. */
-  readonly hasKeys?: boolean;
+  /** Returns why KMS plugins are unavailable, or undefined if all are available. */
+  keysProblem?(): Promise<string | undefined>;
 }
 
 export type LeaseId = string;

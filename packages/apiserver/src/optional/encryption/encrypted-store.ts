@@ -11,6 +11,7 @@ import type {
   TxnRequest,
   TxnResult,
 } from '../../store/store.ts';
+import type { KmsProvider } from './kms.ts';
 import { UnreadableValueError, type ValueTransformer } from './transformer.ts';
 
 /**
@@ -23,12 +24,12 @@ export class EncryptedStore implements Store {
   readonly #watches = new Map<StoreWatch, StoreWatchHandlers>();
   #hasUnreadable = false;
 
-  readonly #plugins: () => readonly { readonly failure: string | undefined }[];
+  readonly #plugins: () => readonly Pick<KmsProvider, 'check'>[];
 
   constructor(
     store: Store,
     transformer: ValueTransformer,
-    plugins: () => readonly { readonly failure: string | undefined }[] = () => [],
+    plugins: () => readonly Pick<KmsProvider, 'check'>[] = () => [],
   ) {
     this.#store = store;
     this.#transformer = transformer;
@@ -39,9 +40,10 @@ export class EncryptedStore implements Store {
     return (await this.#store.metrics?.()) ?? '';
   }
 
-  /** Whether all KMS plugins are available. */
-  get hasKeys(): boolean {
-    return this.#plugins().every(({ failure }) => failure === undefined);
+  async keysProblem(): Promise<string | undefined> {
+    const failures = await Promise.all(this.#plugins().map((plugin) => plugin.check()));
+    const found = failures.flatMap((why, i) => (why === undefined ? [] : `kms-provider-${i}: ${why}`));
+    return found.length > 1 ? `[${found.join(', ')}]` : found[0];
   }
 
   /**

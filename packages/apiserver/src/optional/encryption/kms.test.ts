@@ -161,7 +161,10 @@ suite('the kms provider', () => {
     const { api, stop } = await serverWith(new MemoryStore(), `unix://${join(folder, 'nobody.sock')}`);
     const refused = await api.ask(`POST ${SECRETS}`, { body: { metadata: { name: 'a' } } });
     assert.ok(refused.code === 503 || refused.code === 504, refused.text);
-    assert.match((await api.ask('GET /readyz?verbose')).text, /\[-\]kms-providers failed/);
+    assert.match((await api.ask('GET /readyz?verbose')).text, /\[-\]kms-providers failed: reason withheld/);
+    const { text } = await api.ask('GET /healthz/kms-providers');
+    assert.match(text, /^internal server error: kms-provider-0: .*rpc error: code = Unavailable desc = /);
+    assert.doesNotMatch((await api.ask('GET /livez?verbose')).text, /kms-providers/);
     await api.make('/api/v1/namespaces/default/configmaps', { metadata: { name: 'plain' } });
     await stop();
   });

@@ -4,7 +4,7 @@
  */
 import { createHmac, randomBytes } from 'node:crypto';
 import { errorMessage } from '@kubelab/component-base';
-import { loadProto } from '@kubelab/rpc';
+import { isRpcError, loadProto, statusName } from '@kubelab/rpc';
 import { Channel } from '@kubelab/rpc/client';
 import type { Context } from '../../context.ts';
 import { StoreError } from '../../store/store.ts';
@@ -44,6 +44,9 @@ const SOURCE_BYTES_MAX = 1024;
 const SOURCES_MAX = 1000;
 const STATUS_EVERY_MS = 60_000;
 const RETRY_EVERY_MS = 2_000;
+/** How long health checks reuse a result instead of calling the plugin. */
+const HEALTHY_FOR_MS = 20_000;
+const UNHEALTHY_FOR_MS = 3_000;
 
 export class KmsProvider implements Cipher {
   readonly name: string;
@@ -55,6 +58,7 @@ export class KmsProvider implements Cipher {
   readonly #sources = new Map<string, Cipher>();
   #current: Source | undefined;
   #failure = 'the plugin has not responded yet';
+  #nextCheckMs = 0;
 
   constructor(settings: KmsSettings, deps: KmsDeps) {
     this.name = settings.name;
@@ -80,6 +84,20 @@ export class KmsProvider implements Cipher {
   /** Returns the reason why the plugin is unavailable, or undefined if it is available. */
   get failure(): string | undefined {
     return this.#failure === '' ? undefined : this.#failure;
+  }
+
+  /** Like `failure`, but calls the plugin unless a recent health check has done so. */
+  async check(): Promise<string | undefined> {
+    const { clock } = this.#deps;
+    if (clock.monotonic() < this.#nextCheckMs) return this.failure;
+    this.#nextCheckMs = Infinity;
+    await this.#refresh();
+    const { failure, name } = this;
+    this.#nextCheckMs = clock.monotonic() + (failure === undefined ? HEALTHY_FOR_MS : UNHEALTHY_FOR_MS);
+    return (
+      failure &&
+      `failed to perform status section of the healthz check for KMS Provider ${name}, error: ${failure}`
+    );
   }
 
   encrypt(value: Uint8Array, context: string): Uint8Array {
@@ -156,7 +174,7 @@ export class KmsProvider implements Cipher {
       if (this.#failure !== '') log.info('the KMS plugin is ready', { provider: this.name });
       this.#failure = '';
     } catch (error) {
-      const why = errorMessage(error);
+      const why = failureText(error);
       if (why !== this.#failure)
         log.error('the KMS plugin is unavailable', { provider: this.name, err: why });
       this.#failure = why;
@@ -190,6 +208,16 @@ export class KmsProvider implements Cipher {
   #unavailable(why: string): StoreError {
     return new StoreError('unavailable', `kms provider ${this.name}: ${why}`);
   }
+}
+
+/** Formats a plugin's error as Go's gRPC library does. */
+function failureText(error: unknown): string {
+  if (!isRpcError(error)) return errorMessage(error);
+  const code = statusName(error.code).replaceAll(
+    /(\w)([A-Z]*)_?/g,
+    (_, first: string, rest: string) => first + rest.toLowerCase(),
+  );
+  return `rpc error: code = ${code} desc = ${error.details}`;
 }
 
 const encryptedObject = () => loadProto('kms').message<EncryptedObject>('v2.EncryptedObject');
