@@ -21,10 +21,13 @@ export interface ReviewClients {
   readonly accessClient?: KubeClient | undefined;
   /** If true and `--client-ca-file` is not set, the component trusts the client CA that the API server publishes. */
   readonly looksUpClientCa?: boolean | undefined;
+  /** If true, a request without credentials is authorized as `system:anonymous` instead of getting 401. */
+  readonly allowsAnonymous?: boolean | undefined;
   /** Paths that need no review. A trailing `*` matches a prefix. */
   readonly publicPaths?: readonly string[] | undefined;
 }
 
+const BEARER = /^Bearer (.+)$/i;
 const CACHE_MS = 10_000;
 const CACHE_ENTRIES_MAX = 200;
 
@@ -58,7 +61,7 @@ export class DelegatedAuth {
   }
 
   #tokenUser(request: IncomingMessage): Promise<RequestUser | undefined> {
-    const token = /^Bearer (.+)$/i.exec(request.headers.authorization ?? '')?.[1];
+    const token = BEARER.exec(request.headers.authorization ?? '')?.[1];
     if (token === undefined) return Promise.resolve(undefined);
     return this.#cached(`token/${token}`, async () => {
       const review = await requestReview(this.#tokenClient, TokenReview, { token });
@@ -84,6 +87,13 @@ export class DelegatedAuth {
 function requestReview<R extends KubeObject>(client: KubeClient, type: ResourceType<R>, spec: object) {
   const { apiVersion, kind } = type;
   return client.raw<R>('create', resourcePath(type, {}), { apiVersion, kind, metadata: {}, spec });
+}
+
+/** Returns the anonymous user if the request has neither a token nor a client certificate. */
+export function anonymousUser({ headers, socket }: IncomingMessage): RequestUser | undefined {
+  const hasCertificate = socket instanceof TLSSocket && 'raw' in socket.getPeerCertificate();
+  if (hasCertificate || BEARER.test(headers.authorization ?? '')) return undefined;
+  return { username: 'system:anonymous', groups: ['system:unauthenticated'] };
 }
 
 /** Returns the user from the client certificate's subject, if the TLS layer has verified the certificate against the client CA. */

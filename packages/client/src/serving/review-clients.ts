@@ -11,6 +11,11 @@ export const delegationFlags = {
     description:
       'kubeconfig for authenticating callers: TokenReviews and the cluster’s client CA; default: --kubeconfig',
   },
+  'authentication-skip-lookup': {
+    type: 'boolean',
+    default: false,
+    description: 'do not read the client CA from the cluster',
+  },
   'authorization-kubeconfig': {
     type: 'string',
     description: 'kubeconfig for the SubjectAccessReviews that authorize callers; default: --kubeconfig',
@@ -40,7 +45,8 @@ export async function reviewClients(context: Context): Promise<ReviewClients> {
     return client;
   };
   return {
-    looksUpClientCa: true,
+    looksUpClientCa: !flags['authentication-skip-lookup'],
+    allowsAnonymous: true,
     publicPaths: flags['authorization-always-allow-paths'],
     tokenClient: await open(flags['authentication-kubeconfig']),
     accessClient: await open(flags['authorization-kubeconfig']),

@@ -61,6 +61,7 @@ test('health checks are public, and metrics require authorization by the API ser
     client,
     clock: realClock,
     log: silentLogger,
+    allowsAnonymous: true,
     publicPaths: ['/metric', '/open/*'],
     metrics: () => metricsText([passes.family, passes.family]),
   });
@@ -71,7 +72,7 @@ test('health checks are public, and metrics require authorization by the API ser
   );
   assert.deepEqual(
     codes.map(({ code }) => code),
-    [401, 401, 403],
+    [403, 401, 403],
   );
   assert.equal((await get(port, '/metric')).code, 404, 'a public path needs no credentials');
   assert.equal((await get(port, '/open/a')).code, 404);
@@ -122,12 +123,12 @@ test('client certificates are verified against the CA that the API server publis
   };
   const flags = { 'bind-address': '127.0.0.1', 'secure-port': port, ...files };
   const options = { name: 'kube-scheduler', flags, client, clock, log: silentLogger, metrics: () => '' };
-  t.after(await serveSecurely({ ...options, looksUpClientCa: true }));
+  t.after(await serveSecurely({ ...options, looksUpClientCa: true, allowsAnonymous: true }));
   const codes = async () => {
     await clock.advance(10_000);
     return Promise.all(pairs.map(async (pair) => (await get(port, '/metrics', undefined, pair)).code));
   };
-  assert.deepEqual(await codes(), [401, 401]);
+  assert.deepEqual(await codes(), [401, 401], 'an untrusted certificate is not anonymous');
   const metadata = { namespace: 'kube-system', name: 'extension-apiserver-authentication' };
   client.seed(ConfigMap, { metadata, data: { 'client-ca-file': first.cert } });
   assert.deepEqual(await codes(), [200, 401]);

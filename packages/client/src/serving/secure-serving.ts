@@ -18,7 +18,7 @@ import {
 } from '@kubelab/component-base';
 import { IDLE_CONNECTION, sendText } from '@kubelab/component-base/http';
 import type { KubeClient } from '../types.ts';
-import { DelegatedAuth, type ReviewClients } from './delegated-auth.ts';
+import { anonymousUser, DelegatedAuth, type ReviewClients } from './delegated-auth.ts';
 
 /** The flags for a component's own port, with upstream's names. */
 export const servingFlags = (port: number) =>
@@ -162,7 +162,8 @@ async function answer(
       path.endsWith('*') ? url.pathname.startsWith(path.slice(0, -1)) : url.pathname === path,
     );
     if (isPublic !== true) {
-      const user = await auth.identify(request);
+      const user =
+        (await auth.identify(request)) ?? (options.allowsAnonymous ? anonymousUser(request) : undefined);
       if (user === undefined) return send(401, 'Unauthorized\n');
       const verb = (request.method ?? 'GET').toLowerCase();
       const isAllowed =
