@@ -1,4 +1,11 @@
-import { type ApiError, errors, type KubeObject, type Pod, type StatusCause } from '@kubelab/api';
+import {
+  type FieldError,
+  type ApiError,
+  errors,
+  type KubeObject,
+  type Pod,
+  type StatusCause,
+} from '@kubelab/api';
 import type { ServedResource } from '@kubelab/api/server';
 import type { User } from '../core/user.ts';
 import type { Amendment } from '../registry/objects.ts';
@@ -57,6 +64,8 @@ export interface AdmissionPlugin {
   readonly name: string;
   admit?(attributes: Attributes, round: Round): Promise<void> | void;
   validate?(attributes: Attributes): Promise<void> | void;
+  /** Only for guards: returns the fields that the user may not update. They are reported together with the validation errors. */
+  forbiddenFields?(attributes: Attributes): Promise<readonly FieldError[]>;
   /**
    * Returns extra changes, such as quota usage, to store in the write's transaction. Called after all validation, and again if one of those
    * keys was modified concurrently.

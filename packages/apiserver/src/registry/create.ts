@@ -1,4 +1,4 @@
-import { ApiError, errors, isStatus, type KubeObject, objectKey } from '@kubelab/api';
+import { ApiError, errors, type FieldError, isStatus, type KubeObject, objectKey } from '@kubelab/api';
 import {
   applyDefaults,
   prepareForCreate,
@@ -186,9 +186,10 @@ export function refuseInvalid(
   { gated, objects }: Registry,
   { resource, old, subresource, warn }: Attributes,
   object: KubeObject,
+  forbidden: readonly FieldError[] = [],
 ): void {
   const options = { ...gated.validation, nowMs: objects.clock.now(), warn };
-  const found = validate(resource, object, old, subresource || undefined, options);
+  const found = [...forbidden, ...validate(resource, object, old, subresource || undefined, options)];
   if (found.length > 0) throw errors.invalid(resource, object.metadata.name ?? '', found);
 }
 

@@ -1,4 +1,4 @@
-import { errors, invalid, type KubeObject, semanticEqual } from '@kubelab/api';
+import { errors, type FieldError, invalid, type KubeObject, semanticEqual } from '@kubelab/api';
 import {
   applyDefaults,
   copyJson,
@@ -133,7 +133,9 @@ async function decide(
   prepareForUpdate(resource, object, copyJson(old), call.subresource?.name);
   stampTimes(resource, object, rfc3339(registry.objects.clock.now()), old);
   const relatedKeys = allocate(object);
-  refuseInvalid(registry, attributes, object);
+  const forbidden: FieldError[] = [];
+  for (const guard of registry.guards) forbidden.push(...((await guard.forbiddenFields?.(attributes)) ?? []));
+  refuseInvalid(registry, attributes, object, forbidden);
   addWarnings(call, registry, object, old);
   await registry.admission.validate(attributes);
   for (const guard of registry.guards) await guard.validate?.(attributes);

@@ -30,20 +30,18 @@ interface Deps {
 
 type Status = NonNullable<ResourceClaim['status']>;
 
-/** Throws an ApiError if the user is not authorized to perform this write on a `resource.k8s.io` object. */
-export async function checkDeviceAccess(attributes: Attributes, deps: Deps): Promise<void> {
-  const { resource, object, operation, subresource } = attributes;
-  if (object === undefined || operation === 'DELETE') return;
-  const found: FieldError[] = [];
-  if (resource.resource === 'resourceclaims' && subresource === 'status') {
-    const { status: old = {} } = attributes.old as ResourceClaim;
-    const { status = {} } = object as ResourceClaim;
-    found.push(...(await adminErrors(attributes, newAdminResult(status, old), deps)));
-    if (deps.isGranular) found.push(...(await statusErrors(attributes, status, old, deps)));
-  } else if (operation === 'CREATE') {
-    found.push(...(await adminErrors(attributes, adminRequest(requestsOf(attributes)), deps)));
-  }
-  if (found.length > 0) throw errors.invalid(resource, shownName(attributes), found);
+/** Throws an ApiError if a new `resource.k8s.io` object requests admin access that its namespace does not allow. */
+export async function checkAdminRequest(attributes: Attributes, deps: Deps): Promise<void> {
+  const found = await adminErrors(attributes, adminRequest(requestsOf(attributes)), deps);
+  if (found.length > 0) throw errors.invalid(attributes.resource, shownName(attributes), found);
+}
+
+/** Returns the changes to a ResourceClaim's status that the user may not make. The status has not been validated yet. */
+export async function forbiddenStatus(attributes: Attributes, deps: Deps): Promise<readonly FieldError[]> {
+  const { status: old = {} } = attributes.old as ResourceClaim;
+  const { status = {} } = attributes.object as ResourceClaim;
+  const found = await adminErrors(attributes, newAdminResult(status, old), deps);
+  return deps.isGranular ? [...found, ...(await statusErrors(attributes, status, old, deps))] : found;
 }
 
 /** Returns an error if admin access is requested in a namespace that lacks the admin access label. `path` is the field that requests it. */

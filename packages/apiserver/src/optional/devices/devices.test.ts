@@ -107,6 +107,8 @@ suite('devices', () => {
       await patch({ devices: [report] }, 'driver'),
       /^Forbidden: changing status\.devices requires resource="resourceclaims\/driver", verb="\[arbitrary-node:patch\]" permission: /,
     );
+    for (const device of [{ ...report, device: 'gpu-1' }, {}])
+      assert.match(await patch({ devices: [device] }, 'driver'), /^Forbidden: .*must be an allocated device/);
     const verbs = ['arbitrary-node:patch'];
     await grant('driver', 'driver', { resources: ['resourceclaims/driver'], resourceNames: [DRIVER], verbs });
     assert.equal(await patch({ devices: [report] }, 'driver'), 'ok');

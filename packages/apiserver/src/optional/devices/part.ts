@@ -9,13 +9,23 @@ const GROUP = 'resource.k8s.io';
 
 export const devices: OptionalPart = {
   guardedGroup: GROUP,
-  guard: ({ lookup, authorizer, features }) => ({
-    name: 'DeviceAccess',
-    async validate(attributes) {
-      if (attributes.resource.group !== GROUP) return;
-      const { checkDeviceAccess } = await import('./access-guard.ts');
-      const isGranular = features.enabled('DRAResourceClaimGranularStatusAuthorization');
-      await checkDeviceAccess(attributes, { lookup, authorizer, isGranular });
-    },
-  }),
+  guard({ lookup, authorizer, features }) {
+    const isGranular = features.enabled('DRAResourceClaimGranularStatusAuthorization');
+    const deps = { lookup, authorizer, isGranular };
+    return {
+      name: 'DeviceAccess',
+      async validate(attributes) {
+        if (attributes.resource.group !== GROUP || attributes.operation !== 'CREATE') return;
+        const { checkAdminRequest } = await import('./access-guard.ts');
+        await checkAdminRequest(attributes, deps);
+      },
+      async forbiddenFields(attributes) {
+        const { resource, subresource } = attributes;
+        if (resource.group !== GROUP || resource.resource !== 'resourceclaims' || subresource !== 'status')
+          return [];
+        const { forbiddenStatus } = await import('./access-guard.ts');
+        return forbiddenStatus(attributes, deps);
+      },
+    };
+  },
 };
