@@ -30,6 +30,7 @@ import { nonResourceRoutes } from './non-resource/routes.ts';
 import { PARTS } from './optional/parts.ts';
 import { Pipeline } from './pipeline.ts';
 import { podDialer } from './proxy/dial-pod.ts';
+import { CertificateMetrics } from './registry/certificate-metrics.ts';
 import { createStorage, wrapStore } from './registry/create-storage.ts';
 import { dispatch } from './registry/dispatch.ts';
 import type { Registry } from './registry/registry.ts';
@@ -109,6 +110,7 @@ function createParts(flags: ApiServerFlags, deps: Required<ApiServerDeps>, relea
     gated,
     gaps,
     admission,
+    certificates: new CertificateMetrics(),
     guards,
     allocators: [allocator],
     flags,
@@ -131,6 +133,7 @@ function createParts(flags: ApiServerFlags, deps: Required<ApiServerDeps>, relea
   // 6. Observability: health, discovery, metrics, the audit log and traces.
   const address = advertiseAddress(flags);
   const metrics = createMetrics({ ...base, limiter, admissionMetrics, authenticator });
+  metrics.append(registry.certificates);
   const routes = nonResourceRoutes({ ...base, address, state, metrics, limiter, tokens, aggregator });
   const audit = createAudit(base);
   const ring = flags.tracing ? new TraceRing(clock.now().toString(36)) : undefined;

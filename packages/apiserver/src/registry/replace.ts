@@ -66,6 +66,7 @@ async function write(
   let asked: KubeObject | undefined;
   /** The object to return to the client if the update does not write anything to etcd. */
   let answer: CacheEntry | undefined;
+  let stored: [object: KubeObject, old: KubeObject] | undefined;
   const changed = await withAllocation(
     allocator,
     () => asked ?? { metadata: {} as KubeObject['metadata'] },
@@ -88,10 +89,12 @@ async function write(
         // a dry run, and to an update that deletes the object by removing its last finalizer.
         if (change.type === 'delete') answer = unstored(object, current);
         else answer = dryRun && change.type === 'put' ? unstored(change.object, current) : undefined;
+        stored = !dryRun && change.type === 'put' ? [object, current.object] : undefined;
         if (!dryRun) return change;
         return { type: 'none' };
       }),
   );
+  if (stored !== undefined) registry.certificates.observe(call.resource, ...stored);
   return { kind: 'entry', code: 200, entry: answer ?? changed.entry };
 }
 
