@@ -3,11 +3,14 @@ import {
   type CustomResourceDefinition,
   type CustomResourceDefinitionCondition,
   type CustomResourceDefinitionNames,
+  fieldErrorsMessage,
   getCondition,
+  invalid,
   setCondition,
 } from '@kubelab/api';
 import { caBundleProblem } from '../admission/webhooks/client-config.ts';
 import { approvalOf } from './approval.ts';
+import { validateStructure } from './validate-structure.ts';
 
 export const CLEANUP_FINALIZER = 'customresourcecleanup.apiextensions.k8s.io';
 
@@ -72,7 +75,7 @@ export function planStatus(
     { ...names, status: conflict === undefined ? 'True' : 'False' },
     now,
   );
-  const status = withApproval(named, crd, now);
+  const status = withApproval(withViolations(named, crd, now), crd, now);
   // An established CRD stays served, even if a later change to its names is rejected.
   if (isEstablished(crd)) return status;
   const caBundle = crd.spec.conversion?.webhook?.clientConfig?.caBundle;
@@ -83,6 +86,25 @@ export function planStatus(
       ? { status: 'True', reason: 'InitialNamesAccepted', message: 'the initial names have been accepted' }
       : { status: 'False', reason: 'NotAccepted', message: 'not all names are accepted' };
   return withCondition(status, { type: 'Established', ...established }, now);
+}
+
+/** Reports a schema that is not structural. Only a CRD that was created through the removed v1beta1 API can have one. */
+function withViolations(status: Status, { spec }: CustomResourceDefinition, now: string): Status {
+  const type = 'NonStructuralSchema';
+  const found = spec.versions.flatMap(({ schema }, i) =>
+    schema?.openAPIV3Schema === undefined
+      ? []
+      : validateStructure(schema.openAPIV3Schema, `spec.versions[${i}].schema.openAPIV3Schema`),
+  );
+  if (spec.preserveUnknownFields === true)
+    found.unshift(invalid('spec.preserveUnknownFields', true, 'must be false'));
+  if (found.length === 0)
+    return { ...status, conditions: status.conditions?.filter((each) => each.type !== type) };
+  return withCondition(
+    status,
+    { type, status: 'True', reason: 'Violations', message: fieldErrorsMessage(found) },
+    now,
+  );
 }
 
 function withApproval(status: Status, crd: CustomResourceDefinition, now: string): Status {

@@ -238,3 +238,28 @@ test('versions that share a schema must share their selectable fields', () => {
   assert.deepEqual(errorsOf({ versions: [first, { ...second, selectableFields }] }), []);
   assert.match(errorsOf({ versions: [first, second] }).join(), /^spec\.versions\[0\]\.selectableFields: /);
 });
+
+test('a stored CRD has the NonStructuralSchema condition until its schema is fixed', () => {
+  const now = '2026-01-01T00:00:00Z';
+  const messageOf = ({ conditions }: ReturnType<typeof planStatus>) =>
+    conditions?.find(({ type }) => type === 'NonStructuralSchema')?.message;
+  const crd = definition({});
+  const versions = [{ ...V1, schema: { openAPIV3Schema: { type: 'object', properties: { a: {} } } } }];
+  const status = planStatus({ ...crd, spec: { ...crd.spec, versions } }, [], now);
+  assert.match(
+    messageOf(status) ?? '',
+    /^spec\.versions\[0\]\.schema\.openAPIV3Schema\.properties\[a\]\.type: Required/,
+  );
+  assert.equal(messageOf(planStatus({ ...crd, status }, [], now)), undefined);
+});
+
+test('CEL rules cannot be added to a schema that is not structural', () => {
+  const of = (more: object): Changes => ({
+    versions: [{ ...V1, schema: { openAPIV3Schema: { type: 'object', properties: { a: {} }, ...more } } }],
+  });
+  assert.deepEqual(errorsOf(of({ description: 'new' }), of({})), []);
+  assert.match(
+    errorsOf(of({ 'x-kubernetes-validations': [{ rule: 'true' }] }), of({})).join(),
+    /type: Required/,
+  );
+});

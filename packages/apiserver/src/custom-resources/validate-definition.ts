@@ -29,6 +29,7 @@ import { REVIEW_VERSIONS } from '../admission/webhooks/review.ts';
 import { APPROVAL_ANNOTATION, approvalOf } from './approval.ts';
 import { isEstablished } from './conditions.ts';
 import { schemaAt } from './schema-places.ts';
+import { hasRules } from './rules.ts';
 import type { Schema } from './schema.ts';
 import { validateRules } from './validate-rules.ts';
 import { validateStructure } from './validate-structure.ts';
@@ -173,9 +174,11 @@ function* schemaErrors(version: Version, path: string, old: CustomResourceDefini
   if (isUnchanged) return;
   const found = validateSchema(schema, at);
   if (found.length === 0) return;
-  // Ignore errors that the old schema already had, so that users can still change other parts of the schema.
+  // Ignore errors that the old schema already had, so that users can still change other parts of the schema. Adding the first CEL
+  // rule is an exception, because rules can only be checked against a structural schema.
   const known = before?.schema?.openAPIV3Schema;
-  const had = new Set(known === undefined ? [] : validateSchema(known, at).map(({ detail }) => detail));
+  if (known === undefined || (hasRules(schema) && !hasRules(known))) return yield* found;
+  const had = new Set(validateSchema(known, at).map(({ detail }) => detail));
   yield* found.filter(({ detail }) => !had.has(detail));
 }
 
