@@ -13,8 +13,8 @@ import {
 } from './shape.ts';
 
 /**
- * Merges the applied object into the live object and returns a new object, which shares values with both. Applied values replace live values, and associative lists are
- * merged element by element.
+ * Merges the applied object into the live object and returns a new object, which shares values with both. Applied values replace
+ * live values, and associative lists are merged element by element.
  */
 export function mergeApplied<T extends object>(definitionName: string, live: object, applied: T): T {
   return mergeAt({ type: 'object', ref: definitionName }, live, applied) as T;
