@@ -33,7 +33,7 @@ suite('commands that overlap, or that cannot reach the API', {
     assert.deepEqual(state().down, []);
   });
 
-  test('a node that starts while the API is down loses the taint of "kubelab stop"', async () => {
+  test('a node that starts while the API is down loses the taint that "kubelab stop" added', async () => {
     const isTainted = async () =>
       JSON.stringify(await lab.json<Node>(['get', 'node', 'node-2'])).includes('kubelab.dev/stopping');
     await lab.ok(['stop', 'node-2']);

@@ -36,11 +36,11 @@ export function excuseFor(difference: string, { body }: Request): string | undef
   return undefined;
 }
 
-/** The fields of the API that are maps. Other empty objects are structs, which kubelab does tell from absent ones. */
+/** The fields of the API that are maps. Other empty objects are structs, which kubelab does distinguish from absent ones. */
 const MAPS =
   /^(\w*([lL]abels|[aA]nnotations|[dD]ata|[pP]arameters|[aA]ttributes|[oO]ptions|[cC]apacity)|nodeSelector|limits|requests|hard|overhead|podFixed)$/;
 
-/** Returns the paths of the empty lists and maps in a request body, without the names that every path has. */
+/** Returns the paths of the empty lists and maps in a request body, without common segments such as `spec` and `metadata`. */
 function emptyCollections(value: unknown, path: readonly string[]): string[][] {
   if (typeof value !== 'object' || value === null) return [];
   const entries = Object.entries(value);

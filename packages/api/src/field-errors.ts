@@ -104,7 +104,7 @@ export function* unique<T>(field: string, value: T, seen: Set<T>): Iterable<Fiel
 }
 
 /**
- * Marks errors that do not reject an update if the stored object already breaks the same rule. This is for rules that are newer than
+ * Marks errors that do not reject an update if the stored object already breaks the same rule. Use it for rules that are newer than
  * some stored objects, which must stay updatable. The rule itself does not need to see the stored object.
  */
 export function* ratcheted(errors: Iterable<FieldError>): Iterable<FieldError> {

@@ -155,7 +155,7 @@ test('in a Table watch, the bookmark after the initial events is a row annotated
   }
 });
 
-test('a watch that prefers YAML gets whole objects as JSON, and one that accepts only YAML is refused', async () => {
+test('a watch that prefers YAML gets whole objects as JSON, and one that accepts only YAML is rejected', async () => {
   await api.make(CM, { metadata: { name: 'whole' }, data: { a: 'b' } });
   const line = `GET ${CM}?watch=true&fieldSelector=metadata.name=whole`;
   assert.equal((await api.ask(line, { headers: { accept: 'application/yaml' } })).code, 406);

@@ -1,6 +1,6 @@
 /**
  * Thrown when an invariant is violated. This always indicates a bug in kubelab, never bad input. It fails only the request or
- * reconciliation in which it is thrown (see `internal-errors.ts`). In etcd, it ends the process.
+ * reconciliation in which it is thrown (see `internal-errors.ts`). In etcd, it makes the process exit.
  */
 export class AssertionError extends Error {
   readonly invariant: string;

@@ -22,14 +22,14 @@ function run(code: string, survivesErrors: boolean): string {
   return `exit ${status} ${stdout.toString()}`.trim();
 }
 
-test('an uncaught error is counted instead of ending a component that survives errors', () => {
+test('an uncaught error is counted instead of crashing a component that survives errors', () => {
   const code = `Promise.reject(new Error('TIMER-1')); assert(false, 'TIMER-1');`;
   assert.equal(run(code, true), 'exit 0 2');
   assert.equal(takeInternalErrors(/TIMER-1/).length, 2);
   assert.equal(run(code, false), 'exit 1');
 });
 
-test('a failed assertion about shared state ends the process, even inside contained work', () => {
+test('a failed assertion about shared state exits the process, even inside contain()', () => {
   assert.equal(run(`contain(log, 'a request', () => assertShared(false, 'QUEUE-1'));`, true), 'exit 1');
 });
 

@@ -38,7 +38,7 @@ export function reportInternalError(log: Logger, during: string, err: unknown, f
   if (file !== undefined) attempt(() => appendFileSync(file, `${line}\n`));
 }
 
-/** Logs an error of work that can fail for ordinary reasons, such as a lost connection. An internal error is reported as one instead. */
+/** Logs an ordinary failure, such as a lost connection. If the error indicates a bug, reports it as an internal error instead. */
 export function logFailure(log: Logger, msg: string, error: unknown, fields?: LogFields): void {
   if (isInternalError(error)) reportInternalError(log, msg, error, fields);
   else log.warn(msg, { ...fields, err: errorMessage(error) });

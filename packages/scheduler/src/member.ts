@@ -123,7 +123,7 @@ async function serveMetrics(
     clock,
     log,
     readyChecks: { 'sched-handler-sync': isSynced, shutdown: () => !context.signal.aborted },
-    // A released name of the first check.
+    // An alias of `sched-handler-sync`, kept for compatibility.
     unlistedChecks: { 'informer-sync': isSynced },
     metrics: async () => metricsText([features.metrics]) + (await registry.metrics()),
   });

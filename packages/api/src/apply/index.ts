@@ -5,7 +5,7 @@
  *
  * Invariants
  *   API-3  after an apply the applier owns exactly the fields it applied
- *   API-4  an apply removes a field that another manager owns only together with the list element or map entry that contains it
+ *   API-4  an apply removes another manager's field only when it removes the list element or map entry that contains the field
  *
  * Upstream: `sigs.k8s.io/structured-merge-diff` and `k8s.io/apimachinery/pkg/util/managedfields`.
  */

@@ -63,7 +63,7 @@ function compareAt(place: Place, before: unknown, after: unknown, found: Compari
   if (isLeaf) found.changed.isMember = true;
   for (const [element, part] of now) {
     const was = old.get(element);
-    // The places differ if the element has duplicates in only one of the lists.
+    // The schema types differ if the element has duplicates in only one of the lists.
     if (was?.place !== part.place) addWhole(part, childOf(found.changed, element));
     else if (!isSameJson(was.value, part.value)) {
       const below = { changed: childOf(found.changed, element), removed: childOf(found.removed, element) };

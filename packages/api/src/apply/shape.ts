@@ -15,7 +15,7 @@ export interface Part {
   readonly isDeclared: boolean;
 }
 
-/** The place of a value that is owned as a whole. */
+/** The schema type of a value that is owned as a whole. */
 export const ATOMIC: Field = {
   type: 'json',
   ref: undefined,
@@ -43,7 +43,7 @@ export function partsOf(place: Place, value: unknown): Parts | undefined {
   return parts;
 }
 
-/** Whether the value's parts can have different owners. That is also true of a null in the place of such a value. */
+/** Whether the value's parts can have different owners. This is also true if such a value is null. */
 export function isGranular(place: Place, value: unknown): boolean {
   if (typeof value !== 'object') return false;
   if (place.type === 'array') return isAssociative(place) && !isObject(value);

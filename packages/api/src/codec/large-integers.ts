@@ -1,5 +1,5 @@
 /**
- * A JavaScript number cannot hold every 64-bit integer. An integer that would be written back with other digits is parsed as a `bigint`.
+ * A JavaScript number cannot hold every 64-bit integer. An integer that would be serialized with different digits is parsed as a `bigint`.
  * Custom resources and other free-form JSON keep it exactly, and the integer fields of built-in kinds reject it.
  */
 

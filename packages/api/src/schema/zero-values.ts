@@ -39,7 +39,7 @@ export function isZero(place: Place, value: unknown, zero: unknown): boolean {
 }
 
 /**
- * Makes an updated object spell its zero values as the stored object does, in place. A Go client that reads and writes back an object adds
+ * Changes an updated object in place to represent zero values as the stored one does. A Go client that reads and writes back an object adds
  * fields such as `resources: {}`. That must not count as a change, which would increment the generation or start a rollout.
  */
 export function keepStoredZeros(definitionName: string, object: unknown, stored: unknown): void {

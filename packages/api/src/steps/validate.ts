@@ -36,7 +36,7 @@ export function validate(
 ): FieldError[] {
   const found = errorsOf(rt, object, old, subresource, options);
   if (old === undefined) return found;
-  // The stored object is judged as a new one, or for a status write, as an update that changes nothing.
+  // The stored object is validated as if it were new. For a status write, it is validated as an update that changes nothing.
   return withoutRatcheted(found, () =>
     isReport(subresource)
       ? errorsOf(rt, old, old, subresource, options)

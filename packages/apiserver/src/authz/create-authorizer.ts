@@ -54,7 +54,7 @@ export function createAuthorizer(context: Context<ApiServerFlags> & Storage) {
   return { authorizer, rbac, useAuthorizers };
 }
 
-/** Allows health checks while the role that allows them is not in the cache, because they begin before it has been created or loaded. */
+/** Allows health checks until the role that grants them is in the cache, because probes start before it has been created or loaded. */
 function withEarlyProbes(rbac: Rbac, lookup: Lookup): Authorizer {
   const isLoaded = () =>
     lookup.get(ClusterRole, PUBLIC_ROLE) !== undefined &&

@@ -74,7 +74,7 @@ export function wantedServiceCidr({ flags, clock }: Context<ApiServerFlags>): Wa
   );
 }
 
-/** Returns the ConfigMap that records since when the use of legacy service account tokens has been tracked. */
+/** Returns the ConfigMap that records when the tracking of legacy service account tokens began. */
 function wantedTokenTracking({ clock }: Context<unknown>): Wanted {
   const object = named(ConfigMap, 'kube-apiserver-legacy-service-account-token-tracking');
   const data = { since: rfc3339(clock.now()).slice(0, 10) };

@@ -63,7 +63,7 @@ export function followStore(
     // Events from an earlier connection that was never confirmed may come from other data.
     const hasUnconfirmed = held !== undefined && held.length > 0;
     const deliveries = (held ??= []);
-    // Without any write to ask for, only the connection that follows the initial read is trusted.
+    // If there is no write to confirm, only the connection that follows the initial read is trusted.
     const isSame = newest === undefined ? connection === 1 : await isStored(newest, connection);
     if (isClosed || connection !== connectionCount) return;
     held = undefined;

@@ -149,7 +149,7 @@ class Judge {
       this.check(part, { value: item, old: before, path: at, isResource: isEmbedded(part), isUnchanged });
     };
     if (Array.isArray(value) && schema.type === 'object' && hasRules(itemsOf(schema) ?? {})) {
-      // The schema has `items` although it is not that of a list, so their rules have no type.
+      // The schema has `items` but its type is not `array`, so the rules of the items have no type.
       this.errors.push(
         invalid(shownPath(path), schema.type, `rule compiler initialization error: ${NO_TYPE}`),
       );

@@ -48,7 +48,7 @@ export function validatorOf(
 }
 
 function objectErrors(schema: Schema, object: object, old: object | undefined): FieldError[] {
-  // As in upstream, `apiVersion` and `kind` never count as unchanged, and so neither does the root.
+  // As in upstream, `apiVersion` and `kind` never count as unchanged, so the root object never does either.
   const found = validateValue(schema, object, '', old && { ...old, apiVersion: null, kind: null });
   const embedded = [...embeddedErrors(schema, object, '')];
   if (embedded.length === 0) return found;

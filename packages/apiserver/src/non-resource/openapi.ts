@@ -40,7 +40,7 @@ export function openapiRoutes(
         const write = async () =>
           must(await written(served, (all) => writeOpenapiV2(form, all, state.documents)), 'a document');
         let document = await write();
-        // The first build is slow, so an aggregated server may have been added meanwhile. The second reuses its pieces.
+        // The first build is slow, so an aggregated server may have been added meanwhile. A second build reuses the cached parts.
         if (!documents.isCurrent(state)) {
           state = documents.state();
           document = await write();

@@ -19,7 +19,7 @@ export class CertificateMetrics {
     'Issued CSRs that got the requested lifetime.',
   );
 
-  /** Takes note of a stored update to any resource. */
+  /** Records a stored update to any resource. */
   observe({ group, resource }: ServedResource, object: KubeObject, old: KubeObject): void {
     if (resource !== 'certificatesigningrequests' || group !== 'certificates.k8s.io') return;
     const { spec, status } = object as CertificateSigningRequest;

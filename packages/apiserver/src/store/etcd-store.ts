@@ -23,7 +23,7 @@ import {
 
 const REGISTRY = '/registry';
 const BUCKETS_SECONDS = [0.005, 0.025, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
-/** A scrape does not wait longer for the size of the database, because metrics matter most while etcd is down. */
+/** How long a scrape waits for the size of the database. It is short, because metrics matter most while etcd is down. */
 const STATUS_TIMEOUT_MS = 500;
 
 /** Implements `Store` with any etcd v3 cluster. Keys that start with `/registry` are stored under `prefix` instead. */

@@ -52,7 +52,7 @@ export interface ServingOptions extends ReviewClients {
   readonly log: Logger;
   /** Named checks of `/healthz`, `/livez` and `/readyz`. */
   readonly checks?: Readonly<Record<string, () => boolean>>;
-  /** Named checks of `/readyz` alone. */
+  /** Named checks that apply only to `/readyz`. */
   readonly readyChecks?: Readonly<Record<string, () => boolean>>;
   /** Checks that are only served under their own path, such as `/healthz/NAME`. */
   readonly unlistedChecks?: Readonly<Record<string, () => boolean>>;

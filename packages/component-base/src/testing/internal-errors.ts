@@ -21,7 +21,7 @@ if (inherited === undefined) {
   });
 }
 
-/** Returns the reported errors that match `pattern`, and excuses them. It is for tests that cause such an error on purpose. */
+/** Returns the reported errors that match `pattern`, and marks them as expected. For tests that cause such an error on purpose. */
 export function takeInternalErrors(pattern: RegExp): string[] {
   if (!existsSync(INTERNAL_ERRORS_FILE)) return [];
   const lines = readFileSync(INTERNAL_ERRORS_FILE, 'utf8').split('\n').filter(Boolean);

@@ -58,7 +58,7 @@ export function areAllDown(
   return counted.length > 0 && !counted.some((node) => readiness(node) === 'True' && isRecentlyAlive(node));
 }
 
-/** A label keeps a node from counting towards the health of its zone. */
+/** Nodes with the `exclude-disruption` label do not count towards the health of their zone. */
 function isCounted(node: CachedNode): boolean {
   return node.metadata.labels?.['node.kubernetes.io/exclude-disruption'] === undefined;
 }

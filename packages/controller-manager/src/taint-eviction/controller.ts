@@ -4,7 +4,7 @@
  * Invariants
  *   TE-1  a pod is deleted only while its node, as last seen, has a taint that the pod's tolerations do not cover
  *   TE-2  tolerationSeconds are counted by this process's own clock, from when it first saw both the pod and the taint;
- *         a restart resets the countdown, and a later change of tolerationSeconds does not move its end
+ *         a restart resets the countdown, and a later change of tolerationSeconds does not change the deadline
  */
 import { isTerminating, Node, objectKey, Pod, semanticEqual, type Taint } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done, type ObjectKey } from '@kubelab/client';

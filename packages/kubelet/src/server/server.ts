@@ -174,7 +174,7 @@ async function upgrade(
     const [what, namespace, podName, container = ''] = pathOf(url);
     if (what === 'portForward') {
       const pod = podOf(options, namespace, podName);
-      // `podIP` is kubelab's own parameter. A simulated pod's address leads nowhere, so its runtime rejects the connection instead.
+      // `podIP` is kubelab's own parameter. A simulated pod's address is not reachable, so its runtime rejects the connection instead.
       const ip = options.runtime.isHollow ? null : url.searchParams.get('podIP');
       const dial = (port: number) =>
         ip === null ? dialPod(options.runtime, pod, port) : dialPodIp(options.podIps(pod), ip, port);

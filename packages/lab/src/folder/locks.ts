@@ -35,7 +35,7 @@ export async function takeCreationLock(
   return lock;
 }
 
-/** Waits silently until no other command does the same to this lab. */
+/** Takes the lab's lock for this activity, and waits silently while another command holds it. */
 export function takeBriefLock(folder: string, activity: BriefActivity): Promise<AsyncDisposable> {
   return takeLock(folder, activity, () => undefined);
 }

@@ -33,7 +33,7 @@ export interface Candidate {
 export interface NoPreemption {
   readonly nodeName?: undefined;
   readonly message: string;
-  /** True if the pod was not eligible to preempt. It keeps its nomination then, and loses it if no node was found. */
+  /** True if the pod was not eligible to preempt. Such a pod keeps its nomination, unlike one for which no node was found. */
   readonly isIneligible?: boolean;
 }
 

@@ -60,7 +60,7 @@ export function volumePreBind(
     if (volume.spec?.claimRef?.uid === claim.metadata.uid) return;
     const { name, uid, resourceVersion } = volume.metadata;
     const claimRef = claimRefOf(claim);
-    // A volume that its user reserved for the claim by name stays the user's.
+    // A volume that a user pre-bound to the claim is not marked as bound by the controller.
     const annotations = volume.spec?.claimRef === undefined ? { [BOUND_BY_CONTROLLER]: 'yes' } : {};
     const patch = { metadata: { uid, resourceVersion, annotations }, spec: { claimRef } };
     const write = client.patch(PersistentVolume, { name }, patch, { type: 'merge' });

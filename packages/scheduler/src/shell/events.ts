@@ -93,7 +93,7 @@ export function watchCluster(informers: InformerFactory, sinks: EventSinks): Inf
       leftNomination(old, pod.spec.nodeName || pod.status?.nominatedNodeName);
   }
 
-  /** A nomination reserves room like an assigned pod, so its end may help other pods. `nodeName` is where the pod is going instead. */
+  /** A nomination reserves capacity like an assigned pod, so clearing it may help other pods. `nodeName` is the pod's new node. */
   function leftNomination({ status }: AnyPod, nodeName?: string): void {
     const nominated = status?.nominatedNodeName;
     if (nominated && nominated !== nodeName) happenedOn(nominated, 'AssignedPodDelete');

@@ -15,7 +15,7 @@ const SHUTDOWN_MS_MAX = 30_000;
 
 /** Decides when the taint that `kubelab stop` adds is no longer needed. A kubelet cannot remove it, because it may not change taints. */
 export class StoppingNodes {
-  /** For each tainted node, its Ready condition's transition time when the taint was first seen, and when that was. */
+  /** For each tainted node: when the taint was first seen, and the Ready condition's transition time at that moment. */
   #seen = new Map<string, { readonly transition: string | undefined; readonly sinceMs: number }>();
   /** Whether a tainted node is Ready, so that the passing of time alone can change the result of `back`. */
   isWaiting = false;

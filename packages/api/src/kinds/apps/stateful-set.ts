@@ -64,7 +64,7 @@ function defaultStatefulSet(set: StatefulSet): void {
   }
 }
 
-/** A stored claim template may have both forms of a data source of which the manifest has only one. That is not a change. */
+/** A stored claim template may have both `dataSource` and `dataSourceRef` while the manifest has only one. That is not a change. */
 function keepDataSources({ spec }: StatefulSet, old: StatefulSet): void {
   for (const [index, { spec: claim }] of (spec.volumeClaimTemplates ?? []).entries()) {
     const { dataSource, dataSourceRef } = old.spec.volumeClaimTemplates?.[index]?.spec ?? {};

@@ -132,7 +132,7 @@ for (const [target, fields, expected] of INVALID)
     assert.equal(write(target, { ...fields, ...spec }, fields).errors, '');
   });
 
-test('an update may not break a rule that the stored object keeps', () => {
+test('an update may not break a rule that the stored object satisfies', () => {
   const { errors } = write(
     'podtemplates',
     { template: pod({ initContainers: [restarts] }) },
@@ -203,7 +203,7 @@ test("a pod's status must agree with its spec and with itself", () => {
     assert.match(write('pods/status', pod(spec, { status }), stored).errors, expected);
 });
 
-test('podIP and podIPs fill each other, and so do podCIDR and podCIDRs; the older field takes precedence', () => {
+test('podIP and podIPs are kept in sync, and so are podCIDR and podCIDRs; the older field takes precedence', () => {
   const both = { podIP: '10.0.0.1', podIPs: [{ ip: '10.0.0.1' }] };
   for (const status of [
     { podIP: both.podIP },

@@ -1,4 +1,4 @@
-/** Values that a user might write in a field, chosen by the field's name. Most are valid, so that a sequence of writes gets far. */
+/** Values that a user might write in a field, chosen by the field's name. Most are valid, so that most writes succeed. */
 import type { Random } from '@kubelab/component-base';
 
 export function pick<T>(random: Random, choices: readonly T[]): T {
@@ -37,7 +37,7 @@ export function plausibleText(random: Random, name: string): string {
 }
 
 export function plausibleInteger(random: Random, name: string): number {
-  // Each sequence runs next to others, so it cannot ask for a particular node port.
+  // Sequences run concurrently, so they cannot ask for a particular node port.
   if (/nodePort$/i.test(name)) return pick(random, [0, 80]);
   if (/port$/i.test(name)) return pick(random, [80, 443, 8080, 53, 0, 70_000]);
   return pick(random, [0, 1, 1, 2, 3, 5, 10, 100, 700, 3600, -1]);

@@ -121,8 +121,8 @@ function deviceWords({ isPodman = false, isRootless = false }: ContainerContext)
 export const WITHOUT_SELINUX_LABEL = 'label=disable';
 
 /**
- * Docker gives every container this resolver option. But only if it is set explicitly does Docker keep names without a dot, such as that of
- * a stopped member, from the machine's DNS server.
+ * Docker gives every container this resolver option. Setting it explicitly also stops Docker from forwarding names without a dot, such as
+ * that of a stopped member, to the machine's DNS server.
  */
 export const DNS_OPTION = 'ndots:0';
 
