@@ -74,11 +74,11 @@ export function followStore(
     }
   }
 
-  /** Returns false if etcd has compacted the write, because it cannot be confirmed then. */
+  /** If etcd has compacted the write's revision, looks for it at the last revision that we saw. Returns false if that is gone too. */
   async function isStored({ key, modRevision, value }: KeyValue, connection: number): Promise<boolean> {
-    for (;;) {
+    for (let at = modRevision; ; ) {
       try {
-        const { revision, kvs } = await store.range({ key, revision: modRevision });
+        const { revision, kvs } = await store.range({ key, revision: at });
         const [found] = kvs;
         return (
           revision >= reached &&
@@ -86,8 +86,12 @@ export function followStore(
           Buffer.compare(found.value, value) === 0
         );
       } catch (error) {
-        if (error instanceof StoreError && (error.kind === 'compacted' || error.kind === 'future-revision'))
-          return false;
+        const kind = error instanceof StoreError ? error.kind : undefined;
+        if (kind === 'compacted' && at < reached) {
+          at = reached;
+          continue;
+        }
+        if (kind === 'compacted' || kind === 'future-revision') return false;
       }
       await clock.sleep(RETRY_MS);
       if (isClosed || connection !== connectionCount) return false;

@@ -189,3 +189,21 @@ test('reads in the same event loop turn share one request to etcd', async () => 
   assert.equal(asked, 1);
   cache.stop();
 });
+
+test('a cache stays loaded if etcd has compacted its newest write, as after a restore', async (t) => {
+  const { store, cache } = await fixture();
+  t.after(() => cache.stop());
+  await put(store, 'old');
+  await put(store, 'gone');
+  const { revision } = await store.txn({
+    compare: [],
+    success: [{ type: 'delete', key: '/registry/pods/ns/gone' }],
+    failure: [],
+  });
+  await store.compact(revision);
+  const watch = t.mock.method(store, 'watch');
+  await cache.start();
+  const written = await put(store, 'new');
+  await eventually('the cache has the new pod', () => cache.revision >= written);
+  assert.equal(watch.mock.callCount(), 1);
+});
