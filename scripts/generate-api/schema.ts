@@ -53,6 +53,7 @@ const SCHEMA = 'JSONSchemaProps';
 
 /** Corrections to upstream's `+featureGate` markers, where one is missing or differs from what upstream's API server does. */
 const CORRECTED_GATES: Readonly<Record<string, readonly string[]>> = {
+  'ContainerStatus.stopSignal': [],
   'DeploymentStatus.terminatingReplicas': ['DeploymentReplicaSetTerminatingReplicas'],
   'Lifecycle.stopSignal': ['ContainerStopSignals'],
   'ReplicaSetStatus.terminatingReplicas': ['DeploymentReplicaSetTerminatingReplicas'],

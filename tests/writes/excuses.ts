@@ -20,6 +20,10 @@ const CHANGED_SINCE: readonly (readonly [reason: string, pattern: RegExp])[] = [
     "1.36 lets all of a suspended Job's template metadata change",
     /^Job verdict: 200 ≠ 422.*spec\.template: .*field is immutable/s,
   ],
+  [
+    '1.36 lets a device use the counters of another ResourceSlice',
+    /^ResourceSlice verdict: 200 ≠ 422.*must reference a counterSet/s,
+  ],
   ['1.36 omits an empty list of devices', /^ResourceSlice \.managedFields.*f:devices/],
 ];
 

@@ -305,9 +305,10 @@ test(`A3 random requests are answered promptly, never with 500 (rerun with FUZZ_
         0,
         300,
       )} (${asked.type}) → ${response.code} ${response.kind === 'body' ? Buffer.from(wholeBody(response.body)).toString().slice(0, 500) : ''}`;
-    // Kubernetes responds with 500 if a new object has a resourceVersion.
+    // Kubernetes responds with 500 if a new object has a resourceVersion, or if an apply does not fit the schema.
     const isExpected =
-      [503, 504].includes(response.code) || told.includes('resourceVersion should not be set');
+      [503, 504].includes(response.code) ||
+      /resourceVersion should not be set|failed to create typed patch object/.test(told);
     assert.ok(response.code < 500 || isExpected, told);
     const tookMs = performance.now() - startedMs;
     // Some requests are expected to be slow, because they wait for a future resourceVersion or for a default service account.

@@ -28,6 +28,9 @@ export const ATOMIC: Field = {
   patchStrategies: [],
 };
 
+/** The place of a group of list elements with the same keys. It is told from other places by identity. */
+const DUPLICATES: Field = { ...ATOMIC };
+
 /** Splits a value into the parts that can have different owners. Returns undefined if the value is atomic. */
 export function partsOf(place: Place, value: unknown): Parts | undefined {
   if (value === null || !isGranular(place, value)) return undefined;
@@ -85,8 +88,8 @@ function partsOfList(place: Field, value: readonly unknown[]): Parts {
     // Elements with the same keys are owned together, as one atomic value.
     if (earlier === undefined)
       parts.set(element, { value: item, place: must(place.items), isDeclared: false });
-    else if (earlier.place === ATOMIC) (earlier.value as unknown[]).push(item);
-    else parts.set(element, { value: [earlier.value, item], place: ATOMIC, isDeclared: false });
+    else if (earlier.place === DUPLICATES) (earlier.value as unknown[]).push(item);
+    else parts.set(element, { value: [earlier.value, item], place: DUPLICATES, isDeclared: false });
   }
   return parts;
 }

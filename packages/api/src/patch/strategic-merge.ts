@@ -18,6 +18,7 @@ import {
   SET_ORDER,
   withoutDirectives,
 } from './directives.ts';
+import { unmergeablePatch } from './patch-error.ts';
 import { type Element, isInOrder, mergeList, orderAfterDeletions, orderBy } from './strategic-lists.ts';
 
 /** Applies a strategic merge patch. The result may share structure with the original object. Throws an ApiError with status 400 or 422. */
@@ -49,6 +50,9 @@ function mergeObject(definition: Definition | undefined, original: Fields, patch
 function mergeValue(field: Field | undefined, original: unknown, value: unknown): unknown {
   const isReplaced = field?.patchStrategies.includes('replace') === true;
   if (isObject(original) && isObject(value)) {
+    const hasTwoLists = (key: string) => Array.isArray(original[key]) && Array.isArray(value[key]);
+    if (field?.items?.type === 'array' && Object.keys(value).some(hasTwoLists))
+      throw unmergeablePatch('merging an object in json but data type is not struct, instead is: map');
     return isReplaced ? value : mergeObject(definitionBehind(field), original, value);
   }
   if (Array.isArray(original) && Array.isArray(value) && field?.patchStrategies.includes('merge') === true) {

@@ -1,7 +1,13 @@
 import assert from 'node:assert/strict';
 import { after, before, suite, test } from 'node:test';
 import type { CustomResourceDefinition, KubeObject } from '@kubelab/api';
-import { addDefinition, applyServerSide, removeDefinition, type ServedResource } from '@kubelab/api/server';
+import {
+  addDefinition,
+  applyServerSide,
+  removeDefinition,
+  type ServedResource,
+  trackCreate,
+} from '@kubelab/api/server';
 import { servedKind } from './served-kind.ts';
 
 const text = { type: 'string' };
@@ -30,6 +36,12 @@ const schema = {
 suite('server-side apply to custom resources', () => {
   let boxes: ServedResource;
   let definitions: readonly string[] = [];
+
+  test('a set with duplicates is owned like any other, so that validation can report them', () => {
+    const box = { metadata: { name: 'b' }, spec: { tags: ['a', 'a', 'a'] } } as KubeObject & { spec: object };
+    const [entry] = trackCreate(boxes, box, { manager: 'me', subresource: '', nowText: '' });
+    assert.deepEqual(entry?.fieldsV1, { 'f:spec': { '.': {}, 'f:tags': { '.': {}, 'v:"a"': {} } } });
+  });
 
   before(() => {
     const crd = {

@@ -133,9 +133,13 @@ export async function sendGenerated(options: {
       const answer =
         response.kind === 'body' ? Buffer.from(wholeBody(response.body)).toString().slice(0, 600) : '';
       const summary = `request ${i}: ${line} ${JSON.stringify(asked)} → ${response.code} ${answer}`;
-      // One 500 response is expected: Kubernetes returns it when a create request sets a resourceVersion.
+      // Kubernetes also answers 500 if a new object has a resourceVersion, if an apply does not fit the schema, or if an earlier
+      // request has deleted the ServiceCIDR.
       const isExpected =
-        [503, 504].includes(response.code) || answer.includes('resourceVersion should not be set');
+        [503, 504].includes(response.code) ||
+        /resourceVersion should not be set|failed to create typed patch object|serviceIP .* range is full/.test(
+          answer,
+        );
       assert.ok(response.code < 500 || isExpected, summary);
       // Some requests wait by design: for a future version, or for a default service account.
       const mayWait = response.code === 504 || answer.includes('service account');

@@ -99,12 +99,16 @@ function countTemplate(set: DaemonSet, old?: DaemonSet): void {
   };
 }
 
-function* validateDaemonSet({ metadata, spec }: DaemonSet, old?: DaemonSet): Errors {
+function* validateTemplateGeneration(metadata: DaemonSet['metadata']): Errors {
   const generation = metadata.annotations?.[TEMPLATE_GENERATION];
   if (!isInteger(generation))
     yield* ratcheted([
       invalid(`metadata.annotations[${TEMPLATE_GENERATION}]`, generation, 'must be an integer'),
     ]);
+}
+
+function* validateDaemonSet({ metadata, spec }: DaemonSet, old?: DaemonSet): Errors {
+  yield* validateTemplateGeneration(metadata);
   yield* validateWorkloadSelector(spec.selector, 'daemonset', 'spec.selector');
   yield* validateLongRunningTemplate(
     spec.template,
@@ -154,7 +158,8 @@ const DAEMON_SET: Counters<NonNullable<DaemonSet['status']>> = [
   'collisionCount',
 ];
 
-function* validateDaemonSetStatus({ status }: DaemonSet, old: DaemonSet): Errors {
+function* validateDaemonSetStatus({ metadata, status }: DaemonSet, old: DaemonSet): Errors {
+  yield* validateTemplateGeneration(metadata);
   yield* counters(status ?? {}, DAEMON_SET);
   yield* collisionCountKept(status, old.status);
 }
