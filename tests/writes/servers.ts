@@ -56,7 +56,7 @@ export async function startServers(): Promise<Servers> {
     new Connection(lab.url, identity),
     new Connection(`https://127.0.0.1:${port}`, identity),
   ] as const;
-  const [kubelab, upstream] = [serverOf(connections[0]), serverOf(connections[1])];
+  const [kubelab, upstream] = [serverOf(connections[0]), survivingPanics(serverOf(connections[1]))];
   const stop = async () => {
     for (const connection of connections) connection.close();
     await Promise.all([apiserver.kill(), etcd.kill()]);
@@ -70,6 +70,15 @@ export async function startServers(): Promise<Servers> {
     throw error;
   }
   return { kubelab, upstream, stop };
+}
+
+/** If one of Kubernetes' handlers panics, the connection is closed. That counts as an internal error. */
+function survivingPanics(server: Server): Server {
+  return (request) =>
+    server(request).catch((error: unknown) => {
+      if ((error as NodeJS.ErrnoException).code !== 'ECONNRESET') throw error;
+      return { code: 500, body: { message: 'the connection was closed' } };
+    });
 }
 
 function serverOf(connection: Connection): Server {
