@@ -9,7 +9,7 @@
  * The schema table determines which lists are merged, and by which key. Upstream: `k8s.io/apimachinery/pkg/util/strategicpatch`.
  */
 import { errors } from '../errors.ts';
-import { type Definition, definitionOf, type Field, isObject } from '../schema/index.ts';
+import { copyJson, type Definition, definitionOf, type Field, isObject } from '../schema/index.ts';
 import {
   DELETE_FROM,
   type Fields,
@@ -24,7 +24,7 @@ import { type Element, isInOrder, mergeList, orderAfterDeletions, orderBy } from
 /** Applies a strategic merge patch. The result may share structure with the original object. Throws an ApiError with status 400 or 422. */
 export function strategicMergePatch<T extends object>(definitionName: string, object: T, patch: unknown): T {
   if (!isObject(patch)) throw errors.badRequest('Invalid JSON document');
-  return mergeObject(definitionOf(definitionName), object as Fields, structuredClone(patch)) as T;
+  return mergeObject(definitionOf(definitionName), object as Fields, copyJson(patch)) as T;
 }
 
 /** Returns `original` with `patch` applied. This may modify `patch`. Without a definition, lists are replaced. */

@@ -53,15 +53,22 @@ function conformObject(
   walk: Walk,
 ): Record<string, unknown> {
   const result: Record<string, unknown> = {};
-  for (const [key, given] of Object.entries(value)) {
+  for (const key of Object.keys(value)) {
+    const given = value[key];
     const field = definition.fields.get(key);
+    // Most fields are plain strings, which need no conversion.
+    if (typeof given === 'string' && given !== '' && field?.type === 'string') {
+      result[key] = given;
+      continue;
+    }
     walk.path.push(key);
     if (field === undefined) {
       if (walk.unknown.length < STRICT_ERRORS_MAX) walk.unknown.push(`unknown field "${dotted(walk.path)}"`);
     } else if (given !== null && given !== undefined) {
       const conformed = conformField(field, given, definition, walk);
-      const mayDrop = !walk.keepsZeros && !definition.required.has(key) && !isOwnersReset(walk);
-      if (conformed !== undefined && !(mayDrop && isOmitted(field, conformed))) result[key] = conformed;
+      const mayDrop = conformed !== undefined && isOmitted(field, conformed);
+      const isDropped = mayDrop && !walk.keepsZeros && !definition.required.has(key) && !isOwnersReset(walk);
+      if (conformed !== undefined && !isDropped) result[key] = conformed;
     }
     walk.path.pop();
   }

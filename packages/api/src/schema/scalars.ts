@@ -71,8 +71,13 @@ function base64(text: string): string {
 const MICRO_DIGITS = 6;
 const RFC3339 = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(?:[.,](\d+))?(Z|[+-]\d\d:\d\d)$/;
 
+/** Matches most times that are valid and already canonical. */
+const CANONICAL_TIME =
+  /^[12]\d{3}-(?!02-(29|30))(0[1-9]|1[0-2])-(0[1-9]|[12]\d|30)T([01]\d|2[0-3]):[0-5]\d:[0-5]\dZ$/;
+
 /** Converts an RFC 3339 time to UTC, truncated to this number of decimals. */
 function rfc3339(text: string, digits: number): string | undefined {
+  if (digits === 0 && CANONICAL_TIME.test(text)) return text;
   if (text === '' || text === '0001-01-01T00:00:00Z') return undefined;
   const [, seconds = '', fraction = '', zone = ''] = RFC3339.exec(text) ?? [];
   const instant = seconds === '' ? Number.NaN : Date.parse(`${seconds}${zone}`);

@@ -53,10 +53,12 @@ export function keepStoredZeros(definitionName: string, object: unknown, stored:
     else object[name] = copyJson(before);
   }
   for (const name of Object.keys(object)) {
-    const [now, before] = [object[name], stored[name]];
+    const now = object[name];
+    const before = stored[name];
     const field = typeof now === 'object' && typeof before === 'object' ? fields.get(name) : undefined;
-    if (field?.type === 'object' && field.ref !== undefined) keepStoredZeros(field.ref, now, before);
-    else if (field?.items?.ref !== undefined && Array.isArray(now) && Array.isArray(before))
+    if (field === undefined || isSameJson(now, before)) continue;
+    if (field.type === 'object' && field.ref !== undefined) keepStoredZeros(field.ref, now, before);
+    else if (field.items?.ref !== undefined && Array.isArray(now) && Array.isArray(before))
       for (const [index, item] of now.entries()) keepStoredZeros(field.items.ref, item, before[index]);
   }
 }
