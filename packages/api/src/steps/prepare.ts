@@ -15,6 +15,7 @@ import { rulesOf } from '../kinds/index.ts';
 import { areReleased } from '../kinds/released-rules.ts';
 import { isReport, replaceAll } from '../kinds/shared/subresources.ts';
 import type { KubeObject } from '../meta.ts';
+import { isSameJson } from '../schema/values.ts';
 
 interface StrategyResource extends NamedResource, WithRules {
   readonly hasStatus: boolean;
@@ -92,7 +93,8 @@ function keepToStatus(rules: KindRules, object: WithStatus, old: KubeObject): vo
  */
 function nextGeneration(rules: KindRules, object: KubeObject, old: KubeObject): number | undefined {
   const { generation } = old.metadata;
-  const isSame = semanticEqual(rules.desiredState?.(object), rules.desiredState?.(old));
+  const isEqual = rules.isCustom === true ? isSameJson : semanticEqual;
+  const isSame = isEqual(rules.desiredState?.(object), rules.desiredState?.(old));
   return isSame ? object.metadata.generation : (generation ?? 0) + 1;
 }
 

@@ -136,7 +136,11 @@ test('a custom resource keeps 64-bit integers exactly, through later writes and 
   const schema = {
     openAPIV3Schema: {
       type: 'object',
-      properties: { n: { type: 'integer', minimum: 0 }, m: { type: 'integer' } },
+      properties: {
+        n: { type: 'integer', minimum: 0 },
+        m: { type: 'integer' },
+        list: { type: 'array', items: { type: 'string' } },
+      },
     },
   };
   await api.make('/apis/apiextensions.k8s.io/v1/customresourcedefinitions', {
@@ -160,6 +164,12 @@ test('a custom resource keeps 64-bit integers exactly, through later writes and 
   });
   assert.match(text, /"n": ?9223372036854775807\b/);
   assert.match(text, /"m": ?-1767225600123456789\b/);
+  await patch(`${path}/w`, { list: [] });
+  assert.equal(
+    (await patch(`${path}/w`, { list: null })).json.list,
+    undefined,
+    'an empty list can be removed',
+  );
   const yaml = await api.ask(`GET ${path}/w`, { headers: { accept: 'application/yaml' } });
   assert.match(yaml.text, /: 9223372036854775807\n/);
 });

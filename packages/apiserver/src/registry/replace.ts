@@ -3,6 +3,7 @@ import {
   applyDefaults,
   copyJson,
   isReadyToRemove,
+  isSameJson,
   keepStoredZeros,
   prepareForUpdate,
   sameButForTimes,
@@ -145,7 +146,9 @@ async function decide(
   if (isReadyToRemove(resource, object)) return { type: 'delete', with: releaseOf(call, registry, old) };
   object.metadata.resourceVersion = old.metadata.resourceVersion;
   const areOwnersSame = () => managedFields === undefined || sameButForTimes(managedFields, current.owners());
-  if (semanticEqual(object, old) && areOwnersSame() && !isOutdated(current)) return { type: 'none' };
+  // In a custom resource, an empty list or a null differs from a missing field.
+  const isSame = resource.rules.isCustom === true ? isSameJson(object, old) : semanticEqual(object, old);
+  if (isSame && areOwnersSame() && !isOutdated(current)) return { type: 'none' };
   const charge = await registry.admission.charge(attributes);
   charge?.settle();
   const all = withAmendments(relatedKeys, charge?.amend);
