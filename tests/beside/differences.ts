@@ -118,6 +118,15 @@ const BY_VERSION: readonly Known[] = [
     reason:
       'A binding takes the nomination away in 1.36 (ClearingNominatedNodeNameAfterBinding), and leaves it in 1.34.',
   },
+  {
+    line: /^watch ((servicecidrs|resourceclaims)\S+: status|custom resources with subresources: (status|scale-deleted))\b/,
+    reason:
+      'In 1.34, a status write to the metadata of these kinds changes the managed fields, which causes an event. In 1.36 it changes nothing.',
+  },
+  {
+    line: /pods\/\S+#\d+\.status\.allocatedResources\.\w+ \| kubelab \S+ \| upstream \(absent\)$/,
+    reason: "A pod's own allocatedResources is a field of 1.36 (InPlacePodLevelResourcesVerticalScaling).",
+  },
 ];
 
 export function knownDifference(difference: Difference): Known | undefined {

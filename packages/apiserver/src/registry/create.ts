@@ -1,4 +1,4 @@
-import { ApiError, errors, type FieldError, isStatus, type KubeObject, objectKey } from '@kubelab/api';
+import { type ApiError, errors, type FieldError, isStatus, type KubeObject, objectKey } from '@kubelab/api';
 import {
   applyDefaults,
   prepareForCreate,
@@ -98,15 +98,7 @@ export async function storeNew(
  */
 function dropVersion({ metadata }: { metadata: Partial<KubeObject['metadata']> }, dryRun: boolean): void {
   if (!dryRun && Number(metadata.resourceVersion) > 0) {
-    const message = 'resourceVersion should not be set on objects to be created';
-    throw new ApiError({
-      kind: 'Status',
-      apiVersion: 'v1',
-      metadata: {},
-      status: 'Failure',
-      message,
-      code: 500,
-    });
+    throw errors.unclassified('resourceVersion should not be set on objects to be created');
   }
   delete metadata.resourceVersion;
 }
