@@ -151,8 +151,6 @@ export function helpersCommand(flags: NodeFlags, { nodeIp, listenIps }: NodeAddr
     ...serving,
     'tls-cert-file': `${config}/pki/ingress.crt`,
     'tls-private-key-file': `${config}/pki/ingress.key`,
-    // Browsers resolve every `*.localhost` name to the user's machine, where the lab's load balancer is listening.
-    'publish-status-address': 'localhost',
     'published-ports': flags['published-web-ports'],
   });
   const own = flagList({

@@ -30,6 +30,7 @@ const DEFAULTS: ReadonlySet<string> = new Set([
   ]),
   'ConfigMap kube-system/extension-apiserver-authentication',
   'ConfigMap kube-system/kube-apiserver-legacy-service-account-token-tracking',
+  'Service kube-system/kubelab-ingress',
   'ServiceCIDR kubernetes',
   'PriorityClass system-cluster-critical',
   'PriorityClass system-node-critical',
