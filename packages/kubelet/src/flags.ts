@@ -275,6 +275,14 @@ export const kubeletFlags = {
     type: 'list',
     description: 'search domains for pods that replace those of --resolv-conf; "." for none',
   },
+  'dns-forwarder': {
+    type: 'string',
+    description: 'the name server for pods that cannot reach those of --resolv-conf; default: --cluster-dns',
+  },
+  'image-mounts-file': {
+    type: 'string',
+    description: 'a JSON file with the node’s files to mount for certain images in kube-system',
+  },
 
   // Static pods
   'pod-manifest-path': {

@@ -8,6 +8,8 @@ const SERVERS_MAX = 3;
 export interface NodeDns extends DnsConfig {
   /** True if this configuration differs from the node's resolv.conf. In that case, pods cannot use that file directly. */
   readonly isChanged?: boolean;
+  /** A server that pods can reach, and that forwards to `servers`. */
+  readonly forwarder?: string | undefined;
 }
 
 export interface DnsInput {
@@ -48,12 +50,12 @@ export function podDns({
   const isClusterFirst =
     dnsPolicy === 'ClusterFirstWithHostNet' || (dnsPolicy === 'ClusterFirst' && !hostNetwork);
   // Pods cannot reach a name server on the node's loopback address, which is common if the node is itself a container. In that case they
-  // use cluster DNS, which forwards queries to that server.
+  // use the node's forwarder, or else cluster DNS. Both forward queries to that server.
   const isOutOfReach =
     !hostNetwork &&
     nodeDns.servers.length > 0 &&
     nodeDns.servers.every((server) => /^(127\.|::1$)/.test(server));
-  const { isChanged = false, ...ofNode } = nodeDns;
+  const { isChanged = false, forwarder, ...ofNode } = nodeDns;
   let base: DnsConfig = ofNode;
   if (dnsPolicy === 'None') base = NOTHING;
   else if (isClusterFirst && clusterDns.length > 0) {
@@ -62,7 +64,8 @@ export function podDns({
       ...nodeDns.searches,
     ]);
     base = { servers: clusterDns, searches, options: ['ndots:5'] };
-  } else if (isOutOfReach && clusterDns.length > 0) base = { ...ofNode, servers: clusterDns };
+  } else if (isOutOfReach && forwarder !== undefined) base = { ...ofNode, servers: [forwarder] };
+  else if (isOutOfReach && clusterDns.length > 0) base = { ...ofNode, servers: clusterDns };
   else if (dnsConfig === undefined && !isChanged) return undefined;
   if (dnsConfig === undefined) return base;
   const options = (dnsConfig.options ?? []).map(({ name = '', value }) =>

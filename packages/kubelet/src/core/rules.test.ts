@@ -220,6 +220,18 @@ test('container names encode the pod and attempt; the container hash changes wit
   );
 });
 
+test('a pod that cannot reach the node’s name server uses the node’s forwarder', () => {
+  const servers = (spec: Partial<PodObject['spec']>, server: string) => {
+    const nodeDns = { ...parseResolvConf(`nameserver ${server}`), forwarder: '172.18.0.2' };
+    return podDns({ pod: pod(spec), clusterDns: ['10.96.0.10'], clusterDomain: 'cluster.local', nodeDns })
+      ?.servers;
+  };
+  assert.deepEqual(servers({ dnsPolicy: 'Default' }, '127.0.0.11'), ['172.18.0.2']);
+  assert.deepEqual(servers({}, '127.0.0.11'), ['10.96.0.10']);
+  assert.equal(servers({ dnsPolicy: 'Default' }, '10.0.0.1'), undefined);
+  assert.equal(servers({ hostNetwork: true }, '127.0.0.11'), undefined);
+});
+
 test('a pod’s dnsConfig is merged with the node’s resolv.conf if its policy uses that file', () => {
   const dns = (spec: Partial<PodObject['spec']>, server: string) =>
     podDns({

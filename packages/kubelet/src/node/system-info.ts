@@ -21,7 +21,10 @@ export interface Machine {
 }
 
 export async function readMachine(flags: KubeletFlags): Promise<Machine> {
-  const nodeDns = parseResolvConf(await textOrEmpty(flags['resolv-conf']));
+  const nodeDns = {
+    ...parseResolvConf(await textOrEmpty(flags['resolv-conf'])),
+    forwarder: flags['dns-forwarder'],
+  };
   const searches = flags['dns-search']?.filter((domain) => domain !== '.');
   return {
     nodeName: flags['hostname-override'] ?? hostname().toLowerCase(),

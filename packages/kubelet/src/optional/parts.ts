@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { type KubeletFlags, kubeletFlags, type KubeletFlagSpec } from '../flags.ts';
 import type { OptionalPart, PartContext } from './part.ts';
 
-type Needs = Readonly<Record<'plugins' | 'topology' | 'cpus' | 'memory', boolean>>;
+type Needs = Readonly<Record<'plugins' | 'topology' | 'cpus' | 'memory' | 'imageMounts', boolean>>;
 type PartModule = { createPart(context: PartContext): OptionalPart | Promise<OptionalPart> };
 
 const PARTS: readonly ((needs: Needs) => false | Promise<PartModule>)[] = [
@@ -16,6 +16,7 @@ const PARTS: readonly ((needs: Needs) => false | Promise<PartModule>)[] = [
   (needs) => needs.topology && import('./topology-manager/part.ts'),
   (needs) => needs.cpus && import('./cpu-manager/part.ts'),
   (needs) => needs.memory && import('./memory-manager/part.ts'),
+  (needs) => needs.imageMounts && import('./image-mounts/part.ts'),
 ];
 
 /**
@@ -49,5 +50,6 @@ function needsOf({ facts, flags, folder }: PartContext): Needs {
   const cpus = isSet('cpu-manager-') || facts.reservedCpus !== undefined || hasState('cpu_manager_state');
   const memory = isSet('memory-manager-') || hasState('memory_manager_state');
   const topology = cpus || memory || isSet('topology-manager-');
-  return { plugins: facts.pluginDir !== undefined, topology, cpus, memory };
+  const imageMounts = flags['image-mounts-file'] !== undefined;
+  return { plugins: facts.pluginDir !== undefined, topology, cpus, memory, imageMounts };
 }

@@ -71,6 +71,8 @@ const OWN_FLAGS = new Set([
   'pod-cidr-file',
   'cluster-cidr',
   'manage-network',
+  'image-mounts-file',
+  'dns-forwarder',
   'removed-pod-logs-max',
   'missing-cgroup-controllers',
 ]);
@@ -120,6 +122,6 @@ function configuration(settings: FlagValues): string {
 }
 
 /** Quotes a word for a shell or for systemd, if that is necessary. */
-function quoted(word: string): string {
+export function quoted(word: string): string {
   return /^[\w./:,=@-]+$/.test(word) ? word : `'${word.replaceAll("'", `'"'"'`)}'`;
 }
