@@ -14,9 +14,15 @@ export interface Timer {
   cancel(): void;
 }
 
+/** The last result of `rfc3339`. An API server formats the current time several times for each write. */
+let formatted = { second: Number.NaN, text: '' };
+
 /** Formats a time like `metav1.Time`, as RFC 3339 in UTC with whole seconds: `2026-01-31T09:00:00Z`. */
 export function rfc3339(ms: number): string {
-  return `${new Date(ms).toISOString().slice(0, 19)}Z`;
+  const second = Math.floor(ms / 1000);
+  if (second !== formatted.second)
+    formatted = { second, text: `${new Date(ms).toISOString().slice(0, 19)}Z` };
+  return formatted.text;
 }
 
 /** Formats a time like `metav1.MicroTime`, as RFC 3339 with microseconds. */

@@ -73,7 +73,7 @@ const RFC3339 = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(?:[.,](\d+))?(Z|[+-]\d\d:\d\d
 
 /** Matches most times that are valid and already canonical. */
 const CANONICAL_TIME =
-  /^[12]\d{3}-(?!02-(29|30))(0[1-9]|1[0-2])-(0[1-9]|[12]\d|30)T([01]\d|2[0-3]):[0-5]\d:[0-5]\dZ$/;
+  /^[12]\d{3}-(?!02-(29|3)|(0[469]|11)-31)(0[1-9]|1[0-2])-(0[1-9]|[12]\d|3[01])T([01]\d|2[0-3]):[0-5]\d:[0-5]\dZ$/;
 
 /** Converts an RFC 3339 time to UTC, truncated to this number of decimals. */
 function rfc3339(text: string, digits: number): string | undefined {

@@ -46,7 +46,8 @@ function filled(value: unknown, places: Places): unknown {
   if (Array.isArray(value)) return value.map((item) => filled(item, places));
   if (typeof value !== 'object' || value === null) return value;
   const copy: Fields = { ...value };
-  for (const [field, below] of Object.entries(places)) {
+  for (const field in places) {
+    const below = places[field] ?? true;
     const inner = copy[field];
     if (below !== true) copy[field] = filled(inner, below);
     else if (inner === undefined || (Array.isArray(inner) && inner.length === 0)) copy[field] = null;
@@ -58,7 +59,8 @@ function dropNulls(value: unknown, places: Places): void {
   if (Array.isArray(value)) for (const item of value) dropNulls(item, places);
   else if (typeof value === 'object' && value !== null) {
     const fields = value as Fields;
-    for (const [field, below] of Object.entries(places)) {
+    for (const field in places) {
+      const below = places[field] ?? true;
       if (below !== true) dropNulls(fields[field], below);
       else if (fields[field] === null) delete fields[field];
     }

@@ -2,7 +2,7 @@ import { posix } from 'node:path';
 import { type Clock, errorMessage, metricsText } from '@kubelab/component-base';
 import { RpcError, StatusCode } from '@kubelab/rpc';
 import { EtcdClient, type EtcdClientOptions } from '@kubelab/rpc/client';
-import { bytesOf, EventType, isCompacted, isFutureRevision, textOf } from '@kubelab/rpc/etcd';
+import { EventType, isCompacted, isFutureRevision, textOf } from '@kubelab/rpc/etcd';
 import type * as pb from '@kubelab/rpc/etcd';
 import { Histogram } from '../core/histogram.ts';
 import {
@@ -154,7 +154,7 @@ class EtcdStore implements Store {
   }
 
   #etcdKey(key: string): Uint8Array {
-    return bytesOf(withPrefix(key, REGISTRY, this.#prefix));
+    return Buffer.from(withPrefix(key, REGISTRY, this.#prefix));
   }
 
   #keyValue({ key, value, modRevision }: pb.KeyValue): KeyValue {
