@@ -54,6 +54,8 @@ export class FakeWriter {
     // A status update may also change annotations, which controllers rely on. This does not increment the generation.
     if (isReport && wanted.metadata.annotations !== undefined)
       object.metadata.annotations = wanted.metadata.annotations;
+    if (isReport && type.kind === 'Service' && wanted.metadata.finalizers !== undefined)
+      object.metadata.finalizers = wanted.metadata.finalizers;
     if (!isReport && !('status' in before)) delete next['status'];
     const { metadata } = object;
     const { uid, creationTimestamp, deletionTimestamp, generation } = old.metadata;

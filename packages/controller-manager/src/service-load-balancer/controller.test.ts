@@ -47,6 +47,32 @@ test('LBA-1 LBA-2 each LoadBalancer Service gets a unique address, keeps it, and
   assert.equal(address('a'), undefined);
 });
 
+test('LBA-3 the cleanup finalizer follows the type, and a deleted Service passes its address on', async (t) => {
+  const { client, quiet, stop } = await startHarness(
+    (deps) => [serviceLoadBalancerController(deps, { range: '10.89.1.201-10.89.1.201' })],
+    { prepare: (fake) => void fake.seed(Service, balanced('web')) },
+  );
+  t.after(stop);
+  const web = { name: 'web', namespace: 'default' };
+  const finalizers = () => client.find(Service, 'default/web')?.metadata.finalizers ?? [];
+  const becomes = async (type) => {
+    await client.patch(Service, web, { spec: { type } }, { type: 'merge' });
+    await quiet();
+  };
+  assert.deepEqual(finalizers(), ['service.kubernetes.io/load-balancer-cleanup']);
+  await becomes('ClusterIP');
+  assert.deepEqual(finalizers(), []);
+  await becomes('LoadBalancer');
+  assert.equal(finalizers().length, 1);
+
+  client.seed(Service, balanced('next'));
+  await quiet();
+  await client.delete(Service, web);
+  await quiet();
+  assert.equal(client.find(Service, 'default/web'), undefined);
+  assert.equal(client.find(Service, 'default/next')?.status?.loadBalancer?.ingress?.[0]?.ip, '10.89.1.201');
+});
+
 test('a dual-stack Service gets an address of each family, and keeps the first when the second family is removed', async (t) => {
   const { client, quiet, stop } = await startHarness(
     (deps) => [serviceLoadBalancerController(deps, { range: '10.89.1.201-10.89.1.202,fd00::1-fd00::2' })],

@@ -1,10 +1,11 @@
 /**
  * Service load balancer controller — assigns each Service of type LoadBalancer one address per IP family from the lab's network, like a
  * cloud provider. The kube-proxy on each node forwards the Service's traffic.
- * Reads: services (cache). Writes: services/status.
+ * Reads: services (cache). Writes: services/status, including the cleanup finalizer.
  * Invariants
  *   LBA-1  an address belongs to one Service
  *   LBA-2  a Service keeps its address as long as its type is LoadBalancer and the address is still in the lab's network
+ *   LBA-3  a Service has the cleanup finalizer before it gets an address, and loses it only when it has no address
  */
 import { isStatus, objectKey, Service } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, type DeepReadonly, done } from '@kubelab/client';
@@ -18,6 +19,7 @@ import { AddressRange } from './address-range.ts';
  * sees.
  */
 const FULL_RETRY_MS = 30_000;
+const FINALIZER = 'service.kubernetes.io/load-balancer-cleanup';
 
 export function serviceLoadBalancerController(
   { client, informers, events }: ControllerDeps,
@@ -35,16 +37,20 @@ export function serviceLoadBalancerController(
     workers: 1,
     watch(enqueue) {
       services.addHandler({
-        onAdd: (service) =>
-          (isBalanced(service) || addressesOf(service).length > 0) && enqueue(objectKey(service)),
-        onUpdate: (old, service) => (isBalanced(service) || isBalanced(old)) && enqueue(objectKey(service)),
+        onAdd: (service) => needsAttention(service) && enqueue(objectKey(service)),
+        onUpdate(old, service) {
+          if (needsAttention(service) || isBalanced(old)) enqueue(objectKey(service));
+          if (addressesOf(service).length < addressesOf(old).length) enqueueWaiting();
+        },
         onDelete(service) {
           justAssigned.delete(objectKey(service));
-          if (!isBalanced(service)) return;
-          for (const other of services.list())
-            if (isBalanced(other) && addressesOf(other).length === 0) enqueue(objectKey(other));
+          if (addressesOf(service).length > 0) enqueueWaiting();
         },
       });
+      function enqueueWaiting(): void {
+        for (const other of services.list())
+          if (isBalanced(other) && addressesOf(other).length === 0) enqueue(objectKey(other));
+      }
     },
     async reconcile(key) {
       const service = services.get(key);
@@ -52,7 +58,12 @@ export function serviceLoadBalancerController(
       const current = addressesOf(service);
       if (current.length > 0 || !isBalanced(service)) justAssigned.delete(key);
       if (!isBalanced(service)) {
-        if (current.some(isOurs)) await publish(service, []);
+        if (current.some(isOurs) || hasFinalizer(service)) await release(service);
+        return done;
+      }
+      if (!hasFinalizer(service)) {
+        // LBA-3. The watch event of this write starts the next pass.
+        await write(service, { finalizers: [...(service.metadata.finalizers ?? []), FINALIZER] });
         return done;
       }
       const families = familiesOf(service).filter((family) => ranges.some((one) => one.family === family));
@@ -86,37 +97,59 @@ export function serviceLoadBalancerController(
         given.push(ip);
       }
       events.event(service, 'Normal', 'EnsuringLoadBalancer', 'Ensuring load balancer');
-      await publish(
-        service,
-        given.map((ip) => ({ ip, ipMode: 'VIP' })),
-      );
+      await write(service, { ingress: given.map((ip) => ({ ip, ipMode: 'VIP' })) });
       justAssigned.set(key, given);
       events.event(service, 'Normal', 'EnsuredLoadBalancer', 'Ensured load balancer');
       return done;
     },
   };
 
-  async function publish(
+  /** Takes back the Service's addresses. Addresses that another controller has published stay in the status. */
+  async function release(service: DeepReadonly<Service>): Promise<void> {
+    events.event(service, 'Normal', 'DeletingLoadBalancer', 'Deleting load balancer');
+    await write(service, {
+      finalizers: (service.metadata.finalizers ?? []).filter((name) => name !== FINALIZER),
+      ...(addressesOf(service).some(isOurs) && { ingress: [] }),
+    });
+    events.event(service, 'Normal', 'DeletedLoadBalancer', 'Deleted load balancer');
+  }
+
+  /** Writes through the status subresource. As in upstream, the controller has no permission to update the Service itself. */
+  async function write(
     service: DeepReadonly<Service>,
-    ingress: readonly { readonly ip: string; readonly ipMode: string }[],
+    { finalizers, ingress }: { finalizers?: string[]; ingress?: { ip: string; ipMode: string }[] },
   ): Promise<void> {
-    await patchSeen(client, Service, service, { status: { loadBalancer: { ingress } } }).catch(
-      (error: unknown) => {
-        const message = `Error syncing load balancer: failed to update load balancer status: ${errorMessage(error)}`;
-        if (!isStatus(error, 'Conflict', 'NotFound'))
-          events.event(service, 'Warning', 'SyncLoadBalancerFailed', message);
-        throw error;
-      },
-    );
+    const changes = {
+      ...(finalizers && { metadata: { finalizers } }),
+      status: ingress ? { loadBalancer: { ingress } } : {},
+    };
+    await patchSeen(client, Service, service, changes).catch((error: unknown) => {
+      const message = `Error syncing load balancer: failed to update load balancer status: ${errorMessage(error)}`;
+      if (!isStatus(error, 'Conflict', 'NotFound'))
+        events.event(service, 'Warning', 'SyncLoadBalancerFailed', message);
+      throw error;
+    });
   }
 }
 
 /**
- * Reports whether this controller handles the Service: its type must be LoadBalancer, and a `loadBalancerClass` means that another
- * controller handles it.
+ * Reports whether this controller handles the Service: it must have the type LoadBalancer and not be terminating.
+ * A `loadBalancerClass` means that another controller handles it.
  */
-function isBalanced({ spec }: DeepReadonly<Service>): boolean {
-  return spec.type === 'LoadBalancer' && spec.loadBalancerClass === undefined;
+function isBalanced({ metadata, spec }: DeepReadonly<Service>): boolean {
+  return (
+    spec.type === 'LoadBalancer' &&
+    spec.loadBalancerClass === undefined &&
+    metadata.deletionTimestamp === undefined
+  );
+}
+
+function hasFinalizer({ metadata }: DeepReadonly<Service>): boolean {
+  return metadata.finalizers?.includes(FINALIZER) === true;
+}
+
+function needsAttention(service: DeepReadonly<Service>): boolean {
+  return isBalanced(service) || hasFinalizer(service) || addressesOf(service).length > 0;
 }
 
 function addressesOf({ status }: DeepReadonly<Service>): string[] {
