@@ -73,7 +73,7 @@ export const kubeProxy: ComponentOptions<typeof flags> = {
     const policies = flags['network-policies'] ? await policiesOf(deps, allSettings) : undefined;
     const nodeIp = flags['node-ip'];
     const announcer =
-      nodeIp === undefined ? undefined : new Announcer({ ...deps, addresses: addressesOf(nodeIp) });
+      nodeIp === undefined ? undefined : new Announcer({ ...deps, nodeIp, addresses: addressesOf(nodeIp) });
     for (const part of [...proxies, announcer, policies]) onStop(() => part?.stop());
     watchSctp(informers, log);
 

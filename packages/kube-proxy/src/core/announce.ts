@@ -5,6 +5,7 @@ import type { DeepReadonly } from '@kubelab/client';
 /** The address of a load balancer. */
 export interface BalancerAddress {
   readonly address: string;
+  readonly service: DeepReadonly<Service>;
   /** The nodes that may announce the address; undefined means any node. */
   readonly nodes?: ReadonlySet<string> | undefined;
 }
@@ -19,7 +20,7 @@ export function balancerAddresses(
     const isLocal = spec.externalTrafficPolicy === 'Local';
     return (status?.loadBalancer?.ingress ?? [])
       .flatMap(({ ip }) => ip ?? [])
-      .map((address) => ({ address, nodes: isLocal ? nodesOf(service) : undefined }));
+      .map((address) => ({ address, service, nodes: isLocal ? nodesOf(service) : undefined }));
   });
 }
 
@@ -29,7 +30,7 @@ export function balancerAddresses(
  */
 export function announcedBy(
   nodeName: string,
-  addresses: readonly BalancerAddress[],
+  addresses: readonly Omit<BalancerAddress, 'service'>[],
   nodes: readonly DeepReadonly<Node>[],
 ): string[] {
   const ready = nodes.filter(isNodeReady).map(({ metadata }) => metadata.name);

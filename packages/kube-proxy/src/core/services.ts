@@ -148,16 +148,18 @@ function portsOf(
       balancerAddresses: balancer,
       ...guard(spec.loadBalancerSourceRanges, balancer, place.family),
       nodePort: port.nodePort === 0 ? undefined : port.nodePort,
-      affinitySeconds:
-        spec.sessionAffinity === 'ClientIP'
-          ? (spec.sessionAffinityConfig?.clientIP?.timeoutSeconds ?? 10_800)
-          : undefined,
+      affinitySeconds: affinitySecondsOf(service),
       internal: pick(spec.internalTrafficPolicy === 'Local' ? local : endpoints),
       external: pick(isLocal ? local : endpoints),
       keepsSource: isLocal,
       everywhere: pick(endpoints),
     };
   });
+}
+
+export function affinitySecondsOf({ spec }: DeepReadonly<Service>): number | undefined {
+  if (spec.sessionAffinity !== 'ClientIP') return undefined;
+  return spec.sessionAffinityConfig?.clientIP?.timeoutSeconds ?? 10_800;
 }
 
 function guard(
