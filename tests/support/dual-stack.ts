@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
+import { isIPv6 } from 'node:net';
 import { join } from 'node:path';
 import { eventually } from '@kubelab/component-base/testing';
+import { addressesOf, checkAnswers, gatewayFor } from './gateways.ts';
 import { installedKubectls, type TestLab } from './lab.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './test-image.ts';
 
@@ -46,7 +48,10 @@ export const FAMILIES = [
   { family: 'ipv6', policy: 'SingleStack', addresses: [/^fd00:/] },
 ];
 
-/** Starts the lab with this IP family, and checks that pods reach a Service at each of its addresses and that DNS returns all of them. */
+/**
+ * Starts the lab with this IP family, and checks that pods reach a Service at each of its addresses and that DNS returns all of them. Then
+ * checks that a Gateway and an Ingress have a working address in each family.
+ */
 export async function checkIpFamily(
   lab: TestLab,
   driver: string,
@@ -77,5 +82,12 @@ export async function checkIpFamily(
       return new Set(answers.match(/^web-\S+/gm)).size === 2;
     };
     await eventually(`both pods answer at ${address}`, isComplete, 60_000);
+  }
+  await lab.kubectlOk(['apply', '-f', '-'], { input: gatewayFor('web', 'web') });
+  await lab.kubectlOk(['create', 'ingress', 'web', '--rule=/*=web:80']);
+  for (const object of ['gateway/web', 'ingress/web']) {
+    const assigned = await addressesOf(lab, object);
+    assert.deepEqual(assigned.map(isIPv6), clusterIps.map(isIPv6));
+    for (const address of assigned) await checkAnswers(lab, 'web', address);
   }
 }

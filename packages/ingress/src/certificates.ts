@@ -10,15 +10,11 @@ interface Loaded {
   readonly context: SecureContext | undefined;
 }
 
-/** Returns the TLS Secret for a host, as `namespace/name`. `soFar` is the Secret chosen so far, which this function may override. */
-type SecretChoice = (host: string, soFar: string | undefined) => string | undefined;
-
 /** Certificates by host name, from the Secrets that Ingresses refer to. A changed Secret is used from the next connection on. */
 export class Certificates {
   readonly #log: Logger;
   readonly #loaded = new Map<string, Loaded>();
   #ofIngresses: ReadonlyMap<string, string> = new Map();
-  readonly #choices: SecretChoice[] = [];
 
   constructor(log: Logger) {
     this.#log = log;
@@ -41,15 +37,6 @@ export class Certificates {
     this.#ofIngresses = secretOf;
   }
 
-  addChoice(choice: SecretChoice): void {
-    this.#choices.push(choice);
-  }
-
-  #keyFor(host: string): string | undefined {
-    const ofIngresses = this.#ofIngresses.get(host) ?? this.#ofIngresses.get(wildcardOf(host));
-    return this.#choices.reduce((soFar, choose) => choose(host, soFar), ofIngresses);
-  }
-
   /**
    * Returns the TLS context for a host, or undefined if the host has no usable certificate. Client certificates are verified only against
    * `clientAuthorities`.
@@ -59,7 +46,7 @@ export class Certificates {
     secret: (key: string) => DeepReadonly<Secret> | undefined,
     clientAuthorities?: string,
   ): SecureContext | undefined {
-    const key = this.#keyFor(host);
+    const key = this.#ofIngresses.get(host) ?? this.#ofIngresses.get(wildcardOf(host));
     const found = key === undefined ? undefined : secret(key);
     if (key === undefined || found === undefined) return undefined;
     const known = this.#loaded.get(key);

@@ -3,7 +3,7 @@ import type { Random } from '@kubelab/component-base';
 import { pickBackend } from './core/http-rules.ts';
 import { chooseRoute, chooseUpstream, type RequestFacts } from './core/match.ts';
 import type { HeaderChange, Route, RouteTable, Target, Upstream } from './core/routes.ts';
-import { isIngressPort, type Listener } from './listener.ts';
+import type { Listener } from './listener.ts';
 
 export interface DestinationOptions {
   /**
@@ -16,7 +16,8 @@ export interface DestinationOptions {
 
 /** Routes that take precedence over those of Ingresses. */
 export interface RouteSource {
-  findRoute(port: number, facts: RequestFacts): Route | undefined;
+  /** `otherwise` returns the route to use if this source leaves the request to others. */
+  findRoute(port: number, facts: RequestFacts, otherwise: () => Route | undefined): Route | undefined;
 }
 
 /** The Service chosen for a request, and the header changes to apply. */
@@ -39,12 +40,15 @@ export class Destinations {
     this.#turns = turns;
   }
 
-  findRoute({ port }: Listener, facts: RequestFacts): Route | undefined {
-    for (const source of this.#sources) {
-      const found = source.findRoute(port, facts);
-      if (found !== undefined) return found;
-    }
-    return isIngressPort(port) ? chooseRoute(this.#options.table(), facts) : undefined;
+  findRoute({ port, findRoute }: Listener, facts: RequestFacts): Route | undefined {
+    if (findRoute !== undefined) return findRoute(facts);
+    const from = (index: number): Route | undefined => {
+      const source = this.#sources[index];
+      return source === undefined
+        ? chooseRoute(this.#options.table(), facts)
+        : source.findRoute(port, facts, () => from(index + 1));
+    };
+    return from(0);
   }
 
   choose(route: Route, facts: RequestFacts): Destination {

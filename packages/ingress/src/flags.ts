@@ -44,7 +44,13 @@ export const flags = {
   'publish-status-address': {
     type: 'list',
     default: [],
-    description: 'the addresses to write into the status of Ingresses and Gateways',
+    description:
+      'the addresses to write into the status of Ingresses and Gateways; default: those of Services that the controller creates',
+  },
+  'load-balancer': {
+    type: 'boolean',
+    default: true,
+    description: 'give Ingresses and Gateways load balancer addresses; if false, they get cluster IPs',
   },
 } as const satisfies FlagSpecs;
 

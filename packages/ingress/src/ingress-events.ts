@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { Event, type Ingress, isStatus } from '@kubelab/api';
+import { Event, type Ingress, isStatus, type KubeObject, type ResourceType } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
 import { errorMessage, rfc3339 } from '@kubelab/component-base';
 import { pathPattern, usesRegex } from './core/annotations.ts';
@@ -50,7 +50,7 @@ export function noticesOf({ metadata, spec }: DeepReadonly<Ingress>): Notice[] {
 }
 
 /**
- * Reports unsupported parts of an Ingress as events. Every node runs an instance of the controller. All instances use the same event name,
+ * Reports problems of Ingresses and Gateways as events. Every node runs an instance of the controller. All instances use the same event name,
  * so the event is stored only once.
  */
 export class IngressEvents {
@@ -61,23 +61,24 @@ export class IngressEvents {
     this.#deps = deps;
   }
 
-  tell(ingress: DeepReadonly<Ingress>, notices: readonly Notice[]): void {
+  tell(type: ResourceType, object: DeepReadonly<KubeObject>, notices: readonly Notice[]): void {
     for (const notice of notices) {
-      const { name, uid } = ingress.metadata;
+      const { name, uid } = object.metadata;
       const hash = createHash('sha256').update(`${uid} ${notice.message}`).digest('hex').slice(0, 16);
       const eventName = `${name.slice(0, 200).replace(/[.-]+$/, '')}.${hash}`;
       if (this.#told.has(eventName)) continue;
       this.#told.add(eventName);
-      this.#create(ingress, eventName, notice).catch((error: unknown) => {
+      this.#create(type, object, eventName, notice).catch((error: unknown) => {
         if (isStatus(error, 'AlreadyExists')) return;
         this.#told.delete(eventName);
-        this.#deps.log.warn('failed to write event', { ingress: name, err: errorMessage(error) });
+        this.#deps.log.warn('failed to write event', { kind: type.kind, name, err: errorMessage(error) });
       });
     }
   }
 
   async #create(
-    { metadata }: DeepReadonly<Ingress>,
+    { apiVersion, kind }: ResourceType,
+    { metadata }: DeepReadonly<KubeObject>,
     eventName: string,
     { reason, message }: Notice,
   ): Promise<void> {
@@ -85,14 +86,7 @@ export class IngressEvents {
     const now = rfc3339(this.#deps.clock.now());
     await this.#deps.client.create(Event, {
       metadata: { name: eventName, namespace },
-      involvedObject: {
-        apiVersion: 'networking.k8s.io/v1',
-        kind: 'Ingress',
-        name,
-        namespace,
-        uid,
-        resourceVersion,
-      },
+      involvedObject: { apiVersion, kind, name, namespace, uid, resourceVersion },
       reason,
       message,
       type: 'Warning',

@@ -3,6 +3,7 @@ import { ignoring, IngressClass } from '@kubelab/api';
 import { connectFromNode, type KubeClient, serveSecurely } from '@kubelab/client';
 import { type ComponentOptions, metricsText, Tally, UsageError } from '@kubelab/component-base';
 import { splitList } from '@kubelab/component-base/ip';
+import { Addresses } from './addresses.ts';
 import { Backends } from './backends.ts';
 import { Certificates } from './certificates.ts';
 import { CONTROLLER } from './core/compile.ts';
@@ -31,12 +32,13 @@ export const ingress: ComponentOptions<typeof flags> = {
       clusterDomain: flags['cluster-domain'],
       nodeIps: splitList(flags['node-ip']).filter((ip) => !/^[0.:]+$/.test(ip)),
     };
-    const deps = { ...context, client, createInformers, backends, certificates, place };
-    const routes = new RoutesWatcher(deps);
+    const addresses = new Addresses({ ...context, client, createInformers, backends });
+    const deps = { ...context, client, createInformers, backends, addresses, certificates, place };
+    const routes = new RoutesWatcher(deps, (hasIngresses) => server.serveIngressAddress(hasIngresses));
 
     // 3. Serve requests.
     const requests = new Tally('ingress_requests_total', 'External requests, by response status.');
-    const server = new IngressServer({
+    const server: IngressServer = new IngressServer({
       flags,
       table: () => routes.table,
       publishedPorts: parsePorts(flags['published-ports']),
@@ -46,6 +48,7 @@ export const ingress: ComponentOptions<typeof flags> = {
         cert: await readFile(flags['tls-cert-file'], 'utf8'),
         key: await readFile(flags['tls-private-key-file'], 'utf8'),
       },
+      isAssigned: (address) => addresses.has(address),
       random,
       log,
       onAnswer: (code) => requests.add({ code: String(code) }),

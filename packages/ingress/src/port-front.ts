@@ -8,6 +8,8 @@ const SNIFF_TIMEOUT_MS = 60_000;
 
 /** Accepts the connections of a port, and passes each to the server for its protocol. */
 export class PortFront {
+  /** Connections to a local address for which this returns true are reset. */
+  refuses: (address: string) => boolean = () => false;
   readonly #server: Server;
   readonly #behind: () => readonly Server[];
 
@@ -19,7 +21,8 @@ export class PortFront {
     this.#behind = behind;
     this.#server = createServer({ allowHalfOpen: true }, (socket) => {
       socket.on('error', () => socket.destroy());
-      meet(socket);
+      if (this.refuses(socket.localAddress?.replace(/^::ffff:/, '') ?? '')) socket.resetAndDestroy();
+      else meet(socket);
     });
   }
 

@@ -1,4 +1,5 @@
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http';
+import type { Http2ServerResponse } from 'node:http2';
 import { HOP_BY_HOP } from '@kubelab/component-base/http';
 import type { Answer } from './forward.ts';
 import type { Response } from './request-facts.ts';
@@ -37,8 +38,30 @@ export function headText(
   return `${lines.join('\r\n')}\r\n\r\n`;
 }
 
-/** Sends a response with one line of plain text. */
+/** The gRPC status codes that stand for HTTP errors. All others become UNAVAILABLE. */
+const GRPC_STATUS: Readonly<Record<number, number>> = { 401: 16, 403: 7, 404: 12, 413: 8, 501: 12, 504: 4 };
+const GRPC_UNAVAILABLE = 14;
+
+function isGrpc(response: Response): response is Http2ServerResponse {
+  return (
+    'stream' in response && /^application\/grpc($|[+;])/.test(response.req.headers['content-type'] ?? '')
+  );
+}
+
+/** Sends an error with one line of plain text. A gRPC call gets a gRPC status instead, in headers that end the stream. */
 export function say(response: Response, code: number, text: string, headers: OutgoingHttpHeaders = {}): void {
+  if (isGrpc(response)) {
+    const { stream } = response;
+    const status = { 'grpc-status': GRPC_STATUS[code] ?? GRPC_UNAVAILABLE, 'grpc-message': encodeURI(text) };
+    response.statusCode = code;
+    if (!stream.destroyed && !stream.closed)
+      stream.respond(
+        { ...headers, ...status, ':status': 200, 'content-type': 'application/grpc' },
+        { endStream: true },
+      );
+    response.req.resume();
+    return;
+  }
   writeHead(response, code, { ...headers, 'content-type': 'text/plain; charset=utf-8' });
   response.end(`${text}\n`);
 }

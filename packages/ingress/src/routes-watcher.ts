@@ -1,14 +1,16 @@
 import { Ingress, IngressClass } from '@kubelab/api';
-import type { Informer, InformerFactory } from '@kubelab/client';
-import { contain, errorMessage } from '@kubelab/component-base';
+import type { DeepReadonly, Informer, InformerFactory } from '@kubelab/client';
+import { contain, errorMessage, type Timer } from '@kubelab/component-base';
+import { INGRESS_ADDRESS, isIpAddress } from './core/address-service.ts';
 import { customHeadersFrom } from './core/annotations.ts';
-import { compileRoutes, isOurs, missingClassOf } from './core/compile.ts';
+import { compileRoutes, isOurs, keyOf, missingClassOf } from './core/compile.ts';
+import { isSame } from './core/is-same.ts';
 import type { RouteTable } from './core/routes.ts';
 import type { IngressDeps } from './deps.ts';
 import { IngressEvents, missingClassNotice, noticesOf } from './ingress-events.ts';
 
 /** The maximum random delay before a status write. The controller runs on every node, and the delay usually lets just one of them write. */
-const STATUS_DELAY_MS = 2000;
+const STATUS_DELAY_MS = 1000;
 
 /** Maintains the table of Ingress routes. */
 export class RoutesWatcher {
@@ -17,15 +19,25 @@ export class RoutesWatcher {
   readonly #ingresses: Informer<Ingress>;
   readonly #classes: Informer<IngressClass>;
   readonly #events: IngressEvents;
+  readonly #onIngresses: (hasIngresses: boolean) => void;
   #table: RouteTable | undefined;
+  #ours: readonly DeepReadonly<Ingress>[] = [];
+  #timer: Timer | undefined;
 
-  constructor(deps: IngressDeps) {
+  /** `onIngresses` is called when the Ingresses that this controller serves may have changed. */
+  constructor(deps: IngressDeps, onIngresses: (hasIngresses: boolean) => void) {
     this.#deps = deps;
+    this.#onIngresses = onIngresses;
     this.#informers = deps.createInformers();
     this.#ingresses = this.#informers.of(Ingress);
     this.#classes = this.#informers.of(IngressClass);
     this.#events = new IngressEvents(deps);
-    deps.backends.addListener(() => (this.#table = undefined));
+    deps.backends.addListener(() => {
+      this.#table = undefined;
+      this.#publishSoon();
+    });
+    deps.addresses.addListener(() => this.#publishSoon());
+    deps.signal.addEventListener('abort', () => this.#timer?.cancel());
     const changed = () => this.#ingressesChanged();
     for (const informer of [this.#ingresses, this.#classes])
       informer.addHandler({ onAdd: changed, onUpdate: changed, onDelete: changed });
@@ -64,41 +76,41 @@ export class RoutesWatcher {
       'ingresses',
       ours.some(({ metadata }) => customHeadersFrom(metadata.annotations ?? {}) !== undefined),
     );
-    for (const ingress of ours) this.#events.tell(ingress, noticesOf(ingress));
+    for (const ingress of ours) this.#events.tell(Ingress, ingress, noticesOf(ingress));
     for (const ingress of this.#ingresses.list()) {
       const missing = missingClassOf(ingress, classes);
       if (missing !== undefined && !isOurs(ingress, classes))
-        this.#events.tell(ingress, [missingClassNotice(missing, this.#deps.flags['ingress-class'])]);
+        this.#events.tell(Ingress, ingress, [missingClassNotice(missing, this.#deps.flags['ingress-class'])]);
     }
-    for (const { metadata, status } of ours) {
-      if (!this.#isPublished(status)) this.#publishSoon(`${metadata.namespace}/${metadata.name}`);
-    }
+    this.#ours = ours;
+    this.#onIngresses(ours.length > 0);
+    this.#deps.addresses.request('ingresses', ours.length > 0 ? [INGRESS_ADDRESS] : []);
+    this.#publishSoon();
   }
 
-  #isPublished(status: { readonly loadBalancer?: unknown } | undefined): boolean {
-    return JSON.stringify(status?.loadBalancer ?? {}) === JSON.stringify({ ingress: this.#wantedStatus() });
-  }
-
-  #wantedStatus() {
-    return this.#deps.flags['publish-status-address'].map((address) =>
-      /^[\d.]+$|:/.test(address) ? { ip: address } : { hostname: address },
-    );
-  }
-
-  #publishSoon(key: string): void {
-    const { client, clock, random, log, signal } = this.#deps;
-    if (this.#deps.flags['publish-status-address'].length === 0) return;
-    clock.setTimer(random.int(STATUS_DELAY_MS), () => {
-      const ingress = this.#ingresses.get(key);
-      if (signal.aborted || ingress === undefined || this.#isPublished(ingress.status)) return;
-      if (!isOurs(ingress, this.#classes.list())) return;
-      const { name, namespace } = ingress.metadata;
-      const patch = { status: { loadBalancer: { ingress: this.#wantedStatus() } } };
-      client
-        .patch(Ingress, { name, namespace }, patch, { type: 'merge', subresource: 'status' })
-        .catch((error: unknown) =>
-          log.warn('failed to write status', { ingress: key, err: errorMessage(error) }),
-        );
+  #publishSoon(): void {
+    const { clock, random, signal } = this.#deps;
+    if (this.#ours.length === 0 || signal.aborted) return;
+    this.#timer ??= clock.setTimer(random.int(STATUS_DELAY_MS), () => {
+      this.#timer = undefined;
+      if (this.#deps.backends.isComplete) for (const ingress of this.#ours) this.#publish(ingress);
     });
+  }
+
+  #publish(ingress: DeepReadonly<Ingress>): void {
+    const { client, log } = this.#deps;
+    const { addresses, problem } = this.#deps.addresses.of(INGRESS_ADDRESS);
+    if (problem !== undefined)
+      this.#events.tell(Ingress, ingress, [{ reason: 'AddressNotAssigned', message: problem }]);
+    const wanted = addresses.map((address) =>
+      isIpAddress(address) ? { ip: address } : { hostname: address },
+    );
+    if (isSame(ingress.status?.loadBalancer?.ingress ?? [], wanted)) return;
+    const patch = { status: { loadBalancer: { ingress: wanted } } };
+    client
+      .patch(Ingress, ingress.metadata, patch, { type: 'merge', subresource: 'status' })
+      .catch((error: unknown) =>
+        log.warn('failed to write status', { ingress: keyOf(ingress), err: errorMessage(error) }),
+      );
   }
 }

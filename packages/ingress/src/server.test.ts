@@ -14,6 +14,7 @@ import { createAuthority, issueCertificate, type KeyPair } from '@kubelab/pki';
 import { CLOSED } from './core/access.ts';
 import type { ServedListener } from './optional/gateway-api/core/compile.ts';
 import type { HttpRules, Route, RouteOptions, RouteTable, Target } from './core/routes.ts';
+import { nodePorts } from './optional/gateway-api/core/node-ports.ts';
 import { GatewayPorts } from './optional/gateway-api/ports.ts';
 import { IngressServer } from './server.ts';
 
@@ -110,7 +111,7 @@ suite('ingress server', () => {
       options,
       http: { ...none, ...http },
     };
-    const listener = { gateway: 'default/gw', port: 80, isTls: false, hostname: '', certificates: [] };
+    const listener = { gateway: 'default/gw', port: 80, isTls: false, hostname: '' };
     gateways = [{ ...listener, routes: new Map([[host, [route]]]) }];
   };
   const backendOf = (id: string, targets: Target[]) => ({
@@ -139,7 +140,7 @@ suite('ingress server', () => {
       random: seededRandom(1),
       log: silentLogger,
     });
-    ingress.add(new GatewayPorts(ingress, () => gateways));
+    ingress.add(new GatewayPorts(ingress, () => nodePorts(gateways, new Map())));
     await ingress.start();
   });
   after(async () => {
@@ -428,14 +429,15 @@ suite('ingress server', () => {
     const clientAuthorities = clients.cert;
     routes['open.test'] = { targets: [await backend('open')] };
     publish();
-    // One host has a dedicated certificate, and the other uses the default certificate.
+    // One host is named by the listener, and the other only by its route.
     for (const host of ['shop.test', 'default.test']) {
       serveRoute(host, { backends: [backendOf('web', [await backend('web')])] });
       gateways = gateways.map((each) => ({
         ...each,
         port: 443,
         isTls: true,
-        hostname: host,
+        hostname: host === 'shop.test' ? host : '',
+        certificate: own,
         clientAuthorities,
         routes: new Map([
           [
@@ -457,6 +459,30 @@ suite('ingress server', () => {
       assert.equal(await code({ servername: 'open.test', headers: { host: 'open.test' } }), 200);
     }
     gateways = [];
+  });
+
+  test('a gRPC call without a route gets UNIMPLEMENTED, and one without an endpoint UNAVAILABLE', async (t) => {
+    serveRoute('empty.test', { backends: [backendOf('none', [])] });
+    const session = connectHttp2(`http://127.0.0.1:${ingress.ports.http}`);
+    t.after(() => session.close());
+    const call = (host: string) =>
+      new Promise((resolve) => {
+        const stream = session.request({
+          ':method': 'POST',
+          ':authority': host,
+          'content-type': 'application/grpc',
+        });
+        stream.once('response', (headers, flags) =>
+          resolve([
+            headers[':status'],
+            headers['grpc-status'],
+            (flags & constants.NGHTTP2_FLAG_END_STREAM) !== 0,
+          ]),
+        );
+        stream.resume().end('message');
+      });
+    assert.deepEqual(await call('unknown.test'), [200, '12', true]);
+    assert.deepEqual(await call('empty.test'), [200, '14', true]);
   });
 
   test("a backend's gRPC status is forwarded unchanged, and a dead backend results in UNAVAILABLE", async () => {

@@ -5,11 +5,15 @@ import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { SecureContext } from 'node:tls';
 import { http, rejectMalformedRequest } from '@kubelab/component-base/http';
+import { INGRESS_ADDRESS } from './core/address-service.ts';
+import { chooseRoute, type RequestFacts } from './core/match.ts';
+import type { Certificate } from './core/routes.ts';
 import { Destinations, type RouteSource, RoundRobin } from './destinations.ts';
 import type { IngressFlags } from './flags.ts';
 import { HTTP1_LIMITS, HTTP2_LIMITS } from './limits.ts';
 import { HTTP_LISTENER, HTTPS_LISTENER, type Listener } from './listener.ts';
 import { sniff, handOver, PortFront, speaksHttp2 } from './port-front.ts';
+import { PortSet } from './port-set.ts';
 import type { Request, Response } from './request-facts.ts';
 import { RequestHandler, type RequestHandlerOptions } from './request-handler.ts';
 
@@ -17,7 +21,9 @@ export interface IngressServerOptions extends RequestHandlerOptions {
   readonly flags: Pick<IngressFlags, 'node-ip' | 'http-port' | 'https-port'>;
   /** Returns the TLS context for a host name, or undefined to use the default certificate. The context must trust `clientAuthorities`. */
   certificate(host: string, clientAuthorities?: string): SecureContext | undefined;
-  readonly defaultCertificate: { readonly cert: string; readonly key: string };
+  readonly defaultCertificate: Certificate;
+  /** Whether the address belongs to one Gateway or to the Ingresses. The node that announces such an address has it on its interface. */
+  isAssigned?(address: string): boolean;
 }
 
 /** The hooks that an optional part adds to the server. */
@@ -39,6 +45,7 @@ export class IngressServer {
   readonly #requests: RequestHandler;
   readonly #http: PortFront;
   readonly #https: PortFront;
+  readonly #ofIngresses: PortSet;
 
   constructor(options: IngressServerOptions) {
     this.options = options;
@@ -46,11 +53,42 @@ export class IngressServer {
     const everywhere = addresses.includes(':') ? '::' : '0.0.0.0';
     this.address = addresses.includes(',') ? everywhere : addresses;
     this.#requests = new RequestHandler(options, new Destinations(options, this.turns, this.#parts));
-    this.#http = this.createPlainPort(HTTP_LISTENER);
+    this.#http = this.share(this.createPlainPort(HTTP_LISTENER));
     const secure = this.createTls(HTTPS_LISTENER);
-    this.#https = new PortFront(
-      (socket) => this.#parts.some((part) => part.takeTls(socket)) || handOver(socket, secure),
-      () => [secure],
+    this.#https = this.share(
+      new PortFront(
+        (socket) => this.#parts.some((part) => part.takeTls(socket)) || handOver(socket, secure),
+        () => [secure],
+      ),
+    );
+    this.#ofIngresses = new PortSet(options.log);
+  }
+
+  /** Keeps a shared port from answering on an assigned address, which it would do if it listens on all addresses of the node. */
+  share(front: PortFront): PortFront {
+    if (this.address !== this.options.flags['node-ip'])
+      front.refuses = (address) => this.options.isAssigned?.(address) === true;
+    return front;
+  }
+
+  /** Opens or closes the ports behind the address of the Ingresses. They do not serve Gateways. */
+  serveIngressAddress(isServed: boolean): void {
+    const findRoute = (facts: RequestFacts) => chooseRoute(this.options.table(), facts);
+    const create = (port: number) => {
+      if (port === HTTP_LISTENER.port) return this.createPlainPort({ ...HTTP_LISTENER, findRoute });
+      const secure = this.createTls({ ...HTTPS_LISTENER, findRoute });
+      return new PortFront(
+        (socket) => handOver(socket, secure),
+        () => [secure],
+      );
+    };
+    this.#ofIngresses.follow(
+      (isServed ? INGRESS_ADDRESS.ports : []).map(({ port, targetPort }) => ({
+        port: targetPort,
+        address: this.address,
+        purpose: 'ingresses',
+        create: () => create(port),
+      })),
     );
   }
 
@@ -87,7 +125,9 @@ export class IngressServer {
 
   /** Stops accepting connections, and lets requests in flight finish. */
   async stop(): Promise<void> {
-    await Promise.all([this.#http, this.#https, ...this.#parts].map((each) => each.close()));
+    await Promise.all(
+      [this.#http, this.#https, this.#ofIngresses, ...this.#parts].map((each) => each.close()),
+    );
     this.#requests.close();
   }
 
@@ -109,16 +149,24 @@ export class IngressServer {
     );
   }
 
-  /** Creates a server that terminates TLS and handles the requests on each connection. The server does not listen on a port itself. */
-  createTls(listener: Listener): Http2SecureServer {
+  /**
+   * Creates a server that terminates TLS and handles the requests on each connection. The server does not listen on a port itself. It
+   * presents `certificate`, unless `asksIngresses` is set and an Ingress has a certificate for the host.
+   */
+  createTls(
+    listener: Listener,
+    certificate = this.options.defaultCertificate,
+    asksIngresses = true,
+  ): Http2SecureServer {
     const { options } = this;
     const { clientAuthorities: ca } = listener;
     const server = createSecureServer({
       allowHTTP1: true,
       ...HTTP2_LIMITS,
-      ...options.defaultCertificate,
+      ...certificate,
       ...(ca === undefined ? {} : { ca, requestCert: true, rejectUnauthorized: true }),
-      SNICallback: (host, give) => give(null, options.certificate(host.toLowerCase(), ca)),
+      SNICallback: (host, give) =>
+        give(null, asksIngresses ? options.certificate(host.toLowerCase(), ca) : undefined),
     });
     this.#serveHttp1(server, listener);
     return server;

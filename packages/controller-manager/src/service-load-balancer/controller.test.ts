@@ -73,6 +73,22 @@ test('LBA-3 the cleanup finalizer follows the type, and a deleted Service passes
   assert.equal(client.find(Service, 'default/next')?.status?.loadBalancer?.ingress?.[0]?.ip, '10.89.1.201');
 });
 
+test('a Service has a condition for as long as no address is left', async (t) => {
+  const { client, quiet, stop } = await startHarness(
+    (deps) => [serviceLoadBalancerController(deps, { range: '10.89.1.201-10.89.1.201' })],
+    { prepare: (fake) => void fake.seed(Service, balanced('first')) },
+  );
+  t.after(stop);
+  const messages = () =>
+    client.find(Service, 'default/late')?.status?.conditions?.map(({ message }) => message);
+  client.seed(Service, balanced('late'));
+  await quiet();
+  assert.deepEqual(messages(), ['no address is left']);
+  await client.delete(Service, { name: 'first', namespace: 'default' });
+  await quiet();
+  assert.deepEqual(messages(), []);
+});
+
 test('a dual-stack Service gets an address of each family, and keeps the first when the second family is removed', async (t) => {
   const { client, quiet, stop } = await startHarness(
     (deps) => [serviceLoadBalancerController(deps, { range: '10.89.1.201-10.89.1.202,fd00::1-fd00::2' })],

@@ -7,9 +7,9 @@
  *   LBA-2  a Service keeps its address as long as its type is LoadBalancer and the address is still in the lab's network
  *   LBA-3  a Service has the cleanup finalizer before it gets an address, and loses it only when it has no address
  */
-import { isStatus, objectKey, Service } from '@kubelab/api';
+import { getCondition, isStatus, objectKey, removeCondition, Service, setCondition } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, type DeepReadonly, done } from '@kubelab/client';
-import { assert, errorMessage } from '@kubelab/component-base';
+import { assert, errorMessage, rfc3339 } from '@kubelab/component-base';
 import { ipFamilyOf, splitList } from '@kubelab/component-base/ip';
 import { patchSeen } from '../shared/writes.ts';
 import { AddressRange } from './address-range.ts';
@@ -20,9 +20,11 @@ import { AddressRange } from './address-range.ts';
  */
 const FULL_RETRY_MS = 30_000;
 const FINALIZER = 'service.kubernetes.io/load-balancer-cleanup';
+/** A Service only has this condition while it cannot get an address. Unlike an event, it does not expire, and a Gateway can repeat it. */
+const ASSIGNED = 'kubelab.dev/AddressAssigned';
 
 export function serviceLoadBalancerController(
-  { client, informers, events }: ControllerDeps,
+  { client, informers, events, clock }: ControllerDeps,
   { range }: { readonly range: string },
 ): ControllerSpec {
   const services = informers.of(Service);
@@ -91,6 +93,8 @@ export function serviceLoadBalancerController(
           const why = ip === undefined ? 'no address is left' : `${ip} is taken or not in ${range?.text}`;
           const message = `Error syncing load balancer: failed to ensure load balancer: ${why}`;
           events.event(service, 'Warning', 'SyncLoadBalancerFailed', message);
+          if (getCondition(service.status?.conditions, ASSIGNED)?.message !== why)
+            await write(service, { failure: why });
           return { requeueAfterMs: FULL_RETRY_MS };
         }
         assert(!taken.has(ip), 'LBA-1');
@@ -117,11 +121,27 @@ export function serviceLoadBalancerController(
   /** Writes through the status subresource. As in upstream, the controller has no permission to update the Service itself. */
   async function write(
     service: DeepReadonly<Service>,
-    { finalizers, ingress }: { finalizers?: string[]; ingress?: { ip: string; ipMode: string }[] },
+    {
+      finalizers,
+      ingress,
+      failure,
+    }: { finalizers?: string[]; ingress?: { ip: string; ipMode: string }[]; failure?: string },
   ): Promise<void> {
+    const before = service.status?.conditions;
+    const failed = {
+      type: ASSIGNED,
+      status: 'False',
+      reason: 'SyncLoadBalancerFailed',
+      message: failure ?? '',
+    };
+    const conditions =
+      failure === undefined
+        ? removeCondition(before, ASSIGNED)
+        : setCondition(before, failed, rfc3339(clock.now()));
+    const isChanged = failure !== undefined || getCondition(before, ASSIGNED) !== undefined;
     const changes = {
       ...(finalizers && { metadata: { finalizers } }),
-      status: ingress ? { loadBalancer: { ingress } } : {},
+      status: { ...(ingress && { loadBalancer: { ingress } }), ...(isChanged && { conditions }) },
     };
     await patchSeen(client, Service, service, changes).catch((error: unknown) => {
       const message = `Error syncing load balancer: failed to update load balancer status: ${errorMessage(error)}`;

@@ -236,7 +236,11 @@ function placeKey(host: string, path: string): string {
   return `${host.toLowerCase()} ${path}`;
 }
 
-export function keyOf({ metadata }: DeepReadonly<KubeObject>): string {
+export function keyOf({
+  metadata,
+}: {
+  readonly metadata: Pick<KubeObject['metadata'], 'namespace' | 'name'>;
+}): string {
   return `${metadata.namespace ?? ''}/${metadata.name}`;
 }
 

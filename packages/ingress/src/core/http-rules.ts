@@ -20,6 +20,7 @@ export function matchesRules(rules: HttpRules, facts: RequestFacts): boolean {
   );
 }
 
+// #region weights
 /** Chooses a backend by weight. `dice` is a random number in [0, 1). Returns undefined if all weights are zero. */
 export function pickBackend(backends: readonly WeightedBackend[], dice: number): WeightedBackend | undefined {
   const total = backends.reduce((sum, { weight }) => sum + weight, 0);
@@ -30,6 +31,7 @@ export function pickBackend(backends: readonly WeightedBackend[], dice: number):
   }
   return undefined;
 }
+// #endregion
 
 type Headers = Readonly<Record<string, string | string[] | number | undefined>>;
 
@@ -95,11 +97,9 @@ export function corsHeaders(
   const answer: Record<string, string> = {
     'access-control-allow-origin': cors.origins.includes('*') && !cors.allowsCredentials ? '*' : origin,
     ...(cors.allowsCredentials ? { 'access-control-allow-credentials': 'true' } : {}),
+    ...(cors.exposed.length > 0 ? { 'access-control-expose-headers': cors.exposed.join(', ') } : {}),
   };
-  if (!isPreflight) {
-    if (cors.exposed.length > 0) answer['access-control-expose-headers'] = cors.exposed.join(', ');
-    return answer;
-  }
+  if (!isPreflight) return answer;
   const asked = (name: string) => facts.header(`access-control-request-${name}`);
   // If credentials are allowed, echo the requested value instead of `*`, because browsers reject the wildcard for requests with
   // credentials.

@@ -46,6 +46,12 @@ export interface BackendTls {
   readonly authorities: string | undefined;
 }
 
+/** A certificate and its private key, in PEM format. */
+export interface Certificate {
+  readonly cert: string;
+  readonly key: string;
+}
+
 export interface Target {
   readonly host: string;
   readonly port: number;

@@ -112,8 +112,10 @@ export const componentRoles: readonly BootstrapRole[] = [
         'gatewayclasses/status gateways/status listenersets/status httproutes/status grpcroutes/status tlsroutes/status ' +
           'tcproutes/status udproutes/status backendtlspolicies/status',
       ),
-      allow('list watch').of('', 'services secrets configmaps namespaces'),
-      allow('list watch').of('discovery.k8s.io', 'endpointslices'),
+      allow('list watch').of('', 'secrets configmaps namespaces nodes'),
+      // Gateways and Ingresses get their addresses from Services whose endpoints are the nodes.
+      allow('get list watch create patch delete').of('', 'services'),
+      allow('list watch create patch').of('discovery.k8s.io', 'endpointslices'),
       events,
     ],
     subjects: [user('kubelab:ingress')],

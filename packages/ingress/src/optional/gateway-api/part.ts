@@ -8,14 +8,12 @@
  * its package's `optional/parts.ts`.
  */
 import type { OptionalPart } from '../part.ts';
-import { chooseSecret } from './core/match.ts';
 import { GatewayPorts } from './ports.ts';
 import { GatewayWatcher } from './watcher.ts';
 
 export const gatewayApi: OptionalPart = (deps, server) => {
   const watcher = new GatewayWatcher(deps, () => ports.follow());
-  const ports = new GatewayPorts(server, () => watcher.listeners);
+  const ports = new GatewayPorts(server, () => watcher.ports);
   server.add(ports);
-  deps.certificates.addChoice((host, ofIngresses) => chooseSecret(watcher.listeners, host, ofIngresses));
   watcher.start();
 };

@@ -1,89 +1,106 @@
 import type { Socket } from 'node:net';
-import { errorMessage } from '@kubelab/component-base';
+import { splitList } from '@kubelab/component-base/ip';
 import { pickBackend } from '../../core/http-rules.ts';
 import type { RequestFacts } from '../../core/match.ts';
 import type { Route, Target } from '../../core/routes.ts';
-import { HTTPS_LISTENER, isIngressPort } from '../../listener.ts';
+import { HTTPS_LISTENER, isIngressPort, type Listener } from '../../listener.ts';
 import { PortFront } from '../../port-front.ts';
+import { type OpenPort, PortSet } from '../../port-set.ts';
 import type { IngressServer, ServerPart } from '../../server.ts';
 import type { ServedListener } from './core/compile.ts';
-import { type ChosenStream, chooseGatewayRoute, chooseStream } from './core/match.ts';
+import { type Candidate, candidatesFor, chooseGatewayRoute, streamBackends } from './core/match.ts';
+import { portKey, type ServedPort } from './core/node-ports.ts';
 import { forwardStream, UdpForwarder } from './stream-forward.ts';
 import { TlsPort } from './tls-port.ts';
 
-/** Serves the listeners of Gateways. Ports 80 and 443 are shared with Ingresses. This class opens any other ports itself. */
+/** Serves the listeners of Gateways. The nodes' ports 80 and 443 are shared with Ingresses. This class opens any other ports itself. */
 export class GatewayPorts implements ServerPart {
   readonly #server: IngressServer;
-  readonly #listeners: () => readonly ServedListener[];
+  readonly #ports: () => ReadonlyMap<string, ServedPort>;
   readonly #https: TlsPort;
-  readonly #open = new Map<string, PortFront | UdpForwarder>();
+  readonly #open: PortSet;
 
-  /** `listeners` is called for each connection and request, so that a change applies to the next one. */
-  constructor(server: IngressServer, listeners: () => readonly ServedListener[]) {
+  /** `ports` is called for each connection and request, so that a change applies to the next one. */
+  constructor(server: IngressServer, ports: () => ReadonlyMap<string, ServedPort>) {
     this.#server = server;
-    this.#listeners = listeners;
-    this.#https = this.#tlsPort(HTTPS_LISTENER.port);
+    this.#ports = ports;
+    this.#https = this.#tlsPort(HTTPS_LISTENER, true, () => this.#sharedWithIngresses(HTTPS_LISTENER.port));
+    this.#open = new PortSet(server.options.log);
   }
 
-  findRoute(port: number, facts: RequestFacts): Route | undefined {
-    return chooseGatewayRoute(this.#listeners(), port, facts);
+  findRoute(port: number, facts: RequestFacts, otherwise: () => Route | undefined): Route | undefined {
+    return chooseGatewayRoute(this.#sharedWithIngresses(port), facts, otherwise);
   }
 
   takeTls(socket: Socket): boolean {
-    return this.#https.takeByName(socket);
+    if (this.#sharedWithIngresses(HTTPS_LISTENER.port).length === 0) return false;
+    this.#https.take(socket);
+    return true;
   }
 
   async close(): Promise<void> {
     for (const server of this.#https.servers) server.close(() => undefined);
-    await Promise.all([...this.#open.values()].map((port) => port.close()));
+    await this.#open.close();
   }
 
   /** Opens the ports that Gateways use, and closes those that no Gateway uses any more. */
   follow(): void {
-    const wanted = new Map<string, ServedListener>();
-    for (const listener of this.#listeners()) {
-      const { port, isTls, stream: { protocol } = {} } = listener;
-      if (protocol === 'udp' || !isIngressPort(port))
-        wanted.set(`${port}/${protocol === 'tcp' || protocol === 'udp' ? protocol : isTls}`, listener);
-    }
-    for (const [key, port] of this.#open) {
-      if (wanted.has(key)) continue;
-      this.#open.delete(key);
-      void port.close();
-    }
-    for (const [key, listener] of wanted) {
-      if (this.#open.has(key)) continue;
-      const port = this.#create(listener);
-      this.#open.set(key, port);
-      port.listen(listener.port, this.#server.address).catch((error: unknown) => {
-        this.#open.delete(key);
-        const { log } = this.#server.options;
-        log.warn('failed to listen on a Gateway port', { port: listener.port, err: errorMessage(error) });
-      });
-    }
-  }
-
-  #create({ port, isTls, stream }: ServedListener): PortFront | UdpForwarder {
-    const targets = (protocol: 'tcp' | 'udp') =>
-      this.#targets(chooseStream(this.#listeners(), port, protocol));
-    if (stream?.protocol === 'udp') return new UdpForwarder(this.#server.address, () => targets('udp')[0]);
-    if (stream?.protocol === 'tcp')
-      return new PortFront((socket) => void forwardStream(socket, targets('tcp')));
-    if (!isTls) return this.#server.createPlainPort({ port, isTls });
-    const tls = this.#tlsPort(port);
-    return new PortFront(
-      (socket) => tls.take(socket),
-      () => tls.servers,
+    const { address: anyAddress, options } = this.#server;
+    this.#open.follow(
+      [...this.#ports().values()].flatMap((served) => {
+        const { nodePort, kind } = served;
+        if (kind !== 'udp' && isIngressPort(nodePort)) return [];
+        // UDP needs a socket for each address, so that a reply comes from the address that the client used.
+        return (kind === 'udp' ? splitList(options.flags['node-ip']) : [anyAddress]).map((address) => ({
+          port: nodePort,
+          address,
+          purpose: purposeOf(served),
+          create: () => this.#create(served, address),
+        }));
+      }),
     );
   }
 
-  #tlsPort(port: number): TlsPort {
-    const listeners = () => this.#listeners().filter((listener) => listener.port === port);
-    return new TlsPort({ server: this.#server, port, listeners, targets: (stream) => this.#targets(stream) });
+  #sharedWithIngresses(port: number): readonly ServedListener[] {
+    return this.#ports().get(portKey('tcp', port))?.listeners ?? [];
   }
 
-  #targets(stream: ChosenStream | undefined): Target[] {
-    const upstream = pickBackend(stream?.backends ?? [], this.#server.options.random.float())?.upstream;
+  #create(served: ServedPort, address: string): OpenPort {
+    const { nodePort, port, kind, isShared } = served;
+    const purpose = purposeOf(served);
+    // A connection can outlive its port, whose number may then serve another Gateway.
+    const listeners = () => {
+      const now = this.#ports().get(portKey(kind, nodePort));
+      return now !== undefined && purposeOf(now) === purpose ? now.listeners : [];
+    };
+    const targets = () => this.#targets(candidatesFor(listeners(), '')[0]);
+    if (kind === 'udp') return new UdpForwarder(address, () => targets()[0]);
+    const findRoute = (facts: RequestFacts) => chooseGatewayRoute(listeners(), facts);
+    const listener = { port, isTls: kind === 'tls', findRoute };
+    let front: PortFront;
+    if (kind === 'tcp') front = new PortFront((socket) => void forwardStream(socket, targets()));
+    else if (kind === 'http') front = this.#server.createPlainPort(listener);
+    else {
+      const tls = this.#tlsPort(listener, isShared, listeners);
+      front = new PortFront(
+        (socket) => tls.take(socket),
+        () => tls.servers,
+      );
+    }
+    return isShared ? this.#server.share(front) : front;
+  }
+
+  #tlsPort(listener: Listener, isShared: boolean, listeners: () => readonly ServedListener[]): TlsPort {
+    const targets = (candidate: Candidate) => this.#targets(candidate);
+    return new TlsPort({ server: this.#server, listener, isShared, listeners, targets });
+  }
+
+  #targets(candidate: Candidate | undefined): Target[] {
+    const upstream = pickBackend(streamBackends(candidate), this.#server.options.random.float())?.upstream;
     return upstream === undefined ? [] : this.#server.turns.next(upstream);
   }
+}
+
+function purposeOf({ kind, port, isShared, listeners }: ServedPort): string {
+  return `${kind} ${port} ${isShared ? '' : listeners[0]?.gateway}`;
 }

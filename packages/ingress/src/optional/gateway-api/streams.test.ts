@@ -1,22 +1,26 @@
 import assert from 'node:assert/strict';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
-import { get, type IncomingMessage } from 'node:http';
+import { createServer as createHttpServer, get, type IncomingMessage } from 'node:http';
 import { connect as connectHttp2, createServer as createHttp2Server } from 'node:http2';
-import { createServer as createHttpsServer } from 'node:https';
+import { createServer as createHttpsServer, get as getSecurely, type RequestOptions } from 'node:https';
 import { type AddressInfo, connect, createServer, type Server } from 'node:net';
+import { text } from 'node:stream/consumers';
 import { after, before, suite, test } from 'node:test';
 import { connect as connectTls, createServer as createTlsServer } from 'node:tls';
 import { seededRandom, silentLogger } from '@kubelab/component-base';
 import { eventually } from '@kubelab/component-base/testing';
 import { createAuthority, issueCertificate, type KeyPair } from '@kubelab/pki';
 import type { ServedListener } from './core/compile.ts';
+import type { AddressPort } from '../../core/address-service.ts';
 import type { BackendTls, Upstream } from '../../core/routes.ts';
 import { IngressServer } from '../../server.ts';
+import { nodePorts } from './core/node-ports.ts';
 import { GatewayPorts } from './ports.ts';
 
 suite('connections through Gateways', () => {
   let gateways: ServedListener[] = [];
+  const services = new Map<string, { ports: AddressPort[] }>();
   let ingress: IngressServer;
   let ports: GatewayPorts;
   let authority: KeyPair;
@@ -51,7 +55,6 @@ suite('connections through Gateways', () => {
     port,
     isTls: false,
     hostname: '',
-    certificates: [],
     routes: new Map(),
     ...more,
   });
@@ -77,7 +80,7 @@ suite('connections through Gateways', () => {
       random: seededRandom(1),
       log: silentLogger,
     });
-    ports = new GatewayPorts(ingress, () => gateways);
+    ports = new GatewayPorts(ingress, () => nodePorts(gateways, services));
     ingress.add(ports);
     await ingress.start();
   });
@@ -168,6 +171,78 @@ suite('connections through Gateways', () => {
         ],
       ]),
     });
+
+  /** A Gateway whose only route leads to a backend that answers with the Gateway's name. `nodePort` is behind its address. */
+  async function gatewayNamed(name: string, more: Partial<ServedListener> & { port: number }) {
+    const backend = await listening(createHttpServer((_request, response) => response.end(name)));
+    const nodePort = await freePort();
+    services.set(name, { ports: [{ protocol: 'TCP', port: more.port, targetPort: nodePort }] });
+    const routes = (requests(to(portOf(backend))).routes.get('') ?? []).map((route) => ({
+      ...route,
+      options: { ...route.options, clientAuthorities: more.clientAuthorities },
+    }));
+    return {
+      nodePort,
+      served: listener(more.port, {
+        gateway: name,
+        routes: new Map([[more.hostname ?? '', routes]]),
+        ...more,
+      }),
+    };
+  }
+  const answerOf = (options: RequestOptions, send: typeof getSecurely = getSecurely) =>
+    new Promise<string>((resolve) => {
+      send({ host: '127.0.0.1', agent: false, rejectUnauthorized: false, ...options }, (response) => {
+        void text(response).then((body) =>
+          resolve(response.statusCode === 200 ? body : String(response.statusCode)),
+        );
+      }).on('error', () => resolve('rejected'));
+    });
+
+  test('two Gateways route the same path differently on their own ports, and the older one is served on the shared port', async () => {
+    const [a, b] = [await gatewayNamed('a', { port: 80 }), await gatewayNamed('b', { port: 80 })];
+    serve(a.served, b.served);
+    await eventually('the ports are open', async () => (await answerOf({ port: b.nodePort }, get)) === 'b');
+    assert.equal(await answerOf({ port: a.nodePort }, get), 'a');
+    assert.equal(await answerOf({ port: ingress.ports.http }, get), 'a');
+    serve(b.served);
+    assert.equal(await answerOf({ port: a.nodePort }, get), 'rejected');
+  });
+
+  test("GATEWAY-4 no other Gateway answers for a listener that checks its clients, even if the listener's CA is invalid", async () => {
+    const client = await issueCertificate(authority, { commonName: 'ann', usages: ['client'] }, Date.now());
+    const https = { port: 443, isTls: true, certificate: own };
+    const open = await gatewayNamed('open', https);
+    const checked = await gatewayNamed('checked', {
+      ...https,
+      hostname: 'checked.test',
+      clientAuthorities: authority.cert,
+    });
+    const closed = await gatewayNamed('closed', { ...https, hostname: 'closed.test', isClosed: true });
+    serve(open.served, checked.served, closed.served);
+    const ask = (port: number, host: string, more: RequestOptions = {}) =>
+      answerOf({ port, servername: host, headers: { host }, ...more });
+    await eventually('the ports are open', async () => (await ask(open.nodePort, 'checked.test')) === 'open');
+    for (const port of [ingress.ports.https, checked.nodePort]) {
+      assert.equal(await ask(port, 'checked.test', client), 'checked');
+      assert.equal(await ask(port, 'checked.test'), 'rejected');
+    }
+    for (const port of [ingress.ports.https, closed.nodePort])
+      assert.equal(await ask(port, 'closed.test', client), 'rejected');
+    assert.equal(await ask(ingress.ports.https, 'other.test'), 'open');
+    assert.equal(await ask(ingress.ports.https, 'checked.test', { servername: 'other.test' }), '421');
+    assert.equal(await ask(ingress.ports.https, 'closed.test', { servername: 'other.test' }), '404');
+    assert.equal(await ask(checked.nodePort, 'other.test'), 'rejected');
+  });
+
+  test("a client that connects to a Gateway's IP address, without SNI, gets the listener's certificate", async () => {
+    const { served, nodePort } = await gatewayNamed('shop', { port: 443, isTls: true, certificate: own });
+    serve(served);
+    const checkServerIdentity: RequestOptions['checkServerIdentity'] = (_host, { subject }) =>
+      subject.CN === 'backend' ? undefined : new Error('another certificate');
+    const options = { port: nodePort, ca: authority.cert, rejectUnauthorized: true, checkServerIdentity };
+    await eventually('the Gateway answers', async () => (await answerOf(options)) === 'shop');
+  });
 
   test('gRPC works without TLS on the same port as HTTP/1.1', async () => {
     const backend = createHttp2Server();

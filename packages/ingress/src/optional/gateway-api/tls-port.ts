@@ -1,90 +1,99 @@
 import type { Server, Socket } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
 import type { Target } from '../../core/routes.ts';
+import type { Listener } from '../../listener.ts';
 import { sniff, handOver } from '../../port-front.ts';
 import type { IngressServer } from '../../server.ts';
 import { serverNameOf } from './client-hello.ts';
 import type { ServedListener } from './core/compile.ts';
-import { compareHosts, hostMatches } from './core/hostnames.ts';
-import { type ChosenStream, chooseStream } from './core/match.ts';
+import { type Candidate, candidatesFor, isExclusive } from './core/match.ts';
 import { forwardStream } from './stream-forward.ts';
 
 interface TlsPortOptions {
   readonly server: IngressServer;
-  readonly port: number;
+  readonly listener: Listener;
+  /** Whether all Gateways share the port. */
+  readonly isShared: boolean;
   /** The current listeners of this port. */
   readonly listeners: () => readonly ServedListener[];
-  readonly targets: (stream: ChosenStream | undefined) => Target[];
+  readonly targets: (candidate: Candidate) => Target[];
 }
 
-/** A TLS port. The SNI host name decides whether a connection goes to a TLSRoute, and whether it needs a client certificate. */
+/** A TLS port. The SNI host name selects the listener, which decides on the certificate, the check of the client, and passthrough. */
 export class TlsPort {
   readonly #options: TlsPortOptions;
-  /** HTTPS servers, keyed by the CAs that they require for client certificates. The key `undefined` requires no certificate. */
-  readonly #https = new Map<string | undefined, Server>();
-  #streams: Server | undefined;
+  /** The servers that terminate TLS, by `settingsOf` their listeners. */
+  readonly #servers = new Map<string, Server>();
 
   constructor(options: TlsPortOptions) {
     this.#options = options;
   }
 
   get servers(): Server[] {
-    return [...this.#https.values(), this.#streams ?? []].flat();
+    return [...this.#servers.values()];
   }
 
   take(socket: Socket): void {
-    if (!this.takeByName(socket)) handOver(socket, this.#httpsServer(undefined));
+    sniff(socket, serverNameOf, (host) => {
+      const candidate = this.#choose(host);
+      const listener = candidate?.listener;
+      if (candidate === undefined) {
+        if (this.#options.isShared) handOver(socket, this.#serverFor(undefined));
+        else socket.destroy();
+      } else if (listener?.isClosed === true)
+        socket.destroy(); // GATEWAY-3
+      else if (listener?.stream === undefined) handOver(socket, this.#serverFor(listener));
+      else if (candidate.routeHost === undefined) socket.destroy();
+      else if (listener.stream.isTerminated) handOver(socket, this.#serverFor(listener));
+      else void forwardStream(socket, this.#options.targets(candidate));
+    });
   }
 
-  /**
-   * Takes over the connection and routes it by its SNI host name. If the port has no TLS stream listener and requires no client
-   * certificates, returns false without reading from the connection.
-   */
-  takeByName(socket: Socket): boolean {
-    const listeners = this.#options.listeners();
-    for (const [authorities, server] of this.#https) {
-      if (authorities === undefined || listeners.some((each) => each.clientAuthorities === authorities))
-        continue;
-      this.#https.delete(authorities);
+  /** On a shared port, a listener does not keep other hosts away from the Ingresses, unless it has a route for them. */
+  #choose(host: string): Candidate | undefined {
+    const { listeners, isShared } = this.#options;
+    return candidatesFor(listeners(), host).find(
+      ({ listener, isNamed }) => isNamed || !isShared || !isExclusive(listener),
+    );
+  }
+
+  #serverFor(listener: ServedListener | undefined): Server {
+    const known = this.#servers.get(settingsOf(listener));
+    if (known !== undefined) return known;
+    const current = new Set([undefined, ...this.#options.listeners()].map(settingsOf));
+    for (const [settings, server] of this.#servers) {
+      if (current.has(settings)) continue;
+      this.#servers.delete(settings);
       server.close(() => undefined);
     }
-    if (!listeners.some((each) => each.stream?.protocol === 'tls' || each.clientAuthorities !== undefined))
-      return false;
-    sniff(socket, serverNameOf, (host) => {
-      const stream = chooseStream(listeners, this.#options.port, 'tls', host);
-      const other = listeners.find(
-        (each) => each.stream === undefined && each.isTls && hostMatches(each.hostname, host),
-      );
-      // The more specific host name wins, whether or not its listener terminates TLS.
-      const isStream =
-        stream !== undefined && (other === undefined || compareHosts(stream.hostname, other.hostname) < 0);
-      if (!isStream) handOver(socket, this.#httpsServer(other?.clientAuthorities));
-      else if (stream.isTerminated) handOver(socket, (this.#streams ??= this.#createStreams()));
-      else void forwardStream(socket, this.#options.targets(stream));
-    });
-    return true;
+    const created =
+      listener?.stream === undefined ? this.#createHttps(listener) : this.#createStream(listener);
+    this.#servers.set(settingsOf(listener), created);
+    return created;
   }
 
-  #httpsServer(clientAuthorities: string | undefined): Server {
-    const { server, port } = this.#options;
-    const found =
-      this.#https.get(clientAuthorities) ?? server.createTls({ port, isTls: true, clientAuthorities });
-    this.#https.set(clientAuthorities, found);
-    return found;
+  #createHttps(served: ServedListener | undefined): Server {
+    const { server, listener, isShared } = this.#options;
+    const { hostname = '', certificate, clientAuthorities } = served ?? {};
+    // On a shared port, an Ingress's certificate takes precedence over that of a listener without a host name.
+    return server.createTls({ ...listener, clientAuthorities }, certificate, isShared && hostname === '');
   }
 
   /** Terminates TLS for TLSRoutes, whose backends do not speak HTTP. */
-  #createStreams(): Server {
-    const { server, port, listeners, targets } = this.#options;
-    return createTlsServer(
-      {
-        ...server.options.defaultCertificate,
-        SNICallback: (host, give) => give(null, server.options.certificate(host.toLowerCase())),
-      },
-      (socket) => {
-        const host = (typeof socket.servername === 'string' ? socket.servername : '').toLowerCase();
-        void forwardStream(socket, targets(chooseStream(listeners(), port, 'tls', host)));
-      },
-    );
+  #createStream(listener: ServedListener): Server {
+    return createTlsServer({ ...listener.certificate }, (socket) => {
+      const candidate = this.#choose(
+        typeof socket.servername === 'string' ? socket.servername.toLowerCase() : '',
+      );
+      socket.on('error', () => socket.destroy());
+      const isSame = candidate !== undefined && settingsOf(candidate.listener) === settingsOf(listener);
+      void forwardStream(socket, isSame ? this.#options.targets(candidate) : []);
+    });
   }
+}
+
+function settingsOf(listener: ServedListener | undefined): string {
+  if (listener === undefined) return '';
+  const { hostname, stream, certificate, clientAuthorities, isClosed } = listener;
+  return [hostname, stream?.protocol, isClosed, certificate?.cert, clientAuthorities].join(' ');
 }

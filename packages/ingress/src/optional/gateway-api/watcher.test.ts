@@ -5,6 +5,7 @@ import { createInformerFactory } from '@kubelab/client';
 import { FakeKubeClient } from '@kubelab/client/testing';
 import { seededRandom, silentLogger as log } from '@kubelab/component-base';
 import { FakeClock } from '@kubelab/component-base/testing';
+import { Addresses } from '../../addresses.ts';
 import { Backends } from '../../backends.ts';
 import { Certificates } from '../../certificates.ts';
 import { GATEWAY_CONTROLLER } from './core/sources.ts';
@@ -46,11 +47,26 @@ for (const slowKind of ['ReferenceGrant', 'Secret', 'CustomResourceDefinition'])
     });
     const createInformers = () => createInformerFactory(client, { clock, random, log });
     const backends = new Backends(createInformers);
-    const flags = { 'publish-status-address': ['localhost'], 'ingress-class': 'kubelab' };
+    const flags = {
+      'publish-status-address': ['localhost'],
+      'ingress-class': 'kubelab',
+      'load-balancer': true,
+    };
     const place = { clusterDomain: 'cluster.local', nodeIps: [] };
     const certificates = new Certificates(log);
-    const deps = { flags, client, createInformers, backends, certificates, place, clock, random, log };
-    new GatewayWatcher({ ...deps, signal: stop.signal }, () => undefined).start();
+    const deps = {
+      flags,
+      client,
+      createInformers,
+      backends,
+      certificates,
+      place,
+      clock,
+      random,
+      log,
+      signal: stop.signal,
+    };
+    new GatewayWatcher({ ...deps, addresses: new Addresses(deps) }, () => undefined).start();
     await clock.advance(10_000);
     stop.abort();
     backends.stop();

@@ -2,11 +2,14 @@ import { isStatus, type KubeObject, Namespace, type ResourceType } from '@kubela
 import { type DeepReadonly, type InformerFactory, watch, type Watched } from '@kubelab/client';
 import { errorMessage, rfc3339, type Timer } from '@kubelab/component-base';
 import { keyOf } from '../../core/compile.ts';
+import { isSame } from '../../core/is-same.ts';
 import type { IngressDeps } from '../../deps.ts';
-import { compileGateways, type GatewayPlan, type ServedListener } from './core/compile.ts';
+import { IngressEvents } from '../../ingress-events.ts';
+import { compileGateways, type GatewayPlan } from './core/compile.ts';
+import { conflictsOn } from './core/node-ports.ts';
 import { GATEWAY_CONTROLLER, isOurClass, ourGateways } from './core/sources.ts';
 import { followDefinition, OptionalKind } from './optional-kind.ts';
-import { classStatus, isSame, keepTimes } from './core/status.ts';
+import { classStatus, keepTimes } from './core/status.ts';
 import {
   type BackendTlsPolicy,
   Gateway,
@@ -19,12 +22,14 @@ import {
   type StreamRoute,
 } from './core/types.ts';
 
-/** Gateway listeners cannot use these ports, which belong to processes on the node: DNS, the kubelet, kube-proxy and this controller. */
-const NODE_PORTS: ReadonlySet<number> = new Set([53, 9153, 10_248, 10_249, 10_250, 10_254, 10_256]);
 /** The maximum random delay before a status write. The controller runs on every node, and the delay usually lets just one of them write. */
 const STATUS_DELAY_MS = 500;
+/** Ports are updated without a random delay, so that all nodes listen by the time that one of them writes the status. */
+const PORTS_DELAY_MS = 20;
 const EMPTY: GatewayPlan = {
   listeners: [],
+  ports: new Map(),
+  services: [],
   gatewayStatus: new Map(),
   listenerSetStatus: new Map(),
   routeStatus: new Map(),
@@ -44,12 +49,15 @@ export class GatewayWatcher {
   #routes: Watched | undefined;
   readonly #kinds;
   #plan: GatewayPlan | undefined;
+  readonly #events: IngressEvents;
   #timer: Timer | undefined;
+  #portsTimer: Timer | undefined;
 
   /** `onListeners` is called when the listeners may have changed. */
   constructor(deps: IngressDeps, onListeners: () => void) {
     this.#deps = deps;
     this.#onListeners = onListeners;
+    this.#events = new IngressEvents(deps);
     this.#definitions = deps.createInformers();
     const watched = <T extends KubeObject>(kind: string, plural: string) =>
       new OptionalKind<T>({
@@ -68,6 +76,7 @@ export class GatewayWatcher {
       listenerSets: watched<ListenerSet>('ListenerSet', 'listenersets'),
     };
     deps.backends.addListener(() => this.#changed());
+    deps.addresses.addListener(() => this.#changed());
     followDefinition(this.#definitions, 'gatewayclasses', (served) =>
       this.#definitionChanged(served !== undefined),
     );
@@ -80,12 +89,13 @@ export class GatewayWatcher {
       this.#gateways?.stop.abort();
       this.#routes?.stop.abort();
       this.#timer?.cancel();
+      this.#portsTimer?.cancel();
     });
   }
 
   /** The table is compiled on the first access after a change. */
-  get listeners(): readonly ServedListener[] {
-    return this.#current().listeners;
+  get ports(): GatewayPlan['ports'] {
+    return this.#current().ports;
   }
 
   #changed(): void {
@@ -98,7 +108,8 @@ export class GatewayWatcher {
     if (!isServed && this.#gateways !== undefined) {
       this.#gateways.stop.abort();
       this.#gateways = undefined;
-      this.#changed();
+      this.#plan = undefined;
+      this.#lookSoon();
     }
   }
 
@@ -121,7 +132,7 @@ export class GatewayWatcher {
   #compile(): GatewayPlan {
     const [gateways, routes] = [this.#gateways?.informers, this.#routes?.informers];
     if (gateways === undefined || routes === undefined) return EMPTY;
-    const { backends, flags } = this.#deps;
+    const { backends, addresses } = this.#deps;
     return compileGateways({
       place: this.#deps.place,
       classes: gateways.of(GatewayClass).list(),
@@ -139,14 +150,13 @@ export class GatewayWatcher {
         return namespace && (namespace.metadata.labels ?? {});
       },
       ...backends.sources,
-      isTaken: (port) => NODE_PORTS.has(port),
-      addresses: flags['publish-status-address'],
+      addressesOf: (request) => addresses.of(request),
     });
   }
 
   /**
-   * Starts or stops watches immediately, and schedules an update of the ports and the status. The update is delayed to give another node
-   * the chance to write the status first.
+   * Starts or stops watches immediately, and schedules an update of the ports and the status. The status is delayed to give another node
+   * the chance to write it first.
    */
   #lookSoon(): void {
     const hasGateway = this.#hasGateway();
@@ -166,9 +176,14 @@ export class GatewayWatcher {
       this.#routes = undefined;
     }
     const { clock, random } = this.#deps;
-    this.#timer ??= clock.setTimer(random.int(STATUS_DELAY_MS), () => {
-      this.#timer = undefined;
+    this.#portsTimer ??= clock.setTimer(PORTS_DELAY_MS, () => {
+      this.#portsTimer = undefined;
       this.#onListeners();
+      if (this.#routes === undefined || this.#isComplete())
+        this.#deps.addresses.request('gateways', this.#current().services);
+    });
+    this.#timer ??= clock.setTimer(PORTS_DELAY_MS + random.int(STATUS_DELAY_MS), () => {
+      this.#timer = undefined;
       void this.#writeStatus();
     });
   }
@@ -178,6 +193,14 @@ export class GatewayWatcher {
     return [grpc, ...streams.map(({ routes }) => routes), policies, listenerSets];
   }
 
+  /** Whether all caches have synced. Until then, a status could wrongly report that a Service or a Secret does not exist. */
+  #isComplete(): boolean {
+    const isSynced = this.#gateways?.hasSynced() === true && this.#routes?.hasSynced() === true;
+    return (
+      isSynced && this.#deps.backends.isComplete && this.#optionalKinds().every((kind) => kind.isComplete)
+    );
+  }
+
   async #writeStatus(): Promise<void> {
     const gateways = this.#gateways?.informers;
     if (gateways === undefined) return;
@@ -185,10 +208,11 @@ export class GatewayWatcher {
       if (isOurClass(each)) await this.#write(GatewayClass, each, classStatus(each));
     }
     const routes = this.#routes;
-    // Wait for the caches to sync. Otherwise a route's status could wrongly report that its Service does not exist.
-    if (routes?.hasSynced() !== true || !this.#deps.backends.isComplete) return;
-    if (!this.#optionalKinds().every((kind) => kind.isComplete)) return;
+    if (routes === undefined || !this.#isComplete()) return;
     const plan = this.#current();
+    for (const { gateways: keys, message } of conflictsOn(plan.listeners, plan.ports))
+      for (const gateway of keys.flatMap((key) => gateways.of(Gateway).get(key) ?? []))
+        this.#events.tell(Gateway, gateway, [{ reason: 'SharedPortConflict', message }]);
     for (const gateway of gateways.of(Gateway).list()) {
       const status = plan.gatewayStatus.get(keyOf(gateway));
       if (status !== undefined) await this.#write(Gateway, gateway, status);

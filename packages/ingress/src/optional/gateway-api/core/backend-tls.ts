@@ -9,7 +9,6 @@ import {
   GROUP,
   notAccepted,
   observed,
-  type ParentReference,
   type PolicyAncestorStatus,
   resolvedCondition,
   type RouteObject,
@@ -21,6 +20,7 @@ interface JudgedPolicy {
   readonly policy: DeepReadonly<BackendTlsPolicy>;
   /** Undefined if the policy is invalid, in which case no requests are sent to its backends. */
   readonly tls: BackendTls | undefined;
+  /** `Accepted` comes first. */
   readonly conditions: readonly Condition[];
 }
 
@@ -32,9 +32,9 @@ export interface BackendSources extends GatewaySources {
 /** The TLS settings for connections to Services, from the BackendTLSPolicies that target them. */
 export class BackendTlsPolicies {
   readonly #sources: GatewaySources;
-  /** Keyed by `namespace/name`, followed by the port name if the policy has one. */
-  readonly #byService = new Map<string, JudgedPolicy>();
-  readonly #used = new Map<JudgedPolicy, Map<string, ParentReference>>();
+  /** Keyed by `namespace/name`, followed by the port name if the policy has one. The oldest policy comes first, and is applied. */
+  readonly #byService = new Map<string, JudgedPolicy[]>();
+  readonly #used = new Map<JudgedPolicy, Map<string, Omit<PolicyAncestorStatus, 'controllerName'>>>();
 
   constructor(sources: GatewaySources) {
     this.#sources = sources;
@@ -43,7 +43,7 @@ export class BackendTlsPolicies {
       for (const { group = '', kind, name, sectionName } of policy.spec.targetRefs) {
         if (group !== '' || kind !== 'Service') continue;
         const key = serviceKey(`${policy.metadata.namespace}/${name}`, sectionName);
-        if (!this.#byService.has(key)) this.#byService.set(key, judged);
+        this.#byService.set(key, [...(this.#byService.get(key) ?? []), judged]);
       }
     }
   }
@@ -54,21 +54,32 @@ export class BackendTlsPolicies {
     portName: string,
     { metadata, spec }: DeepReadonly<RouteObject>,
   ): BackendTls | 'broken' | undefined {
-    const judged = this.#byService.get(serviceKey(service, portName)) ?? this.#byService.get(service);
+    const all = this.#byService.get(serviceKey(service, portName)) ?? this.#byService.get(service) ?? [];
+    const [judged] = all;
     if (judged === undefined) return undefined;
-    const known = this.#used.get(judged) ?? new Map<string, ParentReference>();
-    for (const { name, namespace = metadata.namespace ?? '' } of spec.parentRefs ?? [])
-      known.set(`${namespace}/${name}`, { group: GROUP, kind: 'Gateway', namespace, name });
-    this.#used.set(judged, known);
+    const conflict = notAccepted(
+      'Conflicted',
+      `The older policy ${keyOf(judged.policy)} has the same target`,
+    );
+    for (const each of all) {
+      const known = this.#used.get(each) ?? new Map<string, Omit<PolicyAncestorStatus, 'controllerName'>>();
+      const conditions = each === judged ? each.conditions : each.conditions.with(0, conflict);
+      for (const { kind = 'Gateway', name, namespace = metadata.namespace ?? '' } of spec.parentRefs ?? []) {
+        const key = `${kind}/${namespace}/${name}`;
+        if (each !== judged || !known.has(key))
+          known.set(key, { ancestorRef: { group: GROUP, kind, namespace, name }, conditions });
+      }
+      this.#used.set(each, known);
+    }
     return judged.tls ?? 'broken';
   }
 
   /** The status of each policy that a Gateway uses, by `namespace/name`. */
   get status(): ReadonlyMap<string, readonly PolicyAncestorStatus[]> {
     return new Map(
-      [...this.#used].map(([{ policy, conditions }, gateways]) => [
+      [...this.#used].map(([{ policy }, gateways]) => [
         keyOf(policy),
-        [...gateways.values()].map((ancestorRef) => ({
+        [...gateways.values()].map(({ ancestorRef, conditions }) => ({
           ancestorRef,
           controllerName: GATEWAY_CONTROLLER,
           conditions: observed(conditions, policy),

@@ -1,10 +1,12 @@
 import type { KubeObject } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
+import { type AddressRequest, type Assignment, isIpAddress } from '../../../core/address-service.ts';
 import { byAge, keyOf } from '../../../core/compile.ts';
-import type { Route, WeightedBackend } from '../../../core/routes.ts';
+import type { Certificate, Route, WeightedBackend } from '../../../core/routes.ts';
 import { type BackendSources, BackendTlsPolicies } from './backend-tls.ts';
 import { tlsConditions } from './frontend-tls.ts';
-import { compareHosts, intersect } from './hostnames.ts';
+import { addressRequests } from './gateway-service.ts';
+import { intersect } from './hostnames.ts';
 import { asHttpRoute } from './grpc-route.ts';
 import {
   acceptedCondition,
@@ -12,8 +14,10 @@ import {
   judgeListeners,
   type ListenerOwner,
   ownerKind,
+  rejectionOf,
   setConditions,
 } from './listeners.ts';
+import { nodePorts, type ServedPort } from './node-ports.ts';
 import { type CompiledRoute, compileRoute, compileStream } from './routes.ts';
 import { GATEWAY_CONTROLLER, type GatewaySources, ourGateways, takesFrom } from './sources.ts';
 import {
@@ -45,10 +49,11 @@ export interface ServedListener {
   readonly stream?: StreamListener | undefined;
   /** Routes by host name, in the order in which they are tried. */
   readonly routes: ReadonlyMap<string, readonly Route[]>;
-  /** The Secrets that contain the listener's certificates, as `namespace/name`. */
-  readonly certificates: readonly string[];
+  readonly certificate?: Certificate | undefined;
   /** If set, clients must present a certificate issued by one of these CAs. */
   readonly clientAuthorities?: string | undefined;
+  /** True if the listener cannot check its clients, and therefore rejects all of them. */
+  readonly isClosed?: boolean;
 }
 
 export interface StreamListener {
@@ -60,8 +65,11 @@ export interface StreamListener {
 }
 
 export interface GatewayPlan {
-  /** Listeners with more specific host names come first. */
+  /** The listeners of the oldest Gateway come first. */
   readonly listeners: readonly ServedListener[];
+  readonly ports: ReadonlyMap<string, ServedPort>;
+  /** The Services that give the Gateways their addresses. */
+  readonly services: readonly AddressRequest[];
   /** The status of each Gateway that this controller manages, by `namespace/name`. */
   readonly gatewayStatus: ReadonlyMap<string, GatewayStatus>;
   /** The status of each ListenerSet of these Gateways, by `namespace/name`. */
@@ -145,16 +153,26 @@ export function compileGateways(objects: GatewaySources): GatewayPlan {
   }
 
   const listenersOf = (owner: ListenerOwner) => judged.get(`${ownerKind(owner)}/${keyOf(owner)}`) ?? [];
+  const requests = addressRequests(all);
+  const listeners = all
+    .filter(({ isServed, isClosed }) => isServed || isClosed)
+    .map((listener) => serve(listener, attached.get(listener) ?? []));
   return {
-    listeners: all
-      .filter(({ isServed }) => isServed)
-      .map((listener) => serve(listener, attached.get(listener) ?? []))
-      .toSorted((a, b) => compareHosts(a.hostname, b.hostname)),
+    listeners,
+    ports: nodePorts(listeners, requests),
+    services: [...requests.values()],
     gatewayStatus: new Map(
       gateways.map((gateway) => {
-        const setCount = setsOf.get(keyOf(gateway))?.taken.length ?? 0;
-        const status = statusOf(gateway, listenersOf(gateway), attached, sources.addresses);
-        return [keyOf(gateway), setCount === 0 ? status : { ...status, attachedListenerSets: setCount }];
+        const request = requests.get(keyOf(gateway));
+        const assignment = request === undefined ? { addresses: [] } : sources.addressesOf(request);
+        const served = (setsOf.get(keyOf(gateway))?.taken ?? []).filter((set) =>
+          listenersOf(set).some(({ isServed }) => isServed),
+        );
+        const status = statusOf(gateway, listenersOf(gateway), attached, assignment);
+        // The definitions of older releases, which have no ListenerSets, drop the count.
+        const isCounted =
+          (gateway.spec.allowedListeners ?? gateway.status?.attachedListenerSets) !== undefined;
+        return [keyOf(gateway), isCounted ? { ...status, attachedListenerSets: served.length } : status];
       }),
     ),
     listenerSetStatus: new Map(
@@ -231,7 +249,7 @@ function allows(
 }
 
 function serve(
-  { gateway, listener, isTls, hostname, certificates, clientAuthorities }: JudgedListener,
+  { gateway, listener, isTls, hostname, certificate, clientAuthorities, isClosed }: JudgedListener,
   attachments: readonly Attachment[],
 ): ServedListener {
   const routes = new Map<string, Route[]>();
@@ -251,9 +269,10 @@ function serve(
     port: listener.port,
     isTls,
     hostname,
-    certificates,
+    certificate,
     routes,
     clientAuthorities,
+    isClosed,
     stream: streamOf(listener, attachments),
   };
 }
@@ -295,23 +314,24 @@ function statusOf(
   gateway: DeepReadonly<Gateway>,
   listeners: readonly JudgedListener[],
   attached: ReadonlyMap<JudgedListener, readonly Attachment[]>,
-  addresses: readonly string[],
+  { addresses, problem = 'Waiting for a load balancer address' }: Assignment,
 ): GatewayStatus {
   const isServed = listeners.some((listener) => listener.isServed);
-  const asked = (gateway.spec.addresses ?? []).filter(({ value }) => value !== undefined && value !== '');
-  const foreign = asked.some(({ value }) => !addresses.includes(value ?? ''));
-  const accepted = foreign
-    ? notAccepted('UnsupportedAddress', 'The Gateway requests an address that does not belong to the lab')
-    : acceptedCondition(listeners, 'The Gateway is served');
-  const programmed =
-    isServed && !foreign
-      ? condition('Programmed', true, 'Programmed', 'The listeners accept connections')
-      : condition('Programmed', false, 'Invalid', 'No listener accepts connections');
+  // `localhost` is where the lab publishes the shared ports.
+  const foreign = (gateway.spec.addresses ?? []).some(
+    ({ value = '' }) => !['', 'localhost', ...addresses].includes(value),
+  );
+  const accepted =
+    rejectionOf(gateway) ??
+    (foreign
+      ? notAccepted('UnsupportedAddress', 'Addresses are assigned automatically. Remove spec.addresses')
+      : acceptedCondition(listeners, 'The Gateway is served'));
+  let programmed = condition('Programmed', true, 'Programmed', 'The listeners accept connections');
+  if (!isServed || foreign)
+    programmed = condition('Programmed', false, 'Invalid', 'No listener accepts connections');
+  else if (addresses.length === 0) programmed = condition('Programmed', false, 'AddressNotAssigned', problem);
   return {
-    addresses: addresses.map((value) => ({
-      type: /^[\d.]+$|:/.test(value) ? 'IPAddress' : 'Hostname',
-      value,
-    })),
+    addresses: addresses.map((value) => ({ type: isIpAddress(value) ? 'IPAddress' : 'Hostname', value })),
     conditions: observed([accepted, programmed, ...tlsConditions(gateway)], gateway),
     listeners: listenerStatuses(listeners, attached),
   };

@@ -10,12 +10,14 @@ import {
   pickBackend,
   redirectLocation,
 } from '../../../core/http-rules.ts';
+import { isSame } from '../../../core/is-same.ts';
 import type { RequestFacts } from '../../../core/match.ts';
 import { compileGateways, type GatewayPlan } from './compile.ts';
 import { intersect } from './hostnames.ts';
 import { chooseGatewayRoute } from './match.ts';
+import { conflictsOn } from './node-ports.ts';
 import { GATEWAY_CONTROLLER, type GatewaySources } from './sources.ts';
-import { isSame, keepTimes } from './status.ts';
+import { keepTimes } from './status.ts';
 import type {
   Condition,
   Gateway,
@@ -65,8 +67,7 @@ function sources(objects: Partial<GatewaySources>): GatewaySources {
       } as unknown as EndpointSlice,
     ],
     secret: () => undefined,
-    isTaken: (port) => port === 10_250,
-    addresses: ['192.0.2.1'],
+    addressesOf: () => ({ addresses: ['192.0.2.1'] }),
     ...objects,
   };
 }
@@ -81,8 +82,9 @@ const facts = (host: string, path: string, more: Partial<RequestFacts> = {}): Re
   ...more,
 });
 
+const listenersOn = (plan: GatewayPlan, port: number) => plan.ports.get(`TCP ${port}`)?.listeners ?? [];
 const ask = (plan: GatewayPlan, request: RequestFacts, port = 80) =>
-  chooseGatewayRoute(plan.listeners, port, request)?.http?.backends[0]?.upstream?.id.split(/[/:]/)[1];
+  chooseGatewayRoute(listenersOn(plan, port), request)?.http?.backends[0]?.upstream?.id.split(/[/:]/)[1];
 const reasons = (conditions: readonly Condition[] | undefined) =>
   Object.fromEntries((conditions ?? []).map(({ type, status, reason }) => [type, `${status} ${reason}`]));
 const verdict = (plan: GatewayPlan, name: string) =>
@@ -207,7 +209,7 @@ suite('listeners', () => {
     return { status, found: reasons(status?.listeners?.[0]?.conditions) };
   };
 
-  test('an invalid listener gets a status condition with the reason, such as PortUnavailable or HostnameConflict', () => {
+  test('an invalid listener gets a status condition with the reason, such as UnsupportedProtocol or HostnameConflict', () => {
     const https: Listener = { name: 'https', port: 443, protocol: 'HTTPS' };
     const cases: readonly (readonly [Listener[], Record<string, string>])[] = [
       [[http], { Accepted: 'True Accepted', Programmed: 'True Programmed', Conflicted: 'False NoConflicts' }],
@@ -215,8 +217,6 @@ suite('listeners', () => {
         [{ ...http, protocol: 'SCTP' }],
         { Accepted: 'False UnsupportedProtocol', Programmed: 'False Invalid' },
       ],
-      [[{ ...http, port: 10_250 }], { Accepted: 'False PortUnavailable' }],
-      [[{ ...http, protocol: 'TCP' }], { Accepted: 'False PortUnavailable' }],
       [[{ ...http, port: 5432, protocol: 'TCP' }], { Programmed: 'True Programmed' }],
       [[http, { ...http, name: 'b' }], { Conflicted: 'True HostnameConflict' }],
       [[http, { ...https, port: 80 }], { Conflicted: 'True ProtocolConflict' }],
@@ -244,24 +244,41 @@ suite('listeners', () => {
     });
   });
 
-  test('an HTTPS listener uses the certificate from the Secret in its certificateRefs', () => {
-    const pem = (word: string) => Buffer.from(`-----BEGIN ${word}-----`).toString('base64');
-    const secret = {
-      data: { 'tls.crt': pem('CERTIFICATE'), 'tls.key': pem('PRIVATE KEY') },
-    } as unknown as Secret;
+  test('an HTTPS listener uses the certificate from the Secret in its certificateRefs, if the key matches it', async () => {
+    const [{ cert, key }, other] = [
+      await createAuthority('a', Date.now()),
+      await createAuthority('b', Date.now()),
+    ];
     const listener: Listener = {
       name: 'https',
       port: 443,
       protocol: 'HTTPS',
       tls: { certificateRefs: [{ name: 'c' }] },
     };
-    const plan = compileGateways(
-      sources({
+    const served = (privateKey: string) => {
+      const secret: Secret = {
+        metadata: meta('c'),
+        data: { 'tls.crt': btoa(cert), 'tls.key': btoa(privateKey) },
+      };
+      const objects = {
         gateways: [gateway('gw', [listener])],
-        secret: (key) => (key === 'default/c' ? secret : undefined),
-      }),
+        secret: (name: string) => (name === 'default/c' ? secret : undefined),
+      };
+      return compileGateways(sources(objects)).listeners.map(({ certificate }) => certificate);
+    };
+    assert.deepEqual(served(key), [{ cert, key }]);
+    assert.deepEqual(served(other.key), []);
+  });
+
+  test('a Gateway with parameters is rejected, and gets neither ports nor an address', () => {
+    const { metadata, spec } = gateway('gw');
+    const infrastructure = { parametersRef: { group: 'example.org', kind: 'Settings', name: 'fast' } };
+    const plan = compileGateways(sources({ gateways: [{ metadata, spec: { ...spec, infrastructure } }] }));
+    assert.equal(
+      reasons(plan.gatewayStatus.get('default/gw')?.conditions).Accepted,
+      'False InvalidParameters',
     );
-    assert.deepEqual(plan.listeners[0]?.certificates, ['default/c']);
+    assert.deepEqual([plan.ports.size, plan.services], [0, []]);
   });
 
   test('Gateways of other GatewayClasses are ignored', () => {
@@ -269,6 +286,106 @@ suite('listeners', () => {
       sources({ gateways: [gateway('gw', [http], 'other')], routes: [route('r', [])] }),
     );
     assert.deepEqual([plan.listeners.length, plan.gatewayStatus.size, plan.routeStatus.size], [0, 0, 0]);
+  });
+});
+
+suite('addresses and shared ports', () => {
+  const attached = (name: string, rule: HttpRule, hostnames?: string[]) =>
+    route(name, [rule], { parentRefs: [{ name }], ...(hostnames && { hostnames }) });
+  const conflicts = (objects: Partial<GatewaySources>) => {
+    const plan = compileGateways(sources(objects));
+    return conflictsOn(plan.listeners, plan.ports).map(({ message }) => message.split('. ')[0]);
+  };
+
+  test('every listener port gets a target port of its own, even one that the nodes cannot share', () => {
+    const ports = [80, 443, 53, 10_250, ...Array.from({ length: 60 }, (_, i) => 61_000 + i)];
+    const listeners = ports.map((port) => ({ name: `p${port}`, port, protocol: 'TCP' }));
+    const gateways = Array.from({ length: 50 }, (_, i) => gateway(`gw-${i}`, listeners));
+    const plan = compileGateways(sources({ gateways }));
+    const targets = plan.services.flatMap((service) => service.ports.map(({ targetPort }) => targetPort));
+    assert.equal(new Set([...targets, ...ports, 61_080, 61_443]).size, 50 * 64 + 64 + 2);
+    assert.ok(targets.every((port) => listenersOn(plan, port).length === 1));
+    assert.deepEqual(
+      ports.slice(0, 5).map((port) => listenersOn(plan, port).length),
+      [0, 0, 0, 0, 50],
+    );
+    assert.deepEqual(compileGateways(sources({ gateways: gateways.toReversed() })).services, plan.services);
+  });
+
+  test('every Gateway name leads to a valid and distinct Service name', () => {
+    const names = ['shop', 'a.b', 'a-b', '1st', 'x'.repeat(100), 'x'.repeat(101)];
+    const { services } = compileGateways(sources({ gateways: names.map((name) => gateway(name)) }));
+    const found = new Set(services.map(({ metadata }) => metadata.name));
+    assert.ok(found.has('shop-kubelab'));
+    assert.equal(found.size, names.length);
+    for (const name of found) assert.match(name, /^[a-z][-a-z\d]{0,61}[a-z\d]$/);
+  });
+
+  test('a Gateway without an address is not Programmed, says why, and is still served on the shared port', () => {
+    const addressesOf = () => ({ addresses: [], problem: 'none is left' });
+    const plan = compileGateways(sources({ addressesOf, routes: [route('r', [to('web')])] }));
+    const { status, reason, message } = plan.gatewayStatus.get('default/gw')?.conditions?.[1] ?? {};
+    assert.deepEqual([status, reason, message], ['False', 'AddressNotAssigned', 'none is left']);
+    assert.equal(ask(plan, facts('x', '/')), 'web');
+  });
+
+  test('Gateways conflict on a shared port only if their protocols differ or their routes overlap', () => {
+    const gateways = [gateway('a'), gateway('b')];
+    const at = (value: string) => ({ matches: [{ path: { value } }], ...to('web') });
+    const served =
+      'On the shared port TCP 80, Gateway default/a is served instead of default/b where both match';
+    assert.deepEqual(
+      conflicts({ gateways, routes: [attached('a', at('/'), ['a.org']), attached('b', at('/'), ['b.org'])] }),
+      [],
+    );
+    assert.deepEqual(conflicts({ gateways, routes: [attached('a', at('/a')), attached('b', at('/b'))] }), []);
+    assert.deepEqual(conflicts({ gateways, routes: [attached('a', at('/')), attached('b', at('/b'))] }), [
+      served,
+    ]);
+    assert.deepEqual(
+      conflicts({ gateways, routes: [attached('a', at('/'), ['x.org']), attached('b', at('/'))] }),
+      [`${served} the host x.org`],
+    );
+    const mixed = ['TCP', 'HTTP'].map((protocol, i) =>
+      gateway(`gw-${i}`, [{ name: 'one', port: 8080, protocol }]),
+    );
+    assert.deepEqual(conflicts({ gateways: mixed }), [
+      'On the shared port TCP 8080, Gateway default/gw-0 is served instead of default/gw-1 because their protocols differ',
+    ]);
+  });
+
+  test('GATEWAY-4 a listener that checks its clients wins against an older one, and leaves no path to an Ingress', async () => {
+    const { cert, key } = await createAuthority('clients', Date.now());
+    const https = [
+      { name: 'https', port: 443, protocol: 'HTTPS', tls: { certificateRefs: [{ name: 'own' }] } },
+    ];
+    const { metadata, spec } = gateway('b', https);
+    const validation = { caCertificateRefs: [{ group: '', kind: 'ConfigMap', name: 'ca' }] };
+    const answers = (ca: string) => {
+      const plan = compileGateways(
+        sources({
+          gateways: [
+            gateway('a', https),
+            { metadata, spec: { ...spec, tls: { frontend: { default: { validation } } } } },
+          ],
+          routes: [
+            attached('a', to('open'), ['x.org', 'a.org']),
+            attached('b', { matches: [{ path: { value: '/b' } }], ...to('checked') }, ['x.org']),
+          ],
+          secret: () => ({ metadata, data: { 'tls.crt': btoa(cert), 'tls.key': btoa(key) } }),
+          configMap: () => ({ metadata, data: { 'ca.crt': ca } }),
+        }),
+      );
+      return [facts('x.org', '/b'), facts('x.org', '/'), facts('a.org', '/'), facts('else.org', '/')].map(
+        (request) => {
+          let answer = 'nobody';
+          const found = chooseGatewayRoute(listenersOn(plan, 443), request, () => void (answer = 'Ingress'));
+          return found?.ingress ?? answer;
+        },
+      );
+    };
+    assert.deepEqual(answers(cert), ['default/b', 'nobody', 'default/a', 'Ingress']);
+    assert.deepEqual(answers('invalid'), ['nobody', 'nobody', 'default/a', 'Ingress']);
   });
 });
 
@@ -348,7 +465,7 @@ suite('route rules', () => {
       allowsCredentials: true,
       methods: ['*'],
       headers: ['x-id'],
-      exposed: [],
+      exposed: ['x-count'],
       maxAgeSeconds: 60,
     };
     const from = (origin: string) =>
@@ -359,6 +476,7 @@ suite('route rules', () => {
     assert.deepEqual(corsHeaders(cors, from('https://a.shop.org'), true), {
       'access-control-allow-origin': 'https://a.shop.org',
       'access-control-allow-credentials': 'true',
+      'access-control-expose-headers': 'x-count',
       'access-control-allow-methods': 'PUT',
       'access-control-allow-headers': 'x-id',
       'access-control-max-age': '60',
@@ -411,7 +529,7 @@ test("GATEWAY-3 a listener verifies clients with its Gateway's CAs, and rejects 
     const { Accepted, ResolvedRefs } = reasons(
       plan.gatewayStatus.get('default/gw')?.listeners?.[0]?.conditions,
     );
-    const found = chooseGatewayRoute(plan.listeners, 443, facts('x', '/'));
+    const found = chooseGatewayRoute(listenersOn(plan, 443), facts('x', '/'));
     const served =
       found === undefined ? 'nobody' : found.options.clientAuthorities === cert ? 'checked' : 'everybody';
     return `${served}, ${Accepted}, ${ResolvedRefs}`;

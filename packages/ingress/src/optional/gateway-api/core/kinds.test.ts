@@ -3,7 +3,7 @@ import { before, suite, test } from 'node:test';
 import type { ConfigMap, EndpointSlice, Service } from '@kubelab/api';
 import { createAuthority } from '@kubelab/pki';
 import { compileGateways, type GatewayPlan } from './compile.ts';
-import { chooseGatewayRoute, chooseStream } from './match.ts';
+import { candidatesFor, chooseGatewayRoute, streamBackends } from './match.ts';
 import { GATEWAY_CONTROLLER, type GatewaySources } from './sources.ts';
 import type {
   BackendTlsPolicy,
@@ -43,12 +43,14 @@ function compile(objects: Partial<GatewaySources>): GatewayPlan {
       } as unknown as EndpointSlice,
     ],
     secret: () => undefined,
-    isTaken: () => false,
-    addresses: [],
+    addressesOf: () => ({ addresses: [] }),
     ...objects,
   });
 }
 
+const listenersOn = (plan: GatewayPlan, port: string) => plan.ports.get(port)?.listeners ?? [];
+const backendOn = (plan: GatewayPlan, port: string, host = '') =>
+  streamBackends(candidatesFor(listenersOn(plan, port), host)[0])[0]?.upstream?.id;
 const conditionsOf = (plan: GatewayPlan, key: string) =>
   plan.routeStatus.get(key)?.[0]?.conditions.map(({ type, status, reason }) => `${type} ${status} ${reason}`);
 
@@ -73,7 +75,7 @@ suite('other route kinds', () => {
     } as unknown as GrpcRoute;
     const plan = compile({ grpcRoutes: [route] });
     const ask = (path: string, header?: string) => {
-      const found = chooseGatewayRoute(plan.listeners, 80, {
+      const found = chooseGatewayRoute(listenersOn(plan, 'TCP 80'), {
         host: 'any.org',
         path,
         method: 'POST',
@@ -108,13 +110,11 @@ suite('other route kinds', () => {
         stream('UDPRoute', 'names'),
       ],
     });
-    const ask = (...place: [port: number, protocol: 'tls' | 'tcp' | 'udp', host?: string]) =>
-      chooseStream(plan.listeners, ...place)?.backends[0]?.upstream?.id;
-    assert.equal(ask(443, 'tls', 'one.db.org'), 'default/one:80');
-    assert.equal(ask(443, 'tls', 'two.db.org'), 'default/all:80');
-    assert.equal(ask(443, 'tls', 'shop.org'), undefined);
-    assert.equal(ask(5432, 'tcp'), 'default/postgres:80');
-    assert.equal(ask(5353, 'udp'), 'default/names:80');
+    assert.equal(backendOn(plan, 'TCP 443', 'one.db.org'), 'default/one:80');
+    assert.equal(backendOn(plan, 'TCP 443', 'two.db.org'), 'default/all:80');
+    assert.equal(backendOn(plan, 'TCP 443', 'shop.org'), undefined);
+    assert.equal(backendOn(plan, 'TCP 5432'), 'default/postgres:80');
+    assert.equal(backendOn(plan, 'UDP 5353'), 'default/names:80');
     assert.deepEqual(conditionsOf(plan, 'TCPRoute/default/postgres'), [
       'Accepted True Accepted',
       'ResolvedRefs True ResolvedRefs',
@@ -153,6 +153,21 @@ suite('BackendTLSPolicy', () => {
     assert.deepEqual(reasons(plan), ['Accepted', 'ResolvedRefs']);
   });
 
+  test('of two BackendTLSPolicies with the same target, the newer one is Conflicted', () => {
+    const trusting = { wellKnownCACertificates: 'System' };
+    const created = (name: string, year: number, hostname: string) => ({
+      ...policy({ ...trusting, hostname }),
+      metadata: { ...meta(name), creationTimestamp: `${year}-01-01T00:00:00Z` },
+    });
+    const plan = compile({
+      routes,
+      tlsPolicies: [created('secure', 2021, 'new.org'), created('z', 2020, 'old.org')],
+    });
+    assert.equal(upstreamOf(plan)?.tls?.hostname, 'old.org');
+    assert.deepEqual(reasons(plan), ['Conflicted', 'ResolvedRefs']);
+    assert.equal(plan.policyStatus.get('default/z')?.[0]?.conditions[0]?.status, 'True');
+  });
+
   test('a BackendTLSPolicy with a missing CA ConfigMap blocks the backend and reports NoValidCACertificate', () => {
     const caCertificateRefs = [{ group: '', kind: 'ConfigMap', name: 'missing' }];
     const plan = compile({ routes, tlsPolicies: [policy({ caCertificateRefs })] });
@@ -187,26 +202,30 @@ test('a ListenerSet adds listeners to a Gateway that allows it, and the Gateway 
     'Accepted True Accepted',
     'ResolvedRefs True ResolvedRefs',
   ]);
-  assert.equal(
-    chooseStream(plan.listeners, 5672, 'tcp', '')?.backends[0]?.upstream?.id.split('/')[0],
-    'team',
-  );
+  assert.equal(backendOn(plan, 'TCP 5672')?.split('/')[0], 'team');
   const status = plan.listenerSetStatus.get('team/more');
   assert.deepEqual(
     status?.listeners?.map(({ name, attachedRoutes, conditions }) => [
       name,
       attachedRoutes,
-      conditions.find(({ type }) => type === 'Conflicted')?.status,
+      ...['Conflicted', 'Accepted'].map((wanted) => conditions.find(({ type }) => type === wanted)?.status),
     ]),
     [
-      ['queue', 1, 'False'],
-      ['taken', 1, 'True'],
+      ['queue', 1, 'False', 'True'],
+      ['taken', 1, 'True', 'False'],
     ],
   );
   assert.equal(plan.gatewayStatus.get('default/gw')?.attachedListenerSets, 1);
   assert.equal(plan.listeners.filter(({ port }) => port === 5432).length, 1);
 
+  const losing = { ...set, spec: { ...set.spec, listeners: set.spec.listeners.slice(1) } };
+  const lost = compile({ gateways: [gateway('All')], listenerSets: [losing] });
+  assert.equal(lost.gatewayStatus.get('default/gw')?.attachedListenerSets, 0);
+
   const closed = compile({ gateways: [gateway('Same')], listenerSets: [set], streamRoutes });
-  assert.equal(closed.listenerSetStatus.get('team/more')?.conditions?.[0]?.reason, 'NotAllowed');
+  assert.deepEqual(
+    closed.listenerSetStatus.get('team/more')?.conditions?.map(({ reason }) => reason),
+    ['NotAllowed', 'NotAllowed'],
+  );
   assert.ok(!closed.listeners.some(({ port }) => port === 5672));
 });

@@ -1,6 +1,10 @@
+import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { createSecureContext } from 'node:tls';
 import type { Secret } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
+import { attempt } from '@kubelab/component-base';
 import { keyOf } from '../../../core/compile.ts';
+import type { Certificate } from '../../../core/routes.ts';
 import { clientCheckOf } from './frontend-tls.ts';
 import { type GatewaySources, isGranted } from './sources.ts';
 import {
@@ -27,9 +31,12 @@ export interface JudgedListener {
   readonly isTls: boolean;
   /** Whether the listener accepts connections. */
   readonly isServed: boolean;
+  /** Whether the listener should check its clients, but is invalid. It then rejects all of them. */
+  readonly isClosed: boolean;
+  /** Whether the Gateway's Service has the listener's port. This does not depend on references, so that the address stays when one breaks. */
+  readonly needsPort: boolean;
   readonly supportedKinds: readonly { readonly group: string; readonly kind: string }[];
-  /** The Secrets that contain the listener's certificates, as `namespace/name`. */
-  readonly certificates: readonly string[];
+  readonly certificate: Certificate | undefined;
   readonly clientAuthorities: string | undefined;
   readonly conditions: readonly Condition[];
 }
@@ -42,9 +49,6 @@ const KINDS: Readonly<Record<string, readonly RouteKind[]>> = {
   TCP: ['TCPRoute'],
   UDP: ['UDPRoute'],
 };
-/** Gateway listeners share these ports with Ingresses. */
-const HTTP_PORT = 80;
-const HTTPS_PORT = 443;
 
 export type ListenerOwner = DeepReadonly<Gateway | ListenerSet>;
 
@@ -60,20 +64,25 @@ export function judgeListeners(
 ): JudgedListener[] {
   const owners: readonly ListenerOwner[] = [gateway, ...sets];
   const all = owners.flatMap((owner) => owner.spec.listeners.map((listener) => ({ owner, listener })));
-  return all.map(({ owner, listener }, index) => {
+  const isRejected = rejectionOf(gateway) !== undefined;
+  /** The listeners so far that have no conflict. A listener that has lost a conflict does not compete with later ones. */
+  const winners: DeepReadonly<Listener>[] = [];
+  return all.map(({ owner, listener }) => {
     const isTls = listener.protocol === 'HTTPS' || listener.protocol === 'TLS';
     const clients = clientCheckOf(gateway, listener, sources);
-    const accepted = clients.refusal ?? judgeProtocol(listener, sources);
-    const competing = all
-      .filter((other, i) => other.listener !== listener && (other.owner === owner || i < index))
-      .map((other) => other.listener);
-    const conflict = conflictOf(listener, competing);
-    const { supportedKinds, resolved, certificates } = judgeReferences(owner, listener, sources);
+    const siblings = owner.spec.listeners.filter((other) => other !== listener);
+    const conflict = conflictOf(listener, [...winners, ...siblings]);
+    const isConflicted = conflict.status === 'True';
+    if (!isConflicted) winners.push(listener);
+    const accepted = isConflicted
+      ? notAccepted(conflict.reason, conflict.message)
+      : (clients.refusal ?? judgeProtocol(listener));
+    const { supportedKinds, resolved, certificate } = judgeReferences(owner, listener, sources);
     const isServed =
+      !isRejected &&
       accepted.status === 'True' &&
-      conflict.status === 'False' &&
       supportedKinds.length > 0 &&
-      (!isTls || isPassthrough(listener) || certificates.length > 0);
+      (!isTls || isPassthrough(listener) || certificate !== undefined);
     return {
       gateway,
       owner,
@@ -81,8 +90,10 @@ export function judgeListeners(
       hostname: (listener.hostname ?? '').toLowerCase(),
       isTls,
       isServed,
+      isClosed: !isServed && !isConflicted && (clients.refusal ?? clients.authorities) !== undefined,
+      needsPort: !isRejected && KINDS[listener.protocol] !== undefined,
       supportedKinds,
-      certificates,
+      certificate,
       clientAuthorities: clients.authorities,
       conditions: [
         accepted,
@@ -90,13 +101,25 @@ export function judgeListeners(
         clients.failure ?? resolved,
         isServed
           ? condition('Programmed', true, 'Programmed', 'The listener accepts connections')
-          : condition('Programmed', false, 'Invalid', 'The listener is not valid'),
+          : condition(
+              'Programmed',
+              false,
+              isConflicted ? conflict.reason : 'Invalid',
+              'The listener is not valid',
+            ),
       ],
     };
   });
 }
 
-function judgeProtocol({ protocol, port, tls }: DeepReadonly<Listener>, sources: GatewaySources): Condition {
+/** Returns the `Accepted` condition of a Gateway that is not served at all. */
+export function rejectionOf({ spec }: DeepReadonly<Gateway>): Condition | undefined {
+  return spec.infrastructure?.parametersRef === undefined
+    ? undefined
+    : notAccepted('InvalidParameters', 'Gateways of this class take no parameters');
+}
+
+function judgeProtocol({ protocol, tls }: DeepReadonly<Listener>): Condition {
   if (KINDS[protocol] === undefined)
     return notAccepted(
       'UnsupportedProtocol',
@@ -107,12 +130,6 @@ function judgeProtocol({ protocol, port, tls }: DeepReadonly<Listener>, sources:
       'UnsupportedProtocol',
       'HTTPS is always terminated: use a TLS listener for passthrough',
     );
-  const reserved = { [HTTP_PORT]: 'plain HTTP', [HTTPS_PORT]: 'TLS' }[port];
-  const spoken = { HTTP: 'plain HTTP', HTTPS: 'TLS', TLS: 'TLS', UDP: reserved }[protocol];
-  if (reserved !== undefined && reserved !== spoken)
-    return notAccepted('PortUnavailable', `Port ${port} is reserved for ${reserved}`);
-  if (sources.isTaken(port))
-    return notAccepted('PortUnavailable', `Port ${port} is used by the nodes' own components`);
   return condition('Accepted', true, 'Accepted', 'The listener is valid');
 }
 
@@ -144,13 +161,13 @@ function judgeReferences(
   owner: ListenerOwner,
   listener: DeepReadonly<Listener>,
   sources: GatewaySources,
-): Pick<JudgedListener, 'supportedKinds' | 'certificates'> & { readonly resolved: Condition } {
+): Pick<JudgedListener, 'supportedKinds' | 'certificate'> & { readonly resolved: Condition } {
   const wanted = listener.allowedRoutes?.kinds ?? [];
   const possible = KINDS[listener.protocol] ?? [];
   const isWanted = (name: RouteKind) =>
     wanted.length === 0 || wanted.some(({ group = GROUP, kind }) => group === GROUP && kind === name);
   const supportedKinds = possible.filter(isWanted).map((kind) => ({ group: GROUP, kind }));
-  const certificates: string[] = [];
+  let certificate: Certificate | undefined;
   const failures: Condition[] = [];
   const fail = (reason: string, message: string) => failures.push(unresolved(reason, message));
   if (wanted.some(({ group = GROUP, kind }) => group !== GROUP || !possible.some((name) => name === kind)))
@@ -163,25 +180,38 @@ function judgeReferences(
   const from = { kind: ownerKind(owner), namespace: owner.metadata.namespace ?? '' };
   for (const { group = '', kind = 'Secret', name, namespace = from.namespace } of references) {
     const key = `${namespace}/${name}`;
+    const found = certificateIn(sources.secret(key));
     if (group !== '' || kind !== 'Secret') fail('InvalidCertificateRef', `${kind} "${name}" is not a Secret`);
     else if (!isGranted(sources.grants, from, { group, kind, namespace, name }))
       fail(
         'RefNotPermitted',
         `No ReferenceGrant in "${namespace}" lets ${keyOf(owner)} use Secret "${name}"`,
       );
-    else if (!isCertificate(sources.secret(key)?.data))
-      fail('InvalidCertificateRef', `Secret ${key} does not exist or holds no certificate`);
-    else certificates.push(key);
+    else if (found === undefined)
+      fail(
+        'InvalidCertificateRef',
+        `Secret ${key} does not exist, or holds no certificate with a matching key`,
+      );
+    else certificate ??= found;
   }
-  return { supportedKinds, certificates, resolved: resolvedCondition(failures) };
+  return { supportedKinds, certificate, resolved: resolvedCondition(failures) };
 }
 
-function isCertificate(data: DeepReadonly<Secret>['data']): boolean {
-  const hasPem = (name: string, word: string) =>
-    Buffer.from(data?.[name]?.toString() ?? '', 'base64')
-      .toString('latin1')
-      .includes(`-----BEGIN ${word}`);
-  return hasPem('tls.crt', 'CERTIFICATE') && hasPem('tls.key', '');
+/** Parsing a certificate takes milliseconds, and the listeners are validated again after every change of an endpoint. */
+const parsed = new WeakMap<object, Certificate | undefined>();
+
+function certificateIn(secret: DeepReadonly<Secret> | undefined): Certificate | undefined {
+  if (secret === undefined) return undefined;
+  if (!parsed.has(secret)) {
+    const part = (name: string) => Buffer.from(String(secret.data?.[name] ?? ''), 'base64').toString();
+    const pair = { cert: part('tls.crt'), key: part('tls.key') };
+    const isUsable = attempt(() => {
+      createSecureContext(pair);
+      return new X509Certificate(pair.cert).checkPrivateKey(createPrivateKey(pair.key));
+    });
+    parsed.set(secret, isUsable === true ? pair : undefined);
+  }
+  return parsed.get(secret);
 }
 
 /** Returns the `Accepted` condition of a Gateway or a ListenerSet. `validMessage` is used if all its listeners are valid. */
@@ -200,7 +230,7 @@ export function setConditions(
   if (!isTaken)
     return [
       notAccepted('NotAllowed', `The Gateway does not allow listeners from "${keyOf(set)}"`),
-      condition('Programmed', false, 'Invalid', 'No listener accepts connections'),
+      condition('Programmed', false, 'NotAllowed', 'No listener accepts connections'),
     ];
   const isServed = listeners.some((listener) => listener.isServed);
   return [

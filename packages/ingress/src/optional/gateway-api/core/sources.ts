@@ -2,6 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { type ConfigMap, labelSelectorMatcher, type Secret } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
 import { attempt } from '@kubelab/component-base';
+import type { AddressRequest, Assignment } from '../../../core/address-service.ts';
 import type { ServiceSources } from '../../../core/services.ts';
 import {
   type AllowedNamespaces,
@@ -35,10 +36,8 @@ export interface GatewaySources extends ServiceSources {
   namespaceLabels(name: string): Readonly<Record<string, string>> | undefined;
   secret(key: string): DeepReadonly<Secret> | undefined;
   configMap?(key: string): DeepReadonly<ConfigMap> | undefined;
-  /** Whether the port is reserved on this node, so that no listener can use it. */
-  isTaken(port: number): boolean;
-  /** The addresses at which clients reach the listeners. */
-  readonly addresses: readonly string[];
+  /** Returns the addresses that have been assigned to a Gateway's Service. */
+  addressesOf(request: AddressRequest): Assignment;
 }
 
 export function isOurClass(gatewayClass: DeepReadonly<GatewayClass>): boolean {

@@ -57,21 +57,6 @@ export function classStatus(gatewayClass: DeepReadonly<GatewayClass>): object {
   };
 }
 
-/** Whether the object already has this status. The transition times of conditions are ignored. */
-export function isSame(found: unknown, wanted: unknown): boolean {
-  if (Array.isArray(wanted))
-    return (
-      Array.isArray(found) &&
-      wanted.length === found.length &&
-      wanted.every((each, i) => isSame(found[i], each))
-    );
-  if (typeof wanted !== 'object' || wanted === null) return wanted === found;
-  if (typeof found !== 'object' || found === null) return false;
-  return Object.entries(wanted).every(([key, value]) =>
-    isSame((found as Record<string, unknown>)[key], value),
-  );
-}
-
 /** Adds the transition time to each condition. An unchanged condition keeps its time. */
 export function keepTimes(before: unknown, after: unknown, now: string): unknown {
   if (Array.isArray(after)) {

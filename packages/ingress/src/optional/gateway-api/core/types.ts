@@ -78,6 +78,7 @@ export interface Gateway extends KubeObject {
       readonly backend?: { readonly clientCertificateRef?: ObjectReference };
     };
     addresses?: { type?: string; value?: string }[];
+    infrastructure?: { readonly parametersRef?: ObjectReference };
     /** The namespaces whose ListenerSets may add listeners; by default none. */
     allowedListeners?: { readonly namespaces?: AllowedNamespaces };
   };
