@@ -93,12 +93,12 @@ test("GWAPI-2 kubelab's old CRDs are upgraded before any node is Ready, and CRDs
   const found = (name = '') => must(client.find(CustomResourceDefinition, name));
   for (const { metadata, spec } of [upstreams, users]) assert.deepEqual(found(metadata.name).spec, spec);
   const gateways = found(earlier.metadata.name);
-  assert.equal(gateways.metadata.annotations?.[release], 'v1.6.0');
+  assert.equal(gateways.metadata.annotations?.[release], 'v1.6.1');
   assert.ok(gateways.spec.versions[0]?.schema?.openAPIV3Schema?.properties?.spec?.properties?.tls);
   // The controller also installs the ListenerSet CRD, which was missing from the earlier set of CRDs (edition 2).
-  assert.equal(found('listenersets.gateway.networking.k8s.io').metadata.annotations?.[release], 'v1.6.0');
+  assert.equal(found('listenersets.gateway.networking.k8s.io').metadata.annotations?.[release], 'v1.6.1');
 });
 
 test('GWAPI-2 the EDITION constant must be incremented whenever the CRDs change', () => {
-  assert.deepEqual([EDITION, hashOf(definitions)], [3, '7f5b988ddb']);
+  assert.deepEqual([EDITION, hashOf(definitions)], [4, '6bddffcdbd']);
 });

@@ -23,7 +23,7 @@ import { GROUP } from './schema.ts';
 const SYSTEM = 'kube-system';
 const INSTALLED = 'gateway.kubelab.dev/definitions-installed';
 /** Increment this whenever a definition changes. An outdated CRD would silently drop new fields, including access controls. */
-export const EDITION = 3;
+export const EDITION = 4;
 /**
  * Use kubectl's field manager name, so that a user can later replace these CRDs with upstream's using `kubectl apply --server-side`,
  * without a conflict.

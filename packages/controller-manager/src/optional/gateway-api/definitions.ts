@@ -252,7 +252,7 @@ function define(each: Kind): NewObject<CustomResourceDefinition> {
       name: `${plural}.${GROUP}`,
       annotations: {
         [APPROVED]: APPROVED_AT,
-        [BUNDLE_VERSION]: 'v1.6.0',
+        [BUNDLE_VERSION]: 'v1.6.1',
         'gateway.networking.k8s.io/channel': 'standard',
       },
     },
