@@ -37,6 +37,9 @@ test('a script that calls kind creates, uses and deletes a cluster', { timeout: 
   const name = ownName('1.36-with-a-name-longer-than-that-of-a-lab');
   const env = { KIND_CLUSTER_NAME: name };
   await caller.output('kubelab kind --install bin');
+  const built = await caller.run('kind build node-image v1.36.1 --image x --type release');
+  assert.deepEqual([built.code, built.stdout], [0, '']);
+  assert.match(built.stderr, /^WARNING: no node image is built/);
 
   const input = `${KIND_HEADER}nodes: [{role: control-plane}, {role: worker}, {role: worker}]`;
   const created = await caller.run('kind create cluster --config - --image kindest/node:v1.30.0', {

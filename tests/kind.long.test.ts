@@ -86,6 +86,26 @@ suite('kind clusters with real containers', { skip, timeout: 900_000 }, () => {
   before(async () => void (stopEngine = await startEngine()));
   after(() => stopEngine());
 
+  test('with KUBELAB_KIND_INIT=systemd, a script can import images with ctr and stop the kubelet', async () => {
+    await using caller = new KindCaller('docker');
+    const name = ownName('systemd');
+    const node = `${name}-control-plane`;
+    await writeTestImage(join(caller.home, 'image.tar'), busybox ?? '', { name: 'imported:1' });
+    await caller.output(`kubelab kind --install bin
+      KUBELAB_KIND_INIT=systemd kind create cluster --name ${name} --wait 5m
+      docker exec -i ${node} ctr --namespace=k8s.io images import --digests --snapshotter=overlayfs - <image.tar
+      ${runPod('imported', 'imported:1', node)}
+      kubectl wait --timeout 2m --for condition=Ready pod/imported`);
+    assert.match(
+      await caller.output(`kubectl get pod imported -o jsonpath='{.status.containerStatuses[0].imageID}'`),
+      /^([\w./-]+@)?sha256:[\da-f]{64}$/,
+    );
+    await caller.output(`docker exec ${node} systemctl stop kubelet
+      kubectl wait --timeout 2m --for condition=Ready=Unknown node/${node}
+      docker exec ${node} systemctl start kubelet
+      kubectl wait --timeout 2m --for condition=Ready node/${node}`);
+  });
+
   for (const driver of ['docker', 'netns'])
     test(`${driver}: "kind load" works for nodes whose names have the maximum length`, {
       skip: driver === 'netns' && process.getuid?.() !== 0 && 'needs root for network namespaces',

@@ -2,7 +2,7 @@
 import { mkdtemp, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { errorMessage, UsageError } from '@kubelab/component-base';
+import { errorMessage, KUBERNETES_VERSION, UsageError } from '@kubelab/component-base';
 import type { OpenLab } from '@kubelab/lab';
 import type { LabPlan } from '@kubelab/lab/plan';
 import { clusterNames, deleteCluster, findCluster, nodeNames } from '../kind/clusters.ts';
@@ -31,6 +31,10 @@ interface Input extends Call {
 }
 
 const HANDLERS: Readonly<Record<CommandName, (input: Input) => Promise<void> | void>> = {
+  'build node-image'({ words, report }) {
+    requireAtMostOne(words);
+    report.info(`WARNING: no node image is built: clusters run kubelab's Kubernetes ${KUBERNETES_VERSION}`);
+  },
   async 'create cluster'({ flags, report }) {
     const { createCluster } = await import('../kind/create.ts');
     await createCluster(flags, report, warn).catch(failedTo('create cluster'));
@@ -71,7 +75,7 @@ const HANDLERS: Readonly<Record<CommandName, (input: Input) => Promise<void> | v
     report.info(`Set kubectl context to "${contextOf(cluster)}"`);
   },
   async 'export logs'({ cluster, words, report }) {
-    if (words.length > 1) throw new Error(`accepts at most 1 arg(s), received ${words.length}`);
+    requireAtMostOne(words);
     const lab = await findCluster(cluster);
     if (lab === undefined) throw new Error(`unknown cluster "${cluster}"`);
     const directory = words[0] ?? (await mkdtemp(join(tmpdir(), 'kind-logs-')));
@@ -116,6 +120,10 @@ export const kind: Command = {
 /** Prints a result to stdout. All other output goes to stderr, because callers parse kind's stdout. */
 function answer(text: string): void {
   process.stdout.write(`${text}\n`);
+}
+
+function requireAtMostOne(words: readonly string[]): void {
+  if (words.length > 1) throw new Error(`accepts at most 1 arg(s), received ${words.length}`);
 }
 
 function partlyCreated({ kindCluster }: LabPlan): string {

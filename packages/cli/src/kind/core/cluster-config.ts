@@ -1,6 +1,7 @@
 /** Turns kind's configuration, flags and environment into the configuration of a lab. Pure. */
 import { KUBERNETES_VERSION } from '@kubelab/component-base';
 import {
+  describeDriver,
   DRIVER_NAMES,
   type DriverName,
   KIND_EXTRAS,
@@ -15,6 +16,7 @@ import { DEFAULT_CLUSTER, labNameOf, nodeNamesOf, requireClusterName } from './n
 
 export const DRIVER_VARIABLE = 'KUBELAB_KIND_DRIVER';
 const EXTRAS_VARIABLE = 'KUBELAB_KIND_EXTRAS';
+const INIT_VARIABLE = 'KUBELAB_KIND_INIT';
 const API_VERSION = 'kind.x-k8s.io/v1alpha4';
 /** The configuration that kind uses without `--config`. */
 export const DEFAULT_CONFIG = `{kind: Cluster, apiVersion: ${API_VERSION}}`;
@@ -58,6 +60,7 @@ export function clusterConfig(
     ...file,
     name: labNameOf(cluster),
     driver,
+    init: initOf(env, driver),
     light: driver === 'hollow',
     // Use Kubernetes' default timings, because tests written for kind do not expect pods to be evicted from a busy node within seconds.
     timings: 'kubernetes',
@@ -81,6 +84,15 @@ function addonsOf({ skippedPhases = [], cni }: LabConfig, env: NodeJS.ProcessEnv
     ...KIND_WORKLOADS.filter((name) => (name === 'kindnet' ? cni !== 'none' : !isSkipped(name))),
     ...extras,
   ];
+}
+
+function initOf(env: NodeJS.ProcessEnv, driver: DriverName | undefined): LabConfig['init'] {
+  const wanted = env[INIT_VARIABLE] || 'kubelab';
+  if (wanted === 'kubelab') return undefined;
+  if (wanted !== 'systemd') throw new Error(`invalid ${INIT_VARIABLE} "${wanted}": use kubelab or systemd`);
+  if (driver !== undefined && !describeDriver(driver).needsEngine)
+    throw new Error(`${INIT_VARIABLE}=systemd needs the docker driver, but ${DRIVER_VARIABLE} is ${driver}`);
+  return wanted;
 }
 
 function driverOf(env: NodeJS.ProcessEnv, notices: string[]): DriverName | undefined {

@@ -19,10 +19,6 @@ export interface Call {
 }
 
 const COMMANDS: Readonly<Record<string, KindCommand>> = KIND_COMMANDS;
-const UNSUPPORTED: Readonly<Record<string, string>> = {
-  build: 'kubelab does not use node images',
-  completion: "it is only available for kubelab's own commands",
-};
 /** The flags that take no value. While the command is still being identified, every other flag is assumed to take one. */
 const WITHOUT_VALUE = ['-q', '--quiet', '-h', '--help', '--version'];
 
@@ -36,8 +32,8 @@ export function readCall(argv: readonly string[]): Call {
   const { flags, words } = parseCommandLine(flagsOf(path) as typeof ALL_FLAGS, rest, { hasGoBooleans: true });
   const [first] = words;
   if (first === undefined) return { path, flags, words };
-  if (path === '' && Object.hasOwn(UNSUPPORTED, first))
-    throw new Error(`"kind ${first}" is not supported: ${UNSUPPORTED[first]}`);
+  if (path === '' && first === 'completion')
+    throw new Error(`"kind completion" is not supported: it is only available for kubelab's own commands`);
   if (path === '' || (flags.help !== true && isCommand(path) && COMMANDS[path]?.words === undefined))
     throw new Error(`unknown command "${first}" for "${`kind ${path}`.trim()}"`);
   return { path, flags, words };

@@ -28,9 +28,15 @@ const internal = {
   description: "use the API server's address in the lab's network",
 } as const;
 const nodes = { type: 'list', description: 'load only into these nodes, separated by commas' } as const;
+const ignored = { type: 'string', description: 'ignored' } as const;
 
 /** kind's commands, keyed by the command as it is typed. */
 export const KIND_COMMANDS = {
+  'build node-image': {
+    summary: 'Only prints a warning, because kubelab does not use node images',
+    flags: { image: ignored, 'base-image': ignored, type: ignored, arch: ignored },
+    words: '[SOURCE]',
+  },
   'create cluster': {
     summary: 'Creates a cluster and waits until it is ready',
     flags: {
@@ -95,6 +101,7 @@ export const ROOT_FLAGS = {
 export const ALL_FLAGS = {
   ...GLOBAL_FLAGS,
   ...ROOT_FLAGS,
+  ...KIND_COMMANDS['build node-image'].flags,
   ...KIND_COMMANDS['create cluster'].flags,
   ...KIND_COMMANDS['delete clusters'].flags,
   ...KIND_COMMANDS['get nodes'].flags,

@@ -57,7 +57,7 @@ suite("kind's command line", () => {
       'get nodes --name': 'flag needs an argument: --name',
       'get nodes -n': "flag needs an argument: 'n' in -n",
       'create cluster --wait 5': /^invalid argument "5" for "--wait" flag/,
-      'build node-image': /^"kind build" is not supported/,
+      'completion bash': /^"kind completion" is not supported/,
     }))
       assert.throws(() => call(line), { message }, line);
   });
@@ -156,6 +156,16 @@ suite('translating a kind cluster configuration into a lab', () => {
     assert.equal(labOf('{}', {}, provider).driver, 'docker');
     assert.equal(labOf('{}', {}, { ...provider, KUBELAB_KIND_DRIVER: 'hollow' }).driver, 'hollow');
     assert.throws(() => labOf('{}', {}, { KUBELAB_KIND_DRIVER: 'holow' }), /invalid KUBELAB_KIND_DRIVER/);
+  });
+
+  test('KUBELAB_KIND_INIT selects nodes with systemd, which need the docker driver', () => {
+    const systemd = { KUBELAB_KIND_INIT: 'systemd' };
+    assert.deepEqual([labOf('{}').init, labOf('{}', {}, systemd).init], [undefined, 'systemd']);
+    assert.throws(
+      () => labOf('{}', {}, { ...systemd, KUBELAB_KIND_DRIVER: 'netns' }),
+      /needs the docker driver/,
+    );
+    assert.throws(() => labOf('{}', {}, { KUBELAB_KIND_INIT: 'yes' }), /invalid KUBELAB_KIND_INIT/);
   });
 
   test('configurations that are invalid in kind are rejected', () => {
