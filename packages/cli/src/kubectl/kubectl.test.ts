@@ -58,8 +58,8 @@ test('the download URLs of crictl and Helm point to their official release archi
     entry: 'crictl',
   });
   assert.deepEqual(releaseOf('helm', {}, { platform: 'darwin', arch: 'arm64' }), {
-    version: 'v4.2.0',
-    url: 'https://get.helm.sh/helm-v4.2.0-darwin-arm64.tar.gz',
+    version: 'v4.2.4',
+    url: 'https://get.helm.sh/helm-v4.2.4-darwin-arm64.tar.gz',
     entry: 'darwin-arm64/helm',
   });
 });

@@ -15,7 +15,7 @@ import { pack } from 'tar-stream';
 import { installOnNodes, NODE_PATH } from './on-nodes.ts';
 
 const NODES = ['node-1', 'node-2'];
-const HELM = '/helm-v4.2.0-linux-s390x.tar.gz';
+const HELM = '/helm-v4.2.4-linux-s390x.tar.gz';
 const program = (line: string) => `#!/bin/sh\n${line}\n`;
 const onLinux = { skip: process.platform !== 'linux' && "the host's programs only run on a Linux node" };
 
@@ -74,7 +74,10 @@ async function machine(t: TestContext, architecture: string, served: Readonly<Re
 }
 
 test("Helm is downloaded for the nodes' architecture only once, and only with the user's consent", async (t) => {
-  const files = { 'linux-s390x/LICENSE': 'text', 'linux-s390x/helm': program('echo released') };
+  const files = {
+    'linux-s390x/LICENSE': 'text',
+    'linux-s390x/helm': program('echo version.BuildInfo released'),
+  };
   const { lab, folder, bin, requests } = await machine(t, 's390x', { [HELM]: await archive(files) });
   await writeFile(join(bin, 'helm'), program('echo of another architecture'), { mode: 0o755 });
   const refused = await installOnNodes(lab, ['helm'], { consent: 'no' });
@@ -84,22 +87,38 @@ test("Helm is downloaded for the nodes' architecture only once, and only with th
   );
   assert.deepEqual(requests, []);
   assert.deepEqual(await installOnNodes(lab, ['helm'], { consent: 'yes' }), []);
-  for (const node of NODES) assert.equal(await run([join(folder, node, 'helm')]), 'released\n');
+  for (const node of NODES) assert.match(await run([join(folder, node, 'helm')]), /released/);
   await rm(join(folder, 'node-2'), { recursive: true });
   assert.deepEqual(await installOnNodes(lab, ['helm'], { consent: 'no' }), []);
-  assert.equal(await run([join(folder, 'node-2/helm')]), 'released\n');
+  assert.match(await run([join(folder, 'node-2/helm')]), /released/);
   assert.deepEqual(requests, [`${HELM}.sha256`, HELM]);
 });
 
 test('a tool installed on the host is copied to a node only if it can run there', onLinux, async (t) => {
   const { lab, folder, bin, requests } = await machine(t, process.arch, {});
-  await writeFile(join(bin, 'crictl'), program('echo installed'), { mode: 0o755 });
+  await writeFile(join(bin, 'crictl'), program('echo crictl version v1.36.0'), { mode: 0o755 });
   await writeFile(join(bin, 'helm'), program('exec a-version-manager helm'), { mode: 0o755 });
   const problems = await installOnNodes(lab, ['crictl', 'helm'], { consent: 'yes' });
   assert.match(problems.join('\n'), /^helm is not installed on node-1: cannot download .* returned 404$/);
   for (const node of NODES) assert.deepEqual(await readdir(join(folder, node)), ['crictl']);
   assert.equal(requests.length, 1);
 });
+
+test(
+  'a launcher that only has the name helm is not copied, and is replaced on a node',
+  onLinux,
+  async (t) => {
+    const target = `linux-${process.arch === 'x64' ? 'amd64' : process.arch}`;
+    const release = await archive({ [`${target}/helm`]: program('echo version.BuildInfo released') });
+    const served = { [HELM.replace('linux-s390x', target)]: release };
+    const { lab, folder, bin } = await machine(t, process.arch, served);
+    await mkdir(join(folder, 'node-2'));
+    for (const place of [bin, join(folder, 'node-2')])
+      await writeFile(join(place, 'helm'), program('echo snap 2.68'), { mode: 0o755 });
+    assert.deepEqual(await installOnNodes(lab, ['helm'], { consent: 'yes' }), []);
+    for (const node of NODES) assert.match(await run([join(folder, node, 'helm')]), /released/);
+  },
+);
 
 test('an archive without the program is rejected, and nothing is cached', async (t) => {
   const { lab, folder } = await machine(t, 's390x', { [HELM]: await archive({ helm: program('true') }) });

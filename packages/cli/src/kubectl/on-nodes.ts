@@ -19,16 +19,20 @@ export interface InstallOptions {
  * lesson's terminal.
  */
 export const NODE_PATH = 'PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
-/** Prints the architecture, and then the tools that are missing. */
-const SURVEY = 'uname -m; for tool; do command -v "$tool" >/dev/null || echo "$tool"; done';
 /**
- * A script that reads a program from stdin, and installs it only if it runs on the node. The check is needed because the host's copy may be
- * a wrapper, or may need libraries that the node lacks.
+ * Defines `is TOOL PROGRAM`, which succeeds if the program runs on the node and prints that tool's version. The host's program may need
+ * libraries that the node lacks, or may be a launcher, such as `snap`, that prints a version of its own.
  */
-const INSTALL = `mkdir -p /usr/local/bin && cd /usr/local/bin && new=$(mktemp ./.new-XXXXXX) || exit
+const IS = `is() {
+  if [ "$1" = helm ]; then set -- "$("$2" version)" version.BuildInfo; else set -- "$("$2" --version)" 'crictl version'; fi
+  case $1 in *"$2"*) ;; *) false ;; esac
+}`;
+/** Prints the architecture, and then the tools that are missing. */
+const SURVEY = `${IS}; uname -m; for tool; do is "$tool" "$tool" 2>/dev/null || echo "$tool"; done`;
+/** Reads a program from stdin, and installs it if it is the tool `$0`. */
+const INSTALL = `${IS}; mkdir -p /usr/local/bin && cd /usr/local/bin && new=$(mktemp ./.new-XXXXXX) || exit
 trap 'rm -f "$new"' EXIT
-cat >"$new" && chmod 755 "$new" && "$new" "$1" >/dev/null && mv -f "$new" "$0"`;
-const VERSION_ARGUMENT: Readonly<Record<NodeTool, string>> = { crictl: '--version', helm: 'version' };
+cat >"$new" && chmod 755 "$new" && is "$0" "$new" && mv -f "$new" "$0"`;
 /** Maps the kernel's CPU architecture names to those of Node.js, where they differ. */
 const PROCESSORS: Readonly<Record<string, string>> = { x86_64: 'x64', aarch64: 'arm64', ppc64le: 'ppc64' };
 
@@ -52,7 +56,7 @@ export async function installOnNodes(
     const platform = { platform: 'linux', arch: PROCESSORS[machine] ?? machine };
     // Skip tools whose download was declined or failed for an earlier node, so that the user is not asked again.
     for (const tool of tools.filter((each) => missing.includes(each) && !problems.has(each))) {
-      const install = await shell(INSTALL, tool, VERSION_ARGUMENT[tool]);
+      const install = await shell(INSTALL, tool);
       const isLikeHost = process.platform === 'linux' && process.arch === platform.arch;
       const installed = isLikeHost ? await findProgram(tool) : undefined;
       if (installed !== undefined && (await runWithInput(install, installed)) === undefined) continue;

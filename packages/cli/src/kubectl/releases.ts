@@ -21,7 +21,7 @@ export interface Release {
 export const RELEASE = KUBERNETES_VERSION.replace(/\+.*/, '');
 /** cri-tools follows the minor versions of Kubernetes, but not its patch releases. */
 const CRI_TOOLS = RELEASE.replace(/\d+$/, '0');
-const HELM = 'v4.2.0';
+const HELM = 'v4.2.4';
 
 /** Go's names for CPU architectures, where they differ from Node's. */
 const PROCESSORS: Readonly<Record<string, string>> = { x64: 'amd64', ia32: '386', ppc64: 'ppc64le' };
