@@ -89,6 +89,18 @@ test('an expired deadline aborts the call on client and server, and the batch st
   assert.equal((await call('')).isBatched, true);
 });
 
+test('a call that reaches a stalled server late is aborted as soon as the client gives up', async (t) => {
+  const signals: AbortSignal[] = [];
+  const { call } = await connect(t, (_, { signal }) => (signals.push(signal), new Promise(() => undefined)));
+  // Intercept the client's timer, so that its deadline passes long before the server's.
+  const timers = t.mock.method(globalThis, 'setTimeout');
+  const late = assert.rejects(call('late'), { code: StatusCode.DEADLINE_EXCEEDED });
+  await eventually('the handler runs', () => signals.length === 1);
+  timers.mock.calls.find(({ arguments: [, ms] }) => ms === LONG_MS)?.arguments[0]();
+  await late;
+  await eventually('its signal is aborted', () => signals[0]?.aborted);
+});
+
 test('calls that time out while the stream is full are never sent', async (t) => {
   let received = 0;
   const { call } = await connect(t, () => ++received);

@@ -18,6 +18,8 @@ export class BatchStream {
   readonly #stream: ClientDuplexStream<unknown, unknown>;
   readonly #waiting = new Map<number, PromiseWithResolvers<Uint8Array>>();
   readonly #unwritten = new Map<number, BatchRequest>();
+  /** The ids of sent calls that have timed out, until the server is told. */
+  readonly #expired: number[] = [];
   #isWriting = false;
   #isClosed = false;
   #lastId = 0;
@@ -45,6 +47,9 @@ export class BatchStream {
     const timer = setTimeout(() => {
       const details = `Deadline exceeded after ${request.timeoutMs / 1000}s`;
       response.reject(new RpcError(StatusCode.DEADLINE_EXCEEDED, details));
+      if (this.#unwritten.has(id)) return;
+      this.#expired.push(id);
+      if (!this.#isWriting) this.#write();
     }, request.timeoutMs);
     try {
       return await response.promise;
@@ -71,8 +76,9 @@ export class BatchStream {
    * batched into the next message.
    */
   readonly #write = (): void => {
-    this.#isWriting = this.#unwritten.size > 0;
+    this.#isWriting = this.#unwritten.size > 0 || this.#expired.length > 0;
     if (!this.#isWriting) return;
+    if (this.#expired.length > 0) this.#stream.write({ expired: this.#expired.splice(0) });
     // Keep calls in the queue while the stream is full, so that a call that times out while waiting is never sent.
     while (this.#unwritten.size > 0 && !this.#stream.writableNeedDrain) {
       const calls = this.#unwritten.values().take(CALLS_PER_MESSAGE_MAX).toArray();

@@ -7,7 +7,10 @@ import { FRAME_PREFIX_BYTES } from '../wire.ts';
 import { deadlineExceeded, decode } from './call.ts';
 import type { Methods } from './methods.ts';
 
-export type BatchesStream = ServerStream<{ readonly calls: readonly BatchRequest[] }, Partial<BatchResponse>>;
+export type BatchesStream = ServerStream<
+  { readonly calls: readonly BatchRequest[]; readonly expired: readonly number[] },
+  Partial<BatchResponse>
+>;
 
 /** Passes each call on the stream to its unary handler. Resolves when the client has half-closed the stream and has all responses. */
 export async function serveBatches(
@@ -20,7 +23,11 @@ export async function serveBatches(
     for (const call of running.keys()) call.abort(stream.signal.reason);
   });
   stream.write({ id: 0 });
-  for await (const { calls } of stream) {
+  for await (const { calls, expired } of stream) {
+    if (expired.length > 0) {
+      const ids = new Set(expired);
+      for (const call of running.keys()) if (ids.has(call.id)) call.abort(deadlineExceeded());
+    }
     // Apply backpressure: send no further responses until the client has read the earlier ones.
     await stream.drained();
     if (stream.isOver) return;
@@ -54,6 +61,7 @@ export async function serveBatches(
 
 /** One call on the stream. It has the identity of the stream's connection, and its own metadata and deadline. */
 class BatchedCall implements CallInfo {
+  readonly id: number;
   readonly path: string;
   readonly deadlineMs: number;
   readonly clientCommonName: string | undefined;
@@ -64,7 +72,8 @@ class BatchedCall implements CallInfo {
   readonly #gone = new AbortController();
   readonly #timer: NodeJS.Timeout;
 
-  constructor(stream: CallInfo, { path, timeoutMs, metadata }: BatchRequest) {
+  constructor(stream: CallInfo, { id, path, timeoutMs, metadata }: BatchRequest) {
+    this.id = id;
     this.path = path;
     this.deadlineMs = realClock.monotonic() + timeoutMs;
     this.clientCommonName = stream.clientCommonName;
