@@ -39,7 +39,11 @@ export async function claimPlan(
 ): Promise<LabPlan> {
   const had = current === undefined ? undefined : claimOf(folder.path, current);
   for (let tries = 0; tries < TRIES_MAX; tries++) {
-    const others = [...(await otherClaims(folder.path)), ...(await neighbours(folder))];
+    const claims = await otherClaims(folder.path);
+    const unclaimed = (await neighbours(folder)).filter(
+      (lab) => !claims.some((each) => each.folder === lab.folder),
+    );
+    const others = [...claims, ...unclaimed];
     for (const port of fixedPorts(request)) await requireFree(port, had, others, request);
     const made = make(await allocator(others, had, request));
     const plan = current === undefined ? withOwnName(made, others) : made;

@@ -3,10 +3,11 @@ import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promis
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, suite, test } from 'node:test';
+import { must } from '@kubelab/component-base';
 import { type LabPlan, machineName } from '../core/plan.ts';
 import { extendPlan, type LabRequest, planLab } from '../core/planning.ts';
 import { claimPlan } from './allocate.ts';
-import { claimOf, withdrawClaim } from './claims.ts';
+import { claimOf, otherClaims, withdrawClaim, writeClaim } from './claims.ts';
 import { LabFolder } from './folder.ts';
 
 const request: LabRequest = {
@@ -71,6 +72,20 @@ suite('claims on ports, networks and names', () => {
     await assert.rejects(claim(new LabFolder('x', await home()), { insecurePort: 19_999 }), (error: Error) =>
       error.message.includes(`in use by the lab in ${first.path}`),
     );
+  });
+
+  test('CLAIM-1 a lab in another network namespace blocks no port, unless its claim is from an earlier boot', {
+    skip: process.platform !== 'linux' && 'needs network namespaces',
+  }, async () => {
+    const shared = await home();
+    const [first, second] = [new LabFolder('first', shared), new LabFolder('second', shared)];
+    const wanted = { apiPort: 19_998 };
+    await first.create({ version: 1, plan: await claim(first, wanted), down: [] });
+    const written = must((await otherClaims('')).find(({ folder }) => folder === first.path));
+    await writeClaim({ ...written, namespace: { boot: 'earlier', id: 'net:[1]' } });
+    await assert.rejects(claim(second, wanted), /port 19998 on 127.0.0.1 is in use by the lab/);
+    await writeClaim({ ...written, namespace: { ...must(written.namespace), id: 'net:[1]' } });
+    assert.ok(claimOf('', await claim(second, wanted)).ports.includes(19_998));
   });
 
   test('a lab keeps its ports when it grows', async () => {

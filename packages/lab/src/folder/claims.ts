@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { readFileSync, readlinkSync } from 'node:fs';
 import { chmod, mkdir, readdir, readFile, rm, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { attempt } from '@kubelab/component-base';
@@ -20,6 +21,21 @@ export interface Claim {
   readonly subnet: number;
   /** The lab's name on this machine. Claims written by earlier versions omit it, and the folder's name is used instead. */
   readonly name?: string | undefined;
+  /** The network namespace in which the lab was last started, if it is known. */
+  readonly namespace?: Namespace | undefined;
+}
+
+/** Identifies a network namespace. Its `id` is only meaningful until the next boot. */
+interface Namespace {
+  readonly boot: string;
+  readonly id: string;
+}
+
+function ownNamespace(): Namespace | undefined {
+  return attempt(() => ({
+    boot: readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim(),
+    id: readlinkSync('/proc/self/ns/net'),
+  }));
 }
 
 /** All users and labs must share this folder, so its path is not based on `$TMPDIR`, which may differ between labs. */
@@ -83,14 +99,20 @@ export async function claimsPathOf(folder: string): Promise<string> {
 }
 
 export async function writeClaim(claim: Claim): Promise<void> {
-  await replaceFile(`${await claimsPathOf(claim.folder)}.json`, JSON.stringify(claim));
+  await replaceFile(
+    `${await claimsPathOf(claim.folder)}.json`,
+    JSON.stringify({ namespace: ownNamespace(), ...claim }),
+  );
 }
 
 export async function withdrawClaim(folder: string): Promise<void> {
   await rm(fileOf(folder), { force: true });
 }
 
-/** Returns the claims of all other labs on this machine, and deletes the claims of removed labs. */
+/**
+ * Returns the claims of all other labs on this machine, and deletes the claims of removed labs. The ports of a lab in another network
+ * namespace are left out, because each namespace has its own loopback interface.
+ */
 export async function otherClaims(folder: string): Promise<Claim[]> {
   const files = await readdir(CLAIMS_FOLDER).catch(() => []);
   const claims = await Promise.all(
@@ -98,7 +120,11 @@ export async function otherClaims(folder: string): Promise<Claim[]> {
       .filter((file) => file.endsWith('.json') && join(CLAIMS_FOLDER, file) !== fileOf(folder))
       .map((file) => readClaim(join(CLAIMS_FOLDER, file))),
   );
-  return claims.filter((claim) => claim !== undefined);
+  const own = ownNamespace();
+  const isElsewhere = ({ namespace }: Claim) => namespace?.boot === own?.boot && namespace?.id !== own?.id;
+  return claims
+    .filter((claim) => claim !== undefined)
+    .map((claim) => (isElsewhere(claim) ? { ...claim, ports: [] } : claim));
 }
 
 async function readClaim(path: string): Promise<Claim | undefined> {
