@@ -1,4 +1,5 @@
-import { readFile, rename, stat, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, rename, stat, writeFile } from 'node:fs/promises';
+import { dirname } from 'node:path';
 
 /** Returns the trimmed contents of a file, or '' if it cannot be read, for example because the kernel does not provide it. */
 export async function textOrEmpty(path: string): Promise<string> {
@@ -22,6 +23,7 @@ const replacements = new Map<string, Promise<void>>();
 /** Replaces a file atomically, so that readers never see partial content, even after a crash. Calls for the same file are serialized. */
 export function replaceFile(path: string, text: string, mode = 0o600): Promise<void> {
   const replace = async () => {
+    await mkdir(dirname(path), { recursive: true });
     await writeFile(`${path}.new`, text, { mode, flush: true });
     await rename(`${path}.new`, path);
   };

@@ -69,3 +69,23 @@ test("after the Static policy has checkpointed a pod's memory, the kubelet fails
     /policy "None" differs from state checkpoint policy "Static"/,
   );
 });
+
+test('a new hollow node starts with the static CPU and memory policies of a real node', async (t) => {
+  const folder = await mkdtemp(join(tmpdir(), 'kubelet-managers-'));
+  const rootDir = join(folder, 'not-created-yet');
+  const { stop } = await startTestKubelet({
+    rootDir,
+    flags: {
+      'cpu-manager-policy': 'static',
+      'reserved-cpus': '0',
+      'memory-manager-policy': 'Static',
+      'reserved-memory': '0:memory=100Mi',
+    },
+  });
+  t.after(() => stop().then(() => rm(folder, { recursive: true })));
+  const policyIn = async (file: string) => JSON.parse(await readFile(join(rootDir, file), 'utf8')).policyName;
+  assert.deepEqual(
+    [await policyIn('cpu_manager_state'), await policyIn('memory_manager_state')],
+    ['static', 'Static'],
+  );
+});

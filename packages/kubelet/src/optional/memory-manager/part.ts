@@ -22,7 +22,13 @@ import {
  * Creates the memory manager. Throws if the flags or the saved state are invalid for this node. With the `None` policy, it only checks
  * the saved state.
  */
-export async function createPart({ facts, flags, folder, parts }: PartContext): Promise<OptionalPart> {
+export async function createPart({
+  facts,
+  flags,
+  folder,
+  parts,
+  runtime,
+}: PartContext): Promise<OptionalPart> {
   const file = new StateFile<MemoryManagerState>(join(folder, 'memory_manager_state'), 'memory manager');
   if (choiceOf(flags, 'memory-manager-policy', ['None', 'Static']) === 'None') {
     await file.load('None');
@@ -30,6 +36,8 @@ export async function createPart({ facts, flags, folder, parts }: PartContext): 
   }
   const { cpus, providers } = topologyManagerIn(parts);
   const reserved = parseReservedMemory(flags['reserved-memory']);
+  // The total includes the hard eviction threshold, which a hollow node does not have.
+  if (!runtime.isHollow) requireTotal(facts, reserved);
   const assignments = new MemoryAssignments(numaMemory(cpus.topology, facts, reserved));
   const commit = () => file.save(assignments.state);
   await file.load('Static', (state) => assignments.restore(state));
@@ -71,21 +79,22 @@ export function parseReservedMemory(text: string): ReadonlyMap<number, MemoryAmo
   );
 }
 
-/**
- * Divides the node's memory evenly among its NUMA nodes. Throws if the sum of the per-NUMA-node reservations differs from the node's
- * reserved memory.
- */
-function numaMemory(
-  topology: CpuTopology,
-  facts: NodeFacts,
-  reserved: ReadonlyMap<number, MemoryAmounts>,
-): NumaMemory[] {
+/** Throws if the sum of the per-NUMA-node reservations differs from the node's reserved memory. */
+function requireTotal(facts: NodeFacts, reserved: ReadonlyMap<number, MemoryAmounts>): void {
   const kept = facts.size.memoryBytes - (facts.allocatable['memory'] ?? 0);
   const sum = [...reserved.values()].reduce((bytes, amounts) => bytes + (amounts['memory'] ?? 0), 0);
   if (sum !== kept)
     throw new Error(
       `the total amount "${sum}" of type "memory" is not equal to the value "${kept}" determined by Node Allocatable feature`,
     );
+}
+
+/** Divides the node's memory evenly among its NUMA nodes. */
+function numaMemory(
+  topology: CpuTopology,
+  facts: NodeFacts,
+  reserved: ReadonlyMap<number, MemoryAmounts>,
+): NumaMemory[] {
   const nodes = [...new Set(topology.map(({ numaNode }) => numaNode))];
   const capacity = Object.entries(resourceAmounts(facts.quantities.capacity)).filter(([type]) =>
     isMemory(type),

@@ -21,3 +21,10 @@ test('a lab’s nodes use different CPUs of the machine, and share them if there
     [4, '1', '0-1'],
   );
 });
+
+test('every node has the CPUs that --reserved-cpus names', () => {
+  const ids = (reserved: number) =>
+    nodeCpus(flatTopology(8), 2, 'node-2', new Set([reserved])).topology.map(({ id }) => id);
+  assert.deepEqual(ids(0), [0, 1]);
+  assert.deepEqual(ids(3), [2, 3]);
+});

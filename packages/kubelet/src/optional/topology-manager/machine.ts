@@ -5,6 +5,7 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type CpuSet, formatCpuSet, parseCpuSet, sorted } from '../../core/cpu-set.ts';
+import { textOrEmpty } from '../../files.ts';
 import { type Cpu, type CpuTopology, flatTopology } from './core/cpu-topology.ts';
 
 export interface NodeCpus {
@@ -15,9 +16,10 @@ export interface NodeCpus {
 
 /**
  * Maps a node's CPUs to the machine's. Different nodes get different physical CPUs as long as there are enough. If a node declares more
- * CPUs than the machine has, several of them map to the same physical CPU.
+ * CPUs than the machine has, several of them map to the same physical CPU. A node whose share would lack one of its `reserved` CPUs gets
+ * the machine's first CPUs instead, so that a setting such as `--reserved-cpus=0` works on every node.
  */
-export function nodeCpus(machine: CpuTopology, count: number, nodeName: string): NodeCpus {
+export function nodeCpus(machine: CpuTopology, count: number, nodeName: string, reserved?: CpuSet): NodeCpus {
   if (count > machine.length) {
     const ids = machine.map(({ id }) => id);
     return {
@@ -28,13 +30,15 @@ export function nodeCpus(machine: CpuTopology, count: number, nodeName: string):
   // Derive the node's index from its name. For example, `node-2` is the second node.
   const index = Math.max(0, Number(/(\d{1,4})$/.exec(nodeName)?.[1] ?? 1) - 1);
   const first = (index * count) % machine.length;
-  const topology = [...machine, ...machine].slice(first, first + count);
-  return { topology, toMachine: formatCpuSet };
+  const share = [...machine, ...machine].slice(first, first + count);
+  const hasReserved = reserved?.isSubsetOf(new Set(share.map(({ id }) => id))) ?? true;
+  return { topology: hasReserved ? share : machine.slice(0, count), toMachine: formatCpuSet };
 }
 
 /** Reads the topology of the CPUs that this process may use. */
 export async function machineTopology(sys = '/sys/devices/system'): Promise<CpuTopology> {
-  const status = await readFile('/proc/self/status', 'utf8');
+  // Hollow nodes also run on macOS, which has none of these files.
+  const status = await textOrEmpty('/proc/self/status');
   const allowed = parseCpuSet(/^Cpus_allowed_list:\s*(\S+)/m.exec(status)?.[1] ?? '0');
   const numaNodes = await numaNodeCpus(sys);
   return Promise.all(

@@ -41,7 +41,8 @@ const AFFINITY_REFUSAL: Refusal = {
 
 export async function createPart({ facts, flags, workers }: PartContext): Promise<TopologyManager> {
   const count = Math.max(1, Math.floor(facts.size.cpuMillis / 1000));
-  return new TopologyManager(flags, nodeCpus(await machineTopology(), count, facts.nodeName), workers);
+  const cpus = nodeCpus(await machineTopology(), count, facts.nodeName, facts.reservedCpus);
+  return new TopologyManager(flags, cpus, workers);
 }
 
 export function topologyManagerIn(parts: readonly OptionalPart[]): TopologyManager {
