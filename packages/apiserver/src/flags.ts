@@ -132,9 +132,10 @@ const OWN_FLAGS = {
     description: 'treat requests without credentials as those of system:anonymous (default true)',
   },
   'service-account-issuer': {
-    type: 'string',
-    default: 'https://kubernetes.default.svc.cluster.local',
-    description: 'the issuer of service account tokens',
+    type: 'list',
+    default: ['https://kubernetes.default.svc.cluster.local'],
+    description: 'the issuer of service account tokens; if repeated, the first signs and all are accepted',
+    check: (issuers) => (issuers.length === 0 ? 'must not be empty' : undefined),
   },
   'service-account-jwks-uri': {
     type: 'string',

@@ -29,7 +29,7 @@ export function flagsOf(config: ReleasedConfig): {
     'secure-port': config.securePort,
     'service-cluster-ip-range': config.serviceClusterIpRange,
     'service-node-port-range': config.serviceNodePortRange,
-    'service-account-issuer': config.issuer,
+    'service-account-issuer': [config.issuer],
     'api-audiences': config.audiences,
     'service-account-signing-key-file': file(config.signingKey),
     'service-account-key-file': config.publicKeys.map(file),

@@ -117,6 +117,25 @@ for (const [title, make, code] of TOKENS) {
   });
 }
 
+test('with several issuers, new tokens name the first one, and tokens of the others stay valid', async (t) => {
+  const issuers = ['https://new.test', TEST_CONFIG.issuer];
+  const own = await Harness.start({ clock, flags: { 'service-account-issuer': issuers } });
+  t.after(() => own.stop());
+  await own.namespace('ns');
+  const path = '/api/v1/namespaces/ns/serviceaccounts/default';
+  const issued: string = (await own.ask(`POST ${path}/token`, { body: { spec: {} } })).json.status.token;
+  const payload = JSON.parse(Buffer.from(issued.split('.')[1] ?? '', 'base64url').toString());
+  assert.deepEqual([payload.iss, payload.aud], [issuers[0], issuers]);
+  assert.equal((await own.ask('GET /.well-known/openid-configuration')).json.issuer, issuers[0]);
+  const codeOf = async (iss: string) => {
+    const signed = await new SignJWT({ ...payload, iss, aud: TEST_CONFIG.issuer })
+      .setProtectedHeader({ alg: 'ES256' })
+      .sign((await import('node:crypto')).createPrivateKey(TEST_CONFIG.signingKey));
+    return (await own.ask(whoAmI, { body: {}, as: null, token: signed })).code;
+  };
+  assert.deepEqual(await Promise.all([...issuers, 'https://elsewhere'].map(codeOf)), [201, 201, 401]);
+});
+
 const notAfterMs = Date.now() + 60_000;
 const CERTIFICATES: [string, object, number][] = [
   ['an anonymous request without a certificate', {}, 403],

@@ -10,11 +10,11 @@ import { ServiceAccountTokens } from './service-account.ts';
 /** Creates the authenticator. Client certificates and service account tokens are always supported; `optional/` adds other methods. */
 export function createAuthenticator(context: Context<ApiServerFlags> & Storage) {
   const { flags, clock } = context;
-  const issuer = flags['service-account-issuer'];
-  const audiences = flags['api-audiences'] ?? [issuer];
+  const issuers = flags['service-account-issuer'];
+  const audiences = flags['api-audiences'] ?? issuers;
   const signingKey = readFileSync(flags['service-account-signing-key-file']);
   const publicKeys = flags['service-account-key-file'].map((path) => readFileSync(path));
-  const tokens = new ServiceAccountTokens({ ...context, issuer, signingKey, publicKeys });
+  const tokens = new ServiceAccountTokens({ ...context, issuers, signingKey, publicKeys });
 
   const authenticator = new Authenticator(audiences, clock);
   authenticator.anonymous = context.released?.security?.anonymous ?? {

@@ -25,7 +25,8 @@ export interface Named {
 }
 
 export interface ServiceAccountTokensOptions {
-  readonly issuer: string;
+  /** New tokens name the first issuer. Tokens of all of them are accepted. */
+  readonly issuers: readonly string[];
   /** Private key (PEM) that signs tokens. */
   readonly signingKey: string | Buffer;
   /** Public keys (PEM) that verify tokens: the public half of the signing key, and older keys. */
@@ -76,7 +77,7 @@ export class ServiceAccountTokens implements TokenAuthenticator {
     const warnafter = warnAfterSeconds === undefined ? undefined : nowSeconds + warnAfterSeconds;
     const token = await new SignJWT({ 'kubernetes.io': { ...claims, warnafter } })
       .setProtectedHeader({ alg: this.#signing.algorithm, kid: this.#signing.id })
-      .setIssuer(this.#options.issuer)
+      .setIssuer(this.issuer)
       .setSubject(serviceAccountUserName(namespace, serviceaccount.name))
       .setAudience([...audiences])
       .setIssuedAt(nowSeconds)
@@ -113,13 +114,17 @@ export class ServiceAccountTokens implements TokenAuthenticator {
     return { keys };
   }
 
+  get issuer(): string {
+    return this.#options.issuers[0] ?? '';
+  }
+
   get algorithms(): string[] {
     return [...new Set(this.#keys.map(({ algorithm }) => algorithm))];
   }
 
   async #verify(token: string) {
     const payload = await verifyToken(this.#keys, token, {
-      issuer: this.#options.issuer,
+      issuer: [...this.#options.issuers],
       requiredClaims: ['exp', 'aud', 'sub'],
       nowMs: this.#options.clock.now(),
     });

@@ -39,7 +39,7 @@ function algorithmOf(key: KeyObject): Algorithm {
 export async function verifyToken(
   keys: readonly VerificationKey[],
   token: string,
-  demands: { readonly issuer: string; readonly requiredClaims: string[]; readonly nowMs: number },
+  demands: { readonly issuer: string | string[]; readonly requiredClaims: string[]; readonly nowMs: number },
 ): Promise<JWTPayload | undefined> {
   const { decodeProtectedHeader, jwtVerify, errors } = await import('jose');
   try {

@@ -51,11 +51,7 @@ export function nonResourceRoutes(deps: RoutesDeps): NonResourceRoute[] {
     versionRoute(),
     ...discoveryRoutes(address, served, aggregator),
     ...openapiRoutes(clock, served, aggregator),
-    ...issuerRoutes(
-      tokens,
-      flags['service-account-issuer'],
-      () => flags['service-account-jwks-uri'] || `https://${address()}/openid/v1/jwks`,
-    ),
+    ...issuerRoutes(tokens, () => flags['service-account-jwks-uri'] || `https://${address()}/openid/v1/jwks`),
     {
       path: '/metrics',
       handle: async () => textBody(200, metrics.text() + ((await deps.store.metrics?.()) ?? '')),
@@ -76,11 +72,7 @@ export function nonResourceRoutes(deps: RoutesDeps): NonResourceRoute[] {
 }
 
 /** Returns the routes for the OpenID discovery document and the JWKS, which other services use to verify service account tokens. */
-function issuerRoutes(
-  tokens: ServiceAccountTokens,
-  issuer: string,
-  jwksUri: () => string,
-): NonResourceRoute[] {
+function issuerRoutes(tokens: ServiceAccountTokens, jwksUri: () => string): NonResourceRoute[] {
   const cacheable = (document: object, contentType = 'application/json') =>
     withHeaders(jsonBody(200, document, { contentType }), { 'cache-control': 'public, max-age=3600' });
   return [
@@ -88,7 +80,7 @@ function issuerRoutes(
       path: '/.well-known/openid-configuration',
       handle: () =>
         cacheable({
-          issuer,
+          issuer: tokens.issuer,
           jwks_uri: jwksUri(),
           response_types_supported: ['id_token'],
           subject_types_supported: ['public'],

@@ -34,7 +34,7 @@ const TEST_FLAGS: TestFlags = {
   'advertise-address': '10.0.0.1',
   'service-cluster-ip-range': '10.96.0.0/24',
   'service-node-port-range': '30000-30009',
-  'service-account-issuer': TEST_CONFIG.issuer,
+  'service-account-issuer': [TEST_CONFIG.issuer],
   'service-account-signing-key-file': fileWith(privateKey),
   'service-account-key-file': fileWith(publicKey),
   'token-auth-file': fileWith('secret-token,static-user,1,"group-a,group-b"\n'),

@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs';
 import { errorMessage, UsageError } from '@kubelab/component-base';
 import { parse } from '../../parse-yaml.ts';
 import type { Authenticator } from '../../authn/authenticator.ts';
@@ -29,7 +28,7 @@ export function addIssuers(authenticator: Authenticator, context: Context<OidcFl
   const path = flags['authentication-config'];
   if (path === undefined) return;
 
-  const metrics = new ConfigurationMetrics(readFileSync(path, 'utf8'), clock);
+  const metrics = new ConfigurationMetrics(readText(path), clock);
   authenticator.metrics.push(() => metrics.families);
   // A configuration is only used once its new issuers respond, so that a typo in a URL cannot lock users out.
   const apply = async (text: string) => {
@@ -41,7 +40,7 @@ export function addIssuers(authenticator: Authenticator, context: Context<OidcFl
       log.error('a new issuer does not respond, keeping the previous ones', { err: problem });
     while (problem !== undefined) {
       await clock.sleep(RETRY_MS, signal);
-      if (readFileSync(path, 'utf8') !== text) throw new Error(problem);
+      if (readText(path) !== text) throw new Error(problem);
       problem = await issuers.discover(config.jwtIssuers).catch(errorMessage);
     }
     use(config);
@@ -56,7 +55,7 @@ function readAuthentication(flags: OidcFlags): Authentication {
   if (file === undefined) return { jwtIssuers: issuer === undefined ? [] : [issuer], anonymous: undefined };
   if (issuer !== undefined)
     throw new UsageError('authentication-config file and oidc-* flags are mutually exclusive');
-  const config = authenticationOf(parse(readText(file)), [flags['service-account-issuer']]);
+  const config = authenticationOf(parse(readText(file)), flags['service-account-issuer']);
   if (config.anonymous !== undefined && flags['anonymous-auth'] !== undefined)
     throw new Error(
       '--anonymous-auth flag cannot be set when anonymous field is configured in authentication configuration file',

@@ -36,5 +36,5 @@ export const FLAGS = {
 /** The OIDC flags, plus two general API server flags that are needed to validate the configuration file. */
 export type OidcFlags = Flags<typeof FLAGS> & {
   readonly 'anonymous-auth': boolean | undefined;
-  readonly 'service-account-issuer': string;
+  readonly 'service-account-issuer': readonly string[];
 };
