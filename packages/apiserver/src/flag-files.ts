@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { errorMessage } from '@kubelab/component-base';
-import { decodeText } from '@kubelab/component-base/text';
+import { decodeText, textEncodingOf } from '@kubelab/component-base/text';
 import type { Context } from './context.ts';
 
 const RELOAD_EVERY_MS = 10_000;
@@ -39,11 +39,14 @@ export function followFile(
   { path, what, text, apply }: FollowedFile,
   { clock, log, signal }: Context<unknown>,
 ): void {
-  let seen = text ?? readFileSync(path, 'utf8');
+  let seen = text ?? readText(path);
   const follow = async (): Promise<void> => {
     for (;;) {
       await clock.sleep(RELOAD_EVERY_MS, signal);
-      const next = await readFile(path, 'utf8').catch(() => seen);
+      const next = await readFile(path).then(
+        (bytes) => new TextDecoder(textEncodingOf(bytes)).decode(bytes),
+        () => seen,
+      );
       if (next === seen) continue;
       seen = next;
       try {

@@ -3,6 +3,7 @@
  * is written back has the same meaning in every YAML version.
  */
 import { errorMessage, UsageError } from '@kubelab/component-base';
+import { withLineFeeds } from '@kubelab/component-base/text';
 import { Composer, CST, type Document, isScalar, Lexer, LineCounter, Parser, visit } from 'yaml';
 
 /** Limits on nesting, tokens and aliases. A small file with too many of these can cost the parser a lot of time and memory. */
@@ -20,10 +21,7 @@ export function yamlDocuments(text: string, file: string): Document.Parsed[] {
     uniqueKeys: false,
     logLevel: 'silent',
   });
-  // Convert each lone CR to LF. YAML treats a lone CR as a line break, but this parser does not.
-  const documents = [
-    ...composer.compose(tokensOf(text.replace(/\r(?!\n)/g, '\n'), file, lines), true, text.length),
-  ];
+  const documents = [...composer.compose(tokensOf(withLineFeeds(text), file, lines), true, text.length)];
   const [error] = documents.flatMap(({ errors }) => errors);
   if (error === undefined) return documents;
   const { line, col } = lines.linePos(error.pos[0]);

@@ -1,4 +1,4 @@
-import { readText } from '@kubelab/component-base/text';
+import { readText, withLineFeeds } from '@kubelab/component-base/text';
 
 /** Reads a configuration file: YAML or JSON, in UTF-8 or UTF-16, with or without a byte-order mark. */
 export async function readConfigFile(file: string): Promise<unknown> {
@@ -20,7 +20,7 @@ export async function parseConfig(text: string): Promise<unknown> {
   if (content.trimStart().startsWith('{')) return JSON.parse(content) as unknown;
   const { parseAllDocuments } = await import('yaml');
   // Like kubectl, use the last value of a duplicate key.
-  const documents = parseAllDocuments(content, { uniqueKeys: false }) as {
+  const documents = parseAllDocuments(withLineFeeds(content), { uniqueKeys: false }) as {
     toJS(): unknown;
     errors: Error[];
   }[];

@@ -33,6 +33,11 @@ export function textEncodingOf([first, second]: Uint8Array): 'utf-8' | 'utf-16le
   return 'utf-8';
 }
 
+/** Converts each lone CR to LF. YAML treats a lone CR as a line break, but the `yaml` library does not. */
+export function withLineFeeds(text: string): string {
+  return text.replaceAll(/\r(?!\n)/g, '\n');
+}
+
 /** Decodes percent-encoded text. Returns the text unchanged if the encoding is invalid. */
 export function percentDecoded(text: string): string {
   return attempt(() => decodeURIComponent(text)) ?? text;

@@ -4,6 +4,7 @@
  */
 import { createRequire } from 'node:module';
 import { assert, errorMessage } from '@kubelab/component-base';
+import { withLineFeeds } from '@kubelab/component-base/text';
 import type * as Yaml from 'yaml';
 import { DecodeError } from '../schema/decode-error.ts';
 import { NESTING_MAX, type Parsed } from './json.ts';
@@ -33,7 +34,7 @@ export function parseYaml(text: string): Parsed {
     uniqueKeys: false,
     intAsBigInt: true,
   } as const;
-  const [document] = new Composer(options).compose(tokensOf(text, lines), true, text.length);
+  const [document] = new Composer(options).compose(tokensOf(withLineFeeds(text), lines), true, text.length);
   assert(document !== undefined, 'the YAML composer always returns a document');
   const [error] = document.errors;
   if (error !== undefined) {

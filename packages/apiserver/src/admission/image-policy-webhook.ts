@@ -42,7 +42,7 @@ export function imagePolicyConfigOf(value: unknown, readFile: (path: string) => 
     );
   };
   return {
-    remote: remoteOf(readFile(path).toString(), readFile),
+    remote: remoteOf(readFile(path), readFile),
     allowTtlMs: duration('allowTTL', 1000, 5 * 60_000, 1000, TTL_MAX_MS),
     denyTtlMs: duration('denyTTL', 1000, 30_000, 1000, TTL_MAX_MS),
     retryBackoffMs: duration('retryBackoff', 1, 500, 1, BACKOFF_MAX_MS),

@@ -36,7 +36,7 @@ interface Named {
  * Reads the server URL and credentials from a kubeconfig, using `readFile` for the files that it references. Throws an Error if the
  * kubeconfig contains no server.
  */
-export function remoteOf(kubeconfig: string, readFile: ReadFile): Remote {
+export function remoteOf(kubeconfig: string | Uint8Array, readFile: ReadFile): Remote {
   const { clusters, users, context } = readKubeconfig(kubeconfig);
   const cluster = (clusters.find(({ name }) => name === context?.cluster) ?? clusters[0])?.cluster ?? {};
   const user = (users.find(({ name }) => name === context?.user) ?? users[0])?.user ?? {};
@@ -54,8 +54,8 @@ export function remoteOf(kubeconfig: string, readFile: ReadFile): Remote {
 }
 
 /** Returns the clusters, the users and the current context of a kubeconfig. */
-export function readKubeconfig(text: string) {
-  const config = parse(text) as Record<string, unknown> | null;
+export function readKubeconfig(content: string | Uint8Array) {
+  const config = parse(content) as Record<string, unknown> | null;
   const list = (name: string) => (config?.[name] ?? []) as readonly Named[];
   const context = list('contexts').find(({ name }) => name === config?.['current-context'])?.context;
   return { clusters: list('clusters'), users: list('users'), context };
@@ -77,7 +77,7 @@ function contentOf(from: Fields, field: string, readFile: ReadFile): Buffer | un
 }
 
 export function remoteOfFile(path: string): Remote {
-  return remoteOf(readFileSync(path, 'utf8'), readFileSync);
+  return remoteOf(readFileSync(path), readFileSync);
 }
 
 const ANSWER_BYTES_MAX = 1024 * 1024;

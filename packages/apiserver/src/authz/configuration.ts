@@ -89,7 +89,7 @@ export function authorizersOf(text: string, readFile: (path: string) => Buffer):
       type,
       webhook: {
         name,
-        remote: remoteOf(readFile(connectionInfo?.kubeConfigFile ?? '').toString(), readFile),
+        remote: remoteOf(readFile(connectionInfo?.kubeConfigFile ?? ''), readFile),
         version: reviewVersionOf(webhook.subjectAccessReviewVersion),
         timeoutMs: parseDuration(webhook.timeout ?? '3s') ?? 0,
         authorizedTtlMs: ttlMs(webhook.cacheAuthorizedRequests, webhook.authorizedTTL ?? '5m'),

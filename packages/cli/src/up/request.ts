@@ -3,7 +3,7 @@ import { homedir, networkInterfaces } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { quantityValue } from '@kubelab/api/quantity';
 import { UsageError } from '@kubelab/component-base';
-import { readText } from '@kubelab/component-base/text';
+import { decodeText, readText } from '@kubelab/component-base/text';
 import {
   type ApiListener,
   CONTROL_PLANE_MAX,
@@ -52,7 +52,9 @@ export async function readConfigFile(path: string | undefined): Promise<LabConfi
  */
 function readFolder(folder: string, wanted: RegExp): Record<string, string> {
   const names = existsSync(folder) ? readdirSync(folder).filter((name) => wanted.test(name)) : [];
-  return Object.fromEntries(names.map((name) => [name, readFileSync(resolve(folder, name), 'utf8')]));
+  return Object.fromEntries(
+    names.map((name) => [name, decodeText(readFileSync(resolve(folder, name)), join(folder, name))]),
+  );
 }
 
 export async function configOfText(text: string, path: string): Promise<LabConfig> {

@@ -1,5 +1,6 @@
 import type { FlagSpec, FlagSpecs, Notice } from '@kubelab/component-base';
 import { errorMessage } from '@kubelab/component-base/errors';
+import { withLineFeeds } from '@kubelab/component-base/text';
 import { canonical, type Given } from './go-flags.ts';
 import { ConfigError } from './config-error.ts';
 
@@ -39,7 +40,7 @@ export async function readConfigFile(
   let content: unknown;
   try {
     // Go's parser only reads the first document. A file that ends with "---" has a second, empty one.
-    const document = parseAllDocuments(text)[0];
+    const document = parseAllDocuments(withLineFeeds(text))[0];
     if (document?.errors[0] !== undefined) throw document.errors[0];
     content = document?.toJS() ?? {};
   } catch (error) {

@@ -10,7 +10,7 @@ export function webhookCredentialsOf(value: unknown, readFile: (path: string) =>
   const { kubeConfigFile = '' } = (value ?? {}) as { kubeConfigFile?: string };
   if (kubeConfigFile === '') return () => undefined;
   if (!isAbsolute(kubeConfigFile)) throw new Error('kubeConfigFile must be an absolute file path');
-  const { users, context } = readKubeconfig(readFile(kubeConfigFile).toString());
+  const { users, context } = readKubeconfig(readFile(kubeConfigFile));
   const read = (path: string) => readFile(resolve(dirname(kubeConfigFile), path));
   const byName = new Map(users.map(({ name, user = {} }) => [name, credentialsOf(user, read)]));
   return ({ hostname, port }) => {

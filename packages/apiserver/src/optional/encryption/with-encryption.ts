@@ -1,8 +1,7 @@
-import { readFile } from 'node:fs/promises';
 import { resources } from '@kubelab/api/server';
 import { errorMessage } from '@kubelab/component-base';
 import type { Context } from '../../context.ts';
-import { followFile } from '../../flag-files.ts';
+import { followFile, readText } from '../../flag-files.ts';
 import type { Store } from '../../store/store.ts';
 import { type EncryptionRule, parseEncryptionConfig } from './config.ts';
 import { EncryptedStore } from './encrypted-store.ts';
@@ -28,7 +27,7 @@ export async function withEncryption(
   let text = '';
   let encrypted: EncryptedStore;
   try {
-    text = await readFile(path, 'utf8');
+    text = readText(path);
     encrypted = new EncryptedStore(store, await transformerOf(text), () => plugins);
   } catch (error) {
     throw new TypeError(`--encryption-provider-config ${path}: ${errorMessage(error)}`, { cause: error });

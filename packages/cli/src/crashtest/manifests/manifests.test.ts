@@ -32,7 +32,7 @@ const deployment = (name: string, spec: object) =>
   });
 const configMap = (name: string) => `apiVersion: v1\nkind: ConfigMap\nmetadata: {name: ${name}}\n`;
 
-test('manifests are read from folders and stdin, including files with a BOM, CRLF or UTF-16', async (t) => {
+test('manifests are read from folders and stdin, including files with a BOM, CRLF, CR or UTF-16', async (t) => {
   const folder = scratch(t);
   writeFileSync(
     join(folder, 'a.yaml'),
@@ -44,11 +44,12 @@ test('manifests are read from folders and stdin, including files with a BOM, CRL
     JSON.stringify({ kind: 'List', items: [object('v1', 'Secret', 'd')] }),
   );
   writeFileSync(join(folder, 'd.yaml'), '# Everything in this file is turned off.\n');
+  writeFileSync(join(folder, 'd2.yaml'), `${configMap('d2')}---\n${configMap('d3')}`.replaceAll('\n', '\r'));
   writeFileSync(join(folder, 'README.md'), 'not: [yaml');
   const objects = await readManifests([folder, '-'], `${configMap('e')}mode: 0644\nday: 2024-01-02\n`);
   assert.deepEqual(
     objects.map(({ metadata }) => metadata.name),
-    ['a', 'b', 'c', 'd', 'e'],
+    ['a', 'b', 'c', 'd', 'd2', 'd3', 'e'],
   );
   assert.partialDeepStrictEqual(objects.at(-1), { mode: 420, day: '2024-01-02' });
 });
