@@ -38,10 +38,12 @@ export function configReader({
     check?.(config);
     const values: Record<string, unknown> = {};
     const ignored: string[] = [];
+    const keys: Record<string, string> = {};
     const take = (path: string, value: unknown): void => {
       const flag = renamed[path] ?? path.replaceAll(/(?<=[a-z])(?=[A-Z])/g, '-').toLowerCase();
       const convert = converted[flag];
       if (value === null || (convert === undefined && isUnset(value))) return;
+      keys[flag] = path;
       if (Object.hasOwn(flags, flag))
         values[flag] = convert === undefined ? wordsOf(value) : convert(value as never);
       else if (isMap(value))
@@ -50,7 +52,7 @@ export function configReader({
     };
     for (const [field, value] of Object.entries(config))
       if (field !== 'kind' && field !== 'apiVersion') take(field, value);
-    return { values, ignored };
+    return { values, ignored, keys };
   };
 }
 

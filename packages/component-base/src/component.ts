@@ -2,6 +2,9 @@ import { flushCompileCache } from 'node:module';
 import { followCutFile } from './cut-off.ts';
 import { errorMessage } from './errors.ts';
 import { type FlagSpecs, UsageError } from './flags.ts';
+import { inGoWording } from './go-wording.ts';
+import { isInternalError } from './internal-errors.ts';
+import { messageWithCause } from './log.ts';
 import { type ComponentOptions, prepareMember } from './member.ts';
 import { freeCompilationsEarly, isTuned } from './tuning.ts';
 
@@ -44,8 +47,10 @@ export async function runComponent<const S extends FlagSpecs>(
   } catch (err) {
     if (signal.aborted) return;
     const wrong = wrongFlag(err, flags);
-    if (wrong !== undefined) exitWithLine(member.name, wrong, 2);
-    log.error('start failed', { err });
+    if (wrong !== undefined) exitWithLine(member.name, prepared.blameFile(wrong), 2);
+    log.error('start failed', {
+      err: err instanceof Error && !isInternalError(err) ? messageWithCause(err) : err,
+    });
     // On a terminal, print a plain message instead of JSON.
     if (process.stderr.isTTY) process.stderr.write(`Error: ${errorMessage(err)}\n`);
     process.exit(1);
@@ -69,7 +74,7 @@ function wrongFlag(error: unknown, flags: Readonly<Record<string, unknown>>): Er
 export function usageLine(name: string, error: unknown): string {
   const hint =
     error instanceof UsageError && error.hint !== undefined ? error.hint : `see 'kubelab ${name} --help'`;
-  return `Error: ${errorMessage(error)
+  return `Error: ${inGoWording(errorMessage(error))
     .trim()
     .replaceAll(/\s*\n\s*/g, ' ')} (${hint})\n`;
 }

@@ -267,7 +267,7 @@ function describe(spec: FlagSpec): string {
   return `${spec.description} (default ${spec.type === 'duration' ? `${Number(value) / 1000}s` : String(value)})`;
 }
 
-function envName(prefix: string, flag: string): string {
+export function envName(prefix: string, flag: string): string {
   return `${prefix}_${flag.replaceAll('-', '_').toUpperCase()}`;
 }
 

@@ -6,6 +6,7 @@ export * from './disk.ts';
 export * from './duration.ts';
 export * from './errors.ts';
 export * from './flags.ts';
+export { inGoWording } from './go-wording.ts';
 export { HealthMetrics, healthReport, runHealthChecks } from './health.ts';
 export * from './internal-errors.ts';
 export * from './log.ts';

@@ -7,9 +7,9 @@ import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { createLogger, type LogFields, Secret } from './log.ts';
 
-function logged(fields: LogFields): LogFields {
+function logged(fields: LogFields, level: 'error' | 'warn' = 'error'): LogFields {
   const lines: string[] = [];
-  createLogger('dns', 'info', [{ write: (line) => lines.push(line) }]).warn('said', fields);
+  createLogger('dns', 'info', [{ write: (line) => lines.push(line) }])[level]('said', fields);
   return JSON.parse(lines.join(), (key, value: unknown) =>
     key === 'stack' ? typeof value : value,
   ) as LogFields;
@@ -37,6 +37,15 @@ test('an error is written with its fields and its cause', () => {
     stack: 'string',
     cause: { type: 'RangeError', message: 'inner', stack: 'string', code: 'E1' },
   });
+});
+
+test('a warning has only the message of an error and its cause, unless the error is a bug', () => {
+  const err = new Error('list failed', { cause: new Error('connect ECONNREFUSED 10.0.0.1:443') });
+  assert.equal(
+    logged({ err }, 'warn')['err'],
+    'list failed: dial tcp 10.0.0.1:443: connect: connection refused',
+  );
+  assert.partialDeepStrictEqual(logged({ err: new TypeError('x') }, 'warn')['err'], { stack: 'string' });
 });
 
 test('values that JSON cannot represent are logged, and secrets are masked', () => {

@@ -1,5 +1,7 @@
 import { mkdirSync, openSync, writeSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { inGoWording } from './go-wording.ts';
+import { isInternalError } from './internal-errors.ts';
 
 /** Writes one JSON object per line to stderr: `{ts, level, component, msg, …}`. Messages are constants, and data goes into fields. */
 export interface Logger {
@@ -13,7 +15,7 @@ export interface Logger {
 }
 
 export type LogLevel = 'error' | 'warn' | 'info' | 'debug';
-/** The structured fields of a log entry. If `err` is an Error, its message and stack are logged. */
+/** The structured fields of a log entry. An Error in `err` is logged as its message, and with its stack if it is a bug or the level is `error`. */
 export type LogFields = Readonly<Record<string, unknown>>;
 
 /** A log destination: a file path, a file descriptor (2 for stderr), or an object that accepts lines. */
@@ -42,7 +44,8 @@ export function createLogger(
     const at = (own: LogLevel): Logger['info'] => {
       if (LEVELS.indexOf(own) > LEVELS.indexOf(level)) return () => undefined;
       return (msg, fields) => {
-        const line = lineOf({ level: own, ts: new Date().toISOString(), ...common, ...fields, msg });
+        const err = shownError(fields?.['err'], own);
+        const line = lineOf({ level: own, ts: new Date().toISOString(), ...common, ...fields, err, msg });
         for (const sink of sinks) sink.write(line);
       };
     };
@@ -50,6 +53,17 @@ export function createLogger(
     return { error: at('error'), warn: at('warn'), info: at('info'), debug: at('debug'), child, isDropping };
   };
   return loggerWith({ component });
+}
+
+function shownError(err: unknown, level: LogLevel): unknown {
+  if (typeof err === 'string') return inGoWording(err);
+  return err instanceof Error && level !== 'error' && !isInternalError(err) ? messageWithCause(err) : err;
+}
+
+/** Returns an error's message in Go's wording, followed by the message of its cause unless it already contains that. */
+export function messageWithCause({ message, cause }: Error): string {
+  const isComplete = !(cause instanceof Error) || message.includes(cause.message);
+  return inGoWording(isComplete ? message : `${message}: ${cause.message}`);
 }
 
 /** Serializes to JSON, with support for errors, bigints and circular references. */
@@ -73,7 +87,7 @@ function fieldsOf(error: Error): LogFields {
   const aggregateErrors: unknown = error instanceof AggregateError ? error.errors : undefined;
   return {
     type: error.constructor.name,
-    message,
+    message: inGoWording(message),
     stack,
     aggregateErrors,
     cause,

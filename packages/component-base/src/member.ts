@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { SharedStateError } from './assert.ts';
 import type { Clock } from './clock.ts';
 import { errorMessage } from './errors.ts';
-import { type Flags, type FlagSpecs, helpText, parseFlags, UsageError } from './flags.ts';
+import { envName, type Flags, type FlagSpecs, helpText, parseFlags, UsageError } from './flags.ts';
 import { reportInternalError } from './internal-errors.ts';
 import { createLogger, type LogFields, type Logger } from './log.ts';
 import type { Random } from './random.ts';
@@ -82,7 +82,12 @@ export interface ConfigFile {
   readonly values: Readonly<Record<string, unknown>>;
   /** The fields of an upstream configuration file that kubelab ignores. */
   readonly ignored: readonly string[];
+  /** The key in the file for each flag name, if the two differ. */
+  readonly keys?: Readonly<Record<string, string>>;
 }
+
+/** Matches the errors about one flag, and captures the invalid value, the flag's name and the reason. An unknown flag has no reason. */
+const FLAG_ERROR = /^(?:invalid argument (".*") for "|unknown flag: )?--([\w-]+)(?:(?:" flag)?: (.*))?$/s;
 
 const COMMON_FLAGS = {
   v: { type: 'number', default: 2, description: 'the verbosity of the log; 4 and above include debug lines' },
@@ -122,6 +127,8 @@ export interface PreparedMember<S extends FlagSpecs> {
   readonly stopParts: (reason: unknown) => Promise<void>;
   /** Handles an uncaught exception or an unhandled rejection in the component's code. */
   readonly onUncaught: Surroundings['fatal'];
+  /** If the error is about a flag whose value came from the `--config` file, returns an error that names the file and the key instead. */
+  readonly blameFile: (error: unknown) => unknown;
 }
 
 /**
@@ -136,7 +143,7 @@ export async function prepareMember<S extends FlagSpecs>(
   const { clock = realClock, random = realRandom, env = process.env } = given;
   const asked = (await member.readArguments?.(argv, env)) ?? usualArguments(member, argv);
   if (typeof asked === 'string') return asked;
-  const { flags, ignored } = readFlags(member, asked.argv, env);
+  const { flags, ignored, blameFile } = readFlags(member, asked.argv, env);
   const log =
     given.log ?? member.logger?.(flags) ?? createLogger(member.name, Number(flags.v) >= 4 ? 'debug' : 'info');
   for (const { level, msg, fields } of asked.notices) log[level](msg, fields);
@@ -188,7 +195,7 @@ export async function prepareMember<S extends FlagSpecs>(
     member.survivesErrors === true && !stopper.signal.aborted && !(err instanceof SharedStateError)
       ? reportInternalError(log, msg, err)
       : context.fatal(msg, err);
-  return { context, stop, stopParts, onUncaught };
+  return { context, stop, stopParts, onUncaught, blameFile };
 }
 
 function usualArguments<S extends FlagSpecs>(
@@ -203,16 +210,36 @@ function readFlags<S extends FlagSpecs>(
   { name, flags: own, readConfig = readJson }: ComponentOptions<S>,
   argv: readonly string[],
   env: Surroundings['env'],
-): { readonly flags: Flags<typeof COMMON_FLAGS & S>; readonly ignored: readonly string[] } {
+) {
   const configAt = argv.findIndex((arg) => arg === '--config' || arg.startsWith('--config='));
   const path = configAt < 0 ? undefined : (argv[configAt]?.split(/=(.*)/s)[1] ?? argv[configAt + 1]);
   // A component that declares its own `config` flag reads that file itself, in upstream's configuration format.
-  const { values: file, ignored } =
-    path === undefined || Object.hasOwn(own, 'config')
-      ? { values: {}, ignored: [] }
-      : readConfigFile(path, readConfig);
+  const {
+    values: file,
+    ignored,
+    keys,
+  }: ConfigFile = path === undefined || Object.hasOwn(own, 'config')
+    ? { values: {}, ignored: [] }
+    : readConfigFile(path, readConfig);
   const envPrefix = `KUBELAB_${name.replaceAll('-', '_').toUpperCase()}`;
-  return { flags: parseFlags({ ...COMMON_FLAGS, ...own }, { argv, env, envPrefix, file }), ignored };
+  const blameFile = (error: unknown): unknown => {
+    const [, value, flag = '', why] = FLAG_ERROR.exec(errorMessage(error)) ?? [];
+    const isOverridden =
+      argv.some((arg) => arg.split('=')[0] === `--${flag}`) || env[envName(envPrefix, flag)] !== undefined;
+    if (!Object.hasOwn(file, flag) || isOverridden) return error;
+    const key = keys?.[flag] ?? flag;
+    const problem = value === undefined ? `${key}: ${why}` : `invalid value ${value} for ${key}: ${why}`;
+    return new UsageError(
+      `${path}: ${why === undefined ? `unknown key "${key}"` : problem}`,
+      'correct the file',
+    );
+  };
+  try {
+    const flags = parseFlags({ ...COMMON_FLAGS, ...own }, { argv, env, envPrefix, file });
+    return { flags, ignored, blameFile };
+  } catch (error) {
+    throw blameFile(error);
+  }
 }
 
 function readConfigFile(path: string, read: (text: string) => ConfigFile): ConfigFile {

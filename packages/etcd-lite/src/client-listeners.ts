@@ -22,14 +22,17 @@ export function clientListeners(
     const site = makeSite(member, rpcs, siteOptionsOf(flags));
     const httpUrls = flags['listen-client-http-urls'] ?? [];
     const onHttp = requestListener(site.clients, log);
+    const onRejected = (address: string, err: string) =>
+      log.warn('rejected connection on client endpoint', { 'remote-addr': address, err });
     const server = new GrpcServer({
+      onRejected,
       ...clientServerOptionsOf(flags),
       ...(httpUrls.length === 0 && { onHttp }),
     });
     rpcs.serveBy(server);
     server.acceptBatches();
     await listen(server, flags['listen-client-urls']);
-    if (httpUrls.length > 0) await listen(new GrpcServer({ onHttp }), httpUrls);
+    if (httpUrls.length > 0) await listen(new GrpcServer({ onHttp, onRejected }), httpUrls);
     const metricsUrls = flags['listen-metrics-urls'] ?? [];
     if (metricsUrls.length === 0) return;
     await listen(new GrpcServer({ onHttp: requestListener(site.metrics, log) }), metricsUrls);

@@ -44,6 +44,8 @@ export const etcdLite: ComponentOptions<typeof etcdFlags> = {
     const peerListener = new PeerListener();
     const peerServer = new GrpcServer({
       onUpgrade: new PeerStreams(peerListener).onUpgrade,
+      onRejected: (address, err) =>
+        log.warn('rejected connection on peer endpoint', { 'remote-addr': address, err }),
     });
     addPeerService(peerServer, peerListener);
     // This stop hook only matters if startup fails. After a successful startup, the hook registered in step 5 below runs first and stops

@@ -11,6 +11,7 @@ export interface ListenerOptions {
   readonly handshakeTimeoutMs: number;
   readonly onHttp2: (socket: net.Socket) => void;
   readonly onHttp1: (socket: net.Socket) => void;
+  readonly onRejected?: ((address: string, why: string) => void) | undefined;
 }
 
 /** The preface with which HTTP/2 clients begin. No HTTP/1.1 request begins like that. */
@@ -41,7 +42,11 @@ export class Listener {
       {
         ...contextOf(security),
         // With `ALPNProtocols`, each socket would keep a copy of the list, and that copy would keep a 64 KiB buffer pool in memory.
-        ALPNCallback: ({ protocols }) => served.find((protocol) => protocols.includes(protocol)),
+        ALPNCallback(this: tls.TLSSocket, { protocols }) {
+          // Read the address now, because a closed socket only knows it if it has been read before.
+          if (options.onRejected !== undefined) addressOf(this);
+          return served.find((protocol) => protocols.includes(protocol));
+        },
         requestCert: security.clientCa !== undefined,
         rejectUnauthorized: security.clientCa !== undefined && security.requireClientCert !== false,
         handshakeTimeout: options.handshakeTimeoutMs,
@@ -49,7 +54,9 @@ export class Listener {
       },
       (socket) => this.#detectProtocol(socket),
     );
-    this.#server.on('tlsClientError', ignore);
+    this.#server.on('tlsClientError', (error: Error, socket: tls.TLSSocket) =>
+      options.onRejected?.(addressOf(socket), handshakeFailure(error, socket)),
+    );
     // Use `prependListener`, so that `#refresh` runs before the server's own connection handler starts the TLS handshake.
     this.#server.prependListener('connection', () => this.#refresh());
   }
@@ -156,6 +163,20 @@ export function contextOf(security: ServerTls): tls.SecureContextOptions {
     crl: pem(crl),
     ...(ciphers === undefined ? {} : { ciphers }),
   };
+}
+
+function addressOf({ remoteAddress, remotePort }: net.Socket): string {
+  return remoteAddress === undefined ? '' : `${remoteAddress}:${remotePort}`;
+}
+
+/** Node.js reports a client certificate that it has rejected as a closed connection, and keeps the reason in the socket. */
+function handshakeFailure(error: NodeJS.ErrnoException, { authorizationError }: tls.TLSSocket): string {
+  if (!authorizationError) return error.code === 'ECONNRESET' ? 'EOF' : error.message;
+  const code = String(authorizationError);
+  if (/SELF_SIGNED|UNABLE_TO|SIGNATURE/.test(code)) return 'unable to verify the first certificate';
+  return code === 'CERT_HAS_EXPIRED'
+    ? 'certificate has expired'
+    : `tls: failed to verify certificate: ${code}`;
 }
 
 function ignore(): void {}

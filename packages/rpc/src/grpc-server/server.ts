@@ -43,6 +43,8 @@ export interface ServerOptions {
    * that do not ask for an upgrade get status 426.
    */
   readonly onUpgrade?: (upgrade: Upgrade) => void;
+  /** Called when a TLS handshake fails. `address` is the client's, or empty if it is no longer known. */
+  readonly onRejected?: (address: string, why: string) => void;
 }
 
 const RECEIVE_BYTES_MAX = 4 * 1024 * 1024;
@@ -78,6 +80,7 @@ export class GrpcServer {
   readonly #http2: http2.Http2Server;
   readonly #http1: HttpServer;
   readonly #handshakeTimeoutMs: number;
+  readonly #onRejected: ServerOptions['onRejected'];
   readonly #listeners: Listener[] = [];
   readonly #connections = new Set<Connection>();
   /** Sockets that were upgraded and no longer belong to the HTTP server. */
@@ -100,6 +103,7 @@ export class GrpcServer {
       onHttp: options.onHttp,
     };
     this.#handshakeTimeoutMs = options.handshakeTimeoutMs ?? HANDSHAKE_TIMEOUT_MS;
+    this.#onRejected = options.onRejected;
     this.#http1 = http.createServer(options.onHttp ?? upgradeRequired);
     this.#http1.on('clientError', rejectMalformedRequest);
     // Node only enforces request timeouts after the 'listening' event. This server never listens itself, so emit the event here.
@@ -130,6 +134,7 @@ export class GrpcServer {
       {
         allowHttp1: this.#options.onHttp !== undefined || this.#http1.listenerCount('upgrade') > 0,
         handshakeTimeoutMs: this.#handshakeTimeoutMs,
+        onRejected: this.#onRejected,
         onHttp2: (socket) => this.serve(socket),
         onHttp1: (socket) => this.#http1.emit('connection', socket),
       },

@@ -3,6 +3,8 @@ import { once } from 'node:events';
 import https from 'node:https';
 import { after, before, describe, test } from 'node:test';
 import { connect as connectTls, type PeerCertificate } from 'node:tls';
+import { inGoWording } from '@kubelab/component-base';
+import { eventually } from '@kubelab/component-base/testing';
 import { createAuthority, issueCertificate } from '@kubelab/pki';
 import { Channel } from '../channel.ts';
 import type { ServerTls } from '../tls.ts';
@@ -18,6 +20,7 @@ interface Pair {
 
 describe('a gRPC server over TLS', () => {
   const seen: (string | undefined)[] = [];
+  const rejected: string[] = [];
   let ca: string;
   let serverPair: Pair;
   let otherServerPair: Pair;
@@ -48,6 +51,7 @@ describe('a gRPC server over TLS', () => {
 
   async function start(requireClientCert: boolean, more: Partial<ServerTls> = {}): Promise<number> {
     const server = new GrpcServer({
+      onRejected: (address, why) => rejected.push(`${address.replace(/:\d+$/, '')} ${inGoWording(why)}`),
       onHttp: (request, response) => response.end(`${request.httpVersion} ${request.url}`),
     });
     server.addService(services.kv, {
@@ -88,6 +92,25 @@ describe('a gRPC server over TLS', () => {
     assert.equal(await range(port, undefined), '0');
     assert.equal(await range(port, mallory), '0');
     assert.deepEqual(seen, ['alice', undefined, undefined]);
+  });
+
+  test('reports the address and the reason of each failed handshake', async () => {
+    const port = await start(true);
+    const other = (await createAuthority('other-ca', Date.now())).cert;
+    for (const [tls, why] of [
+      [{ ca }, "tls: client didn't provide a certificate"],
+      [
+        { ca, ...mallory },
+        'tls: failed to verify certificate: x509: certificate signed by unknown authority',
+      ],
+      [{ ca: other, ...alice }, 'EOF'],
+    ] as const) {
+      rejected.length = 0;
+      const channel = new Channel(`https://localhost:${port}`, { tls });
+      await assert.rejects(channel.unary(services.kv, 'Range', {}, { timeoutMs: 2000 }));
+      channel.close();
+      assert.equal(await eventually('a rejection', () => rejected[0]), `127.0.0.1 ${why}`);
+    }
   });
 
   test('rejects clients without a valid certificate if one is required', async () => {
