@@ -362,9 +362,9 @@ function ofStore(error: StoreError): ApiError {
   switch (error.kind) {
     case 'unavailable':
       return errors.serviceUnavailable(error.message, 1);
-    // The write may have succeeded. The client has to check whether it did.
+    // The write may have succeeded. The client has to check whether it did. With Retry-After, kubectl would repeat a long wait ten times.
     case 'unknown':
-      return errors.timeout(error.message, 1);
+      return errors.timeout(error.message, error.isOverdue ? undefined : 1);
     case 'compacted':
       return errors.expired(error.message);
     case 'future-revision':

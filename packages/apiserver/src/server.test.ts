@@ -375,7 +375,14 @@ test('an unsynced cache gives 503, and an unresponsive etcd gives 504', async ()
   const broken = await Harness.start();
   const { StoreError } = await import('./store/store.ts');
   broken.store.failure = new StoreError('unknown', 'no leader');
-  assert.equal((await broken.ask('GET /api/v1/namespaces')).code, 504);
+  assert.partialDeepStrictEqual(await broken.ask('GET /api/v1/namespaces'), {
+    code: 504,
+    headers: { 'retry-after': '1' },
+  });
+  // Clients are not asked to repeat a request that has already waited for a long time.
+  broken.store.failure = new StoreError('unknown', 'connection refused', { isOverdue: true });
+  const { code, headers } = await broken.ask('GET /api/v1/namespaces');
+  assert.deepEqual([code, headers['retry-after']], [504, undefined]);
   broken.store.breakWatches();
   assert.equal((await broken.ask('GET /api/v1/namespaces')).code, 503);
   broken.store.failure = undefined;

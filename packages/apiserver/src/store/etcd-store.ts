@@ -1,5 +1,5 @@
 import { posix } from 'node:path';
-import { type Clock, errorMessage, metricsText } from '@kubelab/component-base';
+import { type Clock, errorMessage, inGoWording, metricsText } from '@kubelab/component-base';
 import { RpcError, StatusCode } from '@kubelab/rpc';
 import { EtcdClient, type EtcdClientOptions } from '@kubelab/rpc/client';
 import { EventType, isCompacted, isFutureRevision, textOf } from '@kubelab/rpc/etcd';
@@ -25,6 +25,8 @@ const REGISTRY = '/registry';
 const BUCKETS_SECONDS = [0.005, 0.025, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
 /** How long a scrape waits for the size of the database. It is short, because metrics matter most while etcd is down. */
 const STATUS_TIMEOUT_MS = 500;
+/** A call that fails after this long has outlasted any leader election. It is also the request timeout of upstream's etcd. */
+const OVERDUE_MS = 7000;
 
 /** Implements `Store` with any etcd v3 cluster. Keys that start with `/registry` are stored under `prefix` instead. */
 export function createEtcdStore(options: EtcdClientOptions, prefix = REGISTRY): Store {
@@ -147,7 +149,7 @@ class EtcdStore implements Store {
   async #timed<T>(operation: 'get' | 'update', call: Promise<T>): Promise<T> {
     const startMs = this.#clock.monotonic();
     try {
-      return await orStoreError(call);
+      return await orStoreError(call, () => this.#clock.monotonic() - startMs >= OVERDUE_MS);
     } finally {
       this.#durations[operation].observe((this.#clock.monotonic() - startMs) / 1000);
     }
@@ -187,7 +189,7 @@ function withPrefix(key: string, from: string, to: string): string {
   return from !== to && key.startsWith('/') && key.startsWith(from) ? to + key.slice(from.length) : key;
 }
 
-async function orStoreError<T>(call: Promise<T>): Promise<T> {
+async function orStoreError<T>(call: Promise<T>, isOverdue = () => false): Promise<T> {
   try {
     return await call;
   } catch (error) {
@@ -196,7 +198,7 @@ async function orStoreError<T>(call: Promise<T>): Promise<T> {
       /^grpc: received(?= message larger)/,
       'rpc error: code = ResourceExhausted desc = trying to send',
     );
-    throw new StoreError(kindOf(error), message, { cause: error });
+    throw new StoreError(kindOf(error), inGoWording(message), { cause: error, isOverdue: isOverdue() });
   }
 }
 

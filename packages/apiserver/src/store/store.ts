@@ -108,10 +108,17 @@ export interface StoreWatch {
 /** An error from a store call. If `kind` is `unavailable`, the call had no effect; if it is `unknown`, the call may have taken effect. */
 export class StoreError extends Error {
   readonly kind: 'unavailable' | 'unknown' | 'compacted' | 'future-revision' | 'refused';
-  constructor(kind: StoreError['kind'], message: string, options?: ErrorOptions) {
+  /** True if the call had already been waiting for etcd for a long time, so that another attempt is unlikely to succeed. */
+  readonly isOverdue: boolean;
+  constructor(
+    kind: StoreError['kind'],
+    message: string,
+    options?: ErrorOptions & { readonly isOverdue?: boolean },
+  ) {
     super(message, options);
     this.name = 'StoreError';
     this.kind = kind;
+    this.isOverdue = options?.isOverdue ?? false;
   }
 }
 
