@@ -82,13 +82,11 @@ async function readFolder(
       isChanged = found.delete(known) || isChanged;
   }
   for (const file of files) {
+    const ignored: string[] = [];
     try {
       if ((await stat(file)).size > MANIFEST_BYTES_MAX) throw new Error('the manifest is larger than 4 MiB');
-      const pods = await readManifest(await readFile(file), {
-        source: 'file',
-        nodeName: options.nodeName,
-        place: file,
-      });
+      const origin = { source: 'file', nodeName: options.nodeName, place: file } as const;
+      const pods = await readManifest(await readFile(file), origin, ignored);
       isChanged = replace(found, file, pods) || isChanged;
     } catch (error) {
       const err = `${file}: couldn't parse as pod(${errorMessage(error)}), please check config file`;
@@ -96,6 +94,8 @@ async function readFolder(
       invalid.add(file);
       if (isPeriodic && wereInvalid.has(file)) isChanged = found.delete(file) || isChanged;
     }
+    if (ignored.length > 0 && (!isPeriodic || invalid.has(file)))
+      options.log.warn('ignoring fields of a manifest file', { path: file, err: ignored.join(', ') });
   }
   return isChanged;
 }

@@ -65,13 +65,23 @@ test('manifests may be YAML or JSON, with byte-order marks, CRLF, UTF-16 or trai
 test('an invalid manifest is reported with the reason', async () => {
   const cases: [string, RegExp][] = [
     ['', /empty/],
-    [MANIFEST.replace('containers', 'containerz'), /containerz/],
+    [MANIFEST.replace('containers', 'containerz'), /spec\.containers: Required value/],
     [MANIFEST.replace('kind: Pod', 'kind: Service'), /Service/],
     [`${MANIFEST}  serviceAccountName: robot\n`, /service accounts/],
     [`${MANIFEST}  volumes: [{name: s, secret: {secretName: s}}]\n`, /API objects, as volume "s"/],
   ];
   for (const [text, problem] of cases) await assert.rejects(namesOf(Buffer.from(text)), problem, text);
   await assert.rejects(namesOf(Buffer.from([0x61, 0xe9, 0x62])), /not UTF-8/);
+});
+
+test('unknown fields are reported, but do not change the pod', async () => {
+  const ignored: string[] = [];
+  const text = `${MANIFEST.replace('{name: web,', '{extra: 1, name: web,')}other: 2\n`;
+  assert.deepEqual(
+    await readManifest(Buffer.from(text), origin, ignored),
+    await readManifest(Buffer.from(MANIFEST), origin),
+  );
+  assert.deepEqual(ignored.toSorted(), ['unknown field "other"', 'unknown field "spec.containers[0].extra"']);
 });
 
 const settings = { 'file-check-frequency': 300, 'http-check-frequency': 300 };

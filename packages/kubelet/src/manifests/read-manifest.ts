@@ -11,12 +11,19 @@ export interface ManifestOrigin {
   readonly place: string;
 }
 
-/** Reads the pods of a manifest: a Pod or a PodList in YAML or JSON, in UTF-8 or UTF-16. */
-export async function readManifest(bytes: Uint8Array, origin: ManifestOrigin): Promise<PodObject[]> {
+/**
+ * Reads the pods of a manifest: a Pod or a PodList in YAML or JSON, in UTF-8 or UTF-16. As upstream, unknown fields are ignored. They are
+ * added to `ignored`.
+ */
+export async function readManifest(
+  bytes: Uint8Array,
+  origin: ManifestOrigin,
+  ignored: string[] = [],
+): Promise<PodObject[]> {
   const text = decodeText(bytes, 'the manifest');
   const documents = text.split(/^---(?:\s.*)?$/m).filter((part) => /^\s*[^#\s]/m.test(part));
   if (documents.length === 0) throw new Error('the manifest is empty');
-  const found = await Promise.all(documents.map((document) => podsOf(document)));
+  const found = await Promise.all(documents.map((document) => podsOf(document, ignored)));
   return found.flat().map((pod, index) => {
     const hash = createHash('md5')
       .update(JSON.stringify([origin.nodeName, origin.source, origin.place, index, pod]))
@@ -25,7 +32,7 @@ export async function readManifest(bytes: Uint8Array, origin: ManifestOrigin): P
   });
 }
 
-async function podsOf(text: string): Promise<Pod[]> {
+async function podsOf(text: string, ignored: string[]): Promise<Pod[]> {
   // Import lazily, because most nodes have no static pod manifests.
   const { applyDefaults, decodeAs, validate } = await import('@kubelab/api/server');
   const isList = /^\s*["']?kind["']?\s*:\s*["']?PodList\b/m.test(text);
@@ -36,7 +43,7 @@ async function podsOf(text: string): Promise<Pod[]> {
     body,
     'application/yaml',
   );
-  if (unknown.length > 0) throw new Error(unknown.join(', '));
+  ignored.push(...unknown);
   const pods = isList ? (object.items ?? []) : [object];
   for (const pod of pods) {
     pod.metadata.namespace ??= 'default';
