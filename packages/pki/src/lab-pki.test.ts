@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
-import { ensureLabPki, labPkiExpiry, type PkiPlan } from './lab-pki.ts';
+import { addMissingAddresses, ensureLabPki, labPkiExpiry, type PkiPlan } from './lab-pki.ts';
 
 const plan: PkiPlan = {
   lab: 'lab',
@@ -53,6 +53,29 @@ test('leaf certificates that have expired or expire within 90 days are renewed, 
     }
   }
   assert.deepEqual(await lasting(), before);
+});
+
+test("a member's new address is added to its certificates, which keep their validity period", async (t) => {
+  const folder = await mkdtemp(join(tmpdir(), 'kubelab-pki-'));
+  t.after(() => rm(folder, { recursive: true }));
+  const read = (file: string) => readFile(join(folder, 'members/apiserver-1/pki', file), 'utf8');
+  await ensureLabPki(folder, plan, Date.UTC(2030, 0, 1));
+  const [old, client] = [
+    new X509Certificate(await read('apiserver.crt')),
+    await read('apiserver-etcd-client.crt'),
+  ];
+  const members = plan.members.map((each) =>
+    each.kind === 'apiserver' ? { ...each, addresses: ['172.18.0.4'] } : each,
+  );
+  assert.equal(await addMissingAddresses(folder, { ...plan, members }), true);
+  const cert = new X509Certificate(await read('apiserver.crt'));
+  assert.deepEqual(
+    [cert.checkIP('172.18.0.4'), cert.checkIP('10.96.0.1'), cert.validTo],
+    ['172.18.0.4', '10.96.0.1', old.validTo],
+  );
+  assert.ok(cert.checkPrivateKey(createPrivateKey(await read('apiserver.key'))));
+  assert.equal(await read('apiserver-etcd-client.crt'), client);
+  assert.equal(await addMissingAddresses(folder, { ...plan, members }), false);
 });
 
 suite('lab PKI', () => {

@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path';
 import { attempt } from '@kubelab/component-base';
 import {
   type CertificateRequest,
+  CLOCK_SKEW_MS,
   createAuthority,
   createServiceAccountKeys,
   issueCertificate,
@@ -82,6 +83,16 @@ export async function ensureLabPki(folder: string, plan: PkiPlan, nowMs: number)
   const store = new PkiFolder(folder, nowMs, 'write');
   await visitLabPki(store, plan);
   return store.expiry.leavesMs - nowMs < RENEW_BEFORE_MS;
+}
+
+/**
+ * Issues a new certificate in place of each one that lacks an IP address of `plan`, with the same validity period. Changes no other file, so
+ * members may be running. Returns true if it replaced any.
+ */
+export async function addMissingAddresses(folder: string, plan: PkiPlan): Promise<boolean> {
+  const store = new PkiFolder(folder, 0, 'addresses');
+  await visitLabPki(store, plan);
+  return store.hasAddedAddresses;
 }
 
 /** Reads the expiry times of the certificates that `ensureLabPki` manages, without changing anything. */
@@ -231,11 +242,12 @@ function asServer(
 class PkiFolder {
   /** The earliest expiry among the existing certificates, before any renewal. */
   readonly expiry = { leavesMs: Number.POSITIVE_INFINITY, authoritiesMs: Number.POSITIVE_INFINITY };
+  hasAddedAddresses = false;
   readonly #folder: string;
   readonly #nowMs: number;
-  readonly #mode: 'read' | 'write';
+  readonly #mode: 'read' | 'write' | 'addresses';
 
-  constructor(folder: string, nowMs: number, mode: 'read' | 'write') {
+  constructor(folder: string, nowMs: number, mode: 'read' | 'write' | 'addresses') {
     this.#mode = mode;
     this.#folder = folder;
     this.#nowMs = nowMs;
@@ -245,8 +257,21 @@ class PkiFolder {
     return this.#keyPair(path, 'authoritiesMs', () => createAuthority(commonName, this.#nowMs));
   }
 
-  pair(path: string, authority: KeyPair, request: CertificateRequest): Promise<KeyPair> {
-    return this.#keyPair(path, 'leavesMs', () => issueCertificate(authority, request, this.#nowMs));
+  async pair(path: string, authority: KeyPair, request: CertificateRequest): Promise<KeyPair> {
+    const pair = await this.#keyPair(path, 'leavesMs', () =>
+      issueCertificate(authority, request, this.#nowMs),
+    );
+    const old = this.#mode === 'addresses' ? attempt(() => new X509Certificate(pair.cert)) : undefined;
+    if (
+      old === undefined ||
+      (request.ipAddresses ?? []).every((address) => old.checkIP(address) !== undefined)
+    )
+      return pair;
+    this.hasAddedAddresses = true;
+    return this.#store(
+      path,
+      await issueCertificate(authority, request, old.validFromDate.getTime() + CLOCK_SKEW_MS),
+    );
   }
 
   async serviceAccountKeys(
@@ -261,7 +286,10 @@ class PkiFolder {
   }
 
   async file(path: string, text: string): Promise<void> {
-    if (this.#mode === 'read') return;
+    if (this.#mode === 'write') this.#write(path, text);
+  }
+
+  #write(path: string, text: string): void {
     const target = join(this.#folder, path);
     mkdirSync(dirname(target), { recursive: true, mode: 0o700 });
     writeFileSync(target, text, { mode: 0o600 });
@@ -275,11 +303,13 @@ class PkiFolder {
       this.expiry[group] = Math.min(this.expiry[group], endMs);
       if (group === 'authoritiesMs' || endMs - this.#nowMs >= RENEW_BEFORE_MS) return { cert, key };
     }
-    if (this.#mode === 'read') return { cert: '', key: '' };
-    const made = await make();
+    return this.#mode === 'write' ? this.#store(path, await make()) : { cert: '', key: '' };
+  }
+
+  #store(path: string, made: KeyPair): KeyPair {
     // Write the certificate after the key. If the renewal is interrupted, the old certificate remains, so the renewal runs again.
-    await this.file(`${path}.key`, made.key);
-    await this.file(`${path}.crt`, made.cert);
+    this.#write(`${path}.key`, made.key);
+    this.#write(`${path}.crt`, made.cert);
     return made;
   }
 

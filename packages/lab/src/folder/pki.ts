@@ -24,6 +24,22 @@ export async function ensurePki(lab: DriverLab, membersNowMs = Date.now()): Prom
   return ensureLabPki(folder.path, labPkiPlan(plan), nowMs);
 }
 
+/**
+ * Adds the addresses of a control-plane node to the certificates of its static pods, as kubeadm does. A container has no addresses until it
+ * starts. Returns true if any certificate has changed.
+ */
+export async function certifyNodeAddresses(
+  { folder, plan }: DriverLab,
+  node: string,
+  addresses: readonly string[],
+): Promise<boolean> {
+  const whole = labPkiPlan(plan);
+  const members = whole.members
+    .filter(({ host }) => host === node)
+    .map((member) => ({ ...member, addresses: [...member.addresses, ...addresses] }));
+  return (await import('@kubelab/pki')).addMissingAddresses(folder.path, { ...whole, members });
+}
+
 /** Returns when the lab's certificates expire, or undefined for a joined node, whose kubelet renews its own certificates. */
 export async function pkiExpiry({ folder, plan }: DriverLab): Promise<PkiExpiry | undefined> {
   if (!describeLab(plan).hasControlPlane) return undefined;

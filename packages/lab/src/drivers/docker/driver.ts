@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import { mkdir, rm } from 'node:fs/promises';
+import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isatty } from 'node:tty';
@@ -7,6 +8,7 @@ import { controlPlaneNodes, hostedBy } from '../../core/control-plane-pods.ts';
 import { describeLab } from '../../core/description.ts';
 import { memberCommand, type MemberPaths } from '../../core/member-command.ts';
 import { type LabPlan, machineName, type MemberPlan, membersOf } from '../../core/plan.ts';
+import { certifyNodeAddresses } from '../../folder/pki.ts';
 import { run, tryRun } from '../../run.ts';
 import type { Place } from '../../saves/volume-archive.ts';
 import {
@@ -96,6 +98,12 @@ export class DockerDriver implements Driver {
     for (const member of wanted.filter(isHosted)) await placeManifest(lab, member, options);
     const members = wanted.filter((member) => !isHosted(member));
     await this.startContainers(lab, members);
+    for (const node of new Set(wanted.flatMap(({ host }) => host ?? []))) {
+      const hosted = wanted.filter(({ host }) => host === node);
+      if (!(await certifyNodeAddresses(lab, node, await addressesOf(`${machineName(plan)}-${node}`))))
+        continue;
+      for (const member of hosted) await placeManifest(lab, member, options);
+    }
     // Reapply the firewall rules of partitioned nodes, because a node loses them when it restarts.
     const cut = await new CutMarks(folder.images).list();
     for (const member of members) {
@@ -346,6 +354,15 @@ function isHosted({ host }: MemberPlan): boolean {
 /** Returns the name of the container that the member runs in. For a static pod, this is the node's container. */
 function containerOf(plan: LabPlan, member: MemberPlan): string {
   return isHosted(member) ? `${machineName(plan)}-${member.host}` : containerName(plan, member);
+}
+
+/** Returns a container's IP addresses. It has none unless it is running. */
+async function addressesOf(container: string): Promise<string[]> {
+  const format = '{{range .NetworkSettings.Networks}}{{.IPAddress}} {{.GlobalIPv6Address}} {{end}}';
+  return (await inspectContainers([container], format))
+    .join(' ')
+    .split(' ')
+    .filter((word) => isIP(word) !== 0);
 }
 
 async function isPodRunning(plan: LabPlan, member: MemberPlan): Promise<boolean> {
