@@ -1,7 +1,15 @@
+import { existsSync } from 'node:fs';
+import { setTimeout as delay } from 'node:timers/promises';
 import { CommandError, run } from '../../run.ts';
 
 /** An engine that does not respond within this time is considered hung. */
 const ANSWER_MS = 60_000;
+/** How long to keep trying while the engine's socket exists but accepts no connection. */
+const BUSY_MS = 5000;
+const BUSY_RETRY_MS = 250;
+/** Captures the socket from the Docker CLI's messages about a failed connection. The CLI words a full backlog and a dead engine alike. */
+const NOT_CONNECTED =
+  /connect to the Docker (?:daemon|API) at unix:\/\/(.+?)(?:\. Is|;|: dial)|dial unix (.+?): connect: resource temporarily/i;
 
 /** An engine error, with a one-sentence message and a hint. */
 export class EngineError extends Error {
@@ -16,11 +24,15 @@ export class EngineError extends Error {
 
 /** Runs the `docker` CLI and returns its stdout as text. Throws `EngineError` on failure. */
 export async function docker(...words: readonly string[]): Promise<string> {
-  try {
-    return await run(['docker', ...words], undefined, ANSWER_MS);
-  } catch (error) {
-    if (error instanceof CommandError) throw explain(words, error);
-    throw error;
+  for (const endMs = performance.now() + BUSY_MS; ; await delay(BUSY_RETRY_MS)) {
+    try {
+      return await run(['docker', ...words], undefined, ANSWER_MS);
+    } catch (error) {
+      if (!(error instanceof CommandError)) throw error;
+      const socket = NOT_CONNECTED.exec(error.stderr)?.slice(1).join('');
+      if (socket === undefined || !existsSync(socket) || performance.now() > endMs)
+        throw explain(words, error);
+    }
   }
 }
 
@@ -58,6 +70,11 @@ const KNOWN: readonly (readonly [pattern: RegExp, sentence: string, hasNoAnswer?
   [
     /permission denied.*(docker\.sock|daemon socket|docker API)/s,
     `this user does not have permission to use the Docker engine: join the group "docker" or become root, ${AGAIN}`,
+    true,
+  ],
+  [
+    /connect: resource temporarily unavailable/,
+    `the Docker engine is too busy to accept a connection: wait a moment, ${AGAIN}`,
     true,
   ],
   [

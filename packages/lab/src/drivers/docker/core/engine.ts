@@ -108,9 +108,9 @@ const START_PODMAN = 'run "systemctl --user enable --now podman.socket"';
 const SET_UP_ROOTLESS = 'set up rootless Docker with "dockerd-rootless-setuptool.sh install"';
 const USE_PODMAN = `install the Docker CLI (often packaged as docker-cli) and ${START_PODMAN}`;
 
-/** These errors mean that the socket accepts connections, but the engine has not started yet. */
+/** These errors mean that something listens on the socket, but the engine has not started yet or is too busy. */
 const IS_STARTING =
-  /Internal Server Error|Bad Gateway|Service Unavailable|bad response from docker engine|connection reset|\bEOF\b/i;
+  /Internal Server Error|Bad Gateway|Service Unavailable|bad response from docker engine|connection reset|temporarily unavailable|\bEOF\b/i;
 
 export function isWsl({ platform, release }: Host): boolean {
   return platform === 'linux' && /microsoft/i.test(release);
