@@ -4,6 +4,8 @@
 set -e
 # Until systemd runs, this process has to handle the engine's stop signal.
 trap 'exit 0' RTMIN+3
+# The container's log is its terminal, which would add a carriage return to each line.
+stty -opost <&1 2>/dev/null || true
 
 # Write the script that the kubelab-node unit runs. It runs this script's arguments as a command, with the container's environment.
 mkdir -p /run/kubelab
@@ -40,14 +42,17 @@ mount --bind /run/kubelab/boot_id /proc/sys/kernel/random/boot_id
 
 # Copies the journal to the container's log, which "kubelab logs" and the dashboard show.
 (
+  # systemd gives up the terminal when it starts, which sends SIGHUP, and resets its settings.
+  trap '' HUP
   until [ -e /run/systemd/journal/flushed ]; do sleep 0.2; done
-  exec journalctl --boot --follow --no-tail --all --output=cat --unit=kubelet --unit=containerd --unit=kubelab-node
+  stty -opost <&1 2>/dev/null || true
+  TERM=dumb exec journalctl --boot --follow --no-tail --all --output=cat --unit=kubelet --unit=containerd --unit=kubelab-node
 ) &
 
 # Drop these capabilities, which a privileged container would have. The variable "container" tells systemd to skip the setup that only a
 # real machine needs.
 without=-sys_time,-sys_module,-sys_boot
 # SYSTEMD_PROC_CMDLINE stops systemd from also mounting the v2 hierarchy on a cgroup v1 host. The container may have no cgroup of its own in
-# that hierarchy.
+# that hierarchy. On the console, systemd reports only errors, without colors.
 exec setpriv --bounding-set=$without --inh-caps=$without \
-  env -i container=docker SYSTEMD_PROC_CMDLINE=systemd.legacy_systemd_cgroup_controller=1 /usr/lib/systemd/systemd
+  env -i container=docker TERM=dumb SYSTEMD_PROC_CMDLINE=systemd.legacy_systemd_cgroup_controller=1 /usr/lib/systemd/systemd --show-status=error

@@ -36,9 +36,10 @@ export const NODE_ENTRY = ['sh', REAPER, 'sh', MEMBER] as const;
 const SYSTEMD_ENTRY = ['bash', '/kubelab/packages/node/src/systemd/boot.sh', 'sh', MEMBER] as const;
 /**
  * systemd manages every cgroup that it can see, so the container gets a private cgroup namespace. The stop signal is the one that makes
- * systemd shut down.
+ * systemd shut down. systemd must be PID 1, even if the engine adds an init process by default. It writes its own errors to `/dev/console`,
+ * which a container only has with a terminal.
  */
-const SYSTEMD_OPTIONS = ['--cgroupns', 'private', '--stop-signal', 'SIGRTMIN+3'];
+const SYSTEMD_OPTIONS = ['--cgroupns', 'private', '--stop-signal', 'SIGRTMIN+3', '--init=false', '--tty'];
 
 /** The information about the machine and the lab that containers need in addition to the plan. */
 export interface ContainerContext {
