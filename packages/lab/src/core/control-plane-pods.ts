@@ -42,12 +42,12 @@ export function componentOf(kind: MemberKind): string {
 }
 
 /**
- * Returns the image name for a control plane pod. The image itself contains no files. With kubeadm's layout, the name includes the
- * component and its version, because administrators expect to read and edit those in the manifest.
+ * Returns the image name for a control plane pod. The image itself contains no files. With kubeadm's layout, the name is kubeadm's,
+ * because administrators expect to read and edit it in the manifest. The tag has a suffix, so that other pods still get the real image.
  */
 export function memberImage({ layout }: Pick<LabPlan, 'layout'>, kind: MemberKind): string {
   const tag = kind === 'etcd' ? '3.5.21-0' : KUBERNETES_VERSION.replace(/\+.*/, '');
-  return layout === 'kubeadm' ? `localhost/${componentOf(kind)}:${tag}` : MEMBER_IMAGE;
+  return layout === 'kubeadm' ? `registry.k8s.io/${componentOf(kind)}:${tag}-kubelab` : MEMBER_IMAGE;
 }
 
 /** Returns the name of a member's static pod. The first member of each kind on a node gets the name that kubeadm uses. */

@@ -1,5 +1,5 @@
 /** Generates the files of a member that runs as a static pod. */
-import { mkdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { componentOf, memberImage, memberManifest } from '../core/control-plane-pods.ts';
 import {
@@ -79,7 +79,8 @@ async function kubeadmPodFiles(lab: DriverLab, member: MemberPlan, program: PodP
 
 /**
  * Writes a launcher script that is named after the upstream program, such as `kube-apiserver`, but starts kubelab's component. The script
- * runs Node.js through a symlink of the same name, so that `ps` shows that name to administrators and to lab drivers.
+ * runs Node.js through a symlink of the same name, so that `ps` shows that name to administrators and to lab drivers. The link is created in
+ * the pod, because a virtual machine may reject absolute links in a folder that it shares with the host.
  */
 async function writeLauncher(
   { folder }: DriverLab,
@@ -90,17 +91,20 @@ async function writeLauncher(
   const [config, name] = [folder.config(member.name), componentOf(member.kind)];
   const node = `${program.paths.config}/${name}`;
   const quoted = (word: string) => `'${word.replaceAll("'", `'\\''`)}'`;
+  const words = program
+    .command([component], node)
+    .map((word) => (word === node ? '"$KUBELAB_NODE"' : quoted(word)));
   const lines = [
     '#!/bin/sh',
-    ...Object.entries({ ...program.variables, ...variables, KUBELAB_NODE: node }).map(
+    ...Object.entries({ ...program.variables, ...variables }).map(
       ([variable, value]) => `export ${variable}=${quoted(value)}`,
     ),
-    `exec ${program.command([component], node).map(quoted).join(' ')} "$@"`,
+    `export KUBELAB_NODE="\${TMPDIR:-/dev/shm}"${quoted(node)}`,
+    `mkdir -p "\${KUBELAB_NODE%/*}" && ln -sf ${quoted(program.node)} "$KUBELAB_NODE"`,
+    `exec ${words.join(' ')} "$@"`,
   ];
   await mkdir(join(config, 'bin'), { recursive: true });
   await writeFile(join(config, 'bin', name), `${lines.join('\n')}\n`, { mode: 0o755 });
-  await rm(join(config, name), { force: true });
-  await symlink(program.node, join(config, name));
 }
 
 /** Rewrites one of the lab's kubeconfigs with kubeadm's names, and optionally with another server URL or other credentials. */

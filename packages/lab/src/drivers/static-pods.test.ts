@@ -117,7 +117,7 @@ test("each pod's image is named after its component and version, and has a separ
   await startAll();
   const archives = new Set<string>();
   for (const name of ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler']) {
-    const image = `localhost/${name}:${name === 'etcd' ? `${ETCD_VERSION}-0` : 'v1.36.0'}`;
+    const image = `registry.k8s.io/${name}:${name === 'etcd' ? `${ETCD_VERSION}-0` : 'v1.36.0'}-kubelab`;
     assert.ok((await read(`manifests/${name}.yaml`)).includes(`image: ${image}\n`), image);
     archives.add(must(await new ImageStore(lab.folder.images).find(image)).file);
   }
@@ -223,8 +223,15 @@ test('kubelab-specific flags are set by the wrapper program, and do not appear i
     command: (words, node) => [node, '-e', script, ...words],
   });
   assert.doesNotMatch(manifest, /grpc|member-logs/);
-  const printed = await run([join(config, 'bin/kube-apiserver'), '--x=a b']);
-  assert.equal(printed, `${config}/kube-apiserver 6444 apiserver --x=a b\n`);
+  const printed = await run([
+    'env',
+    `TMPDIR=${lab.folder.images}`,
+    join(config, 'bin/kube-apiserver'),
+    '--x=a b',
+  ]);
+  const links = (await readdir(config, { withFileTypes: true })).filter((entry) => entry.isSymbolicLink());
+  assert.deepEqual(links, [], 'sshfs rejects absolute links in the folders that it shares');
+  assert.equal(printed, `${lab.folder.images}${config}/kube-apiserver 6444 apiserver --x=a b\n`);
 });
 
 test('no manifest has a probe, because it would restart a component that the user has paused', async (t) => {

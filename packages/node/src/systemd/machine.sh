@@ -91,7 +91,7 @@ restore() {
   # Restart the control plane if its files have changed. It reads them only at startup, and its caches are stale if etcd gets a different
   # data folder.
   ! grep -qP '^etc/kubernetes/(pki/|manifests/(etcd|kube-)|(scheduler|controller-manager)\.conf$)' <<<"$changed" ||
-    pkill -KILL -f '^/etc/kubelab-members/' || true
+    pkill -KILL -f '^[^ ]*/etc/kubelab-members/' || true
   systemctl daemon-reload
   systemctl reset-failed
   for unit in "${units[@]}"; do
