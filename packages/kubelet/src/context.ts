@@ -8,6 +8,7 @@ import {
   type KubeClient,
 } from '@kubelab/client';
 import type { Clock, Logger, Random } from '@kubelab/component-base';
+import { isStaticPod } from './core/static-pod.ts';
 import { containerFieldPath, type PodEvent } from './core/types.ts';
 import type { KubeletFlags } from './flags.ts';
 import type { ImageSource } from './images/image-sources.ts';
@@ -71,6 +72,13 @@ export function createContext(options: KubeletOptions): KubeletContext {
   };
   const event: PodEvent = (pod, type, reason, message, container) => {
     const fieldPath = containerFieldPath(pod, container);
+    // Also log the events of static pods, because the API is down if such a pod is its server or etcd. `kubelab up` reads these lines.
+    if (isStaticPod(pod))
+      log[type === 'Normal' ? 'info' : 'warn'](message, {
+        pod: pod.metadata.name,
+        podUID: pod.metadata.uid,
+        reason,
+      });
     events.event({ apiVersion: 'v1', kind: 'Pod', metadata: pod.metadata, fieldPath }, type, reason, message);
   };
   const usesCniPlugin = !flags['manage-network'] && runtime.networkProblem !== undefined;

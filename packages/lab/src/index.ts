@@ -6,3 +6,4 @@ export { LabFolder, labHome, labNames, type LabState } from './folder/folder.ts'
 export * from './open.ts';
 export { inTurns, isOperation, operate, type Operation, OPERATIONS } from './operate.ts';
 export type { MemberLog, RunningLab, RunningMember, ShownMember, StoreAccess, Usage } from './running-lab.ts';
+export { manifestFile, manifestName } from './core/control-plane-pods.ts';

@@ -1,34 +1,41 @@
-import type { MemberStatus, OpenLab } from '@kubelab/lab';
-import { lastError, type MemberPlan } from '@kubelab/lab/plan';
+import { manifestFile, manifestName, type MemberStatus, type OpenLab } from '@kubelab/lab';
+import { withoutManifests } from '@kubelab/lab/folder';
+import { findMember, lastError, type MemberPlan } from '@kubelab/lab/plan';
+import { tryRun } from '@kubelab/lab/processes';
 import { examineUnits } from '../cluster/node-units.ts';
 import { nameFlag } from '../core/text.ts';
+import { entriesSince, podFailure, repeatedExit } from './core/node-log.ts';
 
 /** A member that exits this many times during startup is not expected to recover. */
 const EXITS_MAX = 5;
 /** A crashing systemd unit that has been restarted this many times is not expected to recover. systemd restarts it every 10 seconds. */
 const UNIT_RESTARTS_MAX = 2;
-const UNITS_MS = 5000;
+/** The interval at which the units, processes and static pods inside a node are checked. */
+const NODES_MS = 4000;
+
+type States = ReadonlyMap<string, MemberStatus>;
 
 /** Finds lab processes that have been crash-looping since the status snapshot `before`. */
 export class FailingMembers {
   readonly #lab: OpenLab;
-  readonly #before: ReadonlyMap<string, MemberStatus>;
-  #unitsDueMs = performance.now() + UNITS_MS;
+  readonly #before: States;
+  readonly #sinceMs = Date.now();
+  #nodesDueMs = performance.now() + NODES_MS;
+  #culprit: MemberPlan | undefined;
   /** The members that startup is currently waiting for. */
   awaited: readonly MemberPlan[] = [];
 
-  constructor(lab: OpenLab, before: ReadonlyMap<string, MemberStatus>) {
+  constructor(lab: OpenLab, before: States) {
     this.#lab = lab;
     this.#before = before;
   }
 
   /** Returns the member whose log is most likely to explain the failure. */
   async suspect(): Promise<MemberPlan | undefined> {
-    return (await this.#worst())?.member ?? this.awaited[0];
+    return this.#culprit ?? this.#worst(await this.#lab.driver.status(this.#lab))?.member ?? this.awaited[0];
   }
 
-  async #worst(): Promise<{ readonly member: MemberPlan; readonly ends: number } | undefined> {
-    const states = await this.#lab.driver.status(this.#lab);
+  #worst(states: States): { readonly member: MemberPlan; readonly ends: number } | undefined {
     const counts = this.#lab.plan.members.map((member) => {
       const since = this.#before.get(member.name)?.restarts ?? 0;
       return { member, ends: (states.get(member.name)?.restarts ?? 0) - since };
@@ -38,26 +45,74 @@ export class FailingMembers {
 
   /** Describes the member that has crashed most often, with its last error. Throws if that member is not expected to recover. */
   async describe(): Promise<string | undefined> {
-    const worst = await this.#worst();
-    if (worst === undefined) return this.#describeUnits();
+    const states = await this.#lab.driver.status(this.#lab);
+    if (performance.now() >= this.#nodesDueMs) {
+      await this.#checkAwaitedNode();
+      await this.#checkStaticPods(states);
+      this.#nodesDueMs = performance.now() + NODES_MS;
+    }
+    const worst = this.#worst(states);
+    if (worst === undefined) return undefined;
     const reason = lastError(await this.#lab.driver.lastLines(this.#lab, worst.member));
     const text = `${worst.member.name} has exited ${worst.ends === 1 ? 'once' : `${worst.ends} times`}: ${reason}`;
     // Restarts after a lost leader election are not fatal, because on a busy machine a leader often renews its Lease too late.
     if (worst.ends < EXITS_MAX || reason.includes('leader election lost')) return text;
-    const name = nameFlag(this.#lab.plan);
-    throw new Error(`${text} (see "kubelab logs ${worst.member.name}${name}")`);
+    return this.#fail(worst.member, text);
   }
 
-  /** Checks the systemd units of a node, because a node with systemd keeps running even if its kubelet crashes. */
-  async #describeUnits(): Promise<undefined> {
+  #fail(member: MemberPlan, text: string, command = `logs ${member.name}${nameFlag(this.#lab.plan)}`): never {
+    this.#culprit = member;
+    throw new Error(`${text} (see "kubelab ${command}")`);
+  }
+
+  /** Checks the processes and systemd units of a node, because a node keeps running even if its kubelet or its runtime crashes. */
+  async #checkAwaitedNode(): Promise<void> {
+    const lab = this.#lab;
     const [member] = this.awaited;
-    if (member === undefined || performance.now() < this.#unitsDueMs) return undefined;
-    const node = member.host ?? member.name;
-    const problem = await examineUnits(this.#lab, node);
-    this.#unitsDueMs = performance.now() + UNITS_MS;
-    if (problem?.isDown !== true || (problem.isCrashing && problem.restarts < UNIT_RESTARTS_MAX))
-      return undefined;
-    const log = `kubelab ssh ${node}${nameFlag(this.#lab.plan)} -- journalctl -u ${problem.unit}`;
-    throw new Error(`${problem.answer} ${problem.evidence.at(-1)} (see "${log}")`);
+    const node = member && findMember(lab.plan, member.host ?? member.name);
+    if (node?.kind !== 'node') return;
+    const problem = await examineUnits(lab, node.name);
+    if (problem?.isDown === true && (!problem.isCrashing || problem.restarts >= UNIT_RESTARTS_MAX)) {
+      const command = `ssh ${node.name}${nameFlag(lab.plan)} -- journalctl -u ${problem.unit}`;
+      this.#fail(node, `${problem.answer} ${problem.evidence.at(-1)}`, command);
+    }
+    const lines = await lab.driver.lastLines(lab, node);
+    const exit = repeatedExit(entriesSince(lines, this.#sinceMs));
+    if (exit === undefined) return;
+    const before = lines.slice(0, lines.lastIndexOf(exit.line));
+    this.#fail(node, `${exit.process} on ${node.name} keeps exiting: ${lastError(before)}`);
+  }
+
+  /** Checks the control plane's static pods, whose failures only their kubelet sees. */
+  async #checkStaticPods(states: States): Promise<void> {
+    const lab = this.#lab;
+    const { plan, driver } = lab;
+    const down = plan.members.filter(
+      ({ name, host }) =>
+        host !== undefined && states.get(name)?.state === 'down' && !lab.state.down.includes(name),
+    );
+    const removed = down.length === 0 ? [] : await withoutManifests(lab);
+    for (const [host = '', members] of Map.groupBy(down, (member) => member.host)) {
+      const node = findMember(plan, host);
+      if (node === undefined || states.get(host)?.state !== 'running') continue;
+      const log = (await tryRun(await driver.logCommand(lab, node, false))) ?? '';
+      // On a node that was already running, a pod's last failure may be minutes old, because the kubelet backs off.
+      const entries = entriesSince(
+        log.split('\n'),
+        this.#before.get(host)?.state === 'running' ? 0 : this.#sinceMs,
+      );
+      for (const member of members.filter((each) => !removed.includes(each))) {
+        const failure = podFailure(
+          entries,
+          `${manifestName(plan, member)}-${host}`,
+          manifestFile(plan, member),
+        );
+        if (failure === undefined) continue;
+        if (!failure.isCrashing) this.#fail(node, `${member.name} cannot start on ${host}: ${failure.why}`);
+        const reason = lastError(await driver.lastLines(lab, member));
+        if (!reason.includes('leader election lost'))
+          this.#fail(member, `${member.name} keeps exiting: ${reason}`);
+      }
+    }
   }
 }

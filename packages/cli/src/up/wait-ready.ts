@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { lacksCniPlugin, type Lease, type Node } from '@kubelab/api';
+import { getCondition, lacksCniPlugin, type Lease, type Node } from '@kubelab/api';
 import { errorMessage } from '@kubelab/component-base';
 import type { DriverLab, OpenLab } from '@kubelab/lab';
 import { patchObject, readApiText } from '@kubelab/lab/api';
@@ -18,6 +18,7 @@ import {
 import { storeClient } from '../cluster/clients.ts';
 import { setStopping } from '../cluster/end-pods.ts';
 import { registersItself } from '../core/kubelet-args.ts';
+import { runsControllers } from './core/enabled-controllers.ts';
 import type { FailingMembers } from './failing.ts';
 
 /** The polling interval is a fraction of the time waited so far, within these bounds. */
@@ -26,6 +27,8 @@ const POLL = { share: 1 / 20, minMs: 20, maxMs: 250 };
 const FAILING_POLL = { share: 1 / 5, minMs: 1000, maxMs: 5000 };
 /** The readiness timeout. It is long enough for a first start, which includes compilation. */
 export const READY_MS = 180_000;
+/** A node writes the configuration of the built-in CNI plugin within this time after its kubelet has started, unless the user has removed it. */
+const CNI_MS = 20_000;
 const NODES_PATH = '/api/v1/nodes';
 const NODE_LEASES_PATH = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases';
 
@@ -45,6 +48,9 @@ export interface Waiter {
 }
 
 export class WaitTimeout extends Error {}
+
+/** Thrown by a check to stop the wait, because only the user can fix the problem. */
+class WaitFailure extends Error {}
 
 /**
  * Polls until `check` returns undefined. Until then, `check` returns a description of what is still missing, which becomes the error
@@ -79,6 +85,7 @@ export async function until(
  * server is ready. Node.js has two different messages for it, so one fixed message is used instead.
  */
 function reasonOf(error: unknown): string {
+  if (error instanceof WaitFailure) throw error;
   const isClosed = (error as NodeJS.ErrnoException).code === 'ECONNRESET';
   return isClosed ? 'the API server is not responding yet' : errorMessage(error);
 }
@@ -109,6 +116,7 @@ export async function rolesReady(waiter: Waiter): Promise<void> {
 
 /**
  * Waits until every node is Ready. A node that only lacks the user's CNI plugin counts as ready, and the names of such nodes are returned.
+ * A node that no controller will give a pod CIDR only has to register.
  *
  * A node in `started` must have reported its status since `sinceMs`, because until then the API shows its old status. With systemd, a node
  * can be running without a kubelet, so every node must also have renewed its Lease since `sinceMs`.
@@ -121,26 +129,33 @@ export async function nodesReady(
   const { lab } = waiter;
   const expected = expectedNodes(lab);
   const { hasSystemd, hasBuiltInCni } = describeLab(lab.plan);
+  const assignsCidrs = runsControllers(lab.plan, 'nodeipam');
   let withoutPlugin: string[] = [];
+  let pluginDueMs: number | undefined;
   await until('all nodes to be Ready', waiter, async () => {
     waiter.failing.awaited = membersOf(lab.plan, 'apiserver');
-    // With systemd and the built-in CNI plugin, keep waiting for nodes that report no plugin. Their container runtime starts before the
-    // plugin is configured.
-    const nodes = (await listNodes(lab)).filter(
-      ({ status }) => !(hasSystemd && hasBuiltInCni && lacksCniPlugin(status?.conditions)),
-    );
+    const all = await listNodes(lab);
+    // With the built-in CNI plugin, keep waiting for nodes that report no plugin. Their container runtime may start before it is configured.
+    const nodes = all.filter(({ status }) => !(hasBuiltInCni && lacksCniPlugin(status?.conditions)));
     withoutPlugin = nodes.flatMap(({ metadata, status }) =>
       lacksCniPlugin(status?.conditions) ? [metadata.name] : [],
     );
     const ready = new Set(
       nodes
-        .filter((node) => isReady(node, started.has(node.metadata.name) ? sinceMs : 0))
+        .filter((node) => isReady(node, started.has(node.metadata.name) ? sinceMs : 0, assignsCidrs))
         .map((node) => node.metadata.name),
     );
     const alive = hasSystemd ? await renewedSince(lab, sinceMs) : ready;
     const missing = expected.filter(({ name }) => !ready.has(name) || !alive.has(name));
     waiter.failing.awaited = missing;
     if (missing.length === 0) return undefined;
+    const first = all.find(({ metadata }) => metadata.name === missing[0]?.name);
+    const { message } = getCondition(first?.status?.conditions, 'Ready') ?? {};
+    const isWithoutPlugin =
+      lacksCniPlugin(first?.status?.conditions) && missing.every(({ name }) => alive.has(name));
+    pluginDueMs = isWithoutPlugin ? (pluginDueMs ?? performance.now() + CNI_MS) : undefined;
+    if (performance.now() > (pluginDueMs ?? Infinity))
+      throw new WaitFailure(`${first?.metadata.name} is not ready: ${message} (check its /etc/cni/net.d)`);
     // Poll less often in a large lab, because listing many nodes takes CPU time away from the nodes that are still starting.
     if (expected.length > NODES_MAX) await delay(expected.length);
     return `waiting for ${listNames(missing.map(({ name }) => name))}`;
@@ -202,6 +217,8 @@ function expectedNodes({ plan, state }: OpenLab): MemberPlan[] {
 /** Waits until DNS resolves the `kubernetes.default` Service on every node, or on the nodes in `only`. */
 export async function dnsReady(waiter: Waiter, only?: readonly string[]): Promise<void> {
   const { lab } = waiter;
+  // A node starts its DNS server once it has a pod CIDR.
+  if (!runsControllers(lab.plan, 'nodeipam')) return;
   const nodes = expectedNodes(lab).filter((node) => only?.includes(node.name) ?? true);
   const name = `kubernetes.default.svc.${lab.plan.clusterDomain}`;
   await until('DNS to respond', waiter, async () => {
@@ -217,10 +234,12 @@ export async function dnsReady(waiter: Waiter, only?: readonly string[]): Promis
 /** The tolerance for comparing heartbeat times. They are truncated to seconds, and the members' clock may differ from this machine's. */
 const CLOCK_SLACK_MS = 2000;
 
-function isReady(node: Node, sinceMs: number): boolean {
+function isReady(node: Node, sinceMs: number, assignsCidrs: boolean): boolean {
   const ready = node.status?.conditions?.find(({ type }) => type === 'Ready');
   return (
-    (ready?.status === 'True' || lacksCniPlugin(node.status?.conditions)) &&
+    (ready?.status === 'True' ||
+      lacksCniPlugin(node.status?.conditions) ||
+      (!assignsCidrs && node.spec?.podCIDR === undefined)) &&
     Date.parse(ready?.lastHeartbeatTime ?? '') >= Math.max(0, sinceMs - CLOCK_SLACK_MS)
   );
 }

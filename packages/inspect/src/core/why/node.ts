@@ -82,6 +82,15 @@ export function whyNotReady(node: Node, noun = 'it'): Explanation | undefined {
       evidence,
       reviveStep(name, noun),
     );
+  // A kubelet that creates the routes itself uses the built-in CNI plugin.
+  const isBuiltIn = getCondition(node.status?.conditions, 'NetworkUnavailable')?.reason === 'RouteCreated';
+  if (isBuiltIn && lacksCniPlugin(node.status?.conditions))
+    return because(
+      'node',
+      `Node ${name} is not ready because its container runtime has no valid CNI configuration.`,
+      evidence,
+      'Restore the file in /etc/cni/net.d on the node. A node with systemd keeps the original below /run/kubelab/defaults.',
+    );
   if (lacksCniPlugin(node.status?.conditions))
     return because(
       'node',

@@ -1,0 +1,40 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { entriesSince, podFailure, repeatedExit } from './node-log.ts';
+
+const line = (level: string, fields: object) =>
+  JSON.stringify({ level, ts: '2030-01-01T00:00:00Z', ...fields });
+const event = (reason: string, podUID = 'a') =>
+  line(reason === 'Started' ? 'info' : 'warn', { pod: 'etcd-node-1', podUID, reason, msg: `why ${reason}` });
+const failureOf = (...lines: string[]) => podFailure(entriesSince(lines, 0), 'etcd-node-1', 'etcd.yaml');
+const [started, backOff, failed] = [event('Started'), event('BackOff'), event('Failed')];
+const CRASH_LOOP = [started, started, backOff, started, backOff];
+
+test('a static pod fails after its third exit, unless it has started again or its manifest has changed', () => {
+  assert.equal(failureOf(...CRASH_LOOP.slice(0, 3)), undefined);
+  assert.deepEqual(failureOf('plain text', ...CRASH_LOOP), { isCrashing: true, why: 'why BackOff' });
+  assert.equal(failureOf(...CRASH_LOOP, started), undefined);
+  assert.equal(failureOf(...CRASH_LOOP, event('Failed', 'b')), undefined);
+});
+
+test('a static pod that cannot start is explained by its event or by the error in its manifest', () => {
+  assert.equal(failureOf(failed, failed), undefined);
+  assert.deepEqual(failureOf(failed, failed, failed), { isCrashing: false, why: 'why Failed' });
+  assert.deepEqual(failureOf(failed, failed, backOff, failed, backOff), {
+    isCrashing: false,
+    why: 'why Failed',
+  });
+  const invalid = line('error', {
+    msg: 'Could not process manifest file',
+    path: '/m/etcd.yaml',
+    err: 'line 3',
+  });
+  assert.match(failureOf(started, invalid)?.why ?? '', /manifest file: line 3/);
+});
+
+test('a process keeps exiting once its restarts are eight seconds apart, and older lines do not count', () => {
+  const exits = [4000, 8000].map((delayMs) => line('warn', { process: 'containerd', delayMs }));
+  assert.equal(repeatedExit(entriesSince(exits.slice(0, 1), 0)), undefined);
+  assert.equal(repeatedExit(entriesSince(exits, 0))?.process, 'containerd');
+  assert.equal(repeatedExit(entriesSince(exits, Date.UTC(2031))), undefined);
+});

@@ -1,0 +1,73 @@
+/** Finds in a node's log the processes and static pods that keep failing while the node itself keeps running. Pure. */
+import { attempt } from '@kubelab/component-base';
+import { readableLine } from '@kubelab/lab/plan';
+
+export interface LogEntry {
+  readonly line: string;
+  readonly ts?: string;
+  readonly msg?: string;
+  /** The fields of the kubelet's lines about a static pod or its manifest. */
+  readonly pod?: string;
+  readonly podUID?: string;
+  readonly reason?: string;
+  readonly path?: string;
+  /** The fields of the node's line about a process that has exited. */
+  readonly process?: string;
+  readonly delayMs?: number;
+}
+
+/** A node waits this long before it restarts a process that has exited four times in a row. */
+const CRASH_LOOP_DELAY_MS = 8000;
+/**
+ * How many events with each reason show that a pod will not recover. The second `BackOff` follows the third exit. `Failed` is also the
+ * reason of a failed pull, which is normal until the lab's image server has started.
+ */
+const EVENTS_MAX: Readonly<Record<string, number>> = {
+  BackOff: 2,
+  Failed: 3,
+  InspectFailed: 1,
+  ErrImageNeverPull: 1,
+};
+
+/** Returns the JSON lines that were written since `sinceMs`. */
+export function entriesSince(lines: readonly string[], sinceMs: number): LogEntry[] {
+  return lines
+    .filter((line) => line.startsWith('{'))
+    .map((line): LogEntry => ({ ...attempt(() => JSON.parse(line) as object), line }))
+    .filter(({ ts = '' }) => Date.parse(ts) >= sinceMs);
+}
+
+/** Returns the last line about a process of the node that keeps exiting, such as its kubelet or its container runtime. */
+export function repeatedExit(entries: readonly LogEntry[]): LogEntry | undefined {
+  return entries.findLast(
+    ({ delayMs = 0, process }) => process !== undefined && delayMs >= CRASH_LOOP_DELAY_MS,
+  );
+}
+
+/** Explains why a static pod does not run. Returns undefined if it may still start. `file` is the name of its manifest. */
+export function podFailure(
+  entries: readonly LogEntry[],
+  pod: string,
+  file: string,
+): { readonly isCrashing: boolean; readonly why: string } | undefined {
+  const isInvalid = ({ msg, path }: LogEntry) =>
+    msg === 'Could not process manifest file' && path?.endsWith(`/${file}`) === true;
+  const about = entries.filter(
+    (entry) => (entry.pod === pod && entry.podUID !== undefined) || isInvalid(entry),
+  );
+  const last = about.at(-1);
+  if (last === undefined) return undefined;
+  if (isInvalid(last)) return { isCrashing: false, why: readableLine(last.line) };
+  // An edited manifest is a new pod, with another uid.
+  const own = about.filter(({ podUID }) => podUID === last.podUID);
+  const warnings = own.filter(({ line }) => line.includes('"level":"warn"'));
+  const latest = warnings.at(-1);
+  const hasRecovered = own.findLastIndex(({ reason }) => reason === 'Started') > own.indexOf(latest ?? last);
+  const count = warnings.filter(({ reason }) => reason === latest?.reason).length;
+  if (latest === undefined || hasRecovered || count < (EVENTS_MAX[latest.reason ?? ''] ?? Infinity))
+    return undefined;
+  // A container that could not be started has no log, so the event has the only explanation.
+  const failed = warnings.slice(-2).findLast(({ reason }) => reason !== 'BackOff');
+  const hasRun = own.some(({ reason }) => reason === 'Started');
+  return { isCrashing: hasRun, why: (hasRun ? latest : (failed ?? latest)).msg ?? '' };
+}
