@@ -40,7 +40,7 @@ staticPodPath: /manifests
   });
   assert.equal(evictionThresholds(flags).length, 1);
   assert.deepEqual(parseTaints(flags['register-with-taints']), [{ key: 'db', effect: 'NoSchedule' }]);
-  assert.deepEqual(ignored, ['cgroupDriver']);
+  assert.deepEqual(ignored, []);
 });
 
 test('a config file without a kind is read as flags; a wrong kind or disabled webhook authentication is rejected', () => {

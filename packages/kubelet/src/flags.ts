@@ -7,6 +7,7 @@ import type { Flags, FlagSpec } from '@kubelab/component-base';
 import { DEFAULT_CLUSTER_DOMAIN, DEFAULT_POD_CIDRS } from '@kubelab/component-base/default-networks';
 import { featureGatesFlag } from '@kubelab/component-base/feature-gates';
 import { EVICTION_HARD_DEFAULT } from './core/eviction-thresholds.ts';
+import { labelsProblem, taintsProblem } from './core/node-marks.ts';
 
 export interface KubeletFlagSpec extends FlagSpec {
   /** The corresponding `KubeletConfiguration` field, for `--config` and `/configz`. */
@@ -30,6 +31,7 @@ export const kubeletFlags = {
   'register-with-taints': {
     type: 'list',
     default: [],
+    check: taintsProblem,
     description: 'taints with which the Node is created, as key=value:effect',
   },
   'cloud-provider': {
@@ -38,7 +40,12 @@ export const kubeletFlags = {
       name === '' || name === 'external' ? undefined : 'the only cloud provider is "external"',
     description: 'external: the Node stays tainted until a cloud controller manager initializes it',
   },
-  'node-labels': { type: 'list', default: [], description: 'labels of the Node, as name=value' },
+  'node-labels': {
+    type: 'list',
+    default: [],
+    check: labelsProblem,
+    description: 'labels of the Node, as name=value',
+  },
   'node-capacity': {
     type: 'list',
     default: [],
@@ -108,6 +115,17 @@ export const kubeletFlags = {
     field: 'port',
     description: 'the TLS port for logs, exec and metrics',
   },
+  'healthz-port': {
+    type: 'number',
+    field: 'healthzPort',
+    description: 'the plain HTTP port for /healthz, or 0 for none; by default 10248, except on a hollow node',
+  },
+  'healthz-bind-address': {
+    type: 'string',
+    default: '127.0.0.1',
+    field: 'healthzBindAddress',
+    description: 'the address of --healthz-port',
+  },
   'client-ca-file': {
     type: 'string',
     required: true,
@@ -138,6 +156,14 @@ export const kubeletFlags = {
     default: false,
     description:
       'exit if the container runtime does not respond at startup, as upstream does, instead of waiting for it',
+  },
+  'cgroup-driver': {
+    type: 'string',
+    default: 'cgroupfs',
+    field: 'cgroupDriver',
+    check: ([name]) =>
+      name === 'cgroupfs' || name === 'systemd' ? undefined : 'must be cgroupfs or systemd',
+    description: 'cgroupfs; with systemd, the kubelet logs a warning and still uses cgroupfs',
   },
   'cgroup-root': {
     type: 'string',

@@ -17,6 +17,7 @@ import { nodeFacts } from './node/node-facts.ts';
 import { PodCidrFile } from './node/pod-cidr.ts';
 import { readMachine } from './node/system-info.ts';
 import { createRuntime } from './runtime/create-runtime.ts';
+import { serveHealthPort } from './server/health-port.ts';
 import { servePort } from './server/serve-port.ts';
 
 type Member = ComponentOptions<typeof kubeletFlags>;
@@ -88,6 +89,8 @@ async function start(
       const endpoint = flags['container-runtime-endpoint'];
       throw new Error(`validate CRI v1 runtime API for endpoint "${endpoint}": ${errorMessage(error)}`);
     });
+  if (flags['cgroup-driver'] === 'systemd')
+    log.warn('ignoring the cgroup driver systemd, because this kubelet only has cgroupfs');
   const facts = nodeFacts(flags, machine, runtime);
 
   // 2. The client for the API server, which need not be available yet.
@@ -99,6 +102,7 @@ async function start(
   const options = { flags, facts, client, runtime, imageSources, podCidr, clock, log, random };
   const agent = await createKubelet(options);
   await servePort({ ...context, ...options }, agent);
+  await serveHealthPort(context, runtime.isHollow);
 
   // 4. The main loop. Pods keep running when the kubelet stops, unless the whole node shuts down.
   let isNodeShutdown = false;

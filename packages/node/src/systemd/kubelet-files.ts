@@ -101,6 +101,7 @@ function configuration(settings: FlagValues): string {
     // The kubelet listens on all addresses, because the node's address may change when it restarts.
     `address: ${String(settings.address).includes(':') ? '"::"' : '0.0.0.0'}`,
     `authentication:\n  x509:\n    clientCAFile: ${CA_FILE}`,
+    'cgroupDriver: cgroupfs',
     `cgroupRoot: ${settings['cgroup-root']}`,
     `clusterDNS:\n- ${settings['cluster-dns']}`,
     `clusterDomain: ${settings['cluster-domain']}`,
@@ -108,6 +109,8 @@ function configuration(settings: FlagValues): string {
     `evictionHard:\n  ${signal}: "${threshold}"`,
     `evictionPressureTransitionPeriod: ${settings['eviction-pressure-transition-period']}`,
     gates === '' ? [] : `featureGates:${gates}`,
+    'healthzBindAddress: 127.0.0.1',
+    'healthzPort: 10248',
     `imageGCHighThresholdPercent: ${settings['image-gc-high-threshold']}`,
     `nodeLeaseDurationSeconds: ${settings['node-lease-duration-seconds']}`,
     `nodeStatusUpdateFrequency: ${Number.parseInt(String(settings['node-status-update-frequency']), 10) / 1000}s`,
