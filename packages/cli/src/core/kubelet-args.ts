@@ -1,6 +1,6 @@
 import { type FlagSpecs, parseFlags, UsageError } from '@kubelab/component-base';
 import { kubeletFlags } from '@kubelab/kubelet/flags';
-import type { KubeletArgs } from '@kubelab/lab/plan';
+import type { KubeletArgs, NodeSettings } from '@kubelab/lab/plan';
 
 /** The kubelet flags that kubelab sets on every node. Overriding them would break the node. */
 const OWN: ReadonlySet<string> = new Set(
@@ -33,6 +33,16 @@ export function kubeletArgProblem(name: string, value: string): UsageError | und
   if (OWN.has(name))
     return new UsageError(`the kubelet flag --${name} is managed by kubelab and cannot be set`);
   return flagProblem(kubeletFlags, [`--${name}=${value}`]);
+}
+
+/** Throws a usage error for a taint or a label that the API server would reject once the node has started. */
+export function requireValidMarks(nodes: readonly NodeSettings[]): void {
+  for (const { taints = [], labels = {} } of nodes) {
+    const problem =
+      taints.map((taint) => kubeletFlags['register-with-taints'].check([taint])).find(Boolean) ??
+      kubeletFlags['node-labels'].check(Object.entries(labels).map((pair) => pair.join('=')));
+    if (problem !== undefined) throw new UsageError(problem, "correct the node's configuration");
+  }
 }
 
 /** Keeps the valid kubelet flags from a kind or k3d file, and reports the others. */
