@@ -16,7 +16,7 @@ export const FILES = Symbol('files');
 
 export type Suggestions = readonly (string | Source | typeof FILES)[];
 
-export const TIMINGS = ['lab', 'light', 'kubernetes'] as const satisfies readonly Timings[];
+export const TIMINGS = ['lab', 'light', 'repair', 'kubernetes'] as const satisfies readonly Timings[];
 
 export const labs: Source = () => labNames();
 

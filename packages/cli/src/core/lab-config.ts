@@ -40,7 +40,7 @@ export function readLabConfig(
     name: fields.text('name'),
     driver: fields.choice('driver', DRIVER_NAMES),
     light: fields.flag('light'),
-    timings: fields.choice('timings', ['lab', 'light', 'kubernetes']),
+    timings: fields.choice('timings', ['lab', 'light', 'repair', 'kubernetes']),
     runtime: fields.choice('runtime', ['docker', 'containerd', 'crio']),
     cni: fields.choice('cni', ['kubelab', 'none']),
     init: fields.choice('init', ['kubelab', 'systemd']),

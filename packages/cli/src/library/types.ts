@@ -16,7 +16,7 @@ export interface LabOptions {
    * The set of timings to use. `kubernetes` selects the timings of upstream Kubernetes. The default is `lab`. If the `light` option is set,
    * the default is the slower `light` set.
    */
-  readonly timings?: 'lab' | 'light' | 'kubernetes';
+  readonly timings?: 'lab' | 'light' | 'repair' | 'kubernetes';
   /** The path of a configuration file, as for `kubelab up --config`. */
   readonly config?: string;
   /** Further flags of `kubelab up`. */

@@ -24,7 +24,7 @@ import {
 import { TIMINGS } from '../completion/suggestions.ts';
 import { invalidValue, oneOf } from '../core/flag-values.ts';
 import { expandK3dVariables } from '../core/k3d-config.ts';
-import { readKubeletArgs } from '../core/kubelet-args.ts';
+import { readKubeletArgs, requireValidMarks } from '../core/kubelet-args.ts';
 import { NODE_CPU_MIN, NODE_MEMORY_MIN, PORT_MAX } from '../core/node-settings.ts';
 import { cniChoice } from './cni.ts';
 import { unchangeable, WrongDriverError } from './errors.ts';
@@ -139,7 +139,9 @@ export function requestOf(
   const ipFamily = oneOf('ip-family', flags['ip-family'], IP_FAMILIES) ?? config.ipFamily;
   if (current !== undefined && ipFamily !== undefined && ipFamily !== (current.ipFamily ?? 'ipv4'))
     throw unchangeable(`lab "${name}" has the IP family ${current.ipFamily ?? 'ipv4'}`);
+  requireValidMarks(config.nodes ?? []);
   const cni = cniChoice(flags.cni ?? config.cni, current);
+  const init = initChoice(flags.init ?? config.init, { driver, runtime }, current);
   return {
     name,
     ipFamily,
@@ -147,11 +149,11 @@ export function requestOf(
     cni,
     light,
     driver: current?.driver ?? driver ?? usual.driver,
-    ...initChoice(flags.init ?? config.init, { driver, runtime }, current),
+    ...init,
     timings:
-      oneOf('timings', flags.timings, TIMINGS, 'use lab, light or kubernetes') ??
+      oneOf('timings', flags.timings, TIMINGS, 'use lab, light, repair or kubernetes') ??
       config.timings ??
-      usual.timings,
+      (init.init === 'systemd' ? 'repair' : usual.timings),
     nodes:
       count('nodes', flags.nodes ?? config.nodes?.length, HOLLOW_NODES_MAX) ??
       (current === undefined ? usual.nodes : workerCount(current)),

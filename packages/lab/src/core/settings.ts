@@ -6,7 +6,7 @@ import type { Part, PartChoices } from './upstream.ts';
 export type { NodeMount };
 
 export type DriverName = 'docker' | 'netns' | 'hollow';
-export type Timings = 'lab' | 'light' | 'kubernetes';
+export type Timings = 'lab' | 'light' | 'repair' | 'kubernetes';
 /** The container runtimes of real nodes. */
 export type NodeRuntime = 'docker' | 'containerd' | 'crio';
 /** The CNI plugin of real nodes: the built-in one, or none until the user installs one. */

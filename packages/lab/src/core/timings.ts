@@ -32,7 +32,7 @@ export interface Clocks {
   readonly largeClusterSizeThreshold: number;
 }
 
-const CLOCKS: Readonly<Record<Exclude<Timings, 'light'>, Clocks>> = {
+const CLOCKS: Readonly<Record<Exclude<Timings, 'light' | 'repair'>, Clocks>> = {
   lab: {
     storeHeartbeatMs: 200,
     storeElectionMs: 1000,
@@ -76,7 +76,17 @@ const SLOWDOWN_MAX = 7;
 
 const LIGHT_SLOWDOWN = 5;
 
+/**
+ * The timings for repairing nodes. A node stays Ready while its kubelet restarts, but a learner need not wait long for it to become
+ * NotReady. Its pods then stay as long as upstream's.
+ */
+function repairClocks(): Clocks {
+  const { unreachableToleration, notReadyToleration } = CLOCKS.kubernetes;
+  return { ...withSlowerNodes(3), nodeStatusUpdate: 5, unreachableToleration, notReadyToleration };
+}
+
 export function clocksOf(timings: Timings): Clocks {
+  if (timings === 'repair') return repairClocks();
   return timings === 'light' ? withSlowerNodes(LIGHT_SLOWDOWN) : CLOCKS[timings];
 }
 
