@@ -3,6 +3,8 @@ import { autoscalerRules } from './autoscaler.ts';
 import { budgetRules } from './budget.ts';
 import { deletionRules } from './deletion.ts';
 import type { AnyObject, Subject } from './facts.ts';
+import { gatewayRules } from './gateway.ts';
+import { GROUP, ROUTE_KINDS } from './gateway-api.ts';
 import { ingressRules } from './ingress.ts';
 import { cronJobRules, jobRules } from './job.ts';
 import { namespaceRules } from './namespace.ts';
@@ -10,6 +12,7 @@ import { nodeRules } from './node.ts';
 import { otherRules } from './other.ts';
 import { podRules } from './pod.ts';
 import { rolloutRules } from './rollout.ts';
+import { routeRules } from './route.ts';
 import type { Rules } from './rules.ts';
 import { serviceRules } from './service.ts';
 import { claimRules, volumeRules } from './storage.ts';
@@ -34,6 +37,8 @@ const RULES = new Map<string, Rules>([
   ['autoscaling/HorizontalPodAutoscaler', autoscalerRules],
   ['batch/CronJob', cronJobRules],
   ['batch/Job', jobRules],
+  [`${GROUP}/Gateway`, gatewayRules],
+  ...ROUTE_KINDS.map((kind): [string, Rules] => [`${GROUP}/${kind}`, routeRules]),
   ['networking.k8s.io/Ingress', ingressRules],
   ['policy/PodDisruptionBudget', budgetRules],
 ]);

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
 import { labelSelectorMatcher } from '@kubelab/api/labels';
 import { diagnose, renderDiagnosis } from './explain.ts';
+import { GATEWAY_CLASSES, GATEWAYS, GRANTS, HTTP_ROUTES, LISTENER_SETS } from './gateway-api.ts';
 import { gather } from './gather.ts';
 import {
   BUDGETS,
@@ -18,6 +19,7 @@ import {
   NODES,
   PODS,
   type Read,
+  SECRETS,
   SERVICES,
   SLICES,
   STORAGE_CLASSES,
@@ -39,7 +41,9 @@ async function ask(objects: readonly [Stored, ...Stored[]], forbidden?: Kind): P
   const read: Read = async <T>(path: string) => {
     const { pathname, searchParams } = new URL(path, 'https://api');
     const [, namespace, resource, name] =
-      /^\/(?:api|apis\/[^/]+)\/v1(?:\/namespaces\/([^/]+)(?=\/))?\/(\w+)(?:\/(.+))?$/.exec(pathname) ?? [];
+      /^\/(?:api|apis\/[^/]+)\/v1(?:beta1)?(?:\/namespaces\/([^/]+)(?=\/))?\/(\w+)(?:\/(.+))?$/.exec(
+        pathname,
+      ) ?? [];
     if (resource === undefined) return { groups: [], resources: [] } as T;
     if (resource === forbidden?.resource) throw new Error('forbidden');
     const terms = searchParams.get('labelSelector')?.split(',') ?? [];
@@ -189,6 +193,109 @@ suite('NetworkPolicies', () => {
       /^healthy: .* Its egress is restricted by NetworkPolicy deny/,
     );
     assert.doesNotMatch(await ask([pod, node, policy({ ingress: [{}] })]), /restricted/);
+  });
+});
+
+suite('routes of the Gateway API', () => {
+  const accepted = (observedGeneration = 1) => ({
+    conditions: [{ type: 'Accepted', status: 'True', observedGeneration }],
+  });
+  const listeners = [
+    { name: 'http', protocol: 'HTTP', port: 80 },
+    {
+      name: 'https',
+      protocol: 'HTTPS',
+      port: 443,
+      hostname: 'a.test',
+      tls: { certificateRefs: [{ name: 'tls' }] },
+    },
+  ];
+  const gateway = (status = {}) =>
+    make(GATEWAYS, 'g', {
+      spec: { gatewayClassName: 'own', listeners },
+      status: { ...accepted(), addresses: [{ value: '192.0.2.1' }], ...status },
+    });
+  const backend = { name: 'web', port: 80 };
+  const route = (spec = {}, parentRef: object = { name: 'g', sectionName: 'http' }, metadata = {}) =>
+    make(
+      HTTP_ROUTES,
+      'r',
+      {
+        spec: { parentRefs: [parentRef], rules: [{ backendRefs: [backend] }], ...spec },
+        status: { parents: [{ parentRef, controllerName: 'kubelab.io/gateway', ...accepted() }] },
+      },
+      metadata,
+    );
+  const rest = [make(GATEWAY_CLASSES, 'own'), gateway(), service(), slice, pod, node];
+  const to = (...backendRefs: object[]) => route({ rules: [{ backendRefs }] });
+
+  test('a route is only affected by the listeners that it is attached to', async () => {
+    assert.equal(await outcomeOf([route(), ...rest]), 'healthy');
+    assert.equal(await outcomeOf([route({ hostnames: ['b.test'] }, { name: 'g' }), ...rest]), 'healthy');
+    assert.equal(await outcomeOf([route({ hostnames: ['*.test'] }, { name: 'g' }), ...rest]), 'secret');
+  });
+
+  test('WHY-1 a route is not healthy if its status is stale, a read fails, or a reference was not examined', async () => {
+    assert.equal(await outcomeOf([route({}, undefined, { generation: 2 }), ...rest]), 'controller');
+    for (const kind of [GATEWAYS, GATEWAY_CLASSES, SERVICES, NETWORK_POLICIES])
+      assert.equal(await outcomeOf([route(), ...rest], kind), 'unknown');
+    assert.equal(
+      await outcomeOf([route({}, { group: '', kind: 'Service', name: 'web' }), ...rest]),
+      'unknown',
+    );
+    assert.equal(await outcomeOf([to({ kind: 'Bucket', name: 'files' }), ...rest]), 'unknown');
+  });
+
+  test('a backend with the weight 0 needs no pods, but a rule needs another backend', async () => {
+    assert.equal(await outcomeOf([to(backend, { name: 'old', port: 80, weight: 0 }), ...rest]), 'healthy');
+    assert.equal(await outcomeOf([to({ ...backend, weight: 0 }), ...rest]), 'backend');
+    assert.equal(
+      await outcomeOf([route({ rules: [{ filters: [{ type: 'RequestRedirect' }] }] }), ...rest]),
+      'healthy',
+    );
+    assert.equal(await outcomeOf([route(), ...rest, policy()]), 'network-policy');
+  });
+
+  test('a ReferenceGrant counts only if it names the kind and namespace of the route, and the backend', async () => {
+    const foreign = route(
+      { rules: [{ backendRefs: [{ ...backend, namespace: 'n' }] }] },
+      { name: 'g', namespace: 'n', port: 80 },
+      { namespace: 'm' },
+    );
+    const outcome = (from: object, target: object) => {
+      const spec = {
+        from: [{ group: GRANTS.group, kind: 'HTTPRoute', namespace: 'm', ...from }],
+        to: [{ group: '', kind: 'Service', ...target }],
+      };
+      return outcomeOf([foreign, ...rest, make(GRANTS, 'grant', { spec })]);
+    };
+    assert.equal(await outcome({}, {}), 'healthy');
+    assert.equal(await outcome({}, { name: 'web' }), 'healthy');
+    assert.equal(await outcome({}, { name: 'db' }), 'reference-grant');
+    assert.equal(await outcome({ kind: 'GRPCRoute' }, {}), 'reference-grant');
+    assert.equal(await outcome({ namespace: 'o' }, {}), 'reference-grant');
+  });
+
+  test('a route of a ListenerSet depends on the address of its Gateway', async () => {
+    const set = make(LISTENER_SETS, 's', {
+      spec: { parentRef: { name: 'g' }, listeners },
+      status: accepted(),
+    });
+    const attached = route({}, { kind: 'ListenerSet', name: 's', sectionName: 'http' });
+    const conditions = [
+      ...accepted().conditions,
+      { type: 'Programmed', status: 'False', reason: 'AddressNotAssigned' },
+    ];
+    assert.equal(await outcomeOf([attached, set, ...rest]), 'healthy');
+    assert.match(
+      await ask([attached, set, gateway({ conditions }), ...rest]),
+      /^address: .* Gateway g has no address/,
+    );
+  });
+
+  test('a certificate that a recording has left out is not reported as invalid', async () => {
+    const secret = make(SECRETS, 'tls', { data: { 'tls.crt': '(left out)', 'tls.key': '(left out)' } });
+    assert.equal(await outcomeOf([route({}, { name: 'g' }), secret, ...rest]), 'healthy');
   });
 });
 

@@ -109,6 +109,7 @@ class Question {
     };
     return {
       subject,
+      nowMs: this.#nowMs,
       events: [],
       isAsked: chain.length === 0,
       get cluster() {

@@ -1,7 +1,6 @@
 /** Explains why an Ingress does not route requests. */
-import type { Ingress, IngressClass, Service } from '@kubelab/api';
+import type { Ingress, IngressClass } from '@kubelab/api';
 import {
-  type AnyObject,
   because,
   currentWarnings,
   eventText,
@@ -9,7 +8,6 @@ import {
   type Finding,
   healthy,
   isProblem,
-  kubectl,
   nameOf,
   patch,
   some,
@@ -18,17 +16,17 @@ import {
   unknown,
   waitThen,
 } from './facts.ts';
-import { INGRESS_CLASSES, NAMESPACES, SECRETS, SERVICES } from './kinds.ts';
-import { type Client, checkPolicies } from './network-policy.ts';
+import { INGRESS_CLASSES } from './kinds.ts';
+import { checkBackendPolicies } from './network-policy.ts';
 import type { Known, Lookup, Rules } from './rules.ts';
 import { type Backends, gatherBackends } from './service.ts';
+import { checkTlsSecrets } from './tls-secret.ts';
 
 const OWN_CONTROLLER = 'kubelab.io/ingress';
 
 interface Related extends Backends {
   classes: readonly IngressClass[] | undefined;
-  /** A TLS Secret that is missing or incomplete. */
-  badSecret: { readonly name: string; readonly exists: boolean } | undefined;
+  badSecret: Explanation | undefined;
   policy: Finding | undefined;
 }
 
@@ -46,78 +44,37 @@ function isClassOf({ metadata, spec }: Ingress, one: IngressClass): boolean {
     : nameOf(one) === name;
 }
 
-/**
- * Checks whether NetworkPolicies block the Ingress's backends. kubelab's ingress controller is treated as a pod in kube-system. For other
- * controllers, the client is unknown.
- */
-async function checkBackendPolicies(ingress: Ingress, classes: readonly IngressClass[], look: Lookup) {
-  const isOwn = classes.some((one) => isClassOf(ingress, one) && one.spec?.controller === OWN_CONTROLLER);
-  const client: Client | undefined = isOwn
-    ? {
-        description: 'the ingress controller (k8s-app=kubelab-ingress in kube-system)',
-        namespace: 'kube-system',
-        namespaceLabels: (await look.cluster.get<AnyObject>(NAMESPACES, 'kube-system'))?.metadata.labels,
-        labels: { 'k8s-app': 'kubelab-ingress' },
-      }
-    : undefined;
-  const findings = [];
-  for (const { name, port } of backendsOf(ingress).flatMap(({ service }) => service ?? [])) {
-    const service = await look.get<Service>(SERVICES, name);
-    const ports = service?.spec?.ports?.filter((each) =>
-      port?.name ? each.name === port.name : each.port === port?.number,
-    );
-    findings.push(service && (await checkPolicies(service, ports ?? [], look, client)));
-  }
-  return findings.find(isProblem) ?? findings.find(Boolean);
+async function checkSecrets({ metadata, spec }: Ingress, look: Lookup): Promise<Explanation | undefined> {
+  const problems = (spec.tls ?? []).map(({ secretName: name, hosts = [] }) =>
+    checkTlsSecrets(
+      `Ingress ${metadata.name}`,
+      name ? [{ namespace: metadata.namespace, name }] : [],
+      hosts,
+      look,
+    ),
+  );
+  return (await Promise.all(problems)).find(Boolean);
 }
 
 export const ingressRules: Rules<Ingress, Related> = {
   async gather(ingress, look) {
     const { namespace } = ingress.metadata;
-    const services = backendsOf(ingress).flatMap(({ service }) => service ?? []);
-    const secrets = (ingress.spec.tls ?? [])
-      .flatMap(({ secretName }) => secretName || [])
-      .map(async (name) => {
-        const secret = await look.get<{ data?: object }>(SECRETS, name);
-        return ['tls.crt', 'tls.key'].every((key) => key in (secret?.data ?? {}))
-          ? undefined
-          : { name, exists: secret !== undefined };
-      });
+    const services = backendsOf(ingress)
+      .flatMap(({ service }) => service ?? [])
+      .map(({ name, port }) => ({ namespace, name, port: port?.name || port?.number }));
     const classes = await look.optional(look.cluster.list<IngressClass>(INGRESS_CLASSES));
+    const isOwn = classes?.some((one) => isClassOf(ingress, one) && one.spec?.controller === OWN_CONTROLLER);
     return {
-      badSecret: (await look.optional(Promise.all(secrets)))?.find(Boolean),
+      badSecret: await look.optional(checkSecrets(ingress, look)),
       classes,
-      policy: await look.optional(checkBackendPolicies(ingress, classes ?? [], look)),
-      ...(await gatherBackends(
-        services.map(({ name, port }) => ({ namespace, name, port: port?.name || port?.number })),
-        look,
-      )),
+      policy: await look.optional(checkBackendPolicies(services, isOwn === true, look)),
+      ...(await gatherBackends(services, look)),
     };
   },
   explain(facts, service) {
     const { object: ingress, brokenBackend = service, badSecret, policy } = facts;
     if (brokenBackend !== undefined) return through(`${title(facts)} cannot reach a backend.`, brokenBackend);
-    if (badSecret !== undefined) {
-      const create = kubectl(
-        facts,
-        'create',
-        'secret',
-        'tls',
-        badSecret.name,
-        '--cert=CERT_FILE',
-        '--key=KEY_FILE',
-      );
-      const state = badSecret.exists ? 'lacks tls.crt or tls.key' : 'does not exist';
-      const answer = `${title(facts)} needs the TLS Secret ${badSecret.name}, which ${state}.`;
-      return because(
-        'secret',
-        answer,
-        [],
-        badSecret.exists
-          ? `Add the missing key with ${kubectl(facts, 'edit', 'secret', badSecret.name)}.`
-          : `Create it with ${create}.`,
-      );
-    }
+    if (badSecret !== undefined) return badSecret;
     const hasAddress = (ingress.status?.loadBalancer?.ingress ?? []).length > 0;
     const noClass = whyNoClass(facts, hasAddress);
     if (noClass !== undefined) return noClass;
@@ -147,7 +104,7 @@ export const ingressRules: Rules<Ingress, Related> = {
       );
     if (isProblem(policy)) return through(`${title(facts)} cannot reach a backend.`, policy);
     const examined =
-      'its class, address, events, backend Services and their NetworkPolicies, and that its TLS Secrets exist; no request was sent';
+      'its class, address, events, backend Services and their NetworkPolicies, and its certificates; no request was sent';
     if (policy !== undefined)
       return unknown(
         `${title(facts)} has a backend whose NetworkPolicies admit only some clients. Check that its controller is among them.`,

@@ -2,17 +2,26 @@
 import type { NetworkPolicy, Pod, Service } from '@kubelab/api';
 import { labelSelectorMatcher } from '@kubelab/api/labels';
 import { isPodActive, isPodReady } from '@kubelab/api/pods';
-import { because, type Finding, kubectlIn, nameOf, some, unknown } from './facts.ts';
-import { NETWORK_POLICIES, PODS } from './kinds.ts';
+import {
+  type AnyObject,
+  because,
+  type Finding,
+  isProblem,
+  kubectlIn,
+  nameOf,
+  some,
+  unknown,
+} from './facts.ts';
+import { NAMESPACES, NETWORK_POLICIES, PODS, SERVICES } from './kinds.ts';
 import { containerPorts, selecting } from './pods.ts';
-import type { Lookup } from './rules.ts';
+import type { Backend, Lookup } from './rules.ts';
 
 type ServicePort = NonNullable<NonNullable<Service['spec']>['ports']>[number];
 type Rule = NonNullable<NetworkPolicy['spec']['ingress']>[number];
 type Labels = Readonly<Record<string, string>>;
 
 /** The source of a connection, as seen by NetworkPolicies. */
-export interface Client {
+interface Client {
   readonly description: string;
   readonly namespace: string;
   readonly namespaceLabels: Labels | undefined;
@@ -121,4 +130,26 @@ export async function checkPolicies(
     `Service ${metadata.name} has ready endpoints, but NetworkPolicy ${limiting} admits only some clients. Check that yours is among them.`,
     'its endpoints, and the ports that the policies allow; no request was sent',
   );
+}
+
+/**
+ * Checks whether NetworkPolicies block the backends of an Ingress or a route. kubelab's own controller (`isOwn`) is treated as a pod in
+ * kube-system. For other controllers, the client is unknown.
+ */
+export async function checkBackendPolicies(backends: readonly Backend[], isOwn: boolean, look: Lookup) {
+  const client: Client | undefined = isOwn
+    ? {
+        description: 'the ingress controller (k8s-app=kubelab-ingress in kube-system)',
+        namespace: 'kube-system',
+        namespaceLabels: (await look.cluster.get<AnyObject>(NAMESPACES, 'kube-system'))?.metadata.labels,
+        labels: { 'k8s-app': 'kubelab-ingress' },
+      }
+    : undefined;
+  const findings = [];
+  for (const { namespace, name = '', port } of backends) {
+    const service = await look.in(namespace).get<Service>(SERVICES, name);
+    const ports = service?.spec?.ports?.filter((each) => each.port === port || each.name === port);
+    findings.push(service && (await checkPolicies(service, ports ?? [], look.in(namespace), client)));
+  }
+  return findings.find(isProblem) ?? findings.find(Boolean);
 }

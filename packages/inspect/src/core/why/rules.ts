@@ -8,6 +8,7 @@ import type { Kind } from './kinds.ts';
  */
 export interface Lookup {
   readonly subject: Subject;
+  readonly nowMs: number;
   /** True for the object that the user asked about. False for an object that is examined because another one waits for it. */
   readonly isAsked: boolean;
   /** The subject's events, the newest first. */
@@ -44,6 +45,13 @@ export interface Rules<T = AnyObject, R = unknown> {
    * the `awaited` parameter explains that problem.
    */
   explain(facts: Known<T, R>, awaited?: Explanation): Finding;
+}
+
+/** A Service that an Ingress, a route, an APIService or a webhook sends requests to. */
+export interface Backend {
+  readonly namespace?: string | undefined;
+  readonly name?: string | undefined;
+  readonly port?: number | string | undefined;
 }
 
 export function subjectOf({ group, version, resource, kind }: Kind, { metadata }: AnyObject): Subject {

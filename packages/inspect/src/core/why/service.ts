@@ -23,7 +23,7 @@ import {
 import { PODS, SERVICES, SLICES } from './kinds.ts';
 import { checkPolicies } from './network-policy.ts';
 import { containerPorts, inTrouble, noPodsStep, selecting } from './pods.ts';
-import type { Known, Lookup, Rules } from './rules.ts';
+import type { Backend, Known, Lookup, Rules } from './rules.ts';
 import { whyWorkloadLacksPods, workloadWith } from './workloads.ts';
 
 interface Related {
@@ -186,13 +186,6 @@ function whyNoEndpoints(facts: Known<Service, Related>, pod?: Explanation): Expl
       'Select pods that keep running, such as those of a Deployment.',
     );
   return because('controller', `${without} yet.`, [selected], CHECK_CONTROLLER);
-}
-
-/** A Service that an Ingress, an APIService or a webhook sends requests to. */
-export interface Backend {
-  readonly namespace?: string | undefined;
-  readonly name?: string | undefined;
-  readonly port?: number | string | undefined;
 }
 
 export interface Backends {

@@ -1,0 +1,208 @@
+/** Explains why a route is not attached to a Gateway, or why the listeners that it is attached to do not work. */
+import type { Condition } from '../objects.ts';
+import {
+  because,
+  conditionText,
+  type Explanation,
+  type Finding,
+  kubectlIn,
+  nameOf,
+  patchIn,
+  some,
+  through,
+  unknown,
+} from './facts.ts';
+import { CHECK_GATEWAY_CONTROLLER, correct, listenerStatus, whyNotListening } from './gateway.ts';
+import {
+  failing,
+  type Gateway,
+  GATEWAYS,
+  GROUP,
+  isCurrent,
+  type Listener,
+  LISTENER_SETS,
+  parentOf,
+  type Reference,
+  type Route,
+  selects,
+  sharedHosts,
+} from './gateway-api.ts';
+import { isKind, type Kind } from './kinds.ts';
+import type { Lookup } from './rules.ts';
+
+/** One entry of a route's `parentRefs`, and the object that it refers to. */
+interface Attachment {
+  readonly route: Route;
+  readonly routeKind: Kind;
+  readonly reference: Reference;
+  readonly parent: Gateway;
+  readonly parentKind: Kind;
+}
+
+/** Returns undefined if the parent accepts the route and serves it. */
+export async function checkParent(
+  route: Route,
+  reference: Reference,
+  look: Lookup,
+): Promise<Finding | undefined> {
+  const routeKind = look.subject;
+  const name = `${routeKind.kind} ${nameOf(route)}`;
+  const place = parentOf(route, reference);
+  const parentKind = [GATEWAYS, LISTENER_SETS].find((kind) => isKind(place, kind));
+  if (parentKind === undefined)
+    return unknown(`${name} has a ${place.kind} as its parent, which was not examined.`, 'its backends');
+  const parent = await look.in(place.namespace).get<Gateway>(parentKind, place.name);
+  if (parent === undefined) return whyNoParent(route, reference, parentKind, look);
+  const attachment = { route, routeKind, reference, parent, parentKind };
+  const identity = (one: Reference) => JSON.stringify([parentOf(route, one), one.sectionName, one.port]);
+  const status = route.status?.parents?.find(({ parentRef }) => identity(parentRef) === identity(reference));
+  const rejected = isCurrent(route, status) ? failing(status, 'Accepted') : undefined;
+  const notAccepted = rejected && whyNotAccepted(attachment, rejected);
+  if (notAccepted !== undefined) return notAccepted;
+  const used = fittingListeners(attachment).filter((one) => sharedHosts(route, one).length > 0);
+  const down = (await whyNoGateway(parent, look)) ?? (await whyNotListening(parentKind, parent, used, look));
+  if (down !== undefined) return through(`${name} depends on ${place.kind} ${place.name}.`, down);
+  if (!isCurrent(route, status))
+    return because(
+      'controller',
+      `No controller has processed ${name} since its last change.`,
+      [],
+      CHECK_GATEWAY_CONTROLLER,
+    );
+  return undefined;
+}
+
+/** Examines the Gateway to which a ListenerSet belongs. */
+async function whyNoGateway(set: Gateway, look: Lookup): Promise<Explanation | undefined> {
+  if (set.spec.parentRef === undefined) return undefined;
+  const { namespace, name } = parentOf(set, set.spec.parentRef);
+  const gateway = await look.in(namespace).get<Gateway>(GATEWAYS, name);
+  if (gateway !== undefined) return whyNotListening(GATEWAYS, gateway, [], look);
+  const next = "Create the Gateway, or correct the ListenerSet's `parentRef`.";
+  return because('parent', `Its Gateway ${namespace}/${name} does not exist.`, [], next);
+}
+
+async function whyNoParent(
+  route: Route,
+  reference: Reference,
+  kind: Kind,
+  look: Lookup,
+): Promise<Explanation> {
+  const { namespace, name } = parentOf(route, reference);
+  const all = await look.cluster.list(kind);
+  const elsewhere = all.find((one) => nameOf(one) === name)?.metadata.namespace;
+  return because(
+    'parent',
+    `${look.subject.kind} ${nameOf(route)} refers to ${kind.kind} ${namespace}/${name}, which does not exist.`,
+    [`${kind.resource}: ${some(all.map((one) => `${one.metadata.namespace}/${nameOf(one)}`)) || 'none'}`],
+    elsewhere === undefined
+      ? `Create the ${kind.kind}, or correct \`parentRefs\`.`
+      : `If you mean the one in namespace ${elsewhere}, say so with ${changeParent(look.subject, route, reference, { ...reference, namespace: elsewhere })}.`,
+  );
+}
+
+function whyNotAccepted(attachment: Attachment, rejected: Condition): Explanation {
+  const { route, routeKind, reference, parent, parentKind } = attachment;
+  const [name, parentName] = [`${routeKind.kind} ${nameOf(route)}`, `${parentKind.kind} ${nameOf(parent)}`];
+  const listeners = parent.spec.listeners.map(
+    (one) => `${one.name} (${[one.protocol, one.port, one.hostname ?? []].flat().join(' ')})`,
+  );
+  const evidence = [conditionText(rejected), `listeners: ${some(listeners)}`];
+  const fitting = fittingListeners(attachment);
+  if (rejected.reason === 'NoMatchingParent') {
+    const { sectionName, port, ...whole } = reference;
+    const wanted = [sectionName && `named ${sectionName}`, port && `on port ${port}`]
+      .filter(Boolean)
+      .join(' ');
+    const next = `Correct \`parentRefs\`, or attach the route to all listeners with ${changeParent(routeKind, route, reference, whole)}.`;
+    return because(
+      'listener',
+      `${name} asks for a listener ${wanted}, but ${parentName} has none.`,
+      evidence,
+      next,
+    );
+  }
+  if (rejected.reason === 'NotAllowedByListeners') {
+    if (fitting[0] !== undefined) return whyNamespaceRejected(attachment, fitting[0], evidence);
+    const answer = `No listener of ${parentName} accepts ${name}, because none allows routes of that kind.`;
+    const next =
+      "Use the kind of route that fits the listener's `protocol` and `allowedRoutes.kinds`, or add a listener for this kind.";
+    return because('listener', answer, evidence, next);
+  }
+  const hosts = [...new Set(fitting.flatMap(({ hostname }) => hostname ?? []))];
+  if (rejected.reason === 'NoMatchingListenerHostname')
+    return because(
+      'hostname',
+      `${name} is for ${some(route.spec.hostnames ?? [])}, but ${parentName} accepts it only for ${some(hosts)}.`,
+      evidence,
+      `Change the listener's \`hostname\`, or the route's \`hostnames\`, for example with ${patchIn(route.metadata.namespace, targetOf(routeKind, route), { spec: { hostnames: hosts.slice(0, 1) } })}.`,
+    );
+  return because(
+    'condition',
+    `${parentName} has not accepted ${name}.`,
+    [conditionText(rejected)],
+    correct(routeKind, route),
+  );
+}
+
+function whyNamespaceRejected(
+  { route, routeKind, parent, parentKind }: Attachment,
+  listener: Listener,
+  evidence: readonly (string | undefined)[],
+): Explanation {
+  const { namespace = '' } = route.metadata;
+  const { from = 'Same', selector } = listener.allowedRoutes?.namespaces ?? {};
+  const rejects = `No listener of ${parentKind.kind} ${nameOf(parent)} accepts ${routeKind.kind} ${nameOf(route)} from namespace ${namespace}.`;
+  if (from === 'Selector') {
+    const labels = Object.entries(selector?.matchLabels ?? {}).map(([key, value]) => `${key}=${value}`);
+    const example =
+      labels.length === 0
+        ? ''
+        : `, for example with ${kubectlIn(undefined, 'label', 'namespace', namespace, ...labels)}`;
+    return because(
+      'listener',
+      `${rejects} Listener ${listener.name} selects namespaces by their labels.`,
+      [...evidence, `selector: ${JSON.stringify(selector ?? null)}`],
+      `Give the namespace labels that match${example}.`,
+    );
+  }
+  const values = [parent.metadata.namespace, namespace];
+  const matchExpressions = [{ key: 'kubernetes.io/metadata.name', operator: 'In', values }];
+  const allowed = {
+    ...listener.allowedRoutes,
+    namespaces: { from: 'Selector', selector: { matchExpressions } },
+  };
+  const path = `/spec/listeners/${parent.spec.listeners.indexOf(listener)}/allowedRoutes`;
+  return because(
+    'listener',
+    `${rejects} Listener ${listener.name} allows only routes in ${parent.metadata.namespace}.`,
+    evidence,
+    `Move the route, or allow its namespace too with ${setField(parentKind, parent, 'add', path, allowed)}.`,
+  );
+}
+
+/** Returns the listeners that the `parentRef` selects, and that allow this kind of route. */
+function fittingListeners({ parent, reference, routeKind }: Attachment): Listener[] {
+  const takesKind = (listener: Listener) =>
+    listenerStatus(parent, listener)?.supportedKinds?.some(({ kind }) => kind === routeKind.kind) ?? true;
+  return parent.spec.listeners.filter((listener) => selects(reference, listener) && takesKind(listener));
+}
+
+function changeParent(kind: Kind, route: Route, old: Reference, reference: Reference): string {
+  return setField(
+    kind,
+    route,
+    'replace',
+    `/spec/parentRefs/${route.spec.parentRefs?.indexOf(old)}`,
+    reference,
+  );
+}
+
+function setField(kind: Kind, object: Route | Gateway, op: string, path: string, value: object): string {
+  const change = JSON.stringify([{ op, path, value }]);
+  return kubectlIn(object.metadata.namespace, 'patch', targetOf(kind, object), '--type=json', '-p', change);
+}
+
+function targetOf({ resource }: Kind, object: Route | Gateway): string {
+  return `${resource}.${GROUP}/${nameOf(object)}`;
+}
