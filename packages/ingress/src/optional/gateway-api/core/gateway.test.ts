@@ -298,16 +298,16 @@ suite('addresses and shared ports', () => {
   };
 
   test('every listener port gets a target port of its own, even one that the nodes cannot share', () => {
-    const ports = [80, 443, 53, 10_250, ...Array.from({ length: 60 }, (_, i) => 61_000 + i)];
+    const ports = [80, 443, 53, 10_250, 61_080, ...Array.from({ length: 59 }, (_, i) => 61_000 + i)];
     const listeners = ports.map((port) => ({ name: `p${port}`, port, protocol: 'TCP' }));
     const gateways = Array.from({ length: 50 }, (_, i) => gateway(`gw-${i}`, listeners));
     const plan = compileGateways(sources({ gateways }));
     const targets = plan.services.flatMap((service) => service.ports.map(({ targetPort }) => targetPort));
-    assert.equal(new Set([...targets, ...ports, 61_080, 61_443]).size, 50 * 64 + 64 + 2);
+    assert.equal(new Set([...targets, ...ports, 61_443]).size, 50 * 64 + 64 + 1);
     assert.ok(targets.every((port) => listenersOn(plan, port).length === 1));
     assert.deepEqual(
-      ports.slice(0, 5).map((port) => listenersOn(plan, port).length),
-      [0, 0, 0, 0, 50],
+      ports.slice(0, 6).map((port) => listenersOn(plan, port).length),
+      [0, 0, 0, 0, 0, 50],
     );
     assert.deepEqual(compileGateways(sources({ gateways: gateways.toReversed() })).services, plan.services);
   });

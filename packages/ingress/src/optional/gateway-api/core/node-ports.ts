@@ -2,7 +2,7 @@
  * Decides what the nodes serve on which port. Each port of a Gateway is served twice: on a target port of the Gateway's Service, which
  * belongs to that Gateway alone, and on the listener's own port number, which all Gateways share. Pure.
  */
-import type { AddressRequest } from '../../../core/address-service.ts';
+import { type AddressRequest, INGRESS_ADDRESS } from '../../../core/address-service.ts';
 import { matchesPath } from '../../../core/match.ts';
 import type { ServedListener } from './compile.ts';
 import { compareHosts } from './hostnames.ts';
@@ -28,7 +28,11 @@ export interface Conflict {
 }
 
 /** These ports belong to processes on the node: DNS, the kubelet, kube-proxy and this controller. */
-const TAKEN: ReadonlySet<number> = new Set([53, 9153, 10_248, 10_249, 10_250, 10_254, 10_256]);
+const TAKEN: ReadonlySet<number> = new Set(
+  [53, 9153, 10_248, 10_249, 10_250, 10_254, 10_256].concat(
+    INGRESS_ADDRESS.ports.map(({ targetPort }) => targetPort),
+  ),
+);
 /** These ports are shared with Ingresses. */
 const RESERVED: Readonly<Record<number, PortKind>> = { 80: 'http', 443: 'tls' };
 
