@@ -142,13 +142,14 @@ export function registryHosts(settings: EngineSettings): Map<string, string> {
   const { registryMirrors = [], insecureRegistries = [], hostMirrors = {}, unverified = [] } = settings;
   const entry = (url: string, skipsVerify: boolean) =>
     `[host.${quoted(url)}]\n  capabilities = ["pull", "resolve"]\n  skip_verify = ${skipsVerify}\n`;
-  const mirrors = (urls: readonly string[]) =>
-    urls
-      .map((url) => entry(url, [...insecureRegistries, ...unverified].includes(URL.parse(url)?.host ?? '')))
-      .join('');
+  const mirror = (url: string) =>
+    entry(url, [...insecureRegistries, ...unverified].includes(URL.parse(url)?.host ?? ''));
+  // The path of a containerd endpoint is the root of the registry API. To the path of a Docker mirror, `/v2` is appended.
+  const endpoint = (url: string) =>
+    mirror(url) + ((URL.parse(url)?.pathname ?? '/') === '/' ? '' : '  override_path = true\n');
   const files = new Map<string, string>();
   if (registryMirrors.length > 0)
-    files.set('docker.io', `server = "${DOCKER_HUB}"\n${mirrors(registryMirrors)}`);
+    files.set('docker.io', `server = "${DOCKER_HUB}"\n${registryMirrors.map(mirror).join('')}`);
   // An insecure registry may use plain HTTP, or a certificate from an unknown CA, so both are allowed.
   for (const host of insecureRegistries.filter((name) => !name.includes('/'))) {
     const ways = [`https://${host}`, `http://${host}`].map(
@@ -156,7 +157,7 @@ export function registryHosts(settings: EngineSettings): Map<string, string> {
     );
     files.set(host, `server = ${quoted(`https://${host}`)}\n${ways.join('')}`);
   }
-  for (const [host, urls] of Object.entries(hostMirrors)) files.set(host, mirrors(urls));
+  for (const [host, urls] of Object.entries(hostMirrors)) files.set(host, urls.map(endpoint).join(''));
   for (const host of unverified.filter((name) => !insecureRegistries.includes(name))) {
     const url = ['docker.io', 'registry-1.docker.io'].includes(host) ? DOCKER_HUB : `https://${host}`;
     const name = url === DOCKER_HUB ? 'docker.io' : host;
@@ -195,6 +196,14 @@ export function containerdConfig(
   }: { readonly snapshotter?: Snapshotter | undefined; readonly runc?: string | undefined } = {},
 ): string {
   const cri = 'plugins."io.containerd.grpc.v1.cri"';
+  // The nodes of kind also have `test-handler`, a second name for runc with which a RuntimeClass can be tried out.
+  const handlers = ['runc', 'test-handler'].map(
+    (name) => `    [${cri}.containerd.runtimes.${name}]
+      runtime_type = "io.containerd.runc.v2"
+      [${cri}.containerd.runtimes.${name}.options]
+        SystemdCgroup = false
+${runc === undefined ? '' : `        BinaryName = ${quoted(runc)}\n`}`,
+  );
   return `version = 2
 root = ${quoted(join(folder, 'root'))}
 state = "/run/containerd"
@@ -216,8 +225,9 @@ disabled_plugins = ["io.containerd.snapshotter.v1.devmapper"]
     conf_dir = ${quoted(cni.config)}
   [${cri}.containerd]
     snapshotter = ${quoted(snapshotter)}
+    # Makes containerd 2.1 and later pull without the transfer service, which cannot unpack for the native snapshotter, and which
+    # reads only one folder in config_path.
+    disable_snapshot_annotations = false
     default_runtime_name = "runc"
-    [${cri}.containerd.runtimes.runc]
-      runtime_type = "io.containerd.runc.v2"
-${runc === undefined ? '' : `      options = { BinaryName = ${quoted(runc)} }\n`}`;
+${handlers.join('')}`;
 }

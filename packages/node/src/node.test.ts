@@ -50,6 +50,18 @@ suite("a node's environment", () => {
     );
   });
 
+  test('containerd keeps the path of an endpoint, but appends /v2 to that of a Docker mirror', () => {
+    const files = registryHosts({
+      registryMirrors: ['https://hub.test/cache'],
+      hostMirrors: { 'quay.io': ['https://harbor.test/v2/quay'], 'ghcr.io': ['https://plain.test/'] },
+    });
+    const overriding = [...files].filter(([, text]) => text.includes('override_path = true'));
+    assert.deepEqual(
+      overriding.map(([host]) => host),
+      ['quay.io'],
+    );
+  });
+
   test('for a registry or mirror listed in `unverified`, containerd uses HTTPS with skip_verify, never plain HTTP', () => {
     const files = registryHosts({
       registryMirrors: ['https://hub.test', 'https://other.test'],

@@ -51,9 +51,13 @@ export function containerdRegistries(
     } else if (path.startsWith(`registry.configs.${host}.auth.`)) ignore('use imagePullSecrets instead');
     else ignore('kubelab has no equivalent');
   }
-  const { 'docker.io': mirrors, ...others } = hostMirrors;
+  // Every runtime supports mirrors of Docker Hub, but only containerd lets one serve the registry API at a path other than `/v2`.
+  const { 'docker.io': hub, ...rest } = hostMirrors;
+  const mirrors = hub?.map((url) => url.replace(/\/v2\/?$/, ''));
+  const hasOwnPath = hub?.some((url) => !/^\/(v2\/?)?$/.test(URL.parse(url)?.pathname ?? '/')) === true;
+  const others = hasOwnPath ? hostMirrors : rest;
   const registries = {
-    ...(mirrors !== undefined && { mirrors }),
+    ...(mirrors !== undefined && !hasOwnPath && { mirrors }),
     ...(unverified.length > 0 && { unverified }),
     ...(Object.keys(others).length > 0 && { hostMirrors: others }),
     ...(hostsDir !== undefined && { hostsDir }),

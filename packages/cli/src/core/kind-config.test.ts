@@ -262,6 +262,19 @@ suite('other settings in kind configuration files', () => {
       assert.throws(() => readToml(text), /^Error: expected/);
   });
 
+  test('a mirror of Docker Hub whose API is not at /v2 is a setting for containerd only', async () => {
+    const registriesOf = async (url: string) => {
+      const toml = `plugins.cri.registry.mirrors."docker.io".endpoint = ["${url}"]`;
+      return JSON.parse(
+        JSON.stringify((await read({ containerdConfigPatches: [toml] })).registries),
+      ) as unknown;
+    };
+    assert.deepEqual(await registriesOf('https://hub.test/v2'), { mirrors: ['https://hub.test'] });
+    assert.deepEqual(await registriesOf('https://harbor.test/v2/hub'), {
+      hostMirrors: { 'docker.io': ['https://harbor.test/v2/hub'] },
+    });
+  });
+
   test('a config URL whose host is a container name causes a notice, unless the lab uses the docker driver', async () => {
     const config = await read({
       containerdConfigPatches: [
