@@ -327,10 +327,11 @@ kubelet:
   ContainerRestartRuleOnExitCodes: operator values
   EnvFromSource: configMapRef prefix secretRef
   EnvVar: name value valueFrom
-  EnvVarSource: configMapKeyRef fieldRef resourceFieldRef secretKeyRef
+  EnvVarSource: configMapKeyRef fieldRef fileKeyRef resourceFieldRef secretKeyRef
   EphemeralContainer: args command env envFrom image imagePullPolicy name securityContext stdin stdinOnce targetContainerName
     terminationMessagePath terminationMessagePolicy tty volumeDevices volumeMounts workingDir
   ExecAction: command
+  FileKeySelector: key optional path volumeName
   GRPCAction: port service
   HTTPGetAction: host httpHeaders path port scheme
   HTTPHeader: name value

@@ -30,7 +30,7 @@ if [ "$lane" = e2e ] || [ "$lane" = long ]; then
   programs="$programs etcd:etcd-server etcdctl:etcd-client docker-compose:docker-compose mmdebstrap:mmdebstrap"
   packages='python3-kubernetes ruby-kubeclient'
 fi
-[ "$lane" != long ] || packages="$packages ansible prometheus qemu-user-static zsh fish"
+[ "$lane" != long ] || packages="$packages ansible bindfs prometheus qemu-user-static zsh fish"
 
 need=
 for program in $programs; do
@@ -60,6 +60,7 @@ if [ "$lane" = e2e ] || [ "$lane" = long ]; then
 fi
 if [ "$lane" = long ]; then
   ./scripts/install-helm.sh || echo "Could not install Helm: the tests of charts are skipped"
+  ./scripts/install-containerd.sh || echo "Could not install containerd 2: the tests that need it are skipped"
   ./scripts/install-upstream.sh || echo "Could not install Kubernetes and etcd: the tests of --upstream are skipped"
 fi
 

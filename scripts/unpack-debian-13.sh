@@ -1,6 +1,7 @@
 #!/bin/sh
 # unpack-debian-13.sh FOLDER PACKAGE…
 # Unpacks packages of Debian 13 into FOLDER, from the mirror that this machine's apt uses. Nothing is installed.
+# DEBIAN_SUITE selects another release.
 set -e
 mkdir -p "$1"
 target=$(cd "$1" && pwd)
@@ -13,7 +14,7 @@ folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
 cd "$folder"
 mkdir -p lists/partial none
-echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $mirror trixie main" >sources.list
+echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $mirror ${DEBIAN_SUITE:-trixie} main" >sources.list
 printf '%s "%s";\n' Dir::Etc::SourceList "$folder/sources.list" Dir::Etc::SourceParts "$folder/none" Dir::State::Lists "$folder/lists" \
   Dir::State::Status /dev/null Dir::Cache "$folder" APT::Sandbox::User root >apt.conf
 apt-get -qq -c apt.conf update

@@ -289,15 +289,17 @@ suite('pods on containerd', { skip: unavailable(), timeout: 600_000 }, () => {
     assert.match(log, /^\S+Z default\/gone gone before it went\n$/);
   });
 
-  test('a pod with hostUsers: false does not start, and its status says that user namespaces are not supported', async () => {
+  test('a pod with hostUsers: false starts if the node reports user namespaces, and otherwise gets an event', async () => {
     const input = JSON.stringify(pod('remapped', {}, { hostUsers: false }));
     await lab.kubectlOk(['apply', '-f', '-'], { input });
-    const waiting = '{.status.containerStatuses[0].state.waiting.message}';
-    await eventually(
-      'the reason',
-      async () => (await read(waiting, 'remapped')).includes('does not support user namespaces'),
-      60_000,
-    );
+    const feature = '-o=jsonpath={.status.runtimeHandlers[0].features.userNamespaces}';
+    const expected = {
+      true: 'Container started',
+      false: 'does not support user namespaces. Remove hostUsers',
+    };
+    const isSupported = (await lab.kubectlOk(['get', 'node/node-1', feature])) as keyof typeof expected;
+    const events = () => lab.kubectlOk(['get', 'events', '--field-selector=involvedObject.name=remapped']);
+    await eventually('the event', async () => (await events()).includes(expected[isSupported]), 60_000);
   });
 
   test('kubelab stop on a node first terminates its pods, which become Failed with reason Terminated', async () => {

@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { createServer as createProxy } from 'node:http';
+import { createServer as createProxy, type Server as HttpServer } from 'node:http';
 import { createServer, type Server } from 'node:https';
 import { type AddressInfo, connect, type Server as AnyServer } from 'node:net';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
@@ -41,8 +41,12 @@ async function listen(server: AnyServer, address: string): Promise<string> {
   return `${address}:${(server.address() as AddressInfo).port}`;
 }
 
-/** Serves the tests' image as `web:gzip` and `web:zstd` to clients with this login (`user:password`). */
-export async function serveImages({ server }: PrivateServer, busybox: string, login: string): Promise<void> {
+/** Serves the tests' image as `web:gzip` and `web:zstd` to clients with this login (`user:password`), or to all if there is none. */
+export async function serveImages(
+  { server }: { readonly server: HttpServer },
+  busybox: string,
+  login?: string,
+): Promise<void> {
   const files = new Map<string, { readonly mediaType: string; readonly bytes: Buffer }>();
   const add = (mediaType: string, bytes: Buffer) => {
     const digest = `sha256:${sha256(bytes)}`;
@@ -60,8 +64,8 @@ export async function serveImages({ server }: PrivateServer, busybox: string, lo
     files.set(tag, { mediaType, bytes });
   }
   server.on('request', ({ url = '', headers }, response) => {
-    const file = files.get(url.split('/').at(-1) ?? '');
-    if (headers.authorization !== `Basic ${btoa(login)}`)
+    const file = files.get(/([^/?]*)(?:\?|$)/.exec(url)?.[1] ?? '');
+    if (login !== undefined && headers.authorization !== `Basic ${btoa(login)}`)
       response.writeHead(401, { 'www-authenticate': 'Basic realm="company"' }).end();
     else if (file === undefined) response.writeHead(url === '/v2/' ? 200 : 404).end();
     else

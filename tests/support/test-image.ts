@@ -112,7 +112,8 @@ export function layerOf(busybox: string, fillBytes: number): Promise<Buffer> {
   }
   layer.entry({ name: 'www/index.html' }, 'kubelab\n');
   layer.entry({ name: 'www/cgi-bin/who', mode: 0o755 }, WHO);
-  layer.entry({ name: 'etc/passwd' }, 'root:x:0:0:root:/root:/bin/sh\n');
+  layer.entry({ name: 'etc/passwd' }, 'root:x:0:0:root:/root:/bin/sh\nada:x:4321:4321::/tmp:/bin/sh\n');
+  layer.entry({ name: 'etc/group' }, 'staff:x:5000:ada\n');
   if (fillBytes > 0) layer.entry({ name: 'fill' }, randomBytes(fillBytes));
   layer.finalize();
   return buffer(layer);

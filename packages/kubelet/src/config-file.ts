@@ -73,10 +73,12 @@ export function kubeletConfiguration(
   };
 }
 
+const LISTS = new Set(['clusterDNS', 'allowedUnsafeSysctls', 'preloadedImagesVerificationAllowlist']);
+
 /** Converts a flag value to its KubeletConfiguration form, in which durations are strings and most lists are maps. */
 function shown(field: string, type: string, value: FlagValue | undefined): unknown {
   if (type === 'duration') return goDuration(Number(value));
-  if (typeof value !== 'object' || field === 'clusterDNS' || field === 'allowedUnsafeSysctls') return value;
+  if (typeof value !== 'object' || LISTS.has(field)) return value;
   return pairs(value, field === 'evictionHard' || field === 'evictionSoft' ? '<' : '=');
 }
 

@@ -236,6 +236,20 @@ export const kubeletFlags = {
     field: 'serializeImagePulls',
     description: 'pull one image at a time',
   },
+  'image-pull-credentials-verification-policy': {
+    type: 'string',
+    default: 'NeverVerifyPreloadedImages',
+    field: 'imagePullCredentialsVerificationPolicy',
+    description:
+      'which images on the node a pod may use without pull credentials: NeverVerify, NeverVerifyPreloadedImages, NeverVerifyAllowlistedImages or AlwaysVerify',
+  },
+  'preloaded-images-verification-allowlist': {
+    type: 'list',
+    default: [],
+    field: 'preloadedImagesVerificationAllowlist',
+    description:
+      'the repositories for NeverVerifyAllowlistedImages, such as registry.example/app or registry.example/team/*',
+  },
   'images-endpoint': { type: 'string', description: 'the URL of the lab’s image server' },
   'images-ca-file': { type: 'string', description: 'the CA that verifies the image server' },
   'images-client-cert': { type: 'string', description: 'the client certificate for the image server' },

@@ -2,6 +2,7 @@ import type { Tally } from '@kubelab/component-base';
 import { createContext, type KubeletContext, type KubeletOptions } from './context.ts';
 import type { NodeObject } from './core/types.ts';
 import { ImageManager } from './images/image-manager.ts';
+import { pullRecords } from './images/pull-records.ts';
 import { LogFiles } from './logs/log-files.ts';
 import { manifestHeaders, watchManifests } from './manifests/manifest-source.ts';
 import { MirrorPods } from './manifests/mirror-pods.ts';
@@ -19,6 +20,7 @@ import { PodManager } from './pods/pod-manager.ts';
 import type { PodWorkers } from './pods/pod-workers.ts';
 import { Prober } from './pods/prober.ts';
 import { StatusWriter } from './pods/status-writer.ts';
+import { UserNamespaces } from './pods/user-namespaces.ts';
 import { fromReleased, type ReleasedOptions } from './released-options.ts';
 import { nodeVolumes } from './volumes/node-volumes.ts';
 import { ObjectStore } from './volumes/object-store.ts';
@@ -30,7 +32,9 @@ export interface Kubelet {
   readonly volumes: VolumeManager;
   /** Probe results, for `/metrics/probes`. */
   readonly probes: Tally;
+  /** The counters for `/metrics`. */
   readonly terminations: Tally;
+  readonly userNamespaceCounters: readonly Tally[];
   /** Runs until the signal is aborted. The pods keep running. `onJoined` is called when the node is registered and knows its pods. */
   run(signal: AbortSignal, onJoined?: () => void): Promise<void>;
   /** Call this before the node shuts down. Resolves when its pods have terminated or their grace period is over. */
@@ -55,9 +59,15 @@ export function createKubelet(options: KubeletOptions | ReleasedOptions): Kubele
   const objects = new ObjectStore(client, clock);
   const tokens = new TokenManager(client, clock);
   const parts: OptionalPart[] = [];
-  const images = new ImageManager({ ...context, objects, sources: context.imageSources });
+  const images = new ImageManager({
+    ...context,
+    objects,
+    sources: context.imageSources,
+    records: pullRecords(context),
+  });
   const volumes = nodeVolumes({ ...context, objects, tokens, images, parts });
   const cgroups = podCgroups(context);
+  const userNamespaces = new UserNamespaces(flags['root-dir']);
 
   // The components that run pods and report their status.
   const prober = new Prober({ ...context, hostIp: context.facts.hostIp });
@@ -74,6 +84,7 @@ export function createKubelet(options: KubeletOptions | ReleasedOptions): Kubele
     images,
     volumes,
     cgroups,
+    userNamespaces,
     prober,
     mirrors,
     statuses,
@@ -137,6 +148,7 @@ export function createKubelet(options: KubeletOptions | ReleasedOptions): Kubele
     volumes,
     probes: prober.outcomes,
     terminations: statuses.terminations,
+    userNamespaceCounters: [userNamespaces.started, userNamespaces.failed],
     run,
     shutDown: (periods) => shutDown({ ...context, reporter, statuses }, periods),
   };

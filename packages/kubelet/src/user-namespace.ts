@@ -9,7 +9,7 @@ const ALL_IDS = 2 ** 32 - 1;
 type Reader = (path: string) => Promise<string>;
 
 /** Returns the UID or GID ranges that are mapped in this process's user namespace, or undefined if all IDs are mapped. */
-async function mappedIds(kind: 'uid' | 'gid', read: Reader) {
+export async function mappedIds(kind: 'uid' | 'gid', read: Reader) {
   const ranges = [...(await read(`/proc/self/${kind}_map`)).matchAll(/(\d+) +\d+ +(\d+)/g)].map(
     ([, first, count]) => ({ first: Number(first), end: Number(first) + Number(count) }),
   );

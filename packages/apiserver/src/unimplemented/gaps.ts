@@ -55,7 +55,6 @@ const SECURITY_CONTEXTS = ['PodSecurityContext', 'SecurityContext'];
 
 export const GAPS: readonly Gap[] = [
   // Pods
-  { types: ['EnvVarSource'], fields: ['fileKeyRef'], instead: 'the variable is not set' },
   { types: ['Lifecycle'], fields: ['stopSignal'], instead: "the container gets its image's stop signal" },
   {
     types: ['ResourceRequirements'],
@@ -72,20 +71,6 @@ export const GAPS: readonly Gap[] = [
     fields: ['schedulingGroup'],
     needsGate: 'GangScheduling',
     instead: 'the pod is scheduled on its own',
-  },
-  {
-    types: ['PodSpec'],
-    fields: ['hostUsers'],
-    when: is(false),
-    instead: "containers start only on Docker with userns-remap, and share the engine's user namespace",
-    event: 'Failed',
-  },
-  {
-    types: ['PodSecurityContext'],
-    fields: ['supplementalGroupsPolicy'],
-    when: is('Strict'),
-    instead: 'the kubelet rejects the pod, except on hollow nodes',
-    event: 'SupplementalGroupsPolicyNotSupported',
   },
   {
     types: SECURITY_CONTEXTS,
@@ -105,12 +90,6 @@ export const GAPS: readonly Gap[] = [
   { types: SECURITY_CONTEXTS, fields: ['windowsOptions'], instead: 'all nodes run Linux and ignore it' },
 
   // Volumes
-  {
-    types: ['VolumeMount'],
-    fields: ['recursiveReadOnly'],
-    when: is('Enabled'),
-    instead: 'nested mounts stay writable, except on Docker 25 or newer',
-  },
   {
     types: ['EmptyDirVolumeSource'],
     fields: ['medium'],

@@ -67,7 +67,6 @@ export const ACCEPTED_FEATURES = {
     'InPlacePodLevelResourcesVerticalScaling',
     'InPlacePodVerticalScalingInitContainers',
     'KubeletCrashLoopBackOffMax',
-    'KubeletEnsureSecretPulledImages',
     'KubeletSeparateDiskGC',
     'KubeletServiceAccountTokenForCredentialProviders',
     'ListFromCacheSnapshot',

@@ -22,13 +22,10 @@ export const FEATURE_GAPS: Readonly<Record<string, string>> = {
   CustomCPUCFSQuotaPeriod: `The period is always 100 ms. ${CONFIG} \`cpuCFSQuotaPeriod\`.`,
   DisableCPUQuotaWithExclusiveCPUs: 'Containers with exclusive CPUs keep their CPU quota.',
   DRASchedulerFilterTimeout: 'Allocation also stops after 50,000 steps, whatever `filterTimeout` allows.',
-  EnvFiles: 'The kubelet does not read `fileKeyRef`.',
   ExternalServiceAccountTokenSigner: '`--service-account-signing-endpoint` is rejected.',
   GracefulNodeShutdownBasedOnPodPriority: `${CONFIG} \`shutdownGracePeriodByPodPriority\`.`,
   KubeletCgroupDriverFromCRI: 'The kubelet always uses the `cgroupfs` driver.',
   KubeletCrashLoopBackOffMax: `${CONFIG} \`crashLoopBackOff\`.`,
-  KubeletEnsureSecretPulledImages:
-    'A pod can use any image that is already on its node, without pull credentials.',
   KubeletPSI: 'The kubelet reports no pressure stall information.',
   KubeletSeparateDiskGC: 'There are no `containerfs` eviction signals.',
   KubeletServiceAccountTokenForCredentialProviders:
@@ -38,7 +35,6 @@ export const FEATURE_GAPS: Readonly<Record<string, string>> = {
   NodeSwap: `Containers with a memory limit never use swap. ${CONFIG} \`memorySwap\`.`,
   PreventStaticPodAPIReferences:
     'Only service accounts and Secret, ConfigMap, projected and claim volumes are rejected.',
-  RecursiveReadOnlyMounts: 'Nodes do not report support in `status.runtimeHandlers`.',
   SELinuxChangePolicy: SELINUX,
   SELinuxMountReadWriteOncePod: SELINUX,
   StaleControllerConsistencyDaemonSet: STALE,
@@ -49,15 +45,12 @@ export const FEATURE_GAPS: Readonly<Record<string, string>> = {
     'Issuers are reached directly. The API server logs a warning if `egressSelectorType` is set.',
   StructuredAuthenticationConfigurationJWKSMetrics:
     'There are no metrics about fetching the keys of JWT issuers.',
-  SupplementalGroupsPolicy: 'Nodes that run real containers reject pods with the policy `Strict`.',
   SystemdWatchdog: 'The kubelet does not notify systemd.',
   TopologyManagerPolicyBetaOptions: TOPOLOGY,
   TopologyManagerPolicyOptions: TOPOLOGY,
   UnauthenticatedHTTP2DOSMitigation: 'HTTP/2 connections stay open after an unauthenticated request.',
   UnknownVersionInteroperabilityProxy:
     'API servers do not proxy to each other, and `--peer-ca-file` is rejected.',
-  UserNamespacesSupport:
-    '`hostUsers: false` needs Docker with `userns-remap`. The API server warns about it.',
   WinDSR: WINDOWS,
   WindowsGracefulNodeShutdown: WINDOWS,
   WinOverlay: WINDOWS,

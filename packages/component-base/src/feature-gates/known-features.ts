@@ -66,6 +66,10 @@ const EFFECTS = {
   HostnameOverride: ['beta', '`hostnameOverride` in pods'],
   HPAConfigurableTolerance: ['beta', '`tolerance` in autoscalers'],
   HPAScaleToZero: ['alpha', '`minReplicas: 0` with object or external metrics'],
+  KubeletEnsureSecretPulledImages: [
+    'beta',
+    'checking pull credentials for images that are already on a node',
+  ],
   MatchLabelKeysInPodTopologySpread: ['beta', '`matchLabelKeys` in topology spread constraints'],
   MaxUnavailableStatefulSet: ['betaOff', '`maxUnavailable` in StatefulSets'],
   MutatingAdmissionPolicy: ['stable', 'the admission plugin and its resources'],

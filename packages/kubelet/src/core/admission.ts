@@ -68,16 +68,3 @@ function osRefusal({ spec }: PodObject): Refusal | undefined {
     message: "Failed to admit pod as the OS field doesn't match node OS",
   };
 }
-
-/**
- * Rejects pods with `supplementalGroupsPolicy: Strict`. The runtime would add the user's groups from the image, so containers would have
- * more groups than the pod allows.
- */
-export function groupsPolicyRefusal({ spec }: PodObject): Refusal | undefined {
-  return spec.securityContext?.supplementalGroupsPolicy === 'Strict'
-    ? {
-        reason: 'SupplementalGroupsPolicyNotSupported',
-        message: 'SupplementalGroupsPolicy=Strict is not supported in this node',
-      }
-    : undefined;
-}

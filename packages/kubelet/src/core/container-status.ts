@@ -40,6 +40,8 @@ export interface ContainerStatusInput {
   readonly applied?: Allocation | undefined;
   /** `docker` */
   readonly scheme: string;
+  /** Whether the pod's runtime handler supports recursive read-only mounts. */
+  readonly hasRecursiveReadOnly?: boolean | undefined;
   /** The pod's newest sandbox. Containers in earlier sandboxes count as terminated. */
   readonly sandboxId: string | undefined;
 }
@@ -86,8 +88,15 @@ function statusOfRun(input: ContainerStatusInput, run: ContainerRecord): Contain
     containerID: `${input.scheme}://${run.id}`,
     ...(container.kind === 'ephemeral' ? {} : { started: isStarted }),
     ...(isRunning ? resourcesOf(input) : {}),
-    ...volumeMountsOf(container, input.scheme),
+    ...userOf(run),
+    ...volumeMountsOf(input),
   };
+}
+
+function userOf({ user }: ContainerRecord): Pick<ContainerStatus, 'user'> {
+  if (user === undefined) return {};
+  const { uid, gid, groups } = user;
+  return { user: { linux: { uid, gid, ...(groups.length > 0 && { supplementalGroups: [...groups] }) } } };
 }
 
 /** Returns the container's actual resources, which the status shows alongside the requested ones. */
@@ -130,26 +139,26 @@ function statusWithoutRun(input: ContainerStatusInput): ContainerStatus {
     imageID: keeps ? previous.imageID : '',
     ...(keeps && previous.containerID !== undefined ? { containerID: previous.containerID } : {}),
     ...(container.kind === 'ephemeral' ? {} : { started: false }),
-    ...volumeMountsOf(container, input.scheme),
+    ...volumeMountsOf(input),
   };
 }
 
 /** Returns the status of the container's volume mounts, including whether each read-only mount is recursively read-only. */
-function volumeMountsOf(
-  { spec: { volumeMounts = [] } }: PodContainer,
-  scheme: string,
-): Pick<ContainerStatus, 'volumeMounts'> {
+function volumeMountsOf({
+  container,
+  hasRecursiveReadOnly = false,
+}: ContainerStatusInput): Pick<ContainerStatus, 'volumeMounts'> {
+  const { volumeMounts = [] } = container.spec;
   if (volumeMounts.length === 0) return {};
-  // The kubelet does not request recursive read-only mounts from CRI runtimes.
-  const isSupported = scheme === 'docker' || scheme === 'hollow';
   return {
-    volumeMounts: volumeMounts.map(({ name, mountPath, readOnly, recursiveReadOnly }) => ({
+    volumeMounts: volumeMounts.map(({ name, mountPath, readOnly, recursiveReadOnly = 'Disabled' }) => ({
       name,
       mountPath,
       ...(readOnly === true
         ? {
             readOnly,
-            recursiveReadOnly: isSupported && recursiveReadOnly === 'Enabled' ? 'Enabled' : 'Disabled',
+            recursiveReadOnly:
+              hasRecursiveReadOnly && recursiveReadOnly !== 'Disabled' ? 'Enabled' : 'Disabled',
           }
         : {}),
     })),

@@ -19,21 +19,30 @@ export function parseDockerConfig(text: string): Auths {
   return config.auths ?? config;
 }
 
+/** Registry credentials, and the UID of the Secret that contains them. */
+export interface PullSecret {
+  readonly uid: string;
+  readonly credentials: RegistryCredentials;
+}
+
 /** Returns all credentials that match an image, most specific first. The caller tries them until one is accepted. */
-export function credentialsFor(image: string, configs: readonly Auths[]): RegistryCredentials[] {
-  const entries = configs.flatMap((auths) =>
-    Object.entries(auths).map(([server, entry]) => ({ entry, pattern: patternOf(server) })),
+export function credentialsFor(
+  image: string,
+  secrets: readonly { readonly uid: string; readonly auths: Auths }[],
+): PullSecret[] {
+  const entries = secrets.flatMap(({ uid, auths }) =>
+    Object.entries(auths).map(([server, entry]) => ({ uid, entry, pattern: patternOf(server) })),
   );
   return entries
     .filter(({ pattern }) => matches(pattern, image))
     .toSorted((a, b) => (a.pattern < b.pattern ? 1 : a.pattern > b.pattern ? -1 : 0))
-    .map(({ entry }) => {
+    .map(({ uid, entry }) => {
       const [username = '', ...rest] = Buffer.from(entry.auth ?? '', 'base64')
         .toString('utf8')
         .split(':');
       return {
-        username: entry.username ?? username,
-        password: entry.password ?? rest.join(':'),
+        uid,
+        credentials: { username: entry.username ?? username, password: entry.password ?? rest.join(':') },
       };
     });
 }

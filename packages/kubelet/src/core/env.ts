@@ -1,10 +1,12 @@
 /**
  * Computes a container's environment variables, like upstream's `makeEnvironmentVariables`. It does no I/O, so the caller supplies the
- * contents of ConfigMaps and Secrets.
+ * contents of ConfigMaps, Secrets and environment files.
  *
  * `env` overrides `envFrom`, which overrides the Service variables. `$(NAME)` can only refer to a variable that was defined earlier.
  */
 import { Buffer } from 'node:buffer';
+import { errorMessage } from '@kubelab/component-base';
+import { envFileValue } from './env-file.ts';
 import { expand } from './expand.ts';
 import { type FieldContext, fieldValue, resourceFieldValue } from './field-ref.ts';
 import { containerNamed, type ContainerSpec } from './types.ts';
@@ -20,6 +22,8 @@ export interface EnvInput {
   readonly services: ReadonlyMap<string, string>;
   readonly objects: KeyedObjects;
   readonly fields: FieldContext;
+  /** Reads a file in one of the pod's volumes. Undefined if no containers run that could write one; `fileKeyRef` is then ignored. */
+  readonly readFile?: ((volumeName: string, path: string) => string) | undefined;
 }
 
 /** Thrown if the pod refers to an object that does not exist. It is reported as `CreateContainerConfigError`. */
@@ -48,7 +52,8 @@ export function containerEnv(input: EnvInput): Map<string, string> {
 
 type ValueFrom = NonNullable<NonNullable<ContainerSpec['env']>[number]['valueFrom']>;
 
-function valueOf(from: ValueFrom, { container, objects, fields }: EnvInput): string | undefined {
+function valueOf(from: ValueFrom, { container, objects, fields, readFile }: EnvInput): string | undefined {
+  if (from.fileKeyRef !== undefined) return readFile && fileValue(from.fileKeyRef, readFile);
   if (from.fieldRef !== undefined) return fieldValue(from.fieldRef.fieldPath, fields);
   if (from.resourceFieldRef !== undefined) {
     const { containerName } = from.resourceFieldRef;
@@ -65,6 +70,23 @@ function valueOf(from: ValueFrom, { container, objects, fields }: EnvInput): str
   throw new ConfigError(
     `couldn't find key ${ref.key} in ${kind} ${fields.pod.metadata.namespace}/${ref.name}`,
   );
+}
+
+/** As upstream, an empty value counts as missing, and `optional` applies to the key but not to the file. */
+function fileValue(
+  { volumeName, path, key, optional }: NonNullable<ValueFrom['fileKeyRef']>,
+  readFile: NonNullable<EnvInput['readFile']>,
+): string | undefined {
+  const file = `"${path}" of volume "${volumeName}"`;
+  let value: string;
+  try {
+    value = envFileValue(readFile(volumeName, path), key);
+  } catch (error) {
+    throw new ConfigError(`couldn't parse env file ${file}: ${errorMessage(error)}`);
+  }
+  if (value !== '') return value;
+  if (optional === true) return undefined;
+  throw new ConfigError(`environment variable key "${key}" not found in file ${file}`);
 }
 
 function missing(kind: string, name: string): ConfigError {

@@ -8,6 +8,14 @@ export function registryOf(image: string): string {
   return isHost ? first : DEFAULT_REGISTRY;
 }
 
+/** Returns the full name without a tag or digest: `docker.io/library/nginx` for `nginx:1`. */
+export function repositoryOf(image: string): string {
+  const registry = registryOf(image);
+  const name = image.replace(/@.*$/, '').replace(/:[^/]*$/, '');
+  const path = name.startsWith(`${registry}/`) ? name.slice(registry.length + 1) : name;
+  return `${registry}/${registry === DEFAULT_REGISTRY && !path.includes('/') ? 'library/' : ''}${path}`;
+}
+
 /** Adds `:latest` if the name has neither a tag nor a digest. */
 export function withTag(image: string): string {
   if (image.includes('@')) return image;

@@ -10,6 +10,8 @@ import {
   transitionTime,
 } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
+import type { EngineFeatures } from '../runtime/types.ts';
+import { featureStatus } from './runtime-features.ts';
 
 export interface NodeStatusInput {
   readonly nodeName: string;
@@ -23,6 +25,8 @@ export interface NodeStatusInput {
   readonly kubeletVersion: string;
   /** The runtime's name and version, such as `docker://20.10.24`. Undefined while the runtime is down. */
   readonly runtimeVersion: string | undefined;
+  /** Undefined until the runtime has responded for the first time. */
+  readonly runtimeFeatures?: EngineFeatures | undefined;
   readonly hasPodCidr: boolean;
   /** Set if a separately installed CNI plugin provides the pod network. `problem` contains the reason if the plugin is not ready. */
   readonly cniPlugin?: { readonly problem: string | undefined } | undefined;
@@ -85,6 +89,7 @@ export function nodeStatus(input: NodeStatusInput): NodeStatus {
     conditions: conditions(input),
     daemonEndpoints: { kubeletEndpoint: { Port: input.port } },
     declaredFeatures: [...DECLARED_FEATURES],
+    ...(input.runtimeFeatures && featureStatus(input.runtimeFeatures)),
     images: input.images
       .filter(({ names }) => names.length > 0)
       .toSorted((a, b) => b.sizeBytes - a.sizeBytes)

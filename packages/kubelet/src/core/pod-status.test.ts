@@ -293,10 +293,18 @@ test('the status lists the mounts, and whether read-only ones are recursively re
   ]);
 });
 
-test('recursiveReadOnly is reported as Enabled with Docker, but as Disabled with containerd and CRI-O', () => {
-  const volumeMounts = [{ name: 'conf', mountPath: '/conf', readOnly: true, recursiveReadOnly: 'Enabled' }];
-  const reported = (scheme: string) =>
-    status({ scheme, pod: pod({ containers: [{ name: 'a', volumeMounts }] }) }).containerStatuses?.[0]
-      ?.volumeMounts?.[0]?.recursiveReadOnly;
-  assert.deepEqual(['docker', 'containerd', 'cri-o'].map(reported), ['Enabled', 'Disabled', 'Disabled']);
+test('a mount is reported as recursively read-only if it asks for that and the runtime supports it', () => {
+  const volumeMounts = ['Enabled', 'IfPossible', 'Disabled', undefined].map((recursiveReadOnly) => ({
+    name: 'conf',
+    mountPath: '/conf',
+    readOnly: true,
+    recursiveReadOnly,
+  }));
+  const reported = (hasRecursiveReadOnly: boolean) =>
+    status({
+      hasRecursiveReadOnly,
+      pod: pod({ containers: [{ name: 'a', volumeMounts }] }),
+    }).containerStatuses?.[0]?.volumeMounts?.map(({ recursiveReadOnly }) => recursiveReadOnly);
+  assert.deepEqual(reported(true), ['Enabled', 'Enabled', 'Disabled', 'Disabled']);
+  assert.deepEqual(reported(false), ['Disabled', 'Disabled', 'Disabled', 'Disabled']);
 });

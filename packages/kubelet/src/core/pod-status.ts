@@ -38,6 +38,8 @@ export interface PodStatusInput {
   readonly hostIps?: readonly string[] | undefined;
   readonly qosClass: string;
   readonly scheme: string;
+  /** Whether the pod's runtime handler supports recursive read-only mounts. */
+  readonly hasRecursiveReadOnly?: boolean | undefined;
   /** True if all containers of the pod were stopped. */
   readonly isFinished: boolean;
   /** Set if the kubelet failed the pod: it was rejected or evicted, or exceeded its deadline. */

@@ -4,6 +4,7 @@
  */
 import {
   amountOf,
+  podQosClass,
   podRequests,
   resourceAmounts,
   type ResourceRequirements,
@@ -87,6 +88,55 @@ export function resizeProblem(
     }
   }
   return undefined;
+}
+
+export interface PendingResize {
+  /** The pod with its requested resources. */
+  readonly wanted: PodObject;
+  /** Undefined if the resize has not been deferred yet. */
+  readonly deferredAtMs: number | undefined;
+}
+
+export interface ResizingPod {
+  /** The pod with its allocated resources. */
+  readonly pod: PodObject;
+  readonly pendingResize: PendingResize | undefined;
+}
+
+/**
+ * Returns the other pods with the resources that they will have once the resizes that take precedence over `own` are accepted. RESIZE-3:
+ * resizes that increase no request come first, then higher priorities, then Guaranteed pods, and then those that have waited longest.
+ */
+export function afterEarlierResizes(
+  own: ResizingPod,
+  others: readonly ResizingPod[],
+  allocatable: Readonly<Record<string, number>>,
+): PodObject[] {
+  const pods = new Map([own, ...others].map((each) => [each, each.pod]));
+  const without = (one: ResizingPod) => [...pods].flatMap(([each, pod]) => (each === one ? [] : [pod]));
+  const queue = [own, ...others].flatMap((each) =>
+    each.pendingResize === undefined
+      ? []
+      : [{ each, wanted: each.pendingResize.wanted, rank: rankOf(each.pod, each.pendingResize) }],
+  );
+  queue.sort((a, b) => a.rank.map((value, at) => value - (b.rank[at] ?? 0)).find((gap) => gap !== 0) ?? 0);
+  for (const { each, wanted } of queue) {
+    if (each === own) break;
+    if (resizeProblem(wanted, without(each), allocatable) === undefined) pods.set(each, wanted);
+  }
+  return without(own);
+}
+
+/** Returns a resize's sort keys. Lower values come first. */
+function rankOf(pod: PodObject, { wanted, deferredAtMs = Number.MAX_SAFE_INTEGER }: PendingResize): number[] {
+  const [before, after] = [podRequests(pod), podRequests(wanted)];
+  const increases = ['cpu', 'memory'].some((name) => (after[name] ?? 0) > (before[name] ?? 0));
+  return [
+    Number(increases),
+    -(pod.spec.priority ?? 0),
+    Number(podQosClass(pod) !== 'Guaranteed'),
+    deferredAtMs,
+  ];
 }
 
 /** Returns the pod with its allocated resources in place of the requested ones. */

@@ -117,6 +117,7 @@ export function containerSecurity(
   return {
     ...(user === undefined ? {} : { user }),
     groups: groups.map(String),
+    ...(forPod.supplementalGroupsPolicy === 'Strict' ? { strictGroups: true } : {}),
     capabilitiesAdd: own.capabilities?.add ?? [],
     capabilitiesDrop: own.capabilities?.drop ?? [],
     privileged,

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { nodeAffinityMatches, type Service } from '@kubelab/api';
 import { Semaphore } from '@kubelab/component-base/semaphore';
-import { admit, groupsPolicyRefusal } from './admission.ts';
+import { admit } from './admission.ts';
 import { Backoff, goDuration } from './backoff.ts';
 import { credentialsFor, parseDockerConfig } from './credentials.ts';
 import { parseResolvConf, podDns, podDomain, podHostname } from './dns.ts';
@@ -433,8 +433,6 @@ describe('admission on the node', () => {
       message: "Predicate NodeAffinity failed: node(s) didn't match Pod's node affinity/selector",
     });
     assert.equal(admit(pod({ os: { name: 'windows' } }), self, [], allocatable)?.reason, 'PodOSNotSupported');
-    const strict = pod({ securityContext: { supplementalGroupsPolicy: 'Strict' } });
-    assert.equal(groupsPolicyRefusal(strict)?.reason, 'SupplementalGroupsPolicyNotSupported');
   });
 });
 
@@ -612,9 +610,14 @@ test('pull secret entries are matched most specific first, with wildcards and in
   const login = (username: string) => ({ auth: Buffer.from(`${username}:p:w`).toString('base64') });
   const file = (auths: Record<string, unknown>) => parseDockerConfig(JSON.stringify({ auths }));
   const names = (image: string, ...configs: ReturnType<typeof file>[]) =>
-    credentialsFor(image, configs).map(({ username }) => username);
+    credentialsFor(
+      image,
+      configs.map((auths) => ({ uid: 'u', auths })),
+    ).map(({ credentials }) => credentials.username);
   const hub = file({ 'https://index.docker.io/v1/': login('me') });
-  assert.deepEqual(credentialsFor('nginx', [hub]), [{ username: 'me', password: 'p:w' }]);
+  assert.deepEqual(credentialsFor('nginx', [{ uid: 'u', auths: hub }]), [
+    { uid: 'u', credentials: { username: 'me', password: 'p:w' } },
+  ]);
   assert.deepEqual(names('quay.io/x', hub), []);
   const organisations = file({
     'ghcr.io': login('any'),

@@ -10,13 +10,12 @@ function pod(spec: Partial<PodObject['spec']>): PodObject {
 
 const ALL = { appArmor: true, seLinux: true, userNamespaces: true };
 
-test('a container does not start if it requests a user namespace or AppArmor profile that the node cannot provide', () => {
+test('a container does not start if it requests an AppArmor profile that the node cannot provide', () => {
   const problem = (spec: Partial<PodObject['spec']>, features = NO_FEATURES) =>
     securityModuleProblem(pod(spec), { name: 'c' }, features);
-  assert.match(problem({ hostUsers: false }) ?? '', /does not support user namespaces/);
-  assert.equal(problem({ hostUsers: false }, ALL), undefined);
   const localhost = { securityContext: { appArmorProfile: { type: 'Localhost', localhostProfile: 'web' } } };
   assert.match(problem(localhost) ?? '', /AppArmor is not enabled/);
+  assert.equal(problem(localhost, ALL), undefined);
   assert.equal(problem({ securityContext: { appArmorProfile: { type: 'Unconfined' } } }), undefined);
   assert.equal(problem({}), undefined);
 });

@@ -5,14 +5,12 @@ import type { ContainerSpec, PodObject } from './types.ts';
 
 export const NO_FEATURES: EngineFeatures = { appArmor: false, seLinux: false, userNamespaces: false };
 
-/** Returns the reason to reject a container if this node cannot provide the user namespace or AppArmor profile that it requires. */
+/** Returns the reason to reject a container if this node cannot provide the AppArmor profile that it requires. */
 export function securityModuleProblem(
   pod: PodObject,
   container: ContainerSpec,
   features: EngineFeatures,
 ): string | undefined {
-  if (pod.spec.hostUsers === false && !features.userNamespaces)
-    return 'cannot set hostUsers to false: the container runtime of this node does not support user namespaces';
   const profile = appArmorProfile(pod, container);
   if (profile !== undefined && profile.type !== 'Unconfined' && !features.appArmor)
     return 'cannot enforce AppArmor: AppArmor is not enabled on the host';

@@ -2,13 +2,14 @@ import { errorMessage } from '@kubelab/component-base';
 import { Semaphore } from '@kubelab/component-base/semaphore';
 import type { KubeletContext } from '../context.ts';
 import { Backoff } from '../core/backoff.ts';
-import { credentialsFor, parseDockerConfig } from '../core/credentials.ts';
+import { credentialsFor, parseDockerConfig, type PullSecret } from '../core/credentials.ts';
 import { imageNameProblem, pullPolicyOf } from '../core/image-names.ts';
 import type { ContainerSpec, PodObject } from '../core/types.ts';
 import type { KubeletFlags } from '../flags.ts';
 import type { ImageInfo } from '../runtime/types.ts';
 import type { ObjectStore } from '../volumes/object-store.ts';
 import { ANY_ID, type ImageScope, type ImageSource } from './image-sources.ts';
+import type { PullRecords } from './pull-records.ts';
 
 /** An image error whose `reason` is reported as the container's waiting reason. */
 export class ImageError extends Error {
@@ -25,6 +26,8 @@ export class ImageError extends Error {
 export interface ImageManagerOptions extends Pick<KubeletContext, 'runtime' | 'clock' | 'log' | 'event'> {
   readonly sources: readonly ImageSource[];
   readonly objects: ObjectStore;
+  /** Undefined if every pod may use every image that is on the node. */
+  readonly records?: PullRecords | undefined;
   readonly flags: Pick<KubeletFlags, 'serialize-image-pulls'>;
 }
 
@@ -42,7 +45,7 @@ const RATE_LIMIT = /toomanyrequests|too many requests|rate limit/i;
  * Provides images for containers according to their pull policy: from the container engine, from the image sources (tried in order),
  * or from a registry.
  * Invariants
- *   IMAGE-1  only one fetch of an image runs at a time, even if several containers wait for it
+ *   IMAGE-1  containers that wait for the same image with the same pull secrets share one fetch
  */
 export class ImageManager {
   readonly #options: ImageManagerOptions;
@@ -75,10 +78,15 @@ export class ImageManager {
       throw new ImageError('InvalidImageName', message);
     }
     const policy = pullPolicyOf(container);
+    const request = { pod, image, event, key: `${pod.metadata.uid}/${image}` };
     // Pods that start together share one request to the runtime.
     const known = await this.#once(`status ${image}`, () => runtime.imageStatus(image));
-    const present = known ?? (policy === 'Never' ? await this.#takeLoaded(image) : undefined);
-    if (present !== undefined && (policy !== 'Always' || (await this.#isCurrent(image, present)))) {
+    // An image that the pod may not use is treated as missing, so the pod has to pull it with its own credentials.
+    const isUsable =
+      known !== undefined &&
+      (policy === 'Always' ? await this.#isCurrent(image, known) : await this.#mayUse(request, known));
+    const present = isUsable ? known : policy === 'Never' ? await this.#takeLoaded(request) : undefined;
+    if (present !== undefined) {
       const message = `Container image "${image}" already present on machine and can be accessed by the pod`;
       event('Normal', 'Pulled', message);
       return present;
@@ -88,16 +96,23 @@ export class ImageManager {
       event('Warning', 'ErrImageNeverPull', message);
       throw new ImageError('ErrImageNeverPull', message);
     }
-    const request = { pod, image, event, key: `${pod.metadata.uid}/${image}` };
     this.#checkBackoff(request);
     return this.#fetch(request);
   }
 
+  async #mayUse(request: ImageRequest, { id }: ImageInfo): Promise<boolean> {
+    // If a Secret is malformed, the pull that follows reports it.
+    const secrets = () => this.#secrets(request).catch(() => []);
+    return (await this.#options.records?.allows(request.image, id, secrets)) ?? true;
+  }
+
   /** Fetches an image that was loaded into the lab while this node was stopped or did not exist yet. */
-  async #takeLoaded(image: string): Promise<ImageInfo | undefined> {
+  async #takeLoaded(request: ImageRequest): Promise<ImageInfo | undefined> {
+    const { image } = request;
     // This is not a pull, so it does not count towards the limit on parallel pulls.
     await this.#once(`loaded ${image}`, () => this.#load(image, 'loaded'));
-    return this.#options.runtime.imageStatus(image);
+    const info = await this.#options.runtime.imageStatus(image);
+    return info !== undefined && (await this.#mayUse(request, info)) ? info : undefined;
   }
 
   /**
@@ -132,12 +147,15 @@ export class ImageManager {
   }
 
   async #fetch(request: ImageRequest): Promise<ImageInfo> {
-    const { image, key, event } = request;
+    const { pod, image, key, event } = request;
+    const secrets = (pod.spec.imagePullSecrets ?? []).map(({ name }) => `${pod.metadata.namespace}/${name}`);
     const { clock, runtime } = this.#options;
     event('Normal', 'Pulling', `Pulling image "${image}"`);
     const startMs = clock.monotonic();
     try {
-      await this.#once(image, () => this.#slots.run(() => this.#fetchFromAnywhere(request)));
+      await this.#once(`pull ${image} ${secrets.join()}`, () =>
+        this.#slots.run(() => this.#fetchFromAnywhere(request)),
+      );
       const info = await runtime.imageStatus(image);
       if (info === undefined) throw new Error('the loaded archive does not contain the image');
       this.#lastFailures.delete(key);
@@ -189,7 +207,9 @@ export class ImageManager {
       try {
         const sourceId = await source.lookUp(image, scope);
         if (sourceId === undefined) continue;
-        await runtime.loadImage(await source.archive(image, scope), image);
+        await this.#record(image, undefined, async () =>
+          runtime.loadImage(await source.archive(image, scope), image),
+        );
         const info = await runtime.imageStatus(image);
         if (info === undefined) throw new Error('the loaded archive does not contain the image');
         this.#loadedFrom.set(image, { sourceId, id: info.id });
@@ -206,11 +226,13 @@ export class ImageManager {
   /** Pulls the image, trying each matching image pull secret until one works. If none matches, pulls anonymously. */
   async #pull(request: ImageRequest): Promise<void> {
     const { runtime } = this.#options;
-    const [first, ...others] = credentialsFor(request.image, await this.#dockerConfigs(request));
+    const [first, ...others] = await this.#secrets(request);
     let problem: unknown;
-    for (const credentials of [first, ...others]) {
+    for (const secret of [first, ...others]) {
       try {
-        await runtime.pullImage(request.image, credentials);
+        await this.#record(request.image, secret, () =>
+          runtime.pullImage(request.image, secret?.credentials),
+        );
         return;
       } catch (error) {
         problem = error;
@@ -219,19 +241,27 @@ export class ImageManager {
     throw problem;
   }
 
-  async #dockerConfigs({ pod, event }: ImageRequest) {
+  #record(image: string, secret: PullSecret | undefined, fetch: () => Promise<void>): Promise<void> {
+    return this.#options.records?.record(image, secret, fetch) ?? fetch();
+  }
+
+  /** Returns the pod's credentials for the image. */
+  async #secrets({ pod, image, event }: ImageRequest): Promise<PullSecret[]> {
     const names = (pod.spec.imagePullSecrets ?? []).flatMap(({ name }) => name ?? []);
     const namespace = pod.metadata.namespace ?? '';
     const secrets = await Promise.all(names.map((name) => this.#options.objects.secret(namespace, name)));
-    return secrets.flatMap((secret, index) => {
+    const configs = secrets.flatMap((secret, index) => {
       const text = secret?.data?.['.dockerconfigjson'] ?? secret?.data?.['.dockercfg'];
-      if (text === undefined) {
+      if (secret === undefined || text === undefined) {
         const message = `Unable to retrieve some image pull secrets (${names[index]}); attempting to pull the image may not succeed.`;
         event('Warning', 'FailedToRetrieveImagePullSecret', message);
         return [];
       }
-      return [parseDockerConfig(Buffer.from(text, 'base64').toString('utf8'))];
+      return [
+        { uid: secret.metadata.uid, auths: parseDockerConfig(Buffer.from(text, 'base64').toString('utf8')) },
+      ];
     });
+    return credentialsFor(image, configs);
   }
 
   forget(podUid: string): void {

@@ -24,11 +24,14 @@ import {
 } from '../core/node-status.ts';
 import type { NodeObject } from '../core/types.ts';
 import { Pause } from '../loops.ts';
+import type { EngineFeatures } from '../runtime/types.ts';
 
 /** What other parts of the kubelet know about the node. */
 export interface NodeState {
   /** Undefined while the runtime is down. */
   readonly runtimeVersion: string | undefined;
+  /** The features that the runtime reported when it last became available. No pod is synced before that. */
+  readonly runtimeFeatures?: EngineFeatures;
   readonly pressures: ReadonlySet<Pressure>;
   readonly isShuttingDown: boolean;
 }
@@ -312,8 +315,10 @@ function kubeletFields(node: NodeObject | undefined, usesCniPlugin: boolean): No
     daemonEndpoints,
     // Older API servers drop `declaredFeatures`. Fill it in, so that the missing field does not look like a status change.
     declaredFeatures: status.declaredFeatures ?? [...DECLARED_FEATURES],
+    features: status.features,
     images: status.images,
     nodeInfo,
+    runtimeHandlers: status.runtimeHandlers,
     volumesInUse,
   };
 }

@@ -1,17 +1,18 @@
 /** The reasons for which the kubelet rejects a pod, in the order in which they are checked. */
 import { podQosClass } from '@kubelab/api';
-import { admit, groupsPolicyRefusal, type Refusal } from '../core/admission.ts';
+import { admit, type Refusal } from '../core/admission.ts';
 import { pressureRefusal } from '../core/eviction.ts';
+import { groupsPolicyRefusal } from '../core/runtime-features.ts';
 import { sysctlRefusal } from '../core/sysctls.ts';
 import type { PodObject } from '../core/types.ts';
-import type { PodDeps } from './deps.ts';
+import { type PodDeps, runtimeFeatures } from './deps.ts';
 
 /**
  * Runs the node's admission checks, and returns the rejection, if any. The checks are synchronous, so that two pods cannot both get the
  * last unit of a resource.
  */
 export function nodeRefusal(deps: PodDeps, pod: PodObject): Refusal | undefined {
-  const { facts, nodes, parts, reporter, runtime, workers } = deps;
+  const { facts, nodes, parts, reporter, workers } = deps;
   if (workers.isClosed)
     return { reason: 'NodeShutdown', message: 'Pod was rejected as the node is shutting down.' };
   const pressure = pressureRefusal(pod, reporter.state.pressures, podQosClass(pod) === 'BestEffort');
@@ -19,11 +20,10 @@ export function nodeRefusal(deps: PodDeps, pod: PodObject): Refusal | undefined 
   const forbidden = sysctlRefusal(pod, facts.allowedSysctls);
   if (forbidden !== undefined) return forbidden;
   const node = nodes.get(facts.nodeName) ?? reporter.node;
-  const others = workers.admitted().filter(({ metadata }) => metadata.uid !== pod.metadata.uid);
+  const others = workers.competingWith(pod).map((worker) => worker.pod);
   const served = new Set(parts.flatMap((part) => part.servedResources?.() ?? []));
   return (
-    (runtime.hasStrictGroups === true ? undefined : groupsPolicyRefusal(pod)) ??
-    admit(pod, node, others, facts.allocatable, served)
+    groupsPolicyRefusal(pod, runtimeFeatures(deps)) ?? admit(pod, node, others, facts.allocatable, served)
   );
 }
 

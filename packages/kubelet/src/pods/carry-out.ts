@@ -2,7 +2,7 @@ import { traced } from '@kubelab/client';
 import { errorMessage } from '@kubelab/component-base';
 import { goDuration } from '../core/backoff.ts';
 import type { KillAction, PodPlan, StartAction } from '../core/plan-pod.ts';
-import { GRACE_SECONDS_DEFAULT, type PodObject, type PodRuntime } from '../core/types.ts';
+import { GRACE_SECONDS_DEFAULT, type PodRuntime } from '../core/types.ts';
 import { PAUSE_IMAGE } from '../runtime/pause-archive.ts';
 import { type ContainerRecord, RuntimeError } from '../runtime/types.ts';
 import { type PodDeps, podText } from './deps.ts';
@@ -60,7 +60,10 @@ export async function carryOut(worker: Worker, plan: PodPlan, before: PodRuntime
   }));
   const volumes = traced(deps.clock, 'volumes', undefined, () => deps.volumes.setUp(view.pod));
   const claims = Promise.all(deps.parts.map(async (part) => part.prepareClaims?.(view.pod)));
-  const runtimeHandler = handlerOf(deps, view.pod);
+  const runtimeHandler = handlerOf(deps, view);
+  const metrics =
+    plan.newSandbox !== undefined && view.pod.spec.hostUsers === false ? deps.userNamespaces : undefined;
+  metrics?.started.add();
   const sandbox = sandboxFor(worker, plan, before, runtimeHandler);
   const fetched = Promise.allSettled([
     ...prepared.flatMap(({ image, objects }) => [image, objects]),
@@ -72,7 +75,10 @@ export async function carryOut(worker: Worker, plan: PodPlan, before: PodRuntime
   await Promise.race([fetched, view.ending]); // a pod that is being deleted does not wait for the image
 
   const ready = await sandbox.catch((error: unknown) => sandboxFailed(worker, error));
-  if (ready === undefined) return waiting(worker, before);
+  if (ready === undefined) {
+    metrics?.failed.add();
+    return waiting(worker, before);
+  }
   let runtime = ready;
   view.runtime = runtime;
   if (view.isEnding) return true;
@@ -101,6 +107,7 @@ export async function carryOut(worker: Worker, plan: PodPlan, before: PodRuntime
     runtime = { ...runtime, containers: [record, ...runtime.containers] };
     view.runtime = runtime;
   }
+  if (startedCount < prepared.length && !view.isEnding) metrics?.failed.add();
   await view.readMessages(runtime); // a short job may have ended already
   view.reportStatus(runtime);
   return startedCount > 0;
@@ -158,11 +165,12 @@ async function sandboxFor(
 }
 
 /** Returns the runtime handler of the pod's RuntimeClass. */
-async function handlerOf({ objects }: PodDeps, pod: PodObject): Promise<string | undefined> {
-  const { runtimeClassName } = pod.spec;
+async function handlerOf({ objects }: PodDeps, view: PodView): Promise<string | undefined> {
+  const { runtimeClassName } = view.pod.spec;
   if (runtimeClassName === undefined || runtimeClassName === '') return undefined;
   const found = await objects.runtimeClass(runtimeClassName);
   if (found === undefined) throw new Error(`RuntimeClass "${runtimeClassName}" not found`);
+  view.runtimeHandler = found.handler;
   return found.handler;
 }
 

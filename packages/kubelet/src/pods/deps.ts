@@ -1,6 +1,7 @@
 import type { Semaphore } from '@kubelab/component-base/semaphore';
 import type { KubeletContext } from '../context.ts';
 import type { Backoff } from '../core/backoff.ts';
+import { NO_FEATURES } from '../core/security-modules.ts';
 import type { PodObject } from '../core/types.ts';
 import type { ImageManager } from '../images/image-manager.ts';
 import type { MirrorPods } from '../manifests/mirror-pods.ts';
@@ -8,11 +9,13 @@ import type { NodeNetwork } from '../network/node-network.ts';
 import type { NodeReporter } from '../node/node-reporter.ts';
 import type { PodCgroups } from '../node/pod-cgroups.ts';
 import type { OptionalPart } from '../optional/part.ts';
+import type { EngineFeatures } from '../runtime/types.ts';
 import type { ObjectStore } from '../volumes/object-store.ts';
 import type { TokenManager } from '../volumes/token-manager.ts';
 import type { VolumeManager } from '../volumes/volume-manager.ts';
 import type { Prober } from './prober.ts';
 import type { StatusWriter } from './status-writer.ts';
+import type { UserNamespaces } from './user-namespaces.ts';
 
 /** The parts of the kubelet on which pods depend. */
 export interface PodManagerDeps extends KubeletContext {
@@ -25,6 +28,7 @@ export interface PodManagerDeps extends KubeletContext {
   readonly volumes: VolumeManager;
   /** Undefined if the kubelet is not allowed to create cgroups for pods. */
   readonly cgroups: PodCgroups | undefined;
+  readonly userNamespaces: UserNamespaces;
   readonly prober: Prober;
   readonly mirrors: MirrorPods;
   readonly statuses: StatusWriter;
@@ -37,6 +41,10 @@ export interface PodDeps extends PodManagerDeps {
   /** Limits concurrent container starts, so that a burst of pods leaves enough CPU for the node itself. */
   readonly starts: Semaphore;
   readonly serviceEnv: (pod: PodObject) => Map<string, string>;
+}
+
+export function runtimeFeatures({ reporter }: PodDeps): EngineFeatures {
+  return reporter.state.runtimeFeatures ?? NO_FEATURES;
 }
 
 /** Formats a pod as `web_default(uid)`, as upstream does in messages. */

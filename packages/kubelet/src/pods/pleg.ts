@@ -1,12 +1,13 @@
 import { logFailure } from '@kubelab/component-base';
 import type { KubeletContext } from '../context.ts';
-import type { PodListing, RuntimeEvent, StateEntry } from '../runtime/types.ts';
+import { NO_FEATURES } from '../core/security-modules.ts';
+import type { EngineFeatures, PodListing, RuntimeEvent, StateEntry } from '../runtime/types.ts';
 
 export interface PlegOptions extends Pick<KubeletContext, 'runtime' | 'clock' | 'log'> {
   /** The interval at which all pods are relisted from the runtime, in case an event was lost. */
   readonly relistMs: number;
   /** Called when the runtime becomes available. `listing` contains all of this node's pods in the runtime. */
-  readonly onUp: (version: string, listing: PodListing) => void;
+  readonly onUp: (version: string, listing: PodListing, features: EngineFeatures) => void;
   readonly onDown: (error: unknown) => void;
   readonly onEvent: (event: RuntimeEvent) => void;
   readonly onStates: (states: readonly StateEntry[]) => void;
@@ -30,7 +31,11 @@ export async function runPleg(options: PlegOptions, signal: AbortSignal): Promis
       const version = await answer(options, runtime.version());
       const ended = runtime.subscribe(options.onEvent, signal);
       ended.catch(() => undefined); // awaited below, after the listing
-      options.onUp(version, await answer(options, runtime.listPods()));
+      const [listing, features] = await answer(
+        options,
+        Promise.all([runtime.listPods(), runtime.features?.()]),
+      );
+      options.onUp(version, listing, features ?? NO_FEATURES);
       log.info('container runtime is up', { runtime: version });
       wasUp = true;
       retryMs = RETRY_MS_MIN;

@@ -119,6 +119,45 @@ test('an in-place resize is applied immediately, deferred if the node is full, o
   await eventually('nothing is pending', () => pending() === undefined);
 });
 
+test('RESIZE-3 deferred resizes are accepted by priority, then QoS class, then age', async () => {
+  kubelet = await startTestKubelet();
+  const asks = (cpu: string, more = {}) => ({
+    resources: { requests: { cpu, ...more }, limits: { cpu, ...more } },
+  });
+  await runPod(testPod('large', {}, asks('3')));
+  const isDeferred = (name: string) =>
+    getCondition(podNamed(name)?.status?.conditions, 'PodResizePending')?.reason === 'Deferred';
+  for (const name of ['older', 'guaranteed', 'important', 'newer']) {
+    const more = name === 'guaranteed' ? { memory: '64Mi' } : {};
+    await runPod(testPod(name, { priority: name === 'important' ? 10 : 0 }, asks('100m', more)));
+    kubelet.client.mutate(Pod, `default/${name}`, ({ spec }) =>
+      Object.assign(spec.containers[0] ?? {}, asks('3', more)),
+    );
+    await eventually(`${name} is deferred`, () => isDeferred(name));
+  }
+  const order = ['large', 'important', 'guaranteed', 'older', 'newer'];
+  while (order.length > 1) {
+    const gone = order.shift() ?? '';
+    await kubelet.client.delete(Pod, { namespace: 'default', name: gone });
+    await eventually(`${gone} is deleted`, () => podNamed(gone) === undefined);
+    await eventually('a resize is accepted', () => {
+      kubelet.kubelet.pods.kickAll();
+      return !order.every(isDeferred);
+    });
+    assert.deepEqual(order.filter(isDeferred), order.slice(1));
+  }
+});
+
+test('a pod that is gone from the API does not keep a new pod out while its containers stop', async (t) => {
+  kubelet = await startTestKubelet();
+  const large = { resources: { requests: { cpu: '3' } } };
+  await runPod(testPod('old', {}, large));
+  const stopped = Promise.withResolvers<void>();
+  t.mock.method(kubelet.runtime, 'stopContainer', () => stopped.promise);
+  await kubelet.client.delete(Pod, { namespace: 'default', name: 'old' }, { gracePeriodSeconds: 0 });
+  await runPod(testPod('new', {}, large)).finally(stopped.resolve);
+});
+
 test('a pod-level resize is shown in the status, unless the node cannot provide it', async () => {
   kubelet = await startTestKubelet();
   const asks = (cpu: string) => ({ requests: { cpu }, limits: { cpu } });
@@ -262,7 +301,9 @@ test("a new annotation appears immediately in a running pod's downward API volum
   kubelet = await startTestKubelet();
   const fieldRef = { fieldPath: "metadata.annotations['example.com/ready']" };
   const volume = { name: 'info', downwardAPI: { items: [{ path: 'ready', fieldRef }] } };
-  const pod = await runPod(testPod('p', { volumes: [volume] }));
+  const pod = await runPod(
+    testPod('p', { volumes: [volume] }, { volumeMounts: [{ name: 'info', mountPath: '/info' }] }),
+  );
   const folder = join(kubelet.rootDir, 'pods', pod.metadata.uid, 'volumes/kubernetes.io~downward-api/info');
   assert.equal(await readFile(join(folder, 'ready'), 'utf8'), '');
   kubelet.client.mutate(Pod, 'default/p', ({ metadata }) => {

@@ -8,7 +8,7 @@ import { serviceEnv } from '../core/service-env.ts';
 import { isStaticPod, isStaticUid } from '../core/static-pod.ts';
 import { noRuntime, type PodObject, type PodRuntime } from '../core/types.ts';
 import { PAUSE_IMAGE } from '../runtime/pause-archive.ts';
-import type { PodIdentity, PodListing, StateEntry } from '../runtime/types.ts';
+import type { EngineFeatures, PodIdentity, PodListing, StateEntry } from '../runtime/types.ts';
 import type { PodDeps, PodManagerDeps } from './deps.ts';
 import { runPleg } from './pleg.ts';
 import { PodWorker } from './pod-worker.ts';
@@ -88,7 +88,7 @@ export class PodManager {
       {
         ...this.#deps,
         relistMs: RELIST_MS,
-        onUp: (version, listing) => this.#onRuntimeUp(version, listing),
+        onUp: (version, listing, features) => this.#onRuntimeUp(version, listing, features),
         onDown: () => this.#setRuntime(undefined, undefined),
         onEvent: (event) => this.#workers.get(event.podUid)?.onEvent(event),
         onStates: (states) => this.#onStates(states),
@@ -101,7 +101,8 @@ export class PodManager {
     for (const worker of this.#workers.values()) worker.stop();
   }
 
-  #onRuntimeUp(version: string, listing: PodListing): void {
+  #onRuntimeUp(version: string, listing: PodListing, runtimeFeatures: EngineFeatures): void {
+    this.#deps.reporter.update({ runtimeFeatures });
     this.#setRuntime(version, groupByPod(listing));
     this.#syncStaticPods();
     if (!this.#deps.workers.hasSynced) return;

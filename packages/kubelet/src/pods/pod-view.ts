@@ -14,6 +14,7 @@ import {
   type Resources,
   withAllocation,
 } from '../core/resize.ts';
+import { handlerFeatures } from '../core/runtime-features.ts';
 import {
   containerStatusesOf,
   noRuntime,
@@ -22,7 +23,7 @@ import {
   type PodStatus,
 } from '../core/types.ts';
 import type { ContainerRecord } from '../runtime/types.ts';
-import type { PodDeps } from './deps.ts';
+import { type PodDeps, runtimeFeatures } from './deps.ts';
 import { readTerminationMessages } from './termination-messages.ts';
 
 type Observed = Omit<PodStatusInput, 'previous' | 'nowMs' | 'qosClass'>;
@@ -40,10 +41,14 @@ export class PodView {
   readonly applied: Map<string, Resources>;
   /** The reason why the pod's requested resize cannot be applied at the moment. */
   resizeProblem: ResizeProblem | undefined;
+  /** When the pod's pending resize was first deferred, on the monotonic clock. */
+  deferredAtMs: number | undefined;
   /** Set while containers are being changed to the allocated resources, with the last error if there was one. */
   resizing: { readonly error?: string } | undefined;
   /** The pod's cached state in the container runtime. Undefined if the state has to be read from the runtime again. */
   runtime: PodRuntime | undefined;
+  /** The handler of the pod's RuntimeClass, once it has been looked up. */
+  runtimeHandler: string | undefined;
   /** Set if the kubelet has failed the pod. */
   failure: Refusal | undefined;
   /** For each container that has not been created, the reason why. Keyed by container name. */
@@ -160,6 +165,8 @@ export class PodView {
       hostIp: facts.hostIp,
       hostIps: facts.hostIps,
       scheme: this.#deps.runtime.scheme,
+      hasRecursiveReadOnly: handlerFeatures(runtimeFeatures(this.#deps), this.runtimeHandler)
+        .recursiveReadOnly,
       isFinished,
       failure: this.failure,
       replaced: this.replaced,

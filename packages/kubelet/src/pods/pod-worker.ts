@@ -4,6 +4,7 @@ import { currentCauses, Origin, resourcePath } from '@kubelab/client';
 import { errorMessage, logFailure, type Logger } from '@kubelab/component-base';
 import type { Refusal } from '../core/admission.ts';
 import { planPod, type PodPlan } from '../core/plan-pod.ts';
+import type { PendingResize } from '../core/resize.ts';
 import {
   GRACE_SECONDS_DEFAULT,
   noRuntime,
@@ -90,6 +91,12 @@ export class PodWorker implements WorkerHandle {
 
   get knownRuntime(): PodRuntime | undefined {
     return this.#view.runtime;
+  }
+
+  get pendingResize(): PendingResize | undefined {
+    const { wantedResize: wanted, isEnding, resizeProblem, deferredAtMs } = this.#view;
+    if (wanted === undefined || isEnding || resizeProblem?.reason === 'Infeasible') return undefined;
+    return { wanted, deferredAtMs };
   }
 
   update(pod: PodObject): void {
@@ -304,7 +311,7 @@ export class PodWorker implements WorkerHandle {
     const { terminationGracePeriodSeconds: asked = GRACE_SECONDS_DEFAULT } = this.pod.spec;
     await this.#stopAll(runtime, this.#evictionGraceSeconds ?? asked);
     const after = await this.#view.readRuntimeAgain();
-    for (const { id, isReady } of after.sandboxes) if (isReady) await engine.stopPodSandbox(id);
+    for (const { id } of after.sandboxes) await engine.stopPodSandbox(id);
     const sandboxes = after.sandboxes.map((sandbox) => ({ ...sandbox, isReady: false, ip: '' }));
     this.#view.runtime = { sandboxes, containers: after.containers };
     if (!isPodTerminal(this.pod)) this.#view.reportStatus(this.#view.runtime, true);

@@ -1,4 +1,5 @@
 import type { Refusal } from '../core/admission.ts';
+import type { PendingResize } from '../core/resize.ts';
 import type { PodObject, PodRuntime } from '../core/types.ts';
 import type { ContainerRecord, RuntimeEvent } from '../runtime/types.ts';
 
@@ -13,6 +14,8 @@ export interface WorkerHandle {
   readonly isInApi: boolean;
   /** The cached state of the pod in the container runtime. Undefined if it has to be read from the runtime. */
   readonly knownRuntime: PodRuntime | undefined;
+  /** The resize that the pod is waiting for, unless the pod is being deleted or the resize is infeasible. */
+  readonly pendingResize: PendingResize | undefined;
   update(pod: PodObject): void;
   /** To be called when the pod no longer exists in the API. `pod` is its last known state. */
   remove(pod: PodObject): void;
@@ -55,6 +58,16 @@ export class PodWorkers {
   /** Returns the pods that were admitted and have not terminated. */
   admitted(): readonly PodObject[] {
     return this.addresses().map(({ pod }) => pod);
+  }
+
+  /**
+   * Returns the workers of the other pods whose requests count against the node. A pod that is gone from the API no longer counts, even
+   * while its containers stop, because the scheduler has already given its resources to others.
+   */
+  competingWith({ metadata }: PodObject): readonly WorkerHandle[] {
+    return [...this.byUid.values()].filter(
+      ({ uid, usesResources, isInApi }) => usesResources && isInApi && uid !== metadata.uid,
+    );
   }
 
   /** Returns the admitted pods with their IP addresses. */

@@ -1,6 +1,7 @@
 import { errorMessage } from '@kubelab/component-base';
 import { podCgroupSettings } from '../core/pod-cgroup.ts';
 import {
+  afterEarlierResizes,
   isLower,
   isResized,
   requestedAllocation,
@@ -23,9 +24,11 @@ export function decideResize({ deps, view, waker }: Worker): void {
   const wanted = view.wantedResize;
   if (wanted === undefined) {
     view.resizeProblem = undefined;
+    view.deferredAtMs = undefined;
     return;
   }
-  const others = deps.workers.admitted().filter((other) => other.metadata.uid !== wanted.metadata.uid);
+  const own = { pod: view.pod, pendingResize: { wanted, deferredAtMs: view.deferredAtMs } };
+  const others = afterEarlierResizes(own, deps.workers.competingWith(wanted), deps.facts.allocatable);
   const [pinned] = deps.parts.flatMap((part) => part.resizeProblem?.(wanted) ?? []);
   const problem =
     pinned === undefined
@@ -40,6 +43,8 @@ export function decideResize({ deps, view, waker }: Worker): void {
     );
   }
   view.resizeProblem = problem;
+  view.deferredAtMs =
+    problem?.reason === 'Deferred' ? (view.deferredAtMs ?? deps.clock.monotonic()) : undefined;
   if (problem !== undefined) {
     waker.after(RETRY_MS);
     return;

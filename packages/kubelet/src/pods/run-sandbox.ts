@@ -1,10 +1,11 @@
 import { podDns, podDomain, podHostname } from '../core/dns.ts';
 import { portMappingsOf } from '../core/node-network.ts';
 import { namespaceOptions } from '../core/resources.ts';
+import { userNamespaceProblem } from '../core/runtime-features.ts';
 import { sysctlName } from '../core/sysctls.ts';
 import { newestByName, type PodObject, podIdentity, type PodRuntime } from '../core/types.ts';
-import type { ContainerRecord, PodSandboxConfig } from '../runtime/types.ts';
-import type { PodDeps } from './deps.ts';
+import type { ContainerRecord, NamespaceOptions, PodSandboxConfig } from '../runtime/types.ts';
+import { type PodDeps, runtimeFeatures } from './deps.ts';
 
 /**
  * Creates a new sandbox, and stops the containers in any earlier sandbox. The last instance of each container is kept, so that its log is
@@ -33,16 +34,31 @@ export async function runSandbox(
     const sandboxes = before.sandboxes.filter(({ id }) =>
       containers.some(({ sandboxId }) => sandboxId === id),
     );
+    // Stop a kept sandbox even if it is dead, because only then does the CNI plugin release its address and host ports.
     await Promise.all(
-      before.sandboxes
-        .filter((sandbox) => !sandboxes.includes(sandbox))
-        .map(({ id }) => runtime.removePodSandbox(id)),
+      before.sandboxes.map((old) =>
+        sandboxes.includes(old) ? runtime.stopPodSandbox(old.id) : runtime.removePodSandbox(old.id),
+      ),
     );
     const config = sandboxConfig(deps, pod, attempt, runtimeHandler);
+    const namespaces = await podNamespaces(deps, pod, runtimeHandler);
     const cgroupParent = await deps.cgroups?.prepare(pod);
-    const sandbox = await runtime.runPodSandbox({ ...config, cgroupParent });
+    const sandbox = await runtime.runPodSandbox({ ...config, namespaces, cgroupParent });
     return { sandboxes: [sandbox, ...sandboxes], containers };
   });
+}
+
+/** Returns the namespaces of the pod's sandbox and containers. Throws if the pod cannot get the user namespace that it requires. */
+export async function podNamespaces(
+  deps: PodDeps,
+  pod: PodObject,
+  runtimeHandler: string | undefined,
+): Promise<NamespaceOptions> {
+  if (pod.spec.hostUsers !== false) return namespaceOptions(pod);
+  const problem = userNamespaceProblem(runtimeFeatures(deps), runtimeHandler);
+  if (problem !== undefined) throw new Error(problem);
+  if (deps.runtime.isHollow) return namespaceOptions(pod);
+  return { ...namespaceOptions(pod), userIds: await deps.userNamespaces.idsOf(pod.metadata.uid) };
 }
 
 async function endLeftOver({ runtime }: PodDeps, { id, state }: ContainerRecord): Promise<void> {
@@ -57,7 +73,7 @@ function sandboxConfig(
   pod: PodObject,
   attempt: number,
   runtimeHandler: string | undefined,
-): PodSandboxConfig {
+): Omit<PodSandboxConfig, 'namespaces'> {
   const { 'cluster-dns': clusterDns, 'cluster-domain': clusterDomain } = flags;
   const sysctls = pod.spec.securityContext?.sysctls ?? [];
   const { hostnameOverride } = pod.spec;
@@ -78,7 +94,6 @@ function sandboxConfig(
     hasFullHostname: pod.spec.setHostnameAsFQDN === true,
     dns: podDns({ pod, clusterDns, clusterDomain, nodeDns: facts.nodeDns }),
     hostAliases: (pod.spec.hostAliases ?? []).map(({ ip, hostnames = [] }) => ({ ip, hostnames })),
-    namespaces: namespaceOptions(pod),
     ...(usesCniPlugin ? { portMappings: portMappingsOf(pod) } : {}),
     hasPrivileged: hasPrivileged(pod),
     sysctls: Object.fromEntries(sysctls.map(({ name, value }) => [sysctlName(name), value])),

@@ -1,12 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { errorMessage, must, TIMER_MS_MAX } from '@kubelab/component-base';
-import {
-  securityModuleOptions,
-  securityModuleProblem,
-  NO_FEATURES,
-  seLinuxOptions,
-} from '../core/security-modules.ts';
+import { securityModuleOptions, securityModuleProblem, seLinuxOptions } from '../core/security-modules.ts';
 import { boundingSet, fitCapabilities } from '../core/capabilities.ts';
 import type { WaitingReason } from '../core/container-status.ts';
 import {
@@ -22,12 +17,8 @@ import { containerHash } from '../core/names.ts';
 import type { StartAction } from '../core/plan-pod.ts';
 import { addressesOf } from '../core/pod-status.ts';
 import { unmappedIdProblem } from '../user-namespace.ts';
-import {
-  containerResources,
-  containerSecurity,
-  namespaceOptions,
-  nonRootProblem,
-} from '../core/resources.ts';
+import { containerResources, containerSecurity, nonRootProblem } from '../core/resources.ts';
+import { handlerFeatures, recursiveReadOnlyProblem, withRecursion } from '../core/runtime-features.ts';
 import {
   type ContainerSpec,
   GRACE_SECONDS_DEFAULT,
@@ -50,9 +41,11 @@ import type {
   ImageInfo,
   PodSandbox,
 } from '../runtime/types.ts';
+import { readInVolume } from '../volumes/read-in-volume.ts';
 import type { VolumePaths } from '../volumes/volume-manager.ts';
-import type { PodDeps } from './deps.ts';
+import { type PodDeps, runtimeFeatures } from './deps.ts';
 import { runHandler } from './handlers.ts';
+import { podNamespaces } from './run-sandbox.ts';
 
 /** Thrown if a container cannot be started. The error becomes the container's waiting reason until the next attempt. */
 export class StartError extends Error {
@@ -145,9 +138,10 @@ async function containerConfig(deps: PodDeps, input: StartInput): Promise<Contai
     throw new StartError(error.reason, error.message, error.retryAfterMs);
   }
   try {
-    const problem = nonRootProblem(pod, spec, image.user ?? '');
+    const features = runtimeFeatures(deps);
+    const handler = handlerFeatures(features, input.runtimeHandler);
+    const problem = nonRootProblem(pod, spec, image.user ?? '') ?? recursiveReadOnlyProblem(spec, handler);
     if (problem !== undefined) throw new ConfigError(problem);
-    const features = (await deps.runtime.features?.()) ?? NO_FEATURES;
     checkSecurityModules(deps, pod, spec, features);
     const security = containerSecurity(pod, spec, image.user, flags['seccomp-default']);
     const podIps = pod.spec.hostNetwork === true ? facts.hostIps : addressesOf(sandbox);
@@ -156,6 +150,7 @@ async function containerConfig(deps: PodDeps, input: StartInput): Promise<Contai
       services: deps.serviceEnv(pod),
       objects: await input.objects,
       fields: fieldContext(facts, pod, podIps),
+      readFile: deps.runtime.isHollow ? undefined : (name, path) => readEnvFile(volumes, name, path),
     });
     const mounts = await deps.volumes.mounts(pod, spec, volumes, (text) => expandPath(text, env));
     const granted = await grantsOf(deps, pod, spec);
@@ -171,11 +166,15 @@ async function containerConfig(deps: PodDeps, input: StartInput): Promise<Contai
       devices: [...granted.devices, ...deps.volumes.devices(pod, spec, volumes)],
       annotations: granted.annotations,
       workingDir: spec.workingDir,
-      mounts: [...mounts, ...granted.mounts, deps.volumes.terminationLog(pod, spec, action.attempt)],
+      mounts: [
+        ...mounts.map((mount) => withRecursion(mount, handler)),
+        ...granted.mounts,
+        deps.volumes.terminationLog(pod, spec, action.attempt),
+      ],
       stdin: spec.stdin ?? false,
       stdinOnce: spec.stdinOnce ?? false,
       tty: spec.tty ?? false,
-      namespaces: namespaceOptions(pod),
+      namespaces: await podNamespaces(deps, pod, input.runtimeHandler),
       runtimeHandler: input.runtimeHandler,
       targetContainerId: targetOf(input),
       cgroupParent: deps.cgroups?.parentOf(pod),
@@ -196,6 +195,12 @@ async function containerConfig(deps: PodDeps, input: StartInput): Promise<Contai
   } catch (error) {
     throw failed(deps, input, 'CreateContainerConfigError', errorMessage(error));
   }
+}
+
+function readEnvFile(volumes: VolumePaths, name: string, path: string): string {
+  const volume = volumes.get(name);
+  if (volume === undefined) throw new ConfigError('cannot find the volume, because no container mounts it');
+  return readInVolume(volume, path);
 }
 
 /** Collects the devices, CPUs and NUMA nodes that the kubelet's optional parts allocate to the container. */

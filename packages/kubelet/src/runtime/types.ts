@@ -11,8 +11,6 @@ export interface Runtime {
   readonly scheme: string;
   /** True if the runtime runs no real processes. Probes and hooks then always succeed, and no usage is measured. */
   readonly isHollow: boolean;
-  /** True if the runtime can ignore the groups that the image defines for the user (`supplementalGroupsPolicy: Strict`). */
-  readonly hasStrictGroups?: boolean;
   /** True if the runtime writes logs to `--pod-logs-dir` itself, and the kubelet rotates them. */
   readonly writesLogFiles?: boolean;
   /** True if the runtime mounts image volumes itself (`Mount.image`). Otherwise the kubelet unpacks them with `exportImage`. */
@@ -106,11 +104,20 @@ export function ignoreNotFound(error: unknown): undefined {
 /** This machine's architecture in Go's naming, which images and nodes use. */
 export const ARCH = { x64: 'amd64', ia32: '386' }[process.arch as string] ?? process.arch;
 
-/** The security features of an engine. */
-export interface EngineFeatures {
+/** The features that depend on the OCI runtime, and can therefore differ between runtime handlers. */
+export interface HandlerFeatures {
+  readonly userNamespaces: boolean;
+  readonly recursiveReadOnly?: boolean;
+}
+
+/** The security features of an engine and its default handler. */
+export interface EngineFeatures extends HandlerFeatures {
   readonly appArmor: boolean;
   readonly seLinux: boolean;
-  readonly userNamespaces: boolean;
+  /** True if the engine can ignore the groups that the image defines for the user (`supplementalGroupsPolicy: Strict`). */
+  readonly strictGroups?: boolean;
+  /** The handlers that a RuntimeClass can select, by name. */
+  readonly handlers?: ReadonlyMap<string, HandlerFeatures>;
   /** Linux capabilities that this version of the engine is too old to know. */
   readonly unknownCapabilities?: readonly string[];
 }
@@ -166,6 +173,13 @@ export interface NamespaceOptions {
   readonly hostPid: boolean;
   readonly hostIpc: boolean;
   readonly sharePid: boolean;
+  /** The node's user and group IDs to which the pod's user namespace is mapped. Undefined if the pod shares the node's IDs. */
+  readonly userIds?: IdRange | undefined;
+}
+
+export interface IdRange {
+  readonly first: number;
+  readonly count: number;
 }
 
 export interface PodSandbox {
@@ -234,6 +248,8 @@ export type SeccompProfile =
 export interface ContainerSecurity {
   readonly user?: string;
   readonly groups: readonly string[];
+  /** Whether the groups that the image defines for the user are left out. */
+  readonly strictGroups?: boolean;
   readonly capabilitiesAdd: readonly string[];
   readonly capabilitiesDrop: readonly string[];
   readonly privileged: boolean;
@@ -303,6 +319,8 @@ export interface ContainerRecord {
   readonly error?: string;
   /** The current resources; undefined if the runtime does not return them. */
   readonly resources?: AppliedResources;
+  /** The identity with which the first process was started; undefined if the runtime does not return it. */
+  readonly user?: { readonly uid: number; readonly gid: number; readonly groups: readonly number[] };
 }
 
 export interface PodListing {

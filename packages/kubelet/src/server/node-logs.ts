@@ -7,25 +7,28 @@ import { pipeline } from 'node:stream/promises';
 import { listRemovedLogs } from '../logs/removed-logs.ts';
 import { contains } from '../volumes/host-path.ts';
 import { HttpError } from '../http-error.ts';
+import { isInJournal, type LogQuery, parseLogQuery, sendJournal } from './log-query.ts';
 
 export interface NodeLogPlaces {
   /** `/var/log` */
   readonly folder: string;
   /** `/var/log/removed-pods` */
   readonly removedPods: string;
+  /** Whether the node runs journald. */
+  readonly hasJournal?: boolean;
 }
 
-const LINES_MAX = 100_000;
-const SERVICE = /^[\w.@-]{1,256}$/;
+const TEXT = { 'Content-Type': 'text/plain; charset=utf-8' };
 
 export async function serveNodeLogs(
   places: NodeLogPlaces,
   url: URL,
   response: ServerResponse,
 ): Promise<void> {
-  const services = url.searchParams.getAll('query');
-  if (services.length > 0) return serveService(places, services, url.searchParams, response);
-  const path = decodeURIComponent(url.pathname.replace(/^\/logs\/?/, ''));
+  const query = url.searchParams.get('query');
+  const isFile = query?.includes('/') === true && url.searchParams.size === 1;
+  if (query !== null && !isFile) return serveServices(places, parseLogQuery(url.searchParams), response);
+  const path = query ?? decodeURIComponent(url.pathname.replace(/^\/logs\/?/, ''));
   if (path === 'removed-pods.json') {
     response.writeHead(200, { 'Content-Type': 'application/json' });
     response.end(JSON.stringify(await listRemovedLogs(places.removedPods)));
@@ -34,7 +37,7 @@ export async function serveNodeLogs(
   const real = await within(places.folder, path);
   const info = await stat(real);
   if (info.isFile()) {
-    response.writeHead(200, { 'Content-Type': 'text/plain; charset=utf-8' });
+    response.writeHead(200, TEXT);
     await pipeline(createReadStream(real), response);
     return;
   }
@@ -56,30 +59,38 @@ async function within(folder: string, path: string): Promise<string> {
   return real;
 }
 
-/** Searches `<service>.log`, `<service>/<service>.log` or `<service>` below /var/log, as upstream does for services without a journal. */
-async function serveService(
-  { folder }: NodeLogPlaces,
-  services: readonly string[],
-  query: URLSearchParams,
+/** Serves the services' journal entries. If the journal has none, searches `<service>.log`, `<service>/<service>.log` and `<service>`. */
+async function serveServices(
+  { folder, hasJournal }: NodeLogPlaces,
+  query: LogQuery,
   response: ServerResponse,
 ): Promise<void> {
-  const tail = Number(query.get('tailLines') ?? LINES_MAX);
-  if (!Number.isInteger(tail) || tail < 0 || tail > LINES_MAX)
-    throw new HttpError(400, `tailLines must be a number from 0 to ${LINES_MAX}`);
-  const pattern = query.get('pattern');
+  const { services, pattern = '', tailLines = Infinity } = query;
+  if (hasJournal === true && (await isInJournal(services)))
+    return sendJournal(query, response.writeHead(200, TEXT));
   const texts: string[] = [];
   for (const service of services) {
-    if (!SERVICE.test(service)) throw new HttpError(400, `invalid query "${service}"`);
     const names = [`${service}.log`, `${service}/${service}.log`, service];
     const found = await Promise.all(names.map((name) => within(folder, name).catch(() => undefined)));
     const file = found.find((path) => path !== undefined);
-    if (file === undefined) throw new HttpError(404, `log of "${service}" not found on the node`);
+    const advice =
+      hasJournal === true ? '' : ', which has no journal. Use "kubelab logs", or a lab with --init systemd';
+    if (file === undefined) throw new HttpError(404, `log of "${service}" not found on the node${advice}`);
     const lines = (await readFile(file, 'utf8')).trimEnd().split('\n');
-    const wanted = pattern === null ? lines : lines.filter((line) => line.includes(pattern));
-    texts.push(...wanted.slice(tail === 0 ? wanted.length : -tail));
+    const wanted = lines.filter((line) => line.includes(pattern));
+    texts.push(
+      wanted
+        .slice(Math.max(0, wanted.length - tailLines))
+        .map((line) => `${line}\n`)
+        .join(''),
+    );
   }
-  response.writeHead(200, { 'Content-Type': 'text/plain; charset=utf-8' });
-  response.end(texts.map((line) => `${line}\n`).join(''));
+  if ((query.boot ?? query.sinceMs ?? query.untilMs) !== undefined)
+    throw new HttpError(
+      400,
+      'boot, sinceTime and untilTime apply only to the journal, but the query resolved to log files',
+    );
+  response.writeHead(200, TEXT).end(texts.join(''));
 }
 
 function text(name: string): string {

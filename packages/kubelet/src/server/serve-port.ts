@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { type ComponentContext, Tally } from '@kubelab/component-base';
 import { FeatureGates } from '@kubelab/component-base/feature-gates';
@@ -11,10 +12,12 @@ import { Authorizer } from './authorizer.ts';
 import { MetricsEndpoints } from './metrics/endpoints.ts';
 import { startServer } from './server.ts';
 
+const JOURNAL_SOCKET = '/run/systemd/journal/socket';
+
 /** Starts the kubelet's HTTPS server. If no serving certificate is configured, the server starts once the cluster has issued one. */
 export async function servePort(
   context: ComponentContext<typeof kubeletFlags> & KubeletOptions,
-  { pods, probes, terminations, volumes }: Kubelet,
+  { pods, probes, terminations, userNamespaceCounters, volumes }: Kubelet,
 ): Promise<void> {
   const { clock, facts, fatal, flags, log, onStop, signal } = context;
   const { nodeName, size } = facts;
@@ -30,6 +33,7 @@ export async function servePort(
     startedAtMs: clock.now(),
     probes,
     terminations,
+    userNamespaceCounters,
     requests,
     features: new FeatureGates(flags['feature-gates']),
     pods: () => pods.pods(),
@@ -44,7 +48,8 @@ export async function servePort(
       requests,
       checks: { log: () => log.isDropping?.() !== true, syncloop: () => pods.isRuntimeUp },
       configuration: kubeletConfiguration(flags, facts.quantities.capacity),
-      nodeLogs: logPlaces(flags),
+      // A hollow node has no journal of its own, and must not serve that of the machine.
+      nodeLogs: { ...logPlaces(flags), hasJournal: !context.runtime.isHollow && existsSync(JOURNAL_SOCKET) },
       certFile: flags['tls-cert-file'] ?? issued,
       keyFile: flags['tls-private-key-file'] ?? issued,
       authorizer: new Authorizer({ ...context, nodeName }),

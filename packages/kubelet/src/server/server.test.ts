@@ -204,7 +204,14 @@ describe('the kubelet’s port', () => {
     assert.equal((await get('/logs/?query=web&pattern=t', apiServer)).body, 'two\nthree\n');
     for (const path of ['elsewhere', '..%2Ftls.key', 'none'])
       assert.equal((await get(`/logs/${path}`, apiServer)).code, 404, path);
-    assert.equal((await get('/logs/?query=../tls', apiServer)).code, 400);
+    assert.equal((await get('/logs/?query=/web/web.log', apiServer)).body, 'one\ntwo\nthree\n');
+    assert.equal((await get('/logs/?query=../tls.key', apiServer)).code, 404);
+    for (const query of ['query', 'query=web&boot=0', 'query=/web/web.log&tailLines=1'])
+      assert.equal((await get(`/logs/?${query}`, apiServer)).code, 400, query);
+    assert.match(
+      (await get('/logs/?query=kubelet&boot=0', apiServer)).body,
+      /has no journal.*--init systemd/,
+    );
   });
 
   test('AUTH-1 the kubelet API admits the API server and authorized users, and returns 401 or 403 to others', async () => {

@@ -6,10 +6,11 @@ import {
   type ContainerConfig,
   type ContainerResources,
   CPU_PERIOD_US,
+  type IdRange,
   type NamespaceOptions,
   type PodSandboxConfig,
 } from '../types.ts';
-import { NAMESPACE_MODE, PROFILE_TYPE, PROPAGATION, PROTOCOL } from './messages.ts';
+import { GROUPS_POLICY, NAMESPACE_MODE, PROFILE_TYPE, PROPAGATION, PROTOCOL } from './messages.ts';
 
 /** Upstream's lists of paths in /proc and /sys that would let a container see or change too much of the machine. */
 const MASKED_PATHS = [
@@ -58,14 +59,20 @@ export function sandboxMessage(config: PodSandboxConfig, places: SandboxPlaces) 
 }
 
 function namespaceMessage(namespaces: NamespaceOptions, targetId: string | undefined) {
-  const { hostNetwork, hostPid, hostIpc, sharePid } = namespaces;
+  const { hostNetwork, hostPid, hostIpc, sharePid, userIds } = namespaces;
+  const ids = idMappings(userIds);
   const pid = hostPid ? 'node' : sharePid ? 'pod' : targetId === undefined ? 'container' : 'target';
   return {
     network: hostNetwork ? NAMESPACE_MODE.node : NAMESPACE_MODE.pod,
     pid: NAMESPACE_MODE[pid],
     ipc: hostIpc ? NAMESPACE_MODE.node : NAMESPACE_MODE.pod,
     ...(pid === 'target' ? { targetId } : {}),
+    ...(userIds && { usernsOptions: { mode: NAMESPACE_MODE.pod, uids: ids, gids: ids } }),
   };
+}
+
+function idMappings(range: IdRange | undefined) {
+  return range === undefined ? [] : [{ hostId: range.first, containerId: 0, length: range.count }];
 }
 
 /** Builds a CRI `ImageSpec`. CRI-O requires `userSpecifiedImage`, because it checks that name against its signature policy. */
@@ -76,6 +83,7 @@ function imageSpec(name: string) {
 export function containerMessage(config: ContainerConfig, nodeName: string) {
   const { pod, name, attempt, security } = config;
   const hidesNothing = security.privileged || security.unmaskedProc === true;
+  const ids = idMappings(config.namespaces.userIds);
   return {
     metadata: { name, attempt },
     image: imageSpec(config.image),
@@ -86,13 +94,19 @@ export function containerMessage(config: ContainerConfig, nodeName: string) {
       const equals = text.indexOf('=');
       return { key: text.slice(0, equals), value: text.slice(equals + 1) };
     }),
-    mounts: config.mounts.map(({ hostPath, containerPath, readOnly, propagation, image }) => ({
-      hostPath,
-      containerPath,
-      readonly: readOnly,
-      propagation: PROPAGATION[propagation],
-      ...(image === undefined ? {} : { image: imageSpec(image.name), imageSubPath: image.subPath }),
-    })),
+    mounts: config.mounts.map(
+      ({ hostPath, containerPath, readOnly, recursiveReadOnly, propagation, image }) => ({
+        hostPath,
+        containerPath,
+        readonly: readOnly,
+        recursiveReadOnly: recursiveReadOnly !== undefined,
+        propagation: PROPAGATION[propagation],
+        // An ID-mapped mount shows the files in the pod's user namespace with the same owners that they have on the node.
+        uidMappings: ids,
+        gidMappings: ids,
+        ...(image === undefined ? {} : { image: imageSpec(image.name), imageSubPath: image.subPath }),
+      }),
+    ),
     devices: config.devices ?? [],
     labels: { ...labelsOf(pod, name, 'container', nodeName), [LABEL.hash]: config.hash },
     annotations: {
@@ -123,6 +137,7 @@ export function containerMessage(config: ContainerConfig, nodeName: string) {
         ...userMessage(security.user),
         readonlyRootfs: security.readOnlyRootFilesystem,
         supplementalGroups: security.groups.map(Number),
+        supplementalGroupsPolicy: GROUPS_POLICY[security.strictGroups === true ? 'strict' : 'merge'],
         noNewPrivs: security.noNewPrivileges,
         maskedPaths: hidesNothing ? [] : MASKED_PATHS,
         readonlyPaths: hidesNothing ? [] : READONLY_PATHS,

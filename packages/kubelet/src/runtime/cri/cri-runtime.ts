@@ -13,8 +13,8 @@ import { containerMessage, resourcesMessage, sandboxMessage } from './configs.ts
 import { containerd, type Dialect, type DialectContext, plainCri } from './dialects.ts';
 import { Inventory } from './inventory.ts';
 import { readLog } from './log-file.ts';
-import { CONTAINER_STATE, CONTAINERD, type Int64 } from './messages.ts';
-import { hasTerminal, sandboxRecord } from './records.ts';
+import { CONTAINER_STATE, CONTAINERD, type Int64, type StatusResponse } from './messages.ts';
+import { engineFeatures, hasTerminal, sandboxRecord } from './records.ts';
 import { pipeSession, streamsOf } from './streams.ts';
 
 export interface CriRuntimeOptions {
@@ -30,13 +30,6 @@ export interface CriRuntimeOptions {
 }
 
 type Count = { readonly value: Int64 } | null;
-
-interface RuntimeCondition {
-  readonly type: string;
-  readonly status: boolean;
-  readonly reason: string;
-  readonly message: string;
-}
 
 interface StatsMessage {
   readonly writableLayer: { readonly usedBytes: Count } | null;
@@ -69,8 +62,9 @@ export function criRuntime(options: CriRuntimeOptions): Runtime {
     ...statsCalls(context),
     ...dialectCalls(dialect),
     version: () => client.version(),
+    features: async () => engineFeatures(await client.call<StatusResponse>('Status', {})),
     async networkProblem() {
-      const { status } = await client.call<{ status: { conditions: RuntimeCondition[] } }>('Status', {});
+      const { status } = await client.call<StatusResponse>('Status', {});
       const network = status.conditions.find(({ type }) => type === 'NetworkReady');
       if (network === undefined || network.status) return undefined;
       return `container runtime network not ready: NetworkReady=false reason:${network.reason} message:${network.message}`;

@@ -60,7 +60,10 @@ test('PullImage omits serverAddress from credentials, regardless of how the pull
   ] as const;
   const auth = { username: 'me', password: 'secret' };
   for (const [key, image] of cases)
-    await images.pullImage(image, credentialsFor(image, [{ [key]: auth }])[0]);
+    await images.pullImage(
+      image,
+      credentialsFor(image, [{ uid: 'u', auths: { [key]: auth } }])[0]?.credentials,
+    );
   assert.deepEqual(
     sent,
     cases.map(([, image]) => ({ image: { image }, auth })),

@@ -35,6 +35,30 @@ export interface ContainerStatus {
   readonly labels: Readonly<Record<string, string>>;
   readonly annotations: Readonly<Record<string, string>>;
   readonly logPath: string;
+  readonly user?: { readonly linux: LinuxUser | null } | null;
+}
+
+interface LinuxUser {
+  readonly uid: Int64;
+  readonly gid: Int64;
+  readonly supplementalGroups: readonly Int64[];
+}
+
+export interface StatusResponse {
+  readonly status: { readonly conditions: readonly RuntimeCondition[] };
+  readonly runtimeHandlers: readonly {
+    /** Empty for the default handler. */
+    readonly name: string;
+    readonly features: { readonly recursiveReadOnlyMounts: boolean; readonly userNamespaces: boolean } | null;
+  }[];
+  readonly features: { readonly supplementalGroupsPolicy: boolean } | null;
+}
+
+interface RuntimeCondition {
+  readonly type: string;
+  readonly status: boolean;
+  readonly reason: string;
+  readonly message: string;
 }
 
 export interface ListedContainer {
@@ -60,5 +84,6 @@ export const SANDBOX_READY = 0;
 export const CONTAINER_STATE = { created: 0, running: 1, exited: 2 } as const;
 export const NAMESPACE_MODE = { pod: 0, container: 1, node: 2, target: 3 } as const;
 export const PROFILE_TYPE = { 'runtime-default': 0, unconfined: 1, localhost: 2 } as const;
+export const GROUPS_POLICY = { merge: 0, strict: 1 } as const;
 export const PROTOCOL = { tcp: 0, udp: 1, sctp: 2 } as const;
 export const PROPAGATION = { private: 0, rslave: 1, rshared: 2 } as const;

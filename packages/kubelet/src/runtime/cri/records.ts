@@ -1,6 +1,6 @@
 /** Converts CRI's responses to the kubelet's types. */
 import { LABEL, podOf } from '../../core/names.ts';
-import type { AppliedResources, ContainerRecord, ImageInfo, PodSandbox } from '../types.ts';
+import type { AppliedResources, ContainerRecord, EngineFeatures, ImageInfo, PodSandbox } from '../types.ts';
 import { RESOURCES_ANNOTATION, TERMINAL_ANNOTATION } from './configs.ts';
 import { withoutAlias } from './image-alias.ts';
 import {
@@ -11,6 +11,7 @@ import {
   type Int64,
   type PodSandboxStatus,
   SANDBOX_READY,
+  type StatusResponse,
 } from './messages.ts';
 
 /** Converts nanoseconds to milliseconds; 0 means "not yet". */
@@ -40,6 +41,7 @@ export function containerRecord(status: ContainerStatus, sandboxId: string, sche
   const hasEnded = status.state === CONTAINER_STATE.exited || status.state > CONTAINER_STATE.exited;
   const cannotStart = hasEnded && startedAtMs === undefined;
   const resources = resourcesOf(status.annotations[RESOURCES_ANNOTATION]);
+  const user = status.user?.linux;
   return {
     id: status.id,
     pod: podOf(status.labels),
@@ -53,6 +55,9 @@ export function containerRecord(status: ContainerStatus, sandboxId: string, sche
     tty: hasTerminal(status),
     createdAtMs,
     ...(resources === undefined ? {} : { resources }),
+    ...(user && {
+      user: { uid: Number(user.uid), gid: Number(user.gid), groups: user.supplementalGroups.map(Number) },
+    }),
     ...(startedAtMs === undefined ? {} : { startedAtMs }),
     ...(hasEnded
       ? {
@@ -83,4 +88,21 @@ export function imageInfo(image: Image): ImageInfo {
     user: image.uid === null ? image.username : String(image.uid.value),
     isPinned: image.pinned,
   };
+}
+
+/** A runtime that does not report a feature, such as containerd 1.x, would silently ignore the corresponding CRI fields. */
+export function engineFeatures({ runtimeHandlers, features }: StatusResponse): EngineFeatures {
+  const handlers = new Map(
+    runtimeHandlers.map(({ name, features: own }) => [
+      name,
+      {
+        userNamespaces: own?.userNamespaces === true,
+        recursiveReadOnly: own?.recursiveReadOnlyMounts === true,
+      },
+    ]),
+  );
+  const byDefault = handlers.get('') ?? { userNamespaces: false };
+  handlers.delete('');
+  const strictGroups = features?.supplementalGroupsPolicy === true;
+  return { ...byDefault, appArmor: false, seLinux: false, strictGroups, handlers };
 }

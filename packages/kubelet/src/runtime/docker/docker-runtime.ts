@@ -76,7 +76,7 @@ export async function dockerRuntime(options: DockerRuntimeOptions): Promise<Runt
     isHollow: false,
     version: async () => `docker://${(await call(engine.version())).Version}`,
 
-    features,
+    features: () => featuresOf(engine),
     async runPodSandbox(config: PodSandboxConfig): Promise<PodSandbox> {
       const id = await createFresh(engine, sandboxOptions(config, await pauseImage(), nodeName, oomScoreMin));
       const container = engine.getContainer(id);
@@ -175,15 +175,30 @@ export async function dockerRuntime(options: DockerRuntimeOptions): Promise<Runt
  * Docker's documentation, and has not been tested on a machine with SELinux.
  */
 async function featuresOf(engine: Engine): Promise<EngineFeatures> {
-  const info = (await call(engine.info())) as { SecurityOptions?: string[]; ServerVersion?: string };
-  const { SecurityOptions = [], ServerVersion = '' } = info;
+  const info = (await call(engine.info())) as EngineInfo;
+  const { SecurityOptions = [], ServerVersion = '', DefaultRuntime = '', Runtimes = {} } = info;
   const has = (name: string) => SecurityOptions.some((option) => option.includes(`name=${name}`));
+  const handler = (name: string) => ({
+    userNamespaces: has('userns'),
+    // Docker 25 and later report the OCI runtime's features as JSON, in which `rro` is one of the mount options.
+    recursiveReadOnly: Runtimes[name]?.status?.[OCI_FEATURES]?.includes('"rro"') === true,
+  });
   return {
+    ...handler(DefaultRuntime),
+    handlers: new Map(Object.keys(Runtimes).map((name) => [name, handler(name)])),
     appArmor: has('apparmor'),
     seLinux: has('selinux'),
-    userNamespaces: has('userns'),
     unknownCapabilities: unknownCapabilities(ServerVersion),
   };
+}
+
+const OCI_FEATURES = 'org.opencontainers.runtime-spec.features';
+
+interface EngineInfo {
+  readonly SecurityOptions?: readonly string[];
+  readonly ServerVersion?: string;
+  readonly DefaultRuntime?: string;
+  readonly Runtimes?: Readonly<Record<string, { readonly status?: Readonly<Record<string, string>> }>>;
 }
 
 /** Reads a seccomp profile, because the engine needs its content instead of its path. */

@@ -6,6 +6,7 @@ import {
   type AppliedResources,
   type ContainerConfig,
   type ContainerRecord,
+  type EngineFeatures,
   type ImageInfo,
   type LogOptions,
   type PodListing,
@@ -33,7 +34,6 @@ const FIRST_POD_ADDRESS = 2n;
 export class HollowRuntime implements Runtime {
   readonly scheme = 'hollow';
   readonly isHollow = true;
-  readonly hasStrictGroups = true;
   readonly #options: HollowRuntimeOptions;
   readonly #sandboxes = new Map<string, PodSandbox>();
   readonly #containers = new Map<string, ContainerRecord>();
@@ -52,8 +52,14 @@ export class HollowRuntime implements Runtime {
   }
 
   /** Reports every security feature as supported, because there are no processes to restrict. */
-  async features() {
-    return { appArmor: true, seLinux: true, userNamespaces: true };
+  async features(): Promise<EngineFeatures> {
+    return {
+      appArmor: true,
+      seLinux: true,
+      userNamespaces: true,
+      recursiveReadOnly: true,
+      strictGroups: true,
+    };
   }
 
   async runPodSandbox(config: PodSandboxConfig): Promise<PodSandbox> {

@@ -18,6 +18,8 @@ export interface MetricsDeps extends Pick<KubeletContext, 'runtime' | 'log' | 'c
   readonly probes: Tally;
   /** Counts terminated containers. */
   readonly terminations: Tally;
+  /** Count the starts of pods with a user namespace. */
+  readonly userNamespaceCounters?: readonly Tally[];
   /** Counts the requests to this port. */
   readonly requests: Tally;
   readonly features?: FeatureGates;
@@ -111,6 +113,7 @@ export class MetricsEndpoints {
       ...(await this.#volumes.families(this.#deps.pods())),
       requests.family,
       this.#deps.terminations.family,
+      ...(this.#deps.userNamespaceCounters ?? []).map((counter) => counter.family),
       ...(this.#deps.features === undefined ? [] : [this.#deps.features.metrics]),
       ...processMetrics(),
     ];
