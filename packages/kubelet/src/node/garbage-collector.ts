@@ -86,13 +86,11 @@ export class GarbageCollector {
     const { runtime, clock } = this.#options;
     const now = clock.now();
     const [images, { containers }] = await Promise.all([runtime.listImages(), runtime.listPods()]);
-    const used = new Set(
-      containers.flatMap(({ image, imageId }) => [image, imageId.replace(/^[\w-]+:\/\//, '')]),
-    );
+    const used = new Set(containers.flatMap(({ image, imageId }) => [image, imageId]));
     const known = new Set(images.map(({ id }) => id));
     for (const id of this.#uses.keys()) if (!known.has(id)) this.#uses.delete(id);
     for (const image of images) {
-      const isUsed = used.has(image.id) || image.names.some((name) => used.has(name));
+      const isUsed = [image.id, ...image.names, ...image.digests].some((name) => used.has(name));
       const before = this.#uses.get(image.id);
       this.#uses.set(image.id, {
         ...image,

@@ -122,8 +122,8 @@ test('a container that could not start is reported as exited, with the runtimeâ€
       logPath: '',
     },
     's',
-    'containerd',
   );
+  assert.equal(record.imageId, 'sha256:1');
   assert.deepEqual([record.state, record.exitCode, record.error], ['exited', 128, 'no such program']);
 });
 

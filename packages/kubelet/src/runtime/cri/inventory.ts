@@ -133,7 +133,7 @@ export class Inventory {
   async #recordOf(id: string, sandboxId: string): Promise<ContainerRecord> {
     const status = await this.#client.containerStatus(id);
     this.podUids.set(id, podOf(status.labels).uid);
-    const record = containerRecord(status, sandboxId, await this.#client.name());
+    const record = containerRecord(status, sandboxId);
     const resources = this.updatedResources.get(id) ?? record.resources;
     return resources === undefined ? record : { ...record, resources };
   }

@@ -27,9 +27,8 @@ export interface ContainerStatus {
   readonly finishedAt: Int64;
   readonly exitCode: number;
   readonly image: { readonly image: string } | null;
-  /** containerd reports the image ID here. CRI-O reports the image name with a digest. */
+  /** The image's name with a digest, or its ID if it has none. */
   readonly imageRef: string;
-  readonly imageId?: string;
   readonly reason: string;
   readonly message: string;
   readonly labels: Readonly<Record<string, string>>;

@@ -5,7 +5,6 @@ import { RESOURCES_ANNOTATION, TERMINAL_ANNOTATION } from './configs.ts';
 import { withoutAlias } from './image-alias.ts';
 import {
   CONTAINER_STATE,
-  CONTAINERD,
   type ContainerStatus,
   type Image,
   type Int64,
@@ -33,7 +32,7 @@ export function sandboxRecord(status: PodSandboxStatus): PodSandbox {
   };
 }
 
-export function containerRecord(status: ContainerStatus, sandboxId: string, scheme: string): ContainerRecord {
+export function containerRecord(status: ContainerStatus, sandboxId: string): ContainerRecord {
   const startedAtMs = timeMs(status.startedAt);
   const createdAtMs = timeMs(status.createdAt) ?? 0;
   const isRunning = status.state === CONTAINER_STATE.running;
@@ -51,7 +50,7 @@ export function containerRecord(status: ContainerStatus, sandboxId: string, sche
     hash: status.labels[LABEL.hash] ?? '',
     state: isRunning ? 'running' : hasEnded ? 'exited' : 'created',
     image: withoutAlias(status.image?.image ?? ''),
-    imageId: `${scheme}://${(scheme !== CONTAINERD && status.imageId) || status.imageRef}`,
+    imageId: withoutAlias(status.imageRef),
     tty: hasTerminal(status),
     createdAtMs,
     ...(resources === undefined ? {} : { resources }),

@@ -66,7 +66,7 @@ export function containerRecord(info: ContainerInspectInfo): ContainerRecord {
     hash: labels[LABEL.hash] ?? '',
     state: state.Running ? 'running' : hasEnded ? 'exited' : 'created',
     image: info.Config.Image,
-    imageId: `docker://${info.Image}`,
+    imageId: info.Image,
     tty: info.Config.Tty,
     createdAtMs,
     resources: appliedResources(info.HostConfig),

@@ -103,7 +103,7 @@ export class HollowRuntime implements Runtime {
       hash: config.hash,
       state: 'created',
       image: config.image,
-      imageId: `hollow://${imageId(config.image)}`,
+      imageId: imageId(config.image),
       tty: config.tty,
       createdAtMs: this.#options.clock.now(),
       resources: { cpuShares, cpuQuotaUs, memoryBytes },
