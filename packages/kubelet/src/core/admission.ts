@@ -6,6 +6,8 @@ import type { NodeObject, PodObject } from './types.ts';
 export interface Refusal {
   readonly reason: string;
   readonly message: string;
+  /** True if a running pod is stopped through no fault of its own. Only such a pod gets the condition `DisruptionTarget`. */
+  readonly isDisruption?: boolean;
 }
 
 /**

@@ -16,8 +16,8 @@ export interface ConditionsInput {
   readonly previous: readonly DeepReadonly<PodCondition>[];
   readonly resizeProblem?: ResizeProblem | undefined;
   readonly resizing?: { readonly error?: string } | undefined;
-  /** True if the kubelet is evicting the pod to free resources. */
-  readonly isEvicted?: boolean;
+  /** Why the kubelet is stopping the pod, if the cause is node pressure or a node shutdown. */
+  readonly disruption?: string | undefined;
   /** The current time, in RFC 3339 format. */
   readonly now: string;
 }
@@ -36,7 +36,7 @@ export function podConditions(input: ConditionsInput): PodCondition[] {
     { type: 'PodScheduled', status: 'True' },
     ...(canRestartAll(input.pod) ? [restartingCondition(input)] : []),
     ...resizeConditions(input),
-    ...(input.isEvicted === true ? [EVICTED] : []),
+    ...(input.disruption === undefined ? [] : [{ ...EVICTED, message: input.disruption }]),
   ];
   const types = new Set([...ours.map(({ type }) => type), ...RESIZE_TYPES]);
   const others = input.previous.filter(({ type }) => !types.has(type)).map((condition) => ({ ...condition }));
@@ -62,7 +62,6 @@ const EVICTED: Verdict = {
   type: 'DisruptionTarget',
   status: 'True',
   reason: 'TerminationByKubelet',
-  message: 'The pod was evicted by the node it ran on',
 };
 
 const OWN_TYPES: ReadonlySet<string> = new Set([

@@ -8,6 +8,7 @@ import { isPodTerminal, podRequests, quantityOf } from '@kubelab/api';
 import { assert, rfc3339 } from '@kubelab/component-base';
 import type { DeepReadonly } from '@kubelab/client';
 import type { ContainerRecord, PodSandbox } from '../runtime/types.ts';
+import type { Refusal } from './admission.ts';
 import { containerStatus, type WaitingReason } from './container-status.ts';
 import { podConditions } from './pod-conditions.ts';
 import type { ProbeResults } from './plan-pod.ts';
@@ -43,7 +44,7 @@ export interface PodStatusInput {
   /** True if all containers of the pod were stopped. */
   readonly isFinished: boolean;
   /** Set if the kubelet failed the pod: it was rejected or evicted, or exceeded its deadline. */
-  readonly failure: { readonly reason: string; readonly message: string } | undefined;
+  readonly failure: Refusal | undefined;
   /**
    * The container instances that were stopped because the container's spec changed. Their exit never makes the pod Succeeded or Failed,
    * whatever its restart policy.
@@ -111,7 +112,7 @@ export function podStatus(input: PodStatusInput): PodStatus {
       previous: previous?.conditions ?? [],
       resizeProblem: input.resizeProblem,
       resizing: input.resizing,
-      isEvicted: ['Evicted', 'Terminated'].includes(input.failure?.reason ?? ''),
+      disruption: input.failure?.isDisruption === true ? input.failure.message : undefined,
       now: rfc3339(input.nowMs),
     }),
     hostIP: input.hostIp,

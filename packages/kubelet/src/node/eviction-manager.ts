@@ -9,6 +9,7 @@ import { logFailure } from '@kubelab/component-base';
 import type { KubeletContext } from '../context.ts';
 import {
   evictionMessage,
+  isCritical,
   metThresholds,
   type MetThreshold,
   mostUrgent,
@@ -142,19 +143,17 @@ export class EvictionManager {
     this.#evicted = { uid, untilMs: clock.monotonic() + CLEAN_UP_MS_MAX };
     const asked = victim.spec.terminationGracePeriodSeconds ?? softGraceSeconds;
     const graceSeconds = graceMs === 0 ? HARD_GRACE_SECONDS : Math.min(softGraceSeconds, asked);
-    this.#evict(victim, evictionMessage(victim, met, usageOf(victim)), graceSeconds);
+    const message = evictionMessage(victim, met, usageOf(victim));
+    this.#options.workers.evict(victim, { reason: 'Evicted', message, isDisruption: true }, graceSeconds);
   }
 
   async #evictByStorage(): Promise<void> {
-    for (const pod of this.#options.workers.admitted()) {
-      if (!hasStorageLimit(pod)) continue;
-      const problem = storageProblem(pod, await localUsage(this.#options, pod));
-      if (problem !== undefined) this.#evict(pod, problem, HARD_GRACE_SECONDS);
+    const { workers } = this.#options;
+    for (const pod of workers.admitted()) {
+      if (!hasStorageLimit(pod) || isCritical(pod)) continue; // EVICT-1
+      const message = storageProblem(pod, await localUsage(this.#options, pod));
+      if (message !== undefined) workers.evict(pod, { reason: 'Evicted', message }, HARD_GRACE_SECONDS);
     }
-  }
-
-  #evict(pod: PodObject, message: string, graceSeconds: number): void {
-    this.#options.workers.evict(pod, { reason: 'Evicted', message }, graceSeconds);
   }
 }
 

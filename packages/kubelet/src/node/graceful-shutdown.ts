@@ -10,6 +10,7 @@ import type { NodeReporter } from './node-reporter.ts';
 const TERMINATED = {
   reason: 'Terminated',
   message: 'Pod was terminated in response to imminent node shutdown.',
+  isDisruption: true,
 };
 
 export interface ShutdownPeriods {

@@ -129,11 +129,11 @@ export class PodWorker implements WorkerHandle {
     this.update(pod);
   }
 
-  evict({ reason, message }: Refusal, graceSeconds: number): void {
+  evict(why: Refusal, graceSeconds: number): void {
     if (this.#view.failure !== undefined || this.#view.isTerminal) return;
-    this.#view.failure = { reason, message };
+    this.#view.failure = why;
     this.#evictionGraceSeconds = graceSeconds;
-    if (reason === 'Evicted') this.#deps.event(this.pod, 'Warning', reason, message);
+    if (why.reason === 'Evicted') this.#deps.event(this.pod, 'Warning', why.reason, why.message);
     this.#hurry(graceSeconds);
     this.kick();
   }
