@@ -50,6 +50,10 @@ test('manifests may be YAML or JSON, with byte-order marks, CRLF, UTF-16 or trai
     Buffer.from(MANIFEST),
     Buffer.from(`\uFEFF${MANIFEST}`),
     Buffer.from(MANIFEST.replaceAll('\n', '\r\n')),
+    Buffer.from(MANIFEST.replaceAll('\n', '\r')),
+    Buffer.from(
+      '---\nmetadata: {name: web}\napiVersion: v1\nkind: Pod\nspec: {containers: [{name: a, image: i}]}',
+    ),
     utf16,
     Buffer.from(`---\n${MANIFEST}---\n`),
     Buffer.from(json),

@@ -21,7 +21,7 @@ export async function readManifest(
   ignored: string[] = [],
 ): Promise<PodObject[]> {
   const text = decodeText(bytes, 'the manifest');
-  const documents = text.split(/^---(?:\s.*)?$/m).filter((part) => /^\s*[^#\s]/m.test(part));
+  const documents = text.split(/^---(?:[ \t].*)?$/m).filter((part) => /^\s*[^#\s]/m.test(part));
   if (documents.length === 0) throw new Error('the manifest is empty');
   const found = await Promise.all(documents.map((document) => podsOf(document, ignored)));
   return found.flat().map((pod, index) => {

@@ -1,6 +1,7 @@
 /** Static tokens from a file, which `token-file.ts` reads and checks. */
-import { readFileSync } from 'node:fs';
 import type { Flags, FlagSpecs } from '@kubelab/component-base';
+import { withLineFeeds } from '@kubelab/component-base/text';
+import { readText } from '../../flag-files.ts';
 import type { OptionalPart } from '../part.ts';
 
 const FLAGS = {
@@ -17,6 +18,6 @@ export const tokenFile: OptionalPart<Flags<typeof FLAGS>> = {
     if (path === undefined) return;
     const { TokenFile } = await import('./token-file.ts');
     // As in upstream, static tokens are checked before service account tokens.
-    authenticator.tokens.unshift(new TokenFile(readFileSync(path, 'utf8')));
+    authenticator.tokens.unshift(new TokenFile(withLineFeeds(readText(path))));
   },
 };
