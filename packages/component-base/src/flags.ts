@@ -171,7 +171,10 @@ function resolveFlags<S extends FlagSpecs>(
 function requireKnown(specs: FlagSpecs, name: string): FlagSpec {
   const spec = Object.hasOwn(specs, name) ? specs[name] : undefined;
   if (spec !== undefined) return spec;
-  const near = nearest(name, Object.keys(specs));
+  // Upstream has renamed flags by dropping a prefix, such as `experimental-` or `service-account-`.
+  const words = name.split('-');
+  const endings = words.slice(2).map((_, at) => words.slice(at + 1).join('-'));
+  const near = nearest(name, Object.keys(specs)) ?? endings.find((ending) => Object.hasOwn(specs, ending));
   throw new UsageError(`unknown flag: --${name}`, near === undefined ? undefined : `did you mean --${near}?`);
 }
 
