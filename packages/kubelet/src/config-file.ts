@@ -33,8 +33,9 @@ export const readKubeletConfig = configReader({
       taints.map(({ key, value = '', effect }) => `${key}=${value}:${effect}`),
     'reserved-memory': (nodes: readonly { readonly numaNode: number; readonly limits: Amounts }[]) =>
       nodes.map(({ numaNode, limits }) => `${numaNode}:${joined(limits, '=').join()}`).join(';'),
-    // For these two flags, an empty or zero value is passed on, because it differs from the default.
+    // For these flags, an empty or zero value is passed on, because it differs from the default.
     'resolv-conf': String,
+    'healthz-port': String,
     'image-gc-low-threshold': String,
   },
   check({ authentication }) {

@@ -28,8 +28,10 @@ export interface NodeStatusInput {
   /** Undefined until the runtime has responded for the first time. */
   readonly runtimeFeatures?: EngineFeatures | undefined;
   readonly hasPodCidr: boolean;
-  /** Set if a separately installed CNI plugin provides the pod network. `problem` contains the reason if the plugin is not ready. */
-  readonly cniPlugin?: { readonly problem: string | undefined } | undefined;
+  /** True if a separately installed CNI plugin provides the pod network. */
+  readonly usesCniPlugin?: boolean;
+  /** Why the runtime cannot connect pods to the network, for example because it has no CNI configuration. */
+  readonly networkProblem?: string | undefined;
   readonly images: readonly { readonly names: readonly string[]; readonly sizeBytes: number }[];
   readonly volumesInUse?: readonly string[];
   readonly previous: DeepReadonly<NodeStatus> | undefined;
@@ -152,7 +154,8 @@ function conditions({
   nowMs,
   runtimeVersion,
   hasPodCidr,
-  cniPlugin,
+  usesCniPlugin = false,
+  networkProblem,
   pressures,
   isShuttingDown = false,
 }: NodeStatusInput): NodeCondition[] {
@@ -165,12 +168,12 @@ function conditions({
     ...(isShuttingDown ? ['node is shutting down'] : []),
     ...(runtimeVersion === undefined ? ['container runtime is down'] : []),
     ...(hasPodCidr ? [] : ['container runtime network not ready: the pod CIDR of the node is not known yet']),
-    ...(cniPlugin?.problem === undefined ? [] : [cniPlugin.problem]),
+    ...(networkProblem === undefined ? [] : [networkProblem]),
   ];
   return [
     // With the built-in network, the kubelet sets up the routes, so the network is available as soon as the node has its pod CIDR. A
     // separately installed CNI plugin sets this condition itself.
-    ...(hasPodCidr && cniPlugin === undefined
+    ...(hasPodCidr && !usesCniPlugin
       ? [
           condition(
             'NetworkUnavailable',

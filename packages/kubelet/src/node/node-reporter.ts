@@ -258,7 +258,8 @@ export class NodeReporter {
       port: flags.port,
       kubeletVersion: this.#context.kubeletVersion ?? KUBERNETES_VERSION,
       hasPodCidr: podCidr.cidr !== undefined,
-      cniPlugin: this.#context.usesCniPlugin ? { problem: await this.#networkProblem() } : undefined,
+      usesCniPlugin: this.#context.usesCniPlugin,
+      networkProblem: await this.#networkProblem(),
       // Ignore an error from `listImages`. It means that the container engine is unavailable, and the Ready condition already reports that.
       images: this.#state.runtimeVersion === undefined ? [] : await runtime.listImages().catch(() => []),
       previous: node?.status,

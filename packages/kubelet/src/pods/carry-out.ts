@@ -1,4 +1,5 @@
 import { traced } from '@kubelab/client';
+import { lacksCniPlugin } from '@kubelab/api';
 import { errorMessage } from '@kubelab/component-base';
 import { goDuration } from '../core/backoff.ts';
 import type { KillAction, PodPlan, StartAction } from '../core/plan-pod.ts';
@@ -42,7 +43,7 @@ export async function carryOut(worker: Worker, plan: PodPlan, before: PodRuntime
     return true; // the next plan restarts the containers
   }
   const due = waker.isTooEarly(WHOLE_POD) ? [] : plan.start.filter((action) => mayStart(worker, action));
-  if (due.length === 0 || (deps.usesCniPlugin && (await waitsForNetwork(worker, plan)))) {
+  if (due.length === 0 || (mayLackNetwork(deps) && (await waitsForNetwork(worker, plan)))) {
     view.reportStatus(before);
     return false;
   }
@@ -129,6 +130,11 @@ export async function restartAll(
   await Promise.all(runs.map(({ id }) => deps.runtime.removeContainer(id)));
   view.reportStatus(await view.readRuntimeAgain());
   waker.retryAfter(WHOLE_POD, RESTART_ALL_PAUSE_MS);
+}
+
+/** The built-in network rarely fails, so pods only ask the runtime about it once the node has reported a problem. */
+function mayLackNetwork({ reporter, usesCniPlugin }: PodDeps): boolean {
+  return usesCniPlugin || lacksCniPlugin(reporter.node?.status?.conditions);
 }
 
 /**
