@@ -31,9 +31,10 @@ const MISTAKES = [
   ],
   ['/var/lib/kubelet/kubeadm-flags.env', 's/"$/ --fast"/', /crash-looping[^]*unknown flag: --fast/],
   [CONFIG, 's/ca.crt/wrong.crt/', /crash-looping[^]*\/etc\/kubernetes\/pki\/wrong\.crt/],
+  [CONFIG, '$a maxPods: many', /crash-looping[^]*config\.yaml: invalid value "many" for maxPods/],
   [CONFIG, 's/^port/  port/', /crash-looping[^]*config\.yaml.* line \d+/],
   [CONFIG, 's/containerd.sock/wrong.sock/', /crash-looping[^]*\/run\/containerd\/wrong\.sock/],
-  ['/etc/kubernetes/kubelet.conf', 's/:6443/:6553/', /is running, but[^]*6553/],
+  ['/etc/kubernetes/kubelet.conf', 's/:6443/:6553/', /is running, but[^]*6553: connect: connection refused/],
 ] as const;
 
 suite('nodes with systemd', { skip: await reserveEngine(), timeout: 1_500_000 }, () => {
@@ -56,7 +57,7 @@ suite('nodes with systemd', { skip: await reserveEngine(), timeout: 1_500_000 },
     hostBefore = await hostSettings();
     await lab.ok(['up', '--init', 'systemd', ...SIZE], SLOW);
     await ssh('node-2', 'echo "* * * * * touch /tmp/from-cron" | crontab -');
-    // The pod must not be evicted while its node is NotReady.
+    // On a slow machine, the node is NotReady for longer than the default five minutes.
     const spec = JSON.stringify({
       spec: { terminationGracePeriodSeconds: 1, tolerations: [{ operator: 'Exists', effect: 'NoExecute' }] },
     });
@@ -125,6 +126,38 @@ suite('nodes with systemd', { skip: await reserveEngine(), timeout: 1_500_000 },
     await ssh('node-2', 'systemctl stop kubelet');
     assert.match((await lab.kubelab(['start'])).stderr, /The kubelet on node node-2 is stopped\./);
     await ssh('node-2', 'systemctl start kubelet');
+    await lab.ok(['start']);
+  });
+
+  test("the control plane's certificates are valid for the node's address, and the kubelet's health port is open", async () => {
+    const address = await kubectl('get node node-1 -o jsonpath={.status.addresses[0].address}');
+    const curl = 'cd /etc/kubernetes/pki && curl --silent --show-error';
+    assert.equal(await ssh('node-1', `${curl} --cacert ca.crt https://${address}:6443/livez`), 'ok');
+    const asEtcd = '--cacert etcd/ca.crt --cert etcd/server.crt --key etcd/server.key';
+    assert.match(await ssh('node-1', `${curl} ${asEtcd} https://${address}:2379/health`), /"health":"true"/);
+    assert.equal(await ssh('node-2', 'curl --silent http://127.0.0.1:10248/healthz'), 'ok');
+  });
+
+  test('a node without its CNI configuration is NotReady', async () => {
+    await ssh('node-2', 'mv /etc/cni/net.d/10-kubelab.conflist /tmp');
+    await whySays(/no valid CNI configuration[^]*NetworkPluginNotReady/);
+    await ssh('node-2', 'mv /tmp/10-kubelab.conflist /etc/cni/net.d');
+    await whySays(/is Ready/);
+  });
+
+  test('kubelab start shows the last lines of a control plane pod that keeps exiting', async () => {
+    const manifest = '/etc/kubernetes/manifests/kube-scheduler.yaml';
+    await ssh('node-1', `sed -i 's/- --leader-elect=true/- --fast/' ${manifest}`);
+    await eventually(
+      'the pod exits',
+      () => ssh('node-1', 'grep -r "unknown flag" /var/log/pods'),
+      60_000,
+      1000,
+    );
+    const { stderr } = await lab.kubelab(['start']);
+    assert.match(stderr, /Last log lines of scheduler-1.*\n {2}Error: unknown flag: --fast/);
+    assert.match(stderr, /scheduler-1 keeps exiting/);
+    await ssh('node-1', `sed -i 's/- --fast/- --leader-elect=true/' ${manifest}`);
     await lab.ok(['start']);
   });
 
