@@ -30,7 +30,7 @@ if [ "$lane" = e2e ] || [ "$lane" = long ]; then
   programs="$programs etcd:etcd-server etcdctl:etcd-client docker-compose:docker-compose mmdebstrap:mmdebstrap"
   packages='python3-kubernetes ruby-kubeclient'
 fi
-[ "$lane" != long ] || packages="$packages ansible bindfs prometheus qemu-user-static zsh fish"
+[ "$lane" != long ] || packages="$packages ansible bindfs containernetworking-plugins prometheus qemu-user-static zsh fish"
 
 need=
 for program in $programs; do
