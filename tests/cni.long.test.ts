@@ -80,6 +80,21 @@ metadata: {name: web}
 spec: {selector: {app: web}, ports: [{port: 80, targetPort: 8080}]}
 `;
 
+/** Allows pods to reach nothing but the pods in `kube-system` that have this `k8s-app` label, on port 53. */
+const dnsPolicy = (app: string) => `
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {name: dns}
+spec:
+  podSelector: {}
+  policyTypes: [Egress]
+  egress:
+    - ports: [{port: 53, protocol: UDP}]
+      to:
+        - namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: kube-system}}
+          podSelector: {matchLabels: {k8s-app: ${app}}}
+`;
+
 function unavailable(): string | false {
   if (process.getuid?.() !== 0) return 'nodes in namespaces need root';
   if (!existsSync('/usr/bin/apt-get')) return "the plugins come from Debian's package";
@@ -93,6 +108,8 @@ suite("a lab with the user's CNI plugin", { skip: unavailable(), timeout: 900_00
   const nodes = async () => (await lab.json<{ items: Node[] }>(['get', 'nodes'])).items;
   const addressOf = (node: Node | undefined) => node?.status?.addresses?.[0]?.address;
   const podIp = async (name: string) => (await lab.json<Pod>(['get', 'pod', name])).status?.podIP;
+  const dnsPods = async () =>
+    (await lab.json<{ items: Pod[] }>(['get', 'pods', '-n', 'kube-system', '-l', 'k8s-app=kube-dns'])).items;
   const fromWeb1 = (address: string) =>
     lab.kubectlOk(['exec', 'web-1', '--', 'wget', '-qO-', `http://${address}/cgi-bin/who`], {
       timeoutMs: 5000,
@@ -126,6 +143,24 @@ suite("a lab with the user's CNI plugin", { skip: unavailable(), timeout: 900_00
     assert.doesNotMatch(await lab.ok(['shell', 'node-1', '--', 'ip', 'route']), /10\.244\./);
     assert.match(await lab.ok(['status']), /node-1 +NotReady .*no CNI plugin is installed/);
     assert.match((await lab.kubelab(['why', 'node/node-1'])).stdout, /it has no CNI plugin/);
+  });
+
+  test("DNS is Pending without a plugin, and kubeadm-config gives the plugin the nodes' pod network", async () => {
+    assert.deepEqual(
+      (await dnsPods()).map(({ status }) => status?.phase),
+      ['Pending', 'Pending'],
+    );
+    const config = await lab.kubectlOk([
+      'get',
+      'configmap',
+      'kubeadm-config',
+      '-n',
+      'kube-system',
+      '-o',
+      'yaml',
+    ]);
+    assert.match(config, /^ +podSubnet: 10\.244\.0\.0\/16$/m);
+    for (const { spec } of await nodes()) assert.match(spec.podCIDR ?? '', /^10\.244\./);
   });
 
   test('reset restarts a killed node even if no CNI plugin is installed yet', async () => {
@@ -164,6 +199,45 @@ suite("a lab with the user's CNI plugin", { skip: unavailable(), timeout: 900_00
     await assertConnected();
     assert.match(await fromWeb1(`${addressOf(all[1])}:8081`), /^web-2 /);
     assert.match(await fromWeb1('127.0.0.1:8080'), /^web-1 /);
+  });
+
+  test('DNS answers from the addresses of pods that the usual egress rule selects', async () => {
+    await lab.kubectlOk(['rollout', 'status', 'deployment/coredns', '-n', 'kube-system', '--timeout=90s']);
+    const addresses = (await dnsPods()).map(({ status }) => status?.podIP ?? '');
+    assert.match(addresses.join(), /^10\.244\.[\d.]+,10\.244\.[\d.]+$/);
+    const slices = [
+      'get',
+      'endpointslices',
+      '-n',
+      'kube-system',
+      '-l',
+      'kubernetes.io/service-name=kube-dns',
+    ];
+    const endpoints = await lab.kubectlOk([...slices, '-o', 'jsonpath={..addresses[0]}']);
+    assert.deepEqual(endpoints.trim().split(' ').toSorted(), addresses.toSorted());
+    const lookUp = [
+      'exec',
+      'web-1',
+      '--',
+      'timeout',
+      '3',
+      'nslookup',
+      '-type=a',
+      'web.default.svc.cluster.local',
+    ];
+    for (const [app, isAnswered] of [
+      ['other', false],
+      ['kube-dns', true],
+    ] as const) {
+      await apply(dnsPolicy(app));
+      await eventually(
+        `DNS with a rule for ${app}`,
+        async () => ((await lab.kubectl(lookUp)).code === 0) === isAnswered,
+        WAIT_MS,
+        500,
+      );
+    }
+    await lab.kubectlOk(['delete', 'networkpolicy', 'dns']);
   });
 
   test("pod networking still works with the user's CNI plugin after kubelab stop and start", async () => {

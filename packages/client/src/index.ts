@@ -7,7 +7,7 @@ export { createInformerFactory } from './informer/factory.ts';
 export { Reflector, type ReflectorStore } from './informer/reflector.ts';
 export { createClient } from './kube-client.ts';
 export { parseConfig, readConfigFile } from './config-file.ts';
-export { type KubeconfigOptions, loadKubeconfig } from './kubeconfig.ts';
+export { inClusterConfig, type KubeconfigOptions, loadKubeconfig } from './kubeconfig.ts';
 export { runLeaderElection } from './leader-election/leader-election.ts';
 export { leaderElectionFlags, whileLeading } from './leader-election/while-leading.ts';
 export { DelegatedAuth, type AccessAttributes, type RequestUser } from './serving/delegated-auth.ts';

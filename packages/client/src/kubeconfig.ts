@@ -107,6 +107,30 @@ export async function loadKubeconfig(file: string, options: KubeconfigOptions): 
   };
 }
 
+const SERVICE_ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount';
+
+/** Returns the configuration for a program in a pod, which reaches the Service `kubernetes` as the pod's service account. */
+export async function inClusterConfig(
+  {
+    KUBERNETES_SERVICE_HOST: host,
+    KUBERNETES_SERVICE_PORT: port,
+  }: Readonly<Record<string, string | undefined>>,
+  { userAgent }: KubeconfigOptions,
+): Promise<ClientConfig> {
+  if (!host || !port)
+    throw new Error(
+      'unable to load in-cluster configuration, KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT must be defined',
+    );
+  const freshToken = tokenOfFile(`${SERVICE_ACCOUNT}/token`, realClock);
+  return {
+    servers: [`https://${host.includes(':') ? `[${host}]` : host}:${port}`],
+    token: await freshToken(),
+    freshToken,
+    ca: await readFile(`${SERVICE_ACCOUNT}/ca.crt`),
+    userAgent,
+  };
+}
+
 /** Returns the `Impersonate-*` headers for the kubeconfig's `as` and related fields, as kubectl sends them. */
 function impersonation(user: User): Record<string, string | string[]> | undefined {
   const { as, 'as-uid': uid, 'as-groups': groups = [], 'as-user-extra': extra = {} } = user;

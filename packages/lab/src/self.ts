@@ -1,3 +1,4 @@
+import { dirname } from 'node:path';
 import { mainFile, sourceFile } from './main-file.ts';
 
 /** How kubelab starts its own processes: with the same Node, the same memory flags and the component's main file. */
@@ -9,6 +10,7 @@ const MAINS: Readonly<Record<string, string>> = {
   kubelet: '@kubelab/kubelet/main',
   'kube-proxy': '@kubelab/kube-proxy/main',
   dns: '@kubelab/dns/main',
+  coredns: '@kubelab/dns/coredns',
   ingress: '@kubelab/ingress/main',
   lb: '@kubelab/lb/main',
   dashboard: '@kubelab/dashboard/main',
@@ -75,6 +77,11 @@ export function kubelabCommand(words: readonly string[], sizedAs = words[0] ?? '
     command: process.execPath,
     args: [...NODE_OPTIONS, ...(OWN_OPTIONS[sizedAs] ?? []), mainFile(component, mainOf(component)), ...rest],
   };
+}
+
+/** Returns the folder that contains a program and everything it imports: a checkout, or the folder that a package was installed into. */
+export function programFolder(path: string): string {
+  return /^(.+?)\/(?:node_modules|packages|\.cache)\//.exec(path)?.[1] ?? dirname(path);
 }
 
 function mainOf(component: string): string {

@@ -5,7 +5,7 @@ import { type EngineSettings, readEngineSettings } from '@kubelab/lab/folder';
 import { ImageStore, normalizeImage } from '@kubelab/lab/images';
 import { describeLab, LESSON_NODES } from '@kubelab/lab/plan';
 import { tryRun } from '@kubelab/lab/processes';
-import { type Needs, needsOf } from './core/needs.ts';
+import { ADDON_PODS, type Needs, needsOf } from './core/needs.ts';
 import { commandsIn } from './core/step-text.ts';
 import { isFile, type Lesson, readAssets, readLessonFile } from './lesson.ts';
 import type { Machine } from './machine.ts';
@@ -62,6 +62,13 @@ export async function unmetRequirements(
     ...(describeLab(lab.plan).hasSystemd ? [] : needs.systemd).map(
       (what) => `${what}: this needs the docker driver`,
     ),
+    ...(describeLab(lab.plan).hasSystemd &&
+    lab.plan.addonPods === undefined &&
+    needs.systemd.includes(ADDON_PODS)
+      ? [
+          `${ADDON_PODS}: this lab was created without them; to get a new one, run "kubelab down --name ${lab.plan.name}"`,
+        ]
+      : []),
     ...needs.impossible,
     ...(programs.length === 0 ? [] : [`${programs.join(', ')}: not installed ${where}`]),
     ...unreachable.map(

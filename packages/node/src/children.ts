@@ -21,6 +21,16 @@ export function podCidrFile(flags: NodeFlags): string {
   return `${flags['data-dir']}/pod-cidr`;
 }
 
+/** Returns the path of the file that tells the kubelet what to mount into the containers of add-ons. */
+export function imageMountsFile(flags: NodeFlags): string {
+  return `${flags['data-dir']}/addons/mounts.json`;
+}
+
+/** Returns the address at which the node forwards the queries of DNS pods, or undefined if the node runs cluster DNS itself. */
+function dnsForwarder(flags: NodeFlags, nodeIp: string): string | undefined {
+  return flags['addon-pods'].includes('coredns') ? splitList(nodeIp)[0] : undefined;
+}
+
 export const CRIO_ENDPOINT = 'unix:///var/run/crio/crio.sock';
 
 const ENDPOINTS: Readonly<Record<string, string>> = {
@@ -102,6 +112,10 @@ export function kubeletSettings(
     words['eviction-hard'] = `memory.available<${missingControllers.includes('memory') ? '0' : '100Mi'}`;
     words['eviction-pressure-transition-period'] = '30s';
     words['image-gc-high-threshold'] = 100;
+    if (flags['addon-pods'].length > 0) {
+      words['image-mounts-file'] = imageMountsFile(flags);
+      words['dns-forwarder'] = dnsForwarder(flags, nodeIp);
+    }
     // In a lab, the container runtime manages cgroups itself.
     words['cgroup-root'] = flags['cgroup-parent'] ?? '/';
     words['missing-cgroup-controllers'] = missingControllers.join(',') || undefined;
@@ -155,6 +169,8 @@ export function helpersCommand(flags: NodeFlags, { nodeIp, listenIps }: NodeAddr
   });
   const own = flagList({
     'pod-bound': flags['pod-bound-helpers'] || undefined,
+    'kube-proxy': flags['addon-pods'].includes('kube-proxy') ? false : undefined,
+    'dns-forwarder': dnsForwarder(flags, nodeIp),
     ingress: flags.ingress ? undefined : false,
   });
   return { name: 'node-helpers', args: ['node-helpers', ...own, ...proxy, ...dns, ...ingress] };

@@ -73,6 +73,11 @@ export const nodeFlags = {
     description: 'the DNS domain of the cluster',
   },
   ...kubeProxyFlags,
+  'addon-pods': {
+    type: 'list',
+    default: [],
+    description: 'the add-ons that run in pods instead of on the node: coredns, kube-proxy',
+  },
   'pod-bound-helpers': {
     type: 'boolean',
     default: false,

@@ -68,6 +68,8 @@ export const node: ComponentOptions<typeof nodeFlags> = {
     const engine = { ...settings, env: engineEnvironment(settings, env, networks) };
     await writeDaemonConfig(engine);
     await placeMounts(engine.mounts ?? []);
+    if (flags['addon-pods'].length > 0)
+      await (await import('./addon-programs.ts')).writeAddonPrograms(flags, own);
     if (flags.init === 'systemd') {
       const { setUpSystemd } = await import('./systemd/setup.ts');
       await setUpSystemd(flags, kubeletSettings(flags, own, cgroups.missing), engine, {

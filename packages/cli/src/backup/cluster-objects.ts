@@ -1,3 +1,4 @@
+import { corefile } from '../up/core/kind-objects.ts';
 import { isMarked, type Manifest } from './manifest.ts';
 
 /**
@@ -104,6 +105,8 @@ export function isUsersObject(object: Manifest): boolean {
 /** Reports whether the ConfigMap data contains the default Corefile of a new lab. */
 function isUnedited(data: unknown): boolean {
   const { Corefile = '' } = (data ?? {}) as { Corefile?: string };
+  const clusterDomain = /kubernetes (\S+)/.exec(Corefile)?.[1] ?? '';
+  if (Corefile === corefile({ clusterDomain })) return true;
   const words = 'kubernetes \\S+ in-addr.arpa ip6.arpa forward . /etc/resolv.conf cache 30';
   return new RegExp(`^\\.:53 { ${words} }$`).test(Corefile.trim().replaceAll(/\s+/g, ' '));
 }

@@ -1,4 +1,4 @@
-import { describeLab, inside, type LabPlan, type MemberPlan, membersOf } from '@kubelab/lab/plan';
+import { describeLab, inside, type LabPlan, type MemberPlan, membersOf, runsInPods } from '@kubelab/lab/plan';
 
 /** The metrics ports of the node's processes other than the kubelet. */
 const NODE_PORTS = { 'kube-proxy': 10_249, dns: 9153, ingress: 10_254 } as const;
@@ -21,7 +21,9 @@ export function scrapeConfig(plan: LabPlan, tokenFile: string, etcdPki: string):
       .filter((member) => member.ports[port] !== undefined)
       .map((member) => inside(member, port));
   const kubelets = at('node', 'kubelet');
-  const onNodes = describeLab(plan).hasPodNetwork ? Object.entries(NODE_PORTS) : [];
+  // DNS pods have no fixed addresses.
+  const ports = Object.entries(NODE_PORTS).filter(([name]) => name !== 'dns' || !runsInPods(plan, 'coredns'));
+  const onNodes = describeLab(plan).hasPodNetwork ? ports : [];
   const jobs: Job[] = [
     { name: 'apiserver', targets: at('apiserver', 'rest') },
     { name: 'scheduler', targets: at('scheduler', 'https') },

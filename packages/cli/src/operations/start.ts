@@ -15,7 +15,7 @@ import {
   describeLab,
   firstToStart,
   hasExtra,
-  hasKindObjects,
+  hasKubeadmObjects,
   MEMBER_KINDS,
   type MemberPlan,
   membersOf,
@@ -170,13 +170,17 @@ function startSteps(
       title: 'Waiting for the scheduler and controllers',
       run: (tell) => controllersReady({ ...waiter, tell }, needed, started, sinceMs),
     },
-    hasKindObjects(plan) && {
+    hasKubeadmObjects(plan) && {
       title: 'Waiting for the pods in kube-system',
       run: async (tell, skip) =>
-        (await import('../up/kind-addons.ts')).kindAddonsReady({ ...waiter, tell }, skip),
+        (await import('../up/kind-addons.ts')).kindAddonsReady(
+          { ...waiter, tell },
+          { started, sinceMs, withoutPlugin },
+          skip,
+        ),
     },
     !hasOwnCni &&
-      !hasKindObjects(plan) && {
+      !hasKubeadmObjects(plan) && {
         title: 'Waiting for DNS',
         isSkipped: !hasBuiltInCni,
         run: (tell) => dnsReady({ ...waiter, tell }),

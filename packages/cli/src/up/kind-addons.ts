@@ -1,9 +1,11 @@
-/** Installs the objects of a kind cluster, and reads the state of its add-ons. */
+/** Installs the objects of kind and kubeadm, and reads the state of their add-ons. */
 import {
+  ConfigMap,
   DaemonSet,
   Deployment,
   getCondition,
   ignoring,
+  isMirrorPod,
   isPodReady,
   isPodTerminal,
   Namespace,
@@ -12,11 +14,11 @@ import {
 import { builtInContainer } from '@kubelab/api/pods';
 import type { KubeClient } from '@kubelab/client';
 import type { DriverLab } from '@kubelab/lab';
-import { balancerOf, inside } from '@kubelab/lab/plan';
+import { balancerOf, hasKindObjects, inside, type LabPlan, runsInPods } from '@kubelab/lab/plan';
 import { adminClient } from '../cluster/clients.ts';
 import { writeClusterInfo } from '../join/join-objects.ts';
-import { kindObjects } from './core/kind-objects.ts';
-import { NAMESPACE } from './core/kind-workloads.ts';
+import { kindObjects, proxyOptionsPatch } from './core/kind-objects.ts';
+import { NAMESPACE } from './core/kubeadm-workloads.ts';
 import { dnsReady, until, type Waiter, WaitTimeout } from './wait-ready.ts';
 
 /**
@@ -26,28 +28,46 @@ import { dnsReady, until, type Waiter, WaitTimeout } from './wait-ready.ts';
 const INSTALLED = 'kubelab.dev/kind-addons-installed';
 const CONTROL_PLANE = ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler'];
 const PODS_MS = 60_000;
+/** Start times are truncated to seconds. */
+const SECOND_MS = 1000;
+
+/** The nodes that this command has started and when, and the nodes that lack a CNI plugin. */
+interface Start {
+  readonly started: ReadonlySet<string>;
+  readonly sinceMs: number;
+  readonly withoutPlugin: readonly string[];
+}
 
 /**
- * In a new cluster, installs the add-ons and waits for their pods. In an existing cluster, only waits for DNS on the nodes that have a DNS
- * pod. As in kind, it is not an error if the cluster's configuration prevents the pods from starting.
+ * In a new cluster, installs the add-ons and waits for their pods. In an existing cluster, only waits for the add-ons' existing pods.
+ * As in kind, it is not an error if the cluster's configuration prevents the pods from starting.
  */
-export async function kindAddonsReady(waiter: Waiter, skip: (reason: string) => void): Promise<void> {
+export async function kindAddonsReady(
+  waiter: Waiter,
+  start: Start,
+  skip: (reason: string) => void,
+): Promise<void> {
   const { lab } = waiter;
   using client = await adminClient(lab);
   let isNew = false;
   await until('the add-ons to be installed', waiter, async () => {
     const { metadata } = await client.get(Namespace, { name: NAMESPACE });
-    if (metadata.annotations?.[INSTALLED] !== undefined) return undefined;
-    isNew = true;
-    await install(client, lab);
+    if (metadata.annotations?.[INSTALLED] === undefined) {
+      isNew = true;
+      await install(client, lab);
+    } else if (runsInPods(lab.plan, 'kube-proxy')) isNew ||= await updateProxy(client, lab.plan);
     return undefined;
   });
-  // Do not wait for pods if the lab has no CNI plugin, because the nodes are NotReady and CoreDNS stays Pending.
-  if (lab.plan.cni === 'none') return;
+  const hasAddonPods = lab.plan.addonPods !== undefined;
+  // Without a CNI plugin, the nodes are NotReady and CoreDNS stays Pending.
+  if (!hasAddonPods && lab.plan.cni === 'none') return;
   const patient = { ...waiter, waitMs: Math.min(waiter.waitMs, PODS_MS) };
-  const ready = isNew
-    ? until('the pods in kube-system', patient, () => missingPods(client))
-    : dnsReady(patient, await dnsNodes(client));
+  const check = () =>
+    isNew ? missingPods(client, hasKindObjects(lab.plan) ? CONTROL_PLANE : []) : unreadyAddons(client, start);
+  const ready =
+    isNew || hasAddonPods
+      ? until('the pods in kube-system', patient, check)
+      : dnsReady(patient, await dnsNodes(client));
   await ready.catch((error: unknown) => {
     if (!(error instanceof WaitTimeout)) throw error;
     skip(`The cluster is running, but ${error.message}`);
@@ -68,8 +88,21 @@ async function install(client: KubeClient, lab: DriverLab): Promise<void> {
   await client.patch(Namespace, { name: NAMESPACE }, patch, { type: 'merge' });
 }
 
+/** Applies a changed `--proxy-mode` or `--ipvs-scheduler`. Returns true if that replaces kube-proxy's pods. */
+async function updateProxy(client: KubeClient, plan: LabPlan): Promise<boolean> {
+  const proxy = { namespace: NAMESPACE, name: 'kube-proxy' };
+  const config = await client.get(ConfigMap, proxy).catch(ignoring('NotFound'));
+  const patch = config && proxyOptionsPatch(plan, config);
+  if (patch === undefined) return false;
+  await client.patch(ConfigMap, proxy, patch, { type: 'merge' });
+  const annotations = { 'kubectl.kubernetes.io/restartedAt': new Date().toISOString() };
+  const restart = { spec: { template: { metadata: { annotations } } } };
+  await client.patch(DaemonSet, proxy, restart, { type: 'merge' }).catch(ignoring('NotFound'));
+  return true;
+}
+
 /** Lists the workloads that are not ready yet. Deployments are left out if any pod is unschedulable. */
-async function missingPods(client: KubeClient): Promise<string | undefined> {
+async function missingPods(client: KubeClient, components: readonly string[]): Promise<string | undefined> {
   const scope = { namespace: NAMESPACE };
   const [pods, deployments, daemonSets] = await Promise.all([
     client.list(Pod, scope),
@@ -81,9 +114,11 @@ async function missingPods(client: KubeClient): Promise<string | undefined> {
   );
   const missing = [
     ...daemonSets.items.filter(
-      ({ status }) =>
-        status?.observedGeneration === undefined ||
-        (status.numberAvailable ?? 0) < status.desiredNumberScheduled,
+      ({ metadata, status }) =>
+        status === undefined ||
+        status.observedGeneration !== metadata.generation ||
+        Math.min(status.numberAvailable ?? 0, status.updatedNumberScheduled ?? 0) <
+          status.desiredNumberScheduled,
     ),
     ...deployments.items.filter(
       ({ spec, status }) => !isUnschedulable && status?.availableReplicas !== spec.replicas,
@@ -91,8 +126,34 @@ async function missingPods(client: KubeClient): Promise<string | undefined> {
   ].map(({ metadata }) => metadata.name);
   const isShown = (component: string) =>
     pods.items.some((pod) => pod.metadata.labels?.['component'] === component && isPodReady(pod));
-  missing.push(...CONTROL_PLANE.filter((component) => !isShown(component)));
+  missing.push(...components.filter((component) => !isShown(component)));
   return missing.length === 0 ? undefined : `waiting for ${missing.join(', ')}`;
+}
+
+/**
+ * Lists the add-ons' pods that have not become ready again since their nodes started. Pods that the user has broken are left out, so that
+ * they do not delay the start.
+ */
+async function unreadyAddons(
+  client: KubeClient,
+  { started, sinceMs, withoutPlugin }: Start,
+): Promise<string | undefined> {
+  const { items } = await client.list(Pod, {
+    namespace: NAMESPACE,
+    labelSelector: 'k8s-app in (kube-dns,kube-proxy)',
+  });
+  const names = items.flatMap((pod) => {
+    const { nodeName = '' } = pod.spec;
+    const { running, waiting } = pod.status?.containerStatuses?.[0]?.state ?? {};
+    const isExpected =
+      started.has(nodeName) &&
+      !withoutPlugin.includes(nodeName) &&
+      !isPodTerminal(pod) &&
+      !/BackOff|Err/.test(waiting?.reason ?? '');
+    const isBack = isPodReady(pod) && Date.parse(running?.startedAt ?? '') >= sinceMs - SECOND_MS;
+    return isExpected && !isBack && !isMirrorPod(pod) ? [pod.metadata.name] : [];
+  });
+  return names.length === 0 ? undefined : `waiting for ${names.join(', ')}`;
 }
 
 async function dnsNodes(client: KubeClient): Promise<string[]> {

@@ -1,5 +1,6 @@
 /** A pure parser for the Corefile plugins that affect how external names are resolved: `hosts`, `forward` and `cache`. */
 import { parseIp } from '@kubelab/component-base/ip';
+import { type Line, readCorefile } from './corefile-syntax.ts';
 
 export interface NamesConfig {
   /** The addresses from the `hosts` plugin, keyed by lowercase name. */
@@ -36,20 +37,16 @@ const IMPLIED = new Set('errors health ready kubernetes prometheus loop reload l
 const USUAL_OPTIONS =
   /^(pods insecure|fallthrough( in-addr\.arpa| ip6\.arpa)*|ttl 30|max_concurrent \d+|disable \S+ \S+|lameduck \S+)$/;
 
-interface Line {
-  readonly words: readonly string[];
-  /** The lines of the `{ … }` block that follows `words`. */
-  readonly block: readonly Line[];
-}
-
 /** Parses a Corefile. If `clusterDomain` is set, the notices also report settings that conflict with the server's built-in behaviour. */
 export function parseCorefile(text: string, clusterDomain?: string): NamesConfig {
+  return namesConfig(readCorefile(text).blocks, clusterDomain);
+}
+
+export function namesConfig(blocks: readonly Line[], clusterDomain?: string): NamesConfig {
   const hosts = new Map<string, string[]>();
   const forwards = new Map<string, readonly string[]>();
   const notices: string[] = [];
   let cacheSeconds = 0;
-  const lines = text.split(/\r?\n/).map((line) => line.replace(/(^|\s)#.*$/, '').trim());
-  const blocks = readBlock(lines);
   for (const server of blocks) {
     const zones = server.words.map(domainOf);
     for (const { words, block } of server.block) {
@@ -98,22 +95,6 @@ function fixedBehaviour(servers: readonly Line[], hasForward: boolean, clusterDo
   ];
 }
 
-/** Consumes the lines up to the closing brace. */
-function readBlock(lines: string[]): Line[] {
-  const found: Line[] = [];
-  for (let line = lines.shift(); line !== undefined; line = lines.shift()) {
-    if (line === '') continue;
-    if (line === '}') return found;
-    const opens = line.endsWith('{');
-    const words = line
-      .replace(/\{$/, '')
-      .split(/[\s,]+/)
-      .filter((word) => word !== '');
-    found.push({ words, block: opens ? readBlock(lines) : [] });
-  }
-  return found;
-}
-
 function addHost(hosts: Map<string, string[]>, [address = '', ...names]: readonly string[]): void {
   if (parseIp(address) === undefined) return; // Skip options such as `fallthrough` and `ttl`.
   for (const name of names) {
@@ -123,7 +104,7 @@ function addHost(hosts: Map<string, string[]>, [address = '', ...names]: readonl
 }
 
 /** Returns the domain of a Corefile zone: `example.org` for `example.org:53`, and `.` for `.:53`. */
-function domainOf(zone: string): string {
+export function domainOf(zone: string): string {
   const name = zone
     .toLowerCase()
     .replace(/^dns:\/\//, '')
@@ -140,15 +121,17 @@ function serverOf(text: string, notices: string[]): string[] {
   return [text.replace(/^dns:\/\//, '')];
 }
 
-function labelCount(domain: string): number {
+export function labelCount(domain: string): number {
   return domain === '.' ? 0 : domain.split('.').length;
+}
+
+export function isInDomain(name: string, domain: string): boolean {
+  const lower = name.toLowerCase().replace(/\.$/, '');
+  return domain === '.' || lower === domain || lower.endsWith(`.${domain}`);
 }
 
 /** Returns the servers to forward a name to, or undefined if the host's DNS servers should be used. */
 export function serversFor({ forwards }: NamesConfig, name: string): readonly string[] | undefined {
-  const lower = name.toLowerCase().replace(/\.$/, '');
-  const found = forwards.find(
-    ({ domain }) => domain === '.' || lower === domain || lower.endsWith(`.${domain}`),
-  );
+  const found = forwards.find(({ domain }) => isInDomain(name, domain));
   return found === undefined || found.servers.length === 0 ? undefined : found.servers;
 }

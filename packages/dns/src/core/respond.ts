@@ -13,6 +13,7 @@ const FORMERR = 1;
 const NXDOMAIN = 3;
 const NOTIMP = 4;
 const SERVFAIL = 2;
+const REFUSED = 5;
 /** The bits of the query's opcode. Zero is a standard query. */
 const OPCODE = 0x7800;
 
@@ -67,6 +68,11 @@ const HOSTS_TTL = 3600;
 /** Builds the SERVFAIL response that is sent when no upstream server replied. */
 export function serverFailure(query: Packet): Packet {
   return reply(query, SERVFAIL);
+}
+
+/** Builds the REFUSED response to a query for a name outside all of the server's zones. */
+export function refusal(query: Packet): Packet {
+  return reply(query, REFUSED);
 }
 
 /** Builds the FORMERR response to an unparsable message from that message's header (RFC 1035 §4.1.1). */

@@ -1,4 +1,5 @@
 import { ipFamilyOf, splitList } from '@kubelab/component-base/ip';
+import { hasKubeadmObjects } from './addon-pods.ts';
 import { extraArgsOf } from './component-files.ts';
 import { fixedPodCidr, hostedBy } from './control-plane-pods.ts';
 import { describeLab, describeMember } from './description.ts';
@@ -302,8 +303,8 @@ function addonSettings(plan: LabPlan) {
   const { hasPodNetwork, hasBuiltInRoles } = describeLab(plan);
   return {
     'kind-addons': hasKindObjects(plan) || undefined,
-    // In a kind cluster, `kube-dns` is an ordinary Service that selects the CoreDNS pods.
-    'cluster-dns-ip': hasKindObjects(plan) ? '' : plan.dnsIp,
+    // With kubeadm's objects, `kube-dns` is an ordinary Service that selects the CoreDNS pods.
+    'cluster-dns-ip': hasKubeadmObjects(plan) ? '' : plan.dnsIp,
     'cluster-domain': plan.clusterDomain,
     // LoadBalancer Services get addresses from the upper end of the members' subnet. With the docker driver, the IPv4 range is `auto`,
     // because the container engine chooses the subnet.
@@ -393,6 +394,7 @@ function nodeFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): strin
     'cluster-cidr': plan.clusterCidr,
     'service-cluster-ip-range': plan.serviceCidr,
     ...Object.fromEntries(KUBE_PROXY_OPTIONS.map(({ field, flag }) => [flag, plan[field]])),
+    'addon-pods': plan.addonPods?.join(','),
     'pod-bound-helpers': hasKindObjects(plan) || undefined,
     ingress: hasExtra(plan, 'ingress') ? undefined : false,
     'cluster-dns': plan.dnsIp,

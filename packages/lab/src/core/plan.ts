@@ -1,5 +1,6 @@
 /** A lab's plan lists its members and their addresses. `planning.ts` creates it, and it is stored in the lab's folder. Pure. */
 import { addressAt, parseNetwork, splitList } from '@kubelab/component-base/ip';
+import type { AddonPods } from './addon-pods.ts';
 import type { Gap } from './gaps.ts';
 import type { KindAddons } from './kind-addons.ts';
 import type { KubeProxyOptions } from './kube-proxy-options.ts';
@@ -69,7 +70,7 @@ export interface LabBasics extends LabOptions, KindAddons {
   readonly runtime?: NodeRuntime | undefined;
 }
 
-export interface LabPlan extends LabBasics, PartChoices {
+export interface LabPlan extends LabBasics, PartChoices, AddonPods {
   /** Used instead of `name` to name containers and namespaces. Set if a lab in another home folder already has the same name. */
   readonly nameOnMachine?: string | undefined;
   /** True if the nodes are hollow only because no other driver worked when the lab was created. */
@@ -149,6 +150,7 @@ export const NODE_ENVIRONMENT_FIELDS = [
   'nodeMemory',
   'featureGates',
   'kindAddons',
+  'addonPods',
 ] as const;
 
 /** The part of a lab's plan that applies to each of its nodes, including nodes on other machines. */

@@ -1,6 +1,7 @@
 /** Creates and extends a lab's plan. Free ports and subnets are passed in. Pure. */
 import { DEFAULT_CLUSTER_DOMAIN } from '@kubelab/component-base/default-networks';
 import { splitList } from '@kubelab/component-base/ip';
+import { chooseAddonPods } from './addon-pods.ts';
 import { controlPlaneCount, controlPlaneNodes, controlPlaneSettings, hostOf } from './control-plane-pods.ts';
 import { definedFields } from './defined-fields.ts';
 import { describeLab } from './description.ts';
@@ -104,6 +105,7 @@ export function planLab(request: LabRequest, allocate: Allocator): LabPlan {
     ...(request.cni === 'none' ? { cni: request.cni } : {}),
     ...(request.controlPlanePods === true ? { layout: 'kubeadm' } : {}),
     ...(request.init === 'systemd' ? { init: request.init } : {}),
+    ...chooseAddonPods(request),
     members: [],
   };
   return extendPlan(empty, request, allocate);

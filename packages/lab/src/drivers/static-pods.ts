@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { appendFile, lstat, mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
+import { ADDON_PROGRAMS, addonImage } from '../core/addon-pods.ts';
 import { controlPlaneNodes, manifestFile, manifestName, MEMBER_IMAGE } from '../core/control-plane-pods.ts';
 import { describeLab } from '../core/description.ts';
 import type { LabPlan, MemberPlan } from '../core/plan.ts';
@@ -15,11 +16,13 @@ const MANIFESTS = 'manifests';
 export const SYSTEM_FOLDERS = ['/usr', '/lib', '/lib64', '/bin', '/etc/ssl'];
 
 /**
- * Adds the static pods' image to the lab's image store. Control-plane nodes fetch it from the image server, because there may be no
- * registry.
+ * Adds the images of the static pods and the add-ons to the lab's image store. Nodes fetch them from the image server, because there may be
+ * no registry.
  */
 export async function prepareHosts({ plan, folder }: DriverLab): Promise<void> {
   if (controlPlaneNodes(plan).size > 0) await writeEmptyImage(folder.images, MEMBER_IMAGE);
+  for (const name of plan.addonPods ?? [])
+    await writeEmptyImage(folder.images, addonImage(name), ADDON_PROGRAMS[name].path);
 }
 
 /** Returns the host folder that the node sees as `/etc/kubernetes`. */

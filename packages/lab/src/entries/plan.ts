@@ -1,5 +1,6 @@
 /** A lab's plan, and everything that is derived from it without I/O: addresses, command lines and timings. */
 export { COMPOSE_LAB, COMPOSE_PORTS, composePlan } from '../compose/plan.ts';
+export * from '../core/addon-pods.ts';
 export {
   AUDIT_LOG,
   componentFiles,

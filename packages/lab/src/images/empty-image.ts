@@ -9,7 +9,7 @@ import { pack } from 'tar-stream';
 import { ImageStore } from './store.ts';
 
 /** Adds an image that contains only `/tmp` to the lab's image store, unless it is already there. */
-export async function writeEmptyImage(folder: string, name: string): Promise<void> {
+export async function writeEmptyImage(folder: string, name: string, entrypoint?: string): Promise<void> {
   const store = new ImageStore(folder);
   if ((await store.find(name)) !== undefined) return;
   const layer = pack();
@@ -19,6 +19,7 @@ export async function writeEmptyImage(folder: string, name: string): Promise<voi
   const config = imageConfig(createHash('sha256').update(files).digest('hex'), {
     // Include the name, so that each image gets a distinct id.
     Env: ['PATH=/usr/bin:/bin', `IMAGE_NAME=${name}`],
+    ...(entrypoint === undefined ? {} : { Entrypoint: [entrypoint] }),
   });
   const archive = pack();
   archive.entry({ name: `${config.digest}.json` }, config.text);
@@ -36,7 +37,11 @@ export async function writeEmptyImage(folder: string, name: string): Promise<voi
 /** Returns the config of a single-layer image for this machine's architecture, and the config's SHA-256, which is the image id. */
 export function imageConfig(
   layerDigest: string,
-  config: { readonly Env: readonly string[]; readonly Cmd?: readonly string[] },
+  config: {
+    readonly Env: readonly string[];
+    readonly Cmd?: readonly string[];
+    readonly Entrypoint?: readonly string[];
+  },
 ): { readonly text: string; readonly digest: string } {
   const text = JSON.stringify({
     architecture: process.arch === 'arm64' ? 'arm64' : 'amd64',

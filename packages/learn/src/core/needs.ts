@@ -22,9 +22,12 @@ function called(names: string): RegExp {
   );
 }
 
+export const ADDON_PODS = 'the Deployment coredns or the DaemonSet kube-proxy';
+
 const SYSTEMD: readonly (readonly [RegExp, string])[] = [
   [called('systemctl|journalctl|service(?= \\S+ (?:re)?start)'), 'systemd'],
   [called('crictl'), "crictl's view of the control plane"],
+  [/\b(?:deploy(?:ments?)?|ds|daemonsets?)(?:\.apps)?[ /](?:coredns|kube-proxy)\b/g, ADDON_PODS],
   [called('etcdctl|etcdutl'), "etcd's tools"],
   [/\b(etcd|kube-(apiserver|scheduler|controller-manager))-controlplane\b/g, "kubeadm's static pods"],
   [
@@ -42,10 +45,6 @@ const IMPOSSIBLE: readonly (readonly [RegExp, string])[] = [
   [
     /\{\{TRAFFIC_|\/etc\/killercoda\/host/g,
     'Killercoda\'s links to ports: "kubelab open svc/NAME" opens a Service',
-  ],
-  [
-    /\bdeploy(?:ments?)?(?:\.apps)?[ /]coredns\b/g,
-    "CoreDNS' Deployment: a lab's DNS server is not a Deployment",
   ],
   [/\b172\.30\.[12]\.2\b/g, "Killercoda's node addresses: a lab uses different ones"],
 ];

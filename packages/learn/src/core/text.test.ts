@@ -213,7 +213,7 @@ test('needsOf reports commands that use the CoreDNS Deployment or files in ./ass
     'kubectl -n kube-system scale deploy/coredns --replicas=0; k apply -f ./assets/a.yaml',
     '',
   );
-  assert.match(needy.impossible.join(), /^CoreDNS/);
+  assert.match(needy.systemd.join(), /^the Deployment coredns/);
   assert.deepEqual(needy.assets, ['assets/a.yaml']);
   const { impossible, assets } = needsOf(
     'k -n kube-system edit cm coredns; k apply -f /root/assets/a.yaml',

@@ -6,6 +6,7 @@ import {
   type FlagSpecs,
   startMember,
 } from '@kubelab/component-base';
+import { dnsForwarder } from '@kubelab/dns/forwarder';
 import { dns } from '@kubelab/dns/member';
 import { ingress } from '@kubelab/ingress/member';
 import { kubeProxy } from '@kubelab/kube-proxy/member';
@@ -30,6 +31,16 @@ const flags = {
     default: false,
     description: 'run kube-proxy, DNS and network policies only while the node has their pods',
   },
+  'kube-proxy': {
+    type: 'boolean',
+    default: true,
+    description: 'run kube-proxy; if false, only enforce NetworkPolicies',
+  },
+  'dns-forwarder': {
+    type: 'string',
+    description:
+      "instead of serving cluster DNS, forward queries from this address to the node's name servers",
+  },
   ingress: { type: 'boolean', default: true, description: 'run the ingress controller' },
   'kube-proxy-arg': flagOf('kube-proxy'),
   'dns-arg': flagOf('dns'),
@@ -48,19 +59,24 @@ export const helpers: ComponentOptions<typeof flags> = {
   survivesErrors: true,
   async start(context) {
     const { flags } = context;
-    await Promise.all([
-      ...(flags['pod-bound']
-        ? [followPods(context)]
-        : [
-            startHelper(kubeProxy, flags['kube-proxy-arg'], context),
-            startHelper(dns, flags['dns-arg'], context),
-          ]),
-      ...(flags.ingress ? [startHelper(ingress, flags['ingress-arg'], context)] : []),
-    ]);
+    const forwarder = flags['dns-forwarder'];
+    const starts = [flags['pod-bound'] ? followPods(context) : startProxy(context)];
+    if (forwarder !== undefined) starts.push(startHelper(dnsForwarder, [`address=${forwarder}`], context));
+    else if (!flags['pod-bound']) starts.push(startHelper(dns, flags['dns-arg'], context));
+    if (flags.ingress) starts.push(startHelper(ingress, flags['ingress-arg'], context));
+    await Promise.all(starts);
   },
 };
 
 type Context = ComponentContext<typeof flags>;
+
+/** Starts kube-proxy. If that runs in a pod, starts only the part that enforces NetworkPolicies. */
+async function startProxy(context: Context): Promise<void> {
+  const words = context.flags['kube-proxy-arg'];
+  if (context.flags['kube-proxy']) return startHelper(kubeProxy, words, context);
+  const { networkPolicies } = await import('@kubelab/kube-proxy');
+  return startHelper(networkPolicies, [...words, `secure-port=${POLICIES_PORT}`], context);
+}
 
 /**
  * Runs each helper only while its stand-in pod is on this node. For example, the helper that enforces NetworkPolicies runs while the node

@@ -33,7 +33,7 @@ export function sshAddressFiles(addresses: readonly NetworkInterfaceInfo[]): Fil
 }
 
 const NODE_UNIT = `[Unit]
-Description=kube-proxy, cluster DNS and ingress controller of kubelab
+Description=Network services of kubelab
 
 [Service]
 ExecStart=/run/kubelab/kubelab-node

@@ -39,6 +39,14 @@ suite('pods that represent cluster components', () => {
     assert.deepEqual(dns?.pod.metadata.labels, { 'k8s-app': 'kube-dns' });
   });
 
+  test('an add-on that runs in ordinary pods gets no mirror pod', () => {
+    const onNode = (more: Partial<LabRequest>) =>
+      memberPods(planned('docker', more), String).flatMap(({ member, pod }) =>
+        member.name === 'node-1' ? [pod.metadata.name] : [],
+      );
+    assert.deepEqual([onNode({ cni: 'none' }), onNode({ init: 'systemd' })], [['kube-proxy-node-1'], []]);
+  });
+
   test("in a kind cluster the control plane's pods have kubeadm's names, and nodes have no mirror pods", () => {
     const nodeSettings = [{ name: 'a-worker' }, { name: 'a-control-plane' }];
     const plan = planned('netns', { kindAddons: [], nodeSettings });

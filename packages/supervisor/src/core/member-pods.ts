@@ -83,7 +83,11 @@ export function podsOfMember(
   kindNodes?: readonly string[],
 ): WantedPod[] {
   if (kindNodes !== undefined && member.kind === 'node') return [];
-  return (PARTS[member.kind] ?? []).map(({ component, labels }) => {
+  // An add-on that runs in ordinary pods needs no pod to represent it.
+  const addonPods =
+    member.kind === 'node' ? command().find((word) => word.startsWith('--addon-pods=')) : undefined;
+  const parts = (PARTS[member.kind] ?? []).filter(({ component }) => addonPods?.includes(component) !== true);
+  return parts.map(({ component, labels }) => {
     // For a process on a node, show only the component's name as the command, because the node chooses the flags itself.
     const words = member.kind === 'node' ? [component] : command();
     // Upstream binaries are started by absolute path, so they get no `kubelab` prefix.

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ConfigMap, DaemonSet } from '@kubelab/api';
+import type { ConfigMap, DaemonSet, Deployment } from '@kubelab/api';
 import {
   type Allocator,
   type LabPlan,
@@ -14,7 +14,7 @@ import {
 import { parse, parseAllDocuments } from 'yaml';
 import { readKindConfig } from '../../core/kind-config.ts';
 import { clusterConfig } from '../../kind/core/cluster-config.ts';
-import { kindObjects } from './kind-objects.ts';
+import { kindObjects, proxyOptionsPatch } from './kind-objects.ts';
 
 const CONTROL_PLANE = { labels: { 'node-role.kubernetes.io/control-plane': '' } };
 const allocate: Allocator = {
@@ -109,4 +109,40 @@ test("kube-proxy's readiness probe uses the address from --healthz-bind-address"
     port: 99,
     path: '/healthz',
   });
+});
+
+const namesOf = (plan: LabPlan, kind: string) =>
+  kindObjects(plan).flatMap(({ type, object }) => (type.kind === kind ? [object.metadata.name] : []));
+
+test("with the user's CNI plugin, DNS runs in pods with pod addresses, and kubeadm-config names the pod network", () => {
+  const plain = planned({ cni: 'none', kindAddons: undefined, kindCluster: undefined });
+  for (const plan of [plain, planned({ cni: 'none' })]) {
+    const dns = kindObjects(plan).find(({ type }) => type.kind === 'Deployment')?.object as Deployment;
+    const { metadata, spec } = dns.spec.template;
+    assert.deepEqual([metadata?.annotations, spec?.hostNetwork], [undefined, undefined]);
+    assert.deepEqual(spec?.containers[0]?.args, ['-conf', '/etc/coredns/Corefile']);
+  }
+  assert.deepEqual(namesOf(plain, 'ConfigMap'), ['coredns', 'kubeadm-config', 'kubelet-config']);
+  assert.deepEqual([namesOf(plain, 'DaemonSet'), namesOf(plain, 'StorageClass')], [[], []]);
+});
+
+test('only new labs with systemd or without a pod network run add-ons in pods', () => {
+  const own = { kindAddons: undefined, kindCluster: undefined };
+  assert.deepEqual(planned({ ...own, init: 'systemd' }).addonPods, ['coredns', 'kube-proxy']);
+  assert.deepEqual([planned(own).addonPods, planned().addonPods], [undefined, undefined]);
+  assert.equal(planned({ cni: 'none', kindAddons: ['kube-proxy'] }).addonPods, undefined);
+  assert.ok(namesOf(planned(), 'ConfigMap').includes('kubelet-config'));
+});
+
+test("a changed --proxy-mode is written to kube-proxy's ConfigMap, which keeps the user's edits", () => {
+  const plan = planned({ kindAddons: undefined, init: 'systemd' });
+  const found = kindObjects(plan).find(({ type }) => type.kind === 'ConfigMap')?.object as ConfigMap;
+  const edited = { ...found, data: { 'config.conf': 'ipvs:\n  scheduler: ""\nmode: iptables\nmine: 1\n' } };
+  assert.equal(proxyOptionsPatch(plan, edited), undefined);
+  assert.partialDeepStrictEqual(
+    proxyOptionsPatch({ ...plan, proxyMode: 'ipvs', ipvsScheduler: 'lc' }, edited),
+    {
+      data: { 'config.conf': 'ipvs:\n  scheduler: lc\nmode: ipvs\nmine: 1\n' },
+    },
+  );
 });

@@ -1,5 +1,7 @@
 /** The objects that kind and kubeadm create in a new cluster, with the values of this lab. Pure. */
 import {
+  ClusterRole,
+  ClusterRoleBinding,
   ConfigMap,
   DaemonSet,
   Deployment,
@@ -15,19 +17,31 @@ import { splitList } from '@kubelab/component-base/ip';
 import {
   balancerOf,
   describeLab,
+  hasKindObjects,
   inside,
   type KindWorkload,
+  kubeadmServer,
+  kubeProxyOptionsOf,
   type LabPlan,
   membersOf,
+  runsInPods,
 } from '@kubelab/lab/plan';
+import { builtInCoredns, builtInKubeProxy, kindnetDaemonSet, ON_CONTROL_PLANE } from './kind-workloads.ts';
 import {
   BOOTSTRAPPED,
-  corednsDeployment,
+  coredns,
   DNS_LABELS,
-  kindnetDaemonSet,
-  kubeProxyDaemonSet,
+  DNS_PORTS,
+  kubeProxy,
+  METRICS_PORT,
   NAMESPACE,
-} from './kind-workloads.ts';
+  PROXY_FOLDER,
+} from './kubeadm-workloads.ts';
+
+const RBAC = 'rbac.authorization.k8s.io';
+/** The annotation that records which options of `up` kube-proxy's ConfigMap was written with. */
+const PROXY_OPTIONS = 'kubelab.dev/up-options';
+const proxyOptionsText = (plan: LabPlan) => JSON.stringify(kubeProxyOptionsOf(plan));
 
 export interface KindObject {
   readonly type: ResourceType;
@@ -40,67 +54,108 @@ function typed<T extends KubeObject>(type: ResourceType<T>, object: NewObject<T>
 
 /** Returns the objects in the order in which to create them: each ServiceAccount comes before the workload that uses it. */
 export function kindObjects(plan: LabPlan): KindObject[] {
-  const { hasPodNetwork } = describeLab(plan);
   const addon = (name: KindWorkload, ...objects: KindObject[]) =>
-    plan.kindAddons?.includes(name) === true
+    (plan.kindAddons ?? plan.addonPods ?? []).some((each) => each === name)
       ? [typed(ServiceAccount, { metadata: metadata(name) }), ...objects]
       : [];
   return [
-    ...addon(
-      'kube-proxy',
-      configMap('kube-proxy', 'config.conf', kubeProxyConfig(plan)),
-      typed(DaemonSet, kubeProxyDaemonSet(proxyAddresses(plan).health)),
-    ),
+    ...addon('kube-proxy', ...proxyObjects(plan)),
     ...addon('kindnet', typed(DaemonSet, kindnetDaemonSet())),
     ...addon(
       'coredns',
-      configMap('coredns', 'Corefile', corefile(plan)),
+      configMap('coredns', { Corefile: corefile(plan) }),
       typed(Service, dnsService(plan)),
-      typed(Deployment, corednsDeployment(hasPodNetwork)),
+      ...dnsWorkload(plan),
     ),
-    configMap('kubeadm-config', 'ClusterConfiguration', clusterConfiguration(plan)),
-    typed(StorageClass, {
-      metadata: {
-        name: 'standard',
-        labels: BOOTSTRAPPED,
-        annotations: { 'storageclass.kubernetes.io/is-default-class': 'true' },
-      },
-      // kubelab's built-in provisioner handles this provisioner name.
-      provisioner: 'rancher.io/local-path',
-      reclaimPolicy: 'Delete',
-      volumeBindingMode: 'WaitForFirstConsumer',
-    }),
+    configMap('kubeadm-config', { ClusterConfiguration: clusterConfiguration(plan) }),
+    configMap('kubelet-config', { kubelet: kubeletConfiguration(plan) }),
+    ...(hasKindObjects(plan) ? [standardClass()] : []),
   ];
+}
+
+function proxyObjects(plan: LabPlan): KindObject[] {
+  if (!runsInPods(plan, 'kube-proxy'))
+    return [
+      configMap('kube-proxy', { 'config.conf': kubeProxyConfig(plan) }),
+      typed(DaemonSet, builtInKubeProxy(proxyAddresses(plan).health)),
+    ];
+  return [
+    binding('kubeadm:node-proxier', 'system:node-proxier', 'kube-proxy'),
+    // kubelab's kube-proxy also reports its rules to traces, and checks who may read its metrics.
+    binding('kubelab:node-trace-reporter', 'kubelab:trace-reporter', 'kube-proxy'),
+    binding('kubelab:node-proxier-auth', 'system:auth-delegator', 'kube-proxy'),
+    typed(ConfigMap, {
+      metadata: { ...metadata('kube-proxy'), annotations: { [PROXY_OPTIONS]: proxyOptionsText(plan) } },
+      data: { 'config.conf': kubeProxyConfig(plan), 'kubeconfig.conf': kubeProxyKubeconfig(plan) },
+    }),
+    typed(DaemonSet, kubeProxy()),
+  ];
+}
+
+function dnsWorkload(plan: LabPlan): KindObject[] {
+  if (!runsInPods(plan, 'coredns'))
+    return [typed(Deployment, builtInCoredns(describeLab(plan).hasPodNetwork))];
+  const verbs = ['list', 'watch'];
+  return [
+    typed(ClusterRole, {
+      metadata: { name: 'system:coredns', labels: BOOTSTRAPPED },
+      rules: [
+        { apiGroups: [''], resources: ['endpoints', 'services', 'pods', 'namespaces'], verbs },
+        { apiGroups: ['discovery.k8s.io'], resources: ['endpointslices'], verbs },
+      ],
+    }),
+    binding('system:coredns', 'system:coredns', 'coredns'),
+    typed(Deployment, coredns(hasKindObjects(plan) ? ON_CONTROL_PLANE : undefined)),
+  ];
+}
+
+function binding(name: string, role: string, account: string): KindObject {
+  return typed(ClusterRoleBinding, {
+    metadata: { name, labels: BOOTSTRAPPED },
+    roleRef: { apiGroup: RBAC, kind: 'ClusterRole', name: role },
+    subjects: [{ kind: 'ServiceAccount', namespace: NAMESPACE, name: account }],
+  });
+}
+
+function standardClass(): KindObject {
+  return typed(StorageClass, {
+    metadata: {
+      name: 'standard',
+      labels: BOOTSTRAPPED,
+      annotations: { 'storageclass.kubernetes.io/is-default-class': 'true' },
+    },
+    // kubelab's built-in provisioner handles this provisioner name.
+    provisioner: 'rancher.io/local-path',
+    reclaimPolicy: 'Delete',
+    volumeBindingMode: 'WaitForFirstConsumer',
+  });
 }
 
 function metadata(name: string) {
   return { namespace: NAMESPACE, name, labels: BOOTSTRAPPED };
 }
 
-function configMap(name: string, key: string, text: string): KindObject {
+function configMap(name: string, data: Record<string, string>): KindObject {
   // Omit the `BOOTSTRAPPED` label from the CoreDNS ConfigMap. Exports skip objects with that label, and they must include the Corefile
   // because users may edit it.
   const own = name === 'coredns' ? { namespace: NAMESPACE, name } : metadata(name);
-  return typed(ConfigMap, { metadata: own, data: { [key]: text } });
+  return typed(ConfigMap, { metadata: own, data });
 }
 
-function dnsService({ dnsIp }: LabPlan): NewObject<Service> {
+function dnsService(plan: LabPlan): NewObject<Service> {
   const labels = { ...DNS_LABELS, 'kubernetes.io/cluster-service': 'true', 'kubernetes.io/name': 'CoreDNS' };
   return {
     metadata: { namespace: NAMESPACE, name: 'kube-dns', labels },
     spec: {
-      clusterIP: splitList(dnsIp)[0],
+      clusterIP: splitList(plan.dnsIp)[0],
       selector: DNS_LABELS,
-      ports: [
-        { name: 'dns', protocol: 'UDP', port: 53 },
-        { name: 'dns-tcp', protocol: 'TCP', port: 53 },
-      ],
+      ports: runsInPods(plan, 'coredns') ? [...DNS_PORTS, METRICS_PORT] : DNS_PORTS,
     },
   };
 }
 
 /** Returns the Corefile with kubeadm's lines and indentation, because scripts that edit it with `sed` rely on them. */
-function corefile({ clusterDomain }: LabPlan): string {
+export function corefile({ clusterDomain }: Pick<LabPlan, 'clusterDomain'>): string {
   return `.:53 {
     errors
     health {
@@ -142,15 +197,73 @@ function kubeProxyConfig(plan: LabPlan): string {
   const { health, metrics } = proxyAddresses(plan);
   // Quote a bracketed IPv6 address, because YAML would parse it as a list.
   const quoted = (address: string) => (address.startsWith('[') ? `'${address}'` : address);
+  const isRead = runsInPods(plan, 'kube-proxy');
+  // Scripts for MetalLB edit `strictARP`. It is left out of a file that kube-proxy reads, which would warn that it ignores the field.
+  const strictArp = isRead ? '' : '\n  strictARP: false';
+  const forPods = `clientConnection:
+  kubeconfig: ${PROXY_FOLDER}/kubeconfig.conf
+conntrack:
+  tcpCloseWaitTimeout: 1h0m0s
+  tcpEstablishedTimeout: 24h0m0s
+`;
   return `apiVersion: kubeproxy.config.k8s.io/v1alpha1
 kind: KubeProxyConfiguration
-clusterCIDR: ${clusterCidr}
+${isRead ? forPods : ''}clusterCIDR: ${clusterCidr}
 healthzBindAddress: ${quoted(health)}
 ipvs:
-  scheduler: ${ipvsScheduler}
-  strictARP: false
+  scheduler: ${ipvsScheduler}${strictArp}
 metricsBindAddress: ${quoted(metrics)}
 mode: ${proxyMode}
+`;
+}
+
+/**
+ * Returns the patch that writes changed options of `up` to kube-proxy's ConfigMap, and keeps the user's other edits. Returns undefined if
+ * the options have not changed.
+ */
+export function proxyOptionsPatch(plan: LabPlan, { metadata, data }: ConfigMap): object | undefined {
+  const written = metadata.annotations?.[PROXY_OPTIONS] ?? '{}';
+  if (written === proxyOptionsText(plan)) return undefined;
+  const config = data?.['config.conf']
+    ?.replace(/^mode:.*/m, `mode: ${plan.proxyMode ?? '""'}`)
+    .replace(/^( +scheduler:).*/m, `$1 ${plan.ipvsScheduler ?? '""'}`);
+  return {
+    metadata: { annotations: { [PROXY_OPTIONS]: proxyOptionsText(plan) } },
+    data: { 'config.conf': config },
+  };
+}
+
+function kubeProxyKubeconfig(plan: LabPlan): string {
+  const account = '/var/run/secrets/kubernetes.io/serviceaccount';
+  return `apiVersion: v1
+kind: Config
+clusters:
+- name: default
+  cluster:
+    certificate-authority: ${account}/ca.crt
+    server: ${kubeadmServer(plan)}
+contexts:
+- name: default
+  context:
+    cluster: default
+    user: default
+current-context: default
+users:
+- name: default
+  user:
+    tokenFile: ${account}/token
+`;
+}
+
+/** Returns the settings that all kubelets share. As with kubeadm, running kubelets do not read them. */
+function kubeletConfiguration({ dnsIp, clusterDomain }: LabPlan): string {
+  return `apiVersion: kubelet.config.k8s.io/v1beta1
+kind: KubeletConfiguration
+cgroupDriver: cgroupfs
+clusterDNS:
+- ${splitList(dnsIp)[0]}
+clusterDomain: ${clusterDomain}
+staticPodPath: /etc/kubernetes/manifests
 `;
 }
 
@@ -161,7 +274,7 @@ mode: ${proxyMode}
 function clusterConfiguration(plan: LabPlan): string {
   return `apiVersion: kubeadm.k8s.io/v1beta4
 kind: ClusterConfiguration
-clusterName: ${JSON.stringify(plan.kindCluster ?? plan.name)}
+clusterName: ${JSON.stringify(plan.kindCluster ?? (hasKindObjects(plan) ? plan.name : 'kubernetes'))}
 controlPlaneEndpoint: ${inside(balancerOf(plan), 'rest')}
 kubernetesVersion: ${KUBERNETES_VERSION}
 networking:

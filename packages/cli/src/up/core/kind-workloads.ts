@@ -11,87 +11,60 @@ import {
   type PodSpec,
   type Probe,
 } from '@kubelab/api';
+import { corednsDeployment, daemonSet, PROXY_LABELS, CONTROL_PLANE } from './kubeadm-workloads.ts';
 
-export const NAMESPACE = 'kube-system';
-export const DNS_LABELS = { 'k8s-app': 'kube-dns' };
-/** API servers put this label on the default objects that every cluster has. Exports skip these objects. */
-export const BOOTSTRAPPED = { 'kubernetes.io/bootstrapping': 'true' };
+/**
+ * In kind, CoreDNS runs on a control-plane node because it starts before the workers join, so tests written for kind expect DNS to survive
+ * the loss of a worker.
+ */
+export const ON_CONTROL_PLANE: PodSpec['affinity'] = {
+  nodeAffinity: {
+    preferredDuringSchedulingIgnoredDuringExecution: [
+      { weight: 100, preference: { matchExpressions: [{ key: CONTROL_PLANE, operator: 'Exists' }] } },
+    ],
+  },
+};
 
-const CONTROL_PLANE = 'node-role.kubernetes.io/control-plane';
-type Labels = Readonly<Record<string, string>>;
-
-export function corednsDeployment(hasPodNetwork: boolean): NewObject<Deployment> {
-  const onControlPlane = { matchExpressions: [{ key: CONTROL_PLANE, operator: 'Exists' }] };
+export function builtInCoredns(hasPodNetwork: boolean): NewObject<Deployment> {
   const spec = podSpec('coredns', 'coredns', { scheme: 'HTTPS', port: 9153, path: '/readyz' });
-  return {
-    metadata: { namespace: NAMESPACE, name: 'coredns', labels: { ...DNS_LABELS, ...BOOTSTRAPPED } },
-    spec: {
-      replicas: 2,
-      selector: { matchLabels: DNS_LABELS },
-      strategy: { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: 1 } },
-      template: template(DNS_LABELS, {
-        ...spec,
-        // Use the host network, because the DNS server listens on the node's address. Hollow nodes are the exception: their address is a
-        // loopback address, which cannot be a Service endpoint.
-        hostNetwork: hasPodNetwork,
-        dnsPolicy: 'Default',
-        priorityClassName: 'system-cluster-critical',
-        tolerations: [
-          { key: 'CriticalAddonsOnly', operator: 'Exists' },
-          { key: CONTROL_PLANE, effect: 'NoSchedule' },
-        ],
-        // Prefer control-plane nodes. In kind, CoreDNS runs there because it starts before the workers join, so tests written for kind
-        // expect DNS to survive the loss of a worker.
-        affinity: {
-          nodeAffinity: {
-            preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, preference: onControlPlane }],
-          },
-        },
-      }),
-    },
-  };
+  // Use the host network, because the DNS server listens on the node's address. Hollow nodes are the exception: their address is a
+  // loopback address, which cannot be a Service endpoint.
+  return corednsDeployment(
+    { ...spec, hostNetwork: hasPodNetwork, affinity: ON_CONTROL_PLANE },
+    builtIn('coredns'),
+  );
 }
 
 /** Returns the kube-proxy DaemonSet. `healthAddress` is kube-proxy's `--healthz-bind-address`. */
-export function kubeProxyDaemonSet(healthAddress: string): NewObject<DaemonSet> {
-  const labels = { 'k8s-app': 'kube-proxy' };
+export function builtInKubeProxy(healthAddress: string): NewObject<DaemonSet> {
   const [, host = '', port] = /^\[?(.*?)\]?:(\d+)$/.exec(healthAddress) ?? [];
   const httpGet = { host: /^[0.:]*$/.test(host) ? undefined : host, port: Number(port), path: '/healthz' };
-  return daemonSet(labels, labels, podSpec('kube-proxy', 'kube-proxy', httpGet));
+  return daemonSet(
+    PROXY_LABELS,
+    PROXY_LABELS,
+    podSpec('kube-proxy', 'kube-proxy', httpGet),
+    builtIn('kube-proxy'),
+  );
 }
 
 export function kindnetDaemonSet(): NewObject<DaemonSet> {
   const spec = podSpec('kindnet', 'kindnet-cni', { scheme: 'HTTPS', port: 10_247, path: '/readyz' });
-  return daemonSet({ tier: 'node', app: 'kindnet', 'k8s-app': 'kindnet' }, { app: 'kindnet' }, spec);
-}
-
-function daemonSet(labels: Labels, matchLabels: Labels, spec: PodSpec): NewObject<DaemonSet> {
-  return {
-    metadata: { namespace: NAMESPACE, name: spec.serviceAccountName, labels: { ...labels, ...BOOTSTRAPPED } },
-    spec: {
-      selector: { matchLabels },
-      template: template(labels, {
-        ...spec,
-        hostNetwork: true,
-        priorityClassName: 'system-node-critical',
-        tolerations: [{ operator: 'Exists' }],
-      }),
-    },
-  };
-}
-
-function template(labels: Labels, spec: PodSpec) {
-  return {
-    metadata: { labels, annotations: { [BUILT_IN_CONTAINER]: spec.containers[0]?.name ?? '' } },
+  return daemonSet(
+    { tier: 'node', app: 'kindnet', 'k8s-app': 'kindnet' },
+    { app: 'kindnet' },
     spec,
-  };
+    builtIn('kindnet-cni'),
+  );
+}
+
+function builtIn(container: string) {
+  return { [BUILT_IN_CONTAINER]: container };
 }
 
 function podSpec(name: string, container: string, httpGet: Probe['httpGet']): PodSpec {
   return {
     serviceAccountName: name,
     automountServiceAccountToken: false,
-    nodeSelector: { 'kubernetes.io/os': 'linux' },
     containers: [
       {
         name: container,

@@ -42,6 +42,7 @@ export function ignoredTemplateEdit(before: Template, after: Template): string |
 const REASONS: ReadonlyMap<string, string> = new Map([
   ['kube-proxy', 'the built-in kube-proxy is configured when the cluster is created'],
   ['kubeadm-config', 'kubelab does not use kubeadm'],
+  ['kubelet-config', 'kubelab does not use kubeadm'],
   // Edits to the CoreDNS ConfigMap are reported here only if the nodes are hollow. On real nodes, the DNS server itself reports the
   // unsupported parts of a Corefile.
   ['coredns', 'hollow nodes run no DNS server'],

@@ -1,9 +1,8 @@
 /** Members that run as static pods of a control-plane node: their manifests, and their processes as seen from this machine. */
 import { readdir, readFile } from 'node:fs/promises';
-import { dirname } from 'node:path';
 import { memberCommand } from '../../core/member-command.ts';
 import type { MemberPlan } from '../../core/plan.ts';
-import { kubelabCommand } from '../../self.ts';
+import { kubelabCommand, programFolder } from '../../self.ts';
 import type { DriverLab, MemberStatus } from '../driver.ts';
 import { podFiles } from '../pod-files.ts';
 import { type OnNode, placePodFiles, SYSTEM_FOLDERS } from '../static-pods.ts';
@@ -24,11 +23,6 @@ export async function placeManifest(lab: DriverLab, member: MemberPlan, onNode?:
     command: (words, node) => [node, ...kubelabCommand(words).args],
   });
   await placePodFiles(lab, member, files, { onNode });
-}
-
-/** Returns the folder that contains a program and everything it imports: a checkout, or the folder that a package was installed into. */
-function programFolder(path: string): string {
-  return /^(.+?)\/(?:node_modules|packages|\.cache)\//.exec(path)?.[1] ?? dirname(path);
 }
 
 /** Returns the status of members that run as static pods, based on this machine's process list. */

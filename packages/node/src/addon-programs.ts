@@ -1,0 +1,51 @@
+/** Supplies the programs for the pods of `coredns` and `kube-proxy`: a launcher script for each, and the node's files that it needs. */
+import { existsSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { splitList } from '@kubelab/component-base/ip';
+import { ADDON_PROGRAMS } from '@kubelab/lab/plan';
+import { kubelabCommand, programFolder } from '@kubelab/lab/self';
+import { imageMountsFile, type NodeAddresses } from './children.ts';
+import { writeFiles } from './files.ts';
+import type { NodeFlags } from './flags.ts';
+import { quoted } from './systemd/kubelet-files.ts';
+
+/** The node's programs and libraries. `/usr` is not mounted as a whole, because kube-proxy's launcher is in `/usr/local/bin`. */
+const SYSTEM_PATHS = [
+  ...['bin', 'sbin', 'lib', 'lib64'].flatMap((name) => [`/${name}`, `/usr/${name}`]),
+  '/usr/local/lib',
+  '/usr/share',
+  '/nix/store',
+  '/etc/alternatives',
+  '/etc/ld.so.cache',
+  '/etc/protocols',
+  '/run/kubelab/legacy-iptables',
+];
+
+export async function writeAddonPrograms(flags: NodeFlags, { nodeIp }: NodeAddresses): Promise<void> {
+  const { PATH, NODE_COMPILE_CACHE, MALLOC_ARENA_MAX } = process.env;
+  // These settings have no field in kubeadm's ConfigMap. The node enforces NetworkPolicies, so that they outlast a broken kube-proxy.
+  const variables = {
+    PATH,
+    NODE_COMPILE_CACHE,
+    MALLOC_ARENA_MAX,
+    KUBELAB_KUBE_PROXY_NODE_IP: nodeIp,
+    KUBELAB_KUBE_PROXY_BIND_ADDRESS: splitList(nodeIp)[0],
+    KUBELAB_KUBE_PROXY_SERVICE_CLUSTER_IP_RANGE: flags['service-cluster-ip-range'],
+    KUBELAB_KUBE_PROXY_NETWORK_POLICIES: 'false',
+  };
+  const exports = Object.entries(variables).flatMap(([name, value]) =>
+    value === undefined ? [] : `export ${name}=${quoted(value)}\n`,
+  );
+  const mounts: Record<string, Record<string, string>> = {};
+  for (const [name, { image, path }] of Object.entries(ADDON_PROGRAMS)) {
+    if (!flags['addon-pods'].includes(name)) continue;
+    const { command, args } = kubelabCommand([name]);
+    const launcher = join(dirname(imageMountsFile(flags)), name);
+    await writeFiles('/', {
+      [launcher]: `#!/bin/sh\n${exports.join('')}exec ${[command, ...args].map(quoted).join(' ')} "$@"\n`,
+    });
+    const shared = [...SYSTEM_PATHS.filter(existsSync), programFolder(args.at(-1) ?? ''), command];
+    mounts[image] = { ...Object.fromEntries(shared.map((each) => [each, each])), [path]: launcher };
+  }
+  await writeFiles('/', { [imageMountsFile(flags)]: JSON.stringify(mounts) });
+}
