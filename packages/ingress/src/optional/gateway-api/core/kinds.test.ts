@@ -222,6 +222,18 @@ test('a ListenerSet adds listeners to a Gateway that allows it, and the Gateway 
   const lost = compile({ gateways: [gateway('All')], listenerSets: [losing] });
   assert.equal(lost.gatewayStatus.get('default/gw')?.attachedListenerSets, 0);
 
+  const web = { name: 'web', port: 80, protocol: 'HTTP', hostname: 'team.org' };
+  const mixed = {
+    ...set,
+    spec: { ...set.spec, listeners: [{ name: 'raw', port: 80, protocol: 'TCP' }, web] },
+  };
+  const served = listenersOn(compile({ gateways: [gateway('All')], listenerSets: [mixed] }), 'TCP 80');
+  assert.deepEqual(
+    served.map(({ hostname }) => hostname),
+    ['team.org', ''],
+    'a listener that has lost does not take its siblings with it',
+  );
+
   const closed = compile({ gateways: [gateway('Same')], listenerSets: [set], streamRoutes });
   assert.deepEqual(
     closed.listenerSetStatus.get('team/more')?.conditions?.map(({ reason }) => reason),

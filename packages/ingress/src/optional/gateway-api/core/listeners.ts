@@ -63,17 +63,12 @@ export function judgeListeners(
   sources: GatewaySources,
 ): JudgedListener[] {
   const owners: readonly ListenerOwner[] = [gateway, ...sets];
-  const all = owners.flatMap((owner) => owner.spec.listeners.map((listener) => ({ owner, listener })));
+  const all = withConflicts(owners);
   const isRejected = rejectionOf(gateway) !== undefined;
-  /** The listeners so far that have no conflict. A listener that has lost a conflict does not compete with later ones. */
-  const winners: DeepReadonly<Listener>[] = [];
-  return all.map(({ owner, listener }) => {
+  return all.map(({ owner, listener, conflict }) => {
     const isTls = listener.protocol === 'HTTPS' || listener.protocol === 'TLS';
     const clients = clientCheckOf(gateway, listener, sources);
-    const siblings = owner.spec.listeners.filter((other) => other !== listener);
-    const conflict = conflictOf(listener, [...winners, ...siblings]);
     const isConflicted = conflict.status === 'True';
-    if (!isConflicted) winners.push(listener);
     const accepted = isConflicted
       ? notAccepted(conflict.reason, conflict.message)
       : (clients.refusal ?? judgeProtocol(listener));
@@ -134,10 +129,24 @@ function judgeProtocol({ protocol, tls }: DeepReadonly<Listener>): Condition {
 }
 
 /**
- * Returns a listener's `Conflicted` condition. Two listeners of a Gateway can share a port if they have the same protocol and different
- * host names. If two conflicting listeners are defined in the same Gateway or ListenerSet, both are marked as conflicted. Otherwise only
- * the one with lower precedence is marked.
+ * Returns the listeners with their `Conflicted` conditions. A listener loses against those of owners with higher precedence, and then
+ * competes with no others. If two of the remaining listeners of one owner conflict, both lose.
  */
+function withConflicts(owners: readonly ListenerOwner[]) {
+  const winners: DeepReadonly<Listener>[] = [];
+  return owners.flatMap((owner) => {
+    const { listeners } = owner.spec;
+    const remaining = listeners.filter((listener) => conflictOf(listener, winners).status === 'False');
+    const judged = listeners.map((listener) => {
+      const competing = [...winners, ...remaining.filter((other) => other !== listener)];
+      return { owner, listener, conflict: conflictOf(listener, competing) };
+    });
+    for (const { listener, conflict } of judged) if (conflict.status === 'False') winners.push(listener);
+    return judged;
+  });
+}
+
+/** Two listeners of a Gateway can share a port if they have the same protocol and different host names. */
 function conflictOf(
   listener: DeepReadonly<Listener>,
   competing: readonly DeepReadonly<Listener>[],
