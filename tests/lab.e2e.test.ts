@@ -499,6 +499,23 @@ spec:
     assert.match(await etcdctl(['member', 'list']), /started, etcd-1, https/);
   });
 
+  test("local-registry-hosting follows the registry's port, unless the user has named another registry", async () => {
+    const inPublic = (...words: string[]) => lab.kubectlOk(['-n', 'kube-public', ...words]);
+    const hosting = () => inPublic('get', 'cm/local-registry-hosting', '-o=jsonpath={.data.*}');
+    const afterStart = async (text: string, written: string) => {
+      const annotations = { 'kubelab.dev/registry-hosting': written };
+      const patch = { metadata: { annotations }, data: { 'localRegistryHosting.v1': text } };
+      await inPublic('patch', 'cm/local-registry-hosting', '-p', JSON.stringify(patch));
+      await lab.ok(['start']);
+      return hosting();
+    };
+    const own = await hosting();
+    const port = /^host: "localhost:(\d+)"$/m.exec(own)?.[1];
+    assert.equal((await fetch(`http://127.0.0.1:${port}/v2/`)).status, 200);
+    assert.equal(await afterStart('host: mine', own), 'host: mine');
+    assert.equal(await afterStart('host: localhost:1', 'host: localhost:1'), own);
+  });
+
   test('more nodes are added to a running lab', async () => {
     await lab.ok(['up', '--nodes', '4'], { timeoutMs: 120_000 });
     assert.ok(await nodeReady('node-4'));

@@ -94,6 +94,10 @@ export async function readApiText(lab: DriverLab, path: string): Promise<string>
   return adminOf(lab).askText('GET', `${apiUrl(lab)}${path}`);
 }
 
+export async function createObject(lab: DriverLab, collection: string, object: object): Promise<void> {
+  await adminOf(lab).askText('POST', `${apiUrl(lab)}${collection}`, object);
+}
+
 export async function patchObject(lab: DriverLab, path: string, patch: object): Promise<void> {
   await adminOf(lab).askText('PATCH', `${apiUrl(lab)}${path}`, patch);
 }

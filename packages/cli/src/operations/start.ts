@@ -28,6 +28,7 @@ import { nameFlag } from '../core/text.ts';
 import { refreshKubeconfig } from '../kubeconfig/merge-kubeconfig.ts';
 import { explainFailure } from '../up/explain-failure.ts';
 import { FailingMembers } from '../up/failing.ts';
+import { advertiseRegistry } from '../up/registry-hosting.ts';
 import {
   controllersReady,
   dnsReady,
@@ -168,7 +169,13 @@ function startSteps(
     },
     {
       title: 'Waiting for the scheduler and controllers',
-      run: (tell) => controllersReady({ ...waiter, tell }, needed, started, sinceMs),
+      run: (tell, skip) =>
+        Promise.all([
+          controllersReady({ ...waiter, tell }, needed, started, sinceMs),
+          advertiseRegistry(lab).catch((error: unknown) =>
+            skip(`Could not write the ConfigMap local-registry-hosting: ${errorMessage(error)}`),
+          ),
+        ]),
     },
     hasKubeadmObjects(plan) && {
       title: 'Waiting for the pods in kube-system',
