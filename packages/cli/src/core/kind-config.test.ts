@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { suite, test } from 'node:test';
-import { describeDriver } from '@kubelab/lab/plan';
+import { describeDriver, withArgs } from '@kubelab/lab/plan';
 import { withinDriverLimits } from '../up/driver-limits.ts';
 import { chooseKindNetwork } from '../up/kind-network.ts';
 import { configOfText } from '../up/request.ts';
@@ -141,9 +141,11 @@ suite('kubeadm patches', () => {
     t.after(() => rm(hostPath, { recursive: true }));
     const files = {
       'kubeletconfiguration1+json.yaml': '[{op: replace, path: /maxPods, value: 8}]',
-      'kubeletconfiguration0.yaml': 'maxPods: 7',
+      'kubeletconfiguration0.yaml':
+        '{kind: KubeletConfiguration, apiVersion: kubelet.config.k8s.io/v1beta1, maxPods: 7}',
       'kube-apiserver+json.json':
         '[{"op": "add", "path": "/spec/containers/0/command/-", "value": "--event-ttl=1m"}]',
+      'kube-apiserver2+json.yaml': '[{op: add, path: /spec/containers/0/command/-, value: --event-ttl=2m}]',
       'kube-scheduler.yaml':
         'spec: {hostPID: true, containers: [{name: a, resources: {requests: {cpu: 1m}}}]}',
       'README.md': '[',
@@ -163,11 +165,59 @@ suite('kubeadm patches', () => {
       nodes.map((node) => node.kubeletExtraArgs),
       [{ 'max-pods': '8' }, undefined],
     );
-    assert.deepEqual(extraArgs, { apiserver: { 'event-ttl': '1m' } });
+    assert.deepEqual(extraArgs, { apiserver: { 'event-ttl': '1m\n2m' } });
     assert.match(
       notices.join('\n'),
       /^\/spec\/hostPID in the patch \/p\/kube-scheduler.yaml .*\npatches.directory \/p is ignored.*$/,
     );
+  });
+
+  test('JSON patches can repeat a flag, and a merge patch keeps the last value', async () => {
+    const add = (kind: string, at: string, name: string, ...values: string[]) => ({
+      kind,
+      patch: JSON.stringify(values.map((value) => ({ op: 'add', path: `${at}/-`, value: { name, value } }))),
+    });
+    const kubelet = '/nodeRegistration/kubeletExtraArgs';
+    const { extraArgs, nodes, notices } = await read({
+      kubeadmConfigPatchesJSON6902: [
+        add(
+          'ClusterConfiguration',
+          '/apiServer/extraArgs',
+          'service-account-issuer',
+          'https://a',
+          'https://b',
+        ),
+        add('InitConfiguration', kubelet, 'allowed-unsafe-sysctls', 'net.*', 'kernel.msg*'),
+        add('InitConfiguration', kubelet, 'max-pods', '7', '8'),
+      ],
+      nodes: [
+        {
+          kubeadmConfigPatches: [
+            apiArgs('[{name: api-audiences, value: a}, {name: api-audiences, value: b}]'),
+          ],
+        },
+      ],
+    });
+    assert.deepEqual(withArgs(['--service-account-issuer=usual'], extraArgs?.apiserver), [
+      '--service-account-issuer=https://a',
+      '--service-account-issuer=https://b',
+      '--api-audiences=b',
+    ]);
+    assert.deepEqual(nodes?.[0]?.kubeletExtraArgs, {
+      'allowed-unsafe-sysctls': 'net.*,kernel.msg*',
+      'max-pods': '8',
+    });
+    assert.deepEqual(notices, []);
+  });
+
+  test('the hint for a flag that Kubernetes has renamed gives its current name', async () => {
+    await assert.rejects(patched(apiArgs('{service-account-api-audiences: a}')), {
+      hint: 'did you mean --api-audiences?',
+    });
+    const { notices } = await patched(
+      cluster('controllerManager: {extraArgs: {experimental-cluster-signing-duration: 1h}}'),
+    );
+    assert.match(notices.join(), /did you mean --cluster-signing-duration\?$/);
   });
 
   test('each ignored key is reported by name', async () => {

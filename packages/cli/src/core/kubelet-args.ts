@@ -61,9 +61,19 @@ export function splitKubeletArg(text: string): [name: string, value: string] {
   return [name, value];
 }
 
+/** Combines repeated flags as the kubelet does: a list gets all the values, and any other flag gets the last one. */
+export function mergeKubeletArgs(pairs: readonly (readonly [name: string, value: string])[]): KubeletArgs {
+  const args = new Map<string, string>();
+  for (const [name, value] of pairs) {
+    const earlier = (kubeletFlags as FlagSpecs)[name]?.type === 'list' ? args.get(name) : undefined;
+    args.set(name, earlier ? `${earlier},${value}` : value);
+  }
+  return Object.fromEntries(args);
+}
+
 /** Parses the values of `--kubelet-arg`, such as `max-pods=20` or `--max-pods=20`. */
 export function readKubeletArgs(texts: readonly string[]): KubeletArgs {
-  return Object.fromEntries(
+  return mergeKubeletArgs(
     texts.map((text) => {
       const [name, value] = splitKubeletArg(text);
       const problem = kubeletArgProblem(name, value);

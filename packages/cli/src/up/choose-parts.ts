@@ -19,6 +19,7 @@ import {
   type PartChoices,
   PROGRAM_NAMES,
   readParts,
+  repeated,
   withArgs,
 } from '@kubelab/lab/plan';
 import { findProgram, isProgram } from '@kubelab/lab/processes';
@@ -261,9 +262,13 @@ function argsOf(flags: PartFlags, config: LabConfig, had: PartArgs = {}): PartAr
     PARTS.flatMap((part) => {
       const words = flags[`${part}-arg`] ?? [];
       const ofFile = config.extraArgs?.[part];
-      const given = Object.fromEntries(words.filter((word) => word !== 'none').map(splitKubeletArg));
+      const given = new Map<string, string>();
+      for (const [name, value] of words.filter((word) => word !== 'none').map(splitKubeletArg))
+        given.set(name, repeated(given.get(name), value));
       const args =
-        words.length === 0 && ofFile === undefined ? had[part] : unlessEmpty({ ...ofFile, ...given });
+        words.length === 0 && ofFile === undefined
+          ? had[part]
+          : unlessEmpty({ ...ofFile, ...Object.fromEntries(given) });
       return args === undefined ? [] : [[part, args]];
     }),
   );

@@ -39,7 +39,7 @@ export function componentFiles(
   mounts: readonly NodeMount[],
 ): ComponentFile[] {
   return Object.entries(args).flatMap(([flag, value]) =>
-    value.split(',').flatMap((path, index) => {
+    value.split(/[,\n]/).flatMap((path, index) => {
       const mount = path.startsWith('/') ? mountAt(mounts, path) : undefined;
       return mount === undefined ? [] : [{ flag, path, mount, link: `${encodeURIComponent(flag)}-${index}` }];
     }),
@@ -74,8 +74,8 @@ export function extraArgsOf(
   };
   return Object.fromEntries(
     Object.entries(args).map(([flag, value]) => {
-      const words = value.replaceAll(MEMBER_ADDRESS, address).split(',');
-      return [flag, words.map((word) => place(flag, word)).join(',')];
+      const words = value.replaceAll(MEMBER_ADDRESS, address);
+      return [flag, words.replaceAll(/[^,\n]+/g, (word) => place(flag, word))];
     }),
   );
 }

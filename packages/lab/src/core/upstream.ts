@@ -20,7 +20,7 @@ export interface OutsideStore {
   readonly keyFile?: string | undefined;
 }
 
-/** Extra flags that the user sets for each kind of member. */
+/** Extra flags that the user sets for each kind of member. A repeated flag has one value per line. */
 export type PartArgs = Readonly<Partial<Record<Part, Readonly<Record<string, string>>>>>;
 
 /** The host paths to mount into each control plane component. They provide the files that the component's extra flags refer to. */
@@ -93,6 +93,11 @@ export function isSetByLab(part: Part, flag: string): boolean {
   return SET_BY_LAB[part].includes(flag.replaceAll('_', '-').replace(/^-+/, ''));
 }
 
+/** Adds another occurrence of a flag to its value in `PartArgs`. */
+export function repeated(earlier: string | undefined, value: string): string {
+  return earlier === undefined ? value : `${earlier}\n${value}`;
+}
+
 /**
  * Adds the user's flags to a command line, replacing existing flags of the same name. The exception is `--enable-admission-plugins`, where
  * the user's plugins are added to the lab's.
@@ -101,7 +106,9 @@ export function withArgs(words: readonly string[], args: Readonly<Record<string,
   const isReplaced = (name: string) => Object.hasOwn(args, name) && name !== 'enable-admission-plugins';
   return [
     ...words.filter((word) => !isReplaced(flagName(word))),
-    ...Object.entries(args).map(([name, value]) => `--${name}=${value}`),
+    ...Object.entries(args).flatMap(([name, values]) =>
+      values.split(/\n(?!$)/).map((value) => `--${name}=${value}`),
+    ),
   ];
 }
 

@@ -88,6 +88,7 @@ export {
   type PartChoices,
   PROGRAM_NAMES,
   readParts,
+  repeated,
   withArgs,
 } from '../core/upstream.ts';
 export {

@@ -47,9 +47,11 @@ export function clusterSettings(comparison: Comparison, extraMounts: readonly No
   };
   for (const { part, flags, volumes } of parts) {
     rules[`${SECTIONS[part]}.extraVolumes`] = (setting) => volumes.push(...readVolumes(setting));
-    rules[`${SECTIONS[part]}.extraArgs.*`] = (setting) => {
-      const value = componentFlag(part, setting);
-      if (value !== undefined) flags.push({ setting, value });
+    rules[`${SECTIONS[part]}.extraArgs.*`] = ({ occurrences }) => {
+      for (const setting of occurrences) {
+        const value = componentFlag(part, setting);
+        if (value !== undefined) flags.push({ setting, value });
+      }
     };
   }
   translate('ClusterConfiguration', comparison, rules);

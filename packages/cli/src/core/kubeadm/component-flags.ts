@@ -109,5 +109,7 @@ export function componentFlag(part: Part, setting: Setting): string | undefined 
       : setting.ignore(other.description);
   }
   const why = `kubelab's ${PROGRAM_NAMES[part]} does not have this flag`;
-  return part === 'apiserver' && ACCESS_FLAG.test(name) ? setting.refuse(why) : setting.ignore(why);
+  const hint = flagProblem(SPECS[part], argv)?.hint;
+  if (part === 'apiserver' && ACCESS_FLAG.test(name)) return setting.refuse(why, hint);
+  return setting.ignore(hint === undefined ? why : `${why}; ${hint}`);
 }

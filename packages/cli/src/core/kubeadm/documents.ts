@@ -50,8 +50,7 @@ export function versionFor(minor: number): KubeadmVersion {
 export function generateDocuments(input: DocumentInput): Documents {
   const { version, podSubnet, serviceSubnet } = input;
   const apiVersion = `${KUBEADM_GROUP}/${version}`;
-  const args = (flags: Readonly<Record<string, string>>) =>
-    version === 'v1beta4' ? Object.entries(flags).map(([name, value]) => ({ name, value })) : flags;
+  const args = (flags: Readonly<Record<string, string>>) => (version === 'v1beta4' ? argsList(flags) : flags);
   const hasGates = input.featureGates.length > 0;
   const gatesFlag = hasGates ? { 'feature-gates': input.featureGates.join(',') } : {};
   const gatesField = hasGates
@@ -113,8 +112,19 @@ export function isArgsKey(key: string): boolean {
   return key === 'extraArgs' || key === 'kubeletExtraArgs';
 }
 
-/** Converts flags to a map, from either the v1beta3 map form or the v1beta4 list form. */
+/** Converts flags to a map, from either the v1beta3 map form or the v1beta4 list form. A repeated flag has a list of values. */
 export function argsMap(value: unknown): Tree {
   if (!Array.isArray(value)) return isTree(value) ? value : {};
-  return Object.fromEntries(value.filter(isTree).map((arg) => [String(arg['name']), arg['value'] ?? null]));
+  const groups = Map.groupBy(value.filter(isTree), (arg) => String(arg['name']));
+  return Object.fromEntries(
+    [...groups].map(([name, args]) => {
+      const values = args.map((arg) => arg['value'] ?? null);
+      return [name, values.length === 1 ? values[0] : values];
+    }),
+  );
+}
+
+/** The inverse of `argsMap`. */
+export function argsList(flags: Tree): Tree[] {
+  return Object.entries(flags).flatMap(([name, values]) => [values].flat().map((value) => ({ name, value })));
 }

@@ -5,7 +5,7 @@ import { readKubeletConfig } from '@kubelab/kubelet/config-file';
 import { kubeletFlags } from '@kubelab/kubelet/flags';
 import type { KubeletArgs } from '@kubelab/lab/plan';
 import { usableGates } from '../kind-switches.ts';
-import { flagProblem, kubeletArgProblem } from '../kubelet-args.ts';
+import { flagProblem, kubeletArgProblem, mergeKubeletArgs } from '../kubelet-args.ts';
 import {
   always,
   type Comparison,
@@ -105,8 +105,10 @@ function flagsOfField(setting: Setting): Readonly<Record<string, unknown>> {
 /** Adds a flag from a node's `kubeletExtraArgs` to `args`, or reports that it is unsupported. */
 export function addKubeletArg(args: Record<string, string>, setting: Setting): void {
   const fixed = FIXED.find(([, flag]) => flag === setting.key);
-  if (fixed !== undefined) fixed[2](setting);
-  else if (!isLoggingFlag(setting.key)) addFlag(args, setting, setting.key, setting.text);
+  const { key, occurrences } = setting;
+  if (fixed !== undefined) for (const each of occurrences) fixed[2](each);
+  else if (!isLoggingFlag(key))
+    addFlag(args, setting, key, mergeKubeletArgs(occurrences.map(({ text }) => [key, text]))[key] ?? '');
 }
 
 function addFlag(args: Record<string, string>, setting: Setting, name: string, value: string): void {

@@ -4,7 +4,7 @@ import { isWithin, mountAt, type NodeMount, type Part, PARTS, PROGRAM_NAMES } fr
 import { splitKubeletArg } from '../kubelet-args.ts';
 import { SECTIONS } from './cluster.ts';
 import { isTree, type Tree } from './documents.ts';
-import type { ParseYaml, Patch } from './patches.ts';
+import { type ParseYaml, type Patch, withoutHeader } from './patches.ts';
 import type { Tell } from './settings.ts';
 
 /** Reads the files in a host folder whose names match `wanted`, and returns their contents keyed by file name. */
@@ -53,7 +53,8 @@ export function folderPatches(
       const path = posix.join(directory, name);
       return parseYaml(files[name] ?? '').flatMap((content): Patch[] => {
         if (target !== 'kubeletconfiguration') return podPatches(path, part, content, tell);
-        return [{ path, kind: 'KubeletConfiguration', apiVersion: '', content: content as Patch['content'] }];
+        const changes = isTree(content) ? withoutHeader(content) : (content as Patch['content']);
+        return [{ path, kind: 'KubeletConfiguration', apiVersion: '', content: changes }];
       });
     });
 }
@@ -68,7 +69,7 @@ function podPatches(path: string, part: Part | undefined, content: unknown, tell
       const extraArgs = Object.fromEntries([splitKubeletArg(value)]);
       const section = SECTIONS[part].split('.');
       const nested = section.reduceRight<Tree>((inner, key) => ({ [key]: inner }), { extraArgs });
-      return [{ path, kind: 'ClusterConfiguration', apiVersion: '', content: nested }];
+      return [{ path, kind: 'ClusterConfiguration', apiVersion: '', content: nested, appendsFlags: true }];
     }
     for (const leaf of op === 'test' ? [] : leaves(String(at), value))
       if (!WITHOUT_EFFECT.test(leaf))

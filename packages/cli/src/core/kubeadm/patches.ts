@@ -3,6 +3,7 @@ import { jsonPatch, mergePatch } from '@kubelab/api/server';
 import { errorMessage, UsageError } from '@kubelab/component-base';
 import { Fields } from '../fields.ts';
 import {
+  argsList,
   argsMap,
   DOCUMENT_KINDS,
   type Documents,
@@ -24,6 +25,8 @@ export interface Patch {
   readonly apiVersion: string;
   /** A merge patch, or the operations of a JSON patch. */
   readonly content: Tree | readonly unknown[];
+  /** If true, the patch's flags are added to those of the same name instead of replacing them. */
+  readonly appendsFlags?: boolean;
 }
 
 /** Reads the patches of the cluster or of a node, in the order in which they are applied: merge patches, then JSON patches. */
@@ -33,7 +36,7 @@ export function readPatches(fields: Fields, parseYaml: ParseYaml): Patch[] {
       throw new UsageError(`${path}: expected a string`, 'start the patch with "- |"');
     return parseYaml(text).map((document): Patch => {
       const own = new Fields(document, path);
-      const { kind: _, apiVersion: __, metadata: ___, ...content } = document as Tree;
+      const content = withoutHeader(document as Tree);
       return { path, kind: own.text('kind') ?? '', apiVersion: own.text('apiVersion') ?? '', content };
     });
   });
@@ -47,6 +50,11 @@ export function readPatches(fields: Fields, parseYaml: ParseYaml): Patch[] {
     return { path, kind, apiVersion, content };
   });
   return [...(merges?.flat() ?? []), ...(lists ?? [])];
+}
+
+/** Removes the fields that only identify the target of a merge patch. */
+export function withoutHeader({ kind: _, apiVersion: __, metadata: ___, ...content }: Tree): Tree {
+  return content;
 }
 
 export function hasPatchFor(patches: readonly Patch[], version: KubeadmVersion): boolean {
@@ -102,6 +110,10 @@ function applyPatch(document: Tree, patch: Patch, tell: (notice: string) => void
         return [[key, isTree(value) ? withMergedLists(old, value, `${at}${key}.`) : value]];
       if (value !== null && typeof value !== 'object')
         throw new UsageError(`${path}: ${at}${key}: expected a map or a list of names and values`);
+      if (patch.appendsFlags === true) {
+        const all = [old, value].flatMap((flags) => argsList(argsMap(flags)));
+        return [[key, hasLists ? all : argsMap(all)]];
+      }
       if (!hasLists) return [[key, argsMap(value)]];
       if (isTree(value) && apiVersion !== '') {
         const names = Object.keys(value).join(', ');
@@ -109,8 +121,10 @@ function applyPatch(document: Tree, patch: Patch, tell: (notice: string) => void
         tell(`kubeadmConfigPatches: ${at}${key} (${names}) of ${kind} is ignored, as in kind: ${why}`);
         return [];
       }
-      const flags = Object.entries(mergePatch(argsMap(old), argsMap(value)));
-      return [[key, flags.map(([name, text]) => ({ name, value: text }))]];
+      // Each item replaces the flag of that name, so only a JSON patch can repeat a flag.
+      const items = Array.isArray(value) ? value.map((item: unknown) => [item]) : [value];
+      const flags = items.reduce<Tree>((merged, item) => mergePatch(merged, argsMap(item)), argsMap(old));
+      return [[key, argsList(flags)]];
     });
     return Object.fromEntries(entries);
   };

@@ -41,8 +41,10 @@ export function registrationOf(
     'nodeRegistration.taints'(setting) {
       result.taints = setting.list.map((taint) => taintText(taint, setting));
     },
-    'nodeRegistration.kubeletExtraArgs.node-labels'({ text }) {
-      const pairs = splitList(text).map((pair) => pair.split('=').map((part) => part.trim()));
+    'nodeRegistration.kubeletExtraArgs.node-labels'({ occurrences }) {
+      const pairs = occurrences
+        .flatMap(({ text }) => splitList(text))
+        .map((pair) => pair.split('=').map((part) => part.trim()));
       result.labels = Object.fromEntries(pairs.map(([key = '', value = '']) => [key, value]));
     },
     'nodeRegistration.kubeletExtraArgs.*': (setting) => addKubeletArg(result.args, setting),

@@ -33,6 +33,11 @@ export class Setting {
     return Array.isArray(this.value) ? this.value : this.fail('expected a list');
   }
 
+  /** For a flag, one setting for each time that it is given. */
+  get occurrences(): Setting[] {
+    return [this.value].flat().map((value) => new Setting(this.kind, this.keys, value, this.tell));
+  }
+
   ignore(why: string): undefined {
     this.tell(`${this.name} is ignored: ${why}`);
   }
@@ -42,11 +47,8 @@ export class Setting {
   }
 
   /** Rejects a security restriction that kubelab cannot enforce. */
-  refuse(why: string): never {
-    return this.fail(
-      `${why}, so the cluster would be less restricted than the file describes`,
-      'remove the setting to create the cluster without it',
-    );
+  refuse(why: string, hint = 'remove the setting to create the cluster without it'): never {
+    return this.fail(`${why}, so the cluster would be less restricted than the file describes`, hint);
   }
 }
 
@@ -100,8 +102,6 @@ export function translate(
     const isArgs = isArgsKey(keys.at(-1) ?? '');
     if (rule !== undefined || !(isArgs || isTree(after)))
       return (rule ?? otherwise)(new Setting(kind, keys, after, tell));
-    if (Array.isArray(after) && Object.keys(argsMap(after)).length < after.length)
-      new Setting(kind, keys, after, tell).fail('a flag cannot be repeated');
     const [old, current] = [argsMap(before), argsMap(after)];
     for (const key of Object.keys({ ...current, ...old })) visit([...keys, key], old[key], current[key]);
   };

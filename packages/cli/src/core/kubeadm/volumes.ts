@@ -3,7 +3,15 @@
  * `extraVolumes` mount it from there into the component's pod. Pure.
  */
 import { posix } from 'node:path';
-import { AUDIT_LOG, isWithin, KUBEADM_PKI, mountAt, type NodeMount, type Part } from '@kubelab/lab/plan';
+import {
+  AUDIT_LOG,
+  isWithin,
+  KUBEADM_PKI,
+  mountAt,
+  type NodeMount,
+  type Part,
+  repeated,
+} from '@kubelab/lab/plan';
 import { Fields } from '../fields.ts';
 import type { Setting } from './settings.ts';
 
@@ -79,14 +87,15 @@ export function mountFiles(
   for (const { setting, value } of flags) {
     const name = setting.key;
     const isFile = value !== '-' && (FILE_FLAG.test(name) || (value.startsWith('/') && !/prefix/.test(name)));
-    if (!isFile) args[name] = value;
+    const earlier = args[name];
+    if (!isFile) args[name] = repeated(earlier, value);
     if (isFile && value === '') setting.ignore("an empty path does not replace kubelab's default");
     // Skip a flag that points to the system CA certificates, because they are already the default. Keep the flag if a mount replaces those
     // certificates.
     if (!isFile || value === '' || (value === SYSTEM_CERTIFICATES && !mountAt(mounts, value))) continue;
     hasFiles = true;
     const paths = value.split(',').map((path) => posix.resolve('/', path));
-    args[name] = paths.join(',');
+    args[name] = repeated(earlier, paths.join(','));
     for (const path of paths) {
       const mount = mountAt(mounts, path);
       if (name !== AUDIT_LOG) {
