@@ -5,7 +5,7 @@
  *   EVT-1  a repeated event (equal except for the time) increases the count of one object
  *   EVT-2  if more than SIMILAR_MAX events within the interval have the same object and reason but different messages,
  *          they become one "combined" event
- *   EVT-3  one object may raise BURST_MAX events, then one every REFILL_MS
+ *   EVT-3  one object may raise BURST_MAX events of each type (Normal or Warning), then one every REFILL_MS
  *   EVT-4  memory use is limited; the least recently used entry is dropped first
  */
 import type { ObjectReference } from '@kubelab/api';
@@ -44,7 +44,7 @@ export class EventCorrelator {
   judge(event: EventInput): Verdict {
     const { about, type, reason } = event;
     const object = [about.kind, about.namespace, about.name, about.uid, about.apiVersion].join('|');
-    if (!this.#mayRaise(object, event.nowMs)) return { action: 'drop' };
+    if (!this.#mayRaise(`${object}|${type}`, event.nowMs)) return { action: 'drop' };
     const similar = this.#similarTo([object, type, reason].join('|'), event);
     const isCombined = similar > SIMILAR_MAX;
     const message = isCombined ? `(combined from similar events): ${event.message}` : event.message;
@@ -63,11 +63,11 @@ export class EventCorrelator {
     this.#series.delete(key);
   }
 
-  #mayRaise(object: string, nowMs: number): boolean {
-    const bucket = this.#buckets.get(object) ?? { tokens: BURST_MAX, atMs: nowMs };
+  #mayRaise(key: string, nowMs: number): boolean {
+    const bucket = this.#buckets.get(key) ?? { tokens: BURST_MAX, atMs: nowMs };
     const tokens = Math.min(BURST_MAX, bucket.tokens + (nowMs - bucket.atMs) / REFILL_MS);
     const may = tokens >= 1;
-    this.#buckets.set(object, { tokens: may ? tokens - 1 : tokens, atMs: nowMs });
+    this.#buckets.set(key, { tokens: may ? tokens - 1 : tokens, atMs: nowMs });
     return may;
   }
 

@@ -21,7 +21,7 @@ function setUp() {
     recorder.event(about, 'Warning', 'FailedScheduling', message);
     await clock.advance(0);
   };
-  return { clock, client, raise, pod };
+  return { clock, client, recorder, raise, pod };
 }
 
 test('an event records the involved object, the source component and timestamps', async () => {
@@ -83,6 +83,14 @@ test('EVT-3 events are rate limited per object, and the limit recovers over time
   await clock.advance(5 * 60_000);
   await raise('no room');
   assert.equal(client.objects(Event)[0]?.count, 26);
+});
+
+test("EVT-3 Normal events do not use up an object's limit for warnings", async () => {
+  const { client, recorder, raise, pod } = setUp();
+  for (let i = 0; i < 30; i++) recorder.event(pod, 'Normal', 'Started', 'Container started');
+  await raise('no room');
+  const counts = client.objects(Event).map(({ type, count }) => `${type} ${count}`);
+  assert.deepEqual(counts.toSorted(), ['Normal 25', 'Warning 1']);
 });
 
 test('the event recorder retries connection errors but not rejected requests, and never blocks the caller', async () => {
