@@ -317,6 +317,28 @@ test('a dead sandbox is replaced as a whole, and the restart is counted', async 
   assert.deepEqual(new Set(after.containers.map(({ attempt }) => attempt)), new Set([0, 1]));
 });
 
+for (const restartPolicy of ['Always', 'Never'] as const)
+  test(`a sandbox that died is stopped, so that its CNI plugin can clean up (restartPolicy ${restartPolicy})`, async () => {
+    const running = await start();
+    const runtime = running.runtime as HollowRuntime;
+    const annotations = { 'hollow.kubelab.dev/run-seconds': '1000' };
+    await running.client.create(Pod, {
+      ...testPod('web', { restartPolicy }),
+      metadata: { name: 'web', namespace: 'default', annotations },
+    });
+    await isPhase(running, 'web', 'Running');
+    const id = (await runtime.listPods()).sandboxes[0]?.id ?? '';
+    const stop = runtime.stopPodSandbox.bind(runtime);
+    /** The number of sandboxes at the time when the kubelet stopped the dead one. */
+    let countAtStop: number | undefined;
+    runtime.stopPodSandbox = async (stopped) => {
+      if (stopped === id) countAtStop ??= (await runtime.listPods()).sandboxes.length;
+      return stop(stopped);
+    };
+    await stop(id);
+    assert.equal(await eventually('the sandbox is stopped', () => countAtStop), 1);
+  });
+
 test('activeDeadlineSeconds ends a pod with DeadlineExceeded', async () => {
   const running = await start();
   await running.client.create(Pod, testPod('web', { activeDeadlineSeconds: 1 }));
@@ -378,7 +400,14 @@ test('pods run and start failures are reported even if --hollow-pod-files and --
   const token = { name: 'token', projected: { sources: [{ serviceAccountToken: { path: 'token' } }] } };
   const volumeMounts = [{ name: 'token', mountPath: '/token', subPath: 'token' }];
   await test.client.create(Pod, testPod('runs', { volumes: [token] }, { volumeMounts }));
-  await test.client.create(Pod, testPod('no-map', { volumes: [{ name: 'v', configMap: { name: 'none' } }] }));
+  await test.client.create(
+    Pod,
+    testPod(
+      'no-map',
+      { volumes: [{ name: 'v', configMap: { name: 'none' } }] },
+      { volumeMounts: [{ name: 'v', mountPath: '/v' }] },
+    ),
+  );
   await test.client.create(Pod, testPod('no-class', { runtimeClassName: 'none' }));
   await isPhase(test, 'runs', 'Running');
   const reasons = () => new Set(test.client.objects(Event).map(({ reason }) => reason));
