@@ -67,6 +67,7 @@ suite('network policies in the kernel', { skip: unavailable() }, () => {
       ),
       nodeName: 'n1',
       dnsAddresses: [NODE_IP],
+      nodeAddresses: [NODE_IP],
     });
     within('node', ['nft', '-f', '-'], fullScript(POLICY_TABLE, rules));
   };

@@ -1,4 +1,5 @@
-import { EndpointSlice, Namespace, NetworkPolicy, Pod } from '@kubelab/api';
+import { EndpointSlice, Namespace, NetworkPolicy, Node, Pod } from '@kubelab/api';
+import { otherEnforcerOf } from '@kubelab/api/cni';
 import { type InformerFactory, watch, type Watched } from '@kubelab/client';
 import type { IpFamily } from '@kubelab/component-base/ip';
 import { compilePolicies, POLICY_TABLES } from './core/network-policy.ts';
@@ -12,16 +13,20 @@ export interface PoliciesDeps extends NodeDeps {
   /** The cluster's IP families. Absent means IPv4. */
   readonly families?: readonly IpFamily[] | undefined;
   apply(script: string): Promise<void>;
-  /** Called for each new policy, so that the user can be told if this node cannot enforce it. */
-  onPolicy?(policy: {
-    readonly metadata: Pick<NetworkPolicy['metadata'], 'name' | 'namespace' | 'uid'>;
-  }): void;
+  /** Called for each new policy that kubelab is responsible for, so that the user can be told if this node cannot enforce it. */
+  onPolicy?(policy: NamedPolicy): void;
   readonly hasIpvs?: boolean;
 }
 
+interface NamedPolicy {
+  readonly metadata: Pick<NetworkPolicy['metadata'], 'name' | 'namespace' | 'uid'>;
+}
+
 /**
- * Enforces NetworkPolicies for the pods of this node. Pods and namespaces are only watched while there is a policy, so a cluster without
- * policies has no extra load.
+ * Enforces NetworkPolicies for the pods of this node. Pods, namespaces and nodes are only watched while there is a policy, so a cluster
+ * without policies has no extra load.
+ *
+ * POLICY-5: there are no rules while the node's CNI plugin enforces NetworkPolicies.
  */
 export class Policies {
   readonly #deps: PoliciesDeps;
@@ -29,6 +34,8 @@ export class Policies {
   readonly #keepers: readonly TableKeeper<RuleSet>[];
   readonly #policies: InformerFactory;
   #watching: Watched | undefined;
+  /** The policies that `onPolicy` has not been called for, because the Node is not in the cache yet. */
+  readonly #added: NamedPolicy[] = [];
 
   constructor(deps: PoliciesDeps) {
     this.#deps = deps;
@@ -45,8 +52,8 @@ export class Policies {
     );
     this.#policies = deps.createInformers();
     const changed = () => this.#policiesChanged();
+    this.#policies.of(NetworkPolicy).addHandler({ onAdd: (policy) => void this.#added.push(policy) });
     this.#policies.of(NetworkPolicy).addHandler({ onAdd: changed, onUpdate: changed, onDelete: changed });
-    this.#policies.of(NetworkPolicy).addHandler({ onAdd: (policy) => deps.onPolicy?.(policy) });
     const slicesChanged = () => this.#changed();
     informers.of(EndpointSlice).addHandler({ onAdd: slicesChanged, onUpdate: slicesChanged });
   }
@@ -64,8 +71,14 @@ export class Policies {
    * would block allowed connections.
    */
   #changed(): void {
-    if (this.#watching === undefined || this.#watching.hasSynced())
-      for (const keeper of this.#keepers) keeper.changed();
+    if (this.#watching?.hasSynced() === false) return;
+    for (const keeper of this.#keepers) keeper.changed();
+    if (this.#watching === undefined) return;
+    for (const policy of this.#added.splice(0)) if (!this.#isLeftToPlugin()) this.#deps.onPolicy?.(policy);
+  }
+
+  #isLeftToPlugin(): boolean {
+    return otherEnforcerOf(this.#watching?.informers.of(Node).get(this.#deps.nodeName)) !== undefined;
   }
 
   async stop(): Promise<void> {
@@ -78,7 +91,7 @@ export class Policies {
     if (!policies.hasSynced()) return;
     const isNeeded = policies.list().length > 0;
     if (isNeeded && this.#watching === undefined) {
-      this.#watching = watch(this.#deps.createInformers(), [Pod, Namespace], () => this.#changed());
+      this.#watching = watch(this.#deps.createInformers(), [Pod, Namespace, Node], () => this.#changed());
     } else if (!isNeeded && this.#watching !== undefined) {
       this.#watching.stop.abort();
       this.#watching = undefined;
@@ -88,9 +101,10 @@ export class Policies {
 
   #compile(family: IpFamily) {
     const { nodeName, hasIpvs } = this.#deps;
-    if (this.#watching === undefined) return EMPTY;
+    if (this.#watching === undefined || this.#isLeftToPlugin()) return EMPTY;
     const pods = this.#watching.informers.of(Pod);
     const namespaces = this.#watching.informers.of(Namespace);
+    const nodes = this.#watching.informers.of(Node).list();
     return compilePolicies({
       family,
       hasIpvs,
@@ -98,6 +112,9 @@ export class Policies {
       pods: pods.list(),
       namespaces: namespaces.list(),
       nodeName,
+      nodeAddresses: nodes
+        .flatMap(({ status }) => status?.addresses ?? [])
+        .flatMap(({ type, address }) => (type === 'InternalIP' ? [address] : [])),
       dnsAddresses: slicesOf(this.#deps, { namespace: 'kube-system', name: 'kube-dns' }).flatMap(
         ({ endpoints }) => (endpoints ?? []).flatMap(({ addresses }) => addresses),
       ),

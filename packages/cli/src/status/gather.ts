@@ -1,9 +1,18 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { getCondition, isMemberPod, lacksCniPlugin, Lease, Node, Pod } from '@kubelab/api';
+import { cniPluginsOf, otherEnforcerOf } from '@kubelab/api/cni';
 import { errorMessage } from '@kubelab/component-base';
 import type { MemberState, OpenLab } from '@kubelab/lab';
 import { upstreamLeaders } from '@kubelab/lab/api';
-import { describeLab, describeMember, fromHost, type MemberKind, membersOf } from '@kubelab/lab/plan';
+import {
+  describeLab,
+  describeMember,
+  fromHost,
+  hasKindObjects,
+  type LabPlan,
+  type MemberKind,
+  membersOf,
+} from '@kubelab/lab/plan';
 import { adminClient, storeClient } from '../cluster/clients.ts';
 
 /** The format of `kubelab status --json`, which scripts depend on. */
@@ -31,8 +40,8 @@ export interface MemberReport {
 /** A node as the API reports it, with its pods. */
 export interface NodeReport {
   readonly name: string;
-  /** Why the node is NotReady, if that is expected. */
-  readonly note?: string;
+  /** In a lab without kubelab's pod network, the state of the node's CNI plugin. */
+  readonly note?: string | undefined;
   /** `Ready`, `NotReady` or `Unknown`, or `Ready,SchedulingDisabled` as kubectl prints it. */
   readonly status: string;
   readonly pods: readonly Pod[];
@@ -104,7 +113,9 @@ async function readApi(lab: OpenLab, stores: Promise<ReadonlyMap<string, Role>>)
       },
     ]);
     const podsOn = Map.groupBy(pods.items, (pod) => pod.spec.nodeName);
-    const reports = nodes.items.map((node) => reportNode(node, podsOn.get(node.metadata.name) ?? []));
+    const reports = nodes.items.map((node) =>
+      reportNode(lab.plan, node, podsOn.get(node.metadata.name) ?? []),
+    );
     return { roles: new Map(roles), nodes: reports };
   } catch (error) {
     return { roles: new Map<string, Role>(), nodes: [], error: errorMessage(error) };
@@ -120,13 +131,23 @@ async function failWithoutLeader(stores: Promise<ReadonlyMap<string, Role>>): Pr
   throw new Error('etcd has no leader');
 }
 
-function reportNode(node: Node, pods: readonly Pod[]): NodeReport {
+function reportNode(plan: LabPlan, node: Node, pods: readonly Pod[]): NodeReport {
   const ready = getCondition(node.status?.conditions, 'Ready')?.status;
   const word = ready === 'True' ? 'Ready' : ready === 'False' ? 'NotReady' : 'Unknown';
   return {
     name: node.metadata.name,
     status: node.spec.unschedulable === true ? `${word},SchedulingDisabled` : word,
-    ...(lacksCniPlugin(node.status?.conditions) ? { note: 'no CNI plugin is installed' } : {}),
+    note: cniNote(plan, node),
     pods: pods.filter((pod) => !isMemberPod(pod)),
   };
+}
+
+function cniNote(plan: LabPlan, node: Node): string | undefined {
+  if (lacksCniPlugin(node.status?.conditions)) return 'no CNI plugin is installed';
+  const [plugin] = cniPluginsOf(node);
+  // In a kind cluster, only kindnet's pods enforce policies for kubelab, and a cluster with another plugin has none.
+  const enforcer = otherEnforcerOf(node) ?? (hasKindObjects(plan) ? undefined : 'kubelab');
+  const policies =
+    enforcer === undefined ? 'NetworkPolicies are not enforced' : `${enforcer} enforces NetworkPolicies`;
+  return plugin && `CNI plugin ${plugin}; ${policies}`;
 }

@@ -29,7 +29,14 @@ const pods = [
 ];
 const namespaces = [{ metadata: { name: 'default', labels: { team: 'a' } } }] as unknown as Namespace[];
 const compile = (...policies: NetworkPolicy[]) =>
-  compilePolicies({ policies, pods, namespaces, nodeName: 'n1', dnsAddresses: ['192.0.2.1'] });
+  compilePolicies({
+    policies,
+    pods,
+    namespaces,
+    nodeName: 'n1',
+    dnsAddresses: ['192.0.2.1'],
+    nodeAddresses: [],
+  });
 const elements = (rules: ReturnType<typeof compile>, set: string) => [
   ...(rules.maps.get(set)?.elements.keys() ?? []),
 ];
@@ -80,9 +87,25 @@ suite('network policies', () => {
       namespaces: all,
       nodeName: 'n1',
       dnsAddresses: ['192.0.2.1'],
+      nodeAddresses: [],
     });
     const peers = [...rules.maps.keys()].find((name) => name.startsWith('peers-')) ?? '';
     assert.deepEqual(elements(rules, peers), ['192.0.2.1']);
+  });
+
+  test("if DNS runs in pods, the ingress controller's labels select the nodes, and never those pods", () => {
+    const peer = { podSelector: { matchLabels: { 'k8s-app': 'kubelab-ingress' } }, namespaceSelector: {} };
+    const rules = compilePolicies({
+      policies: [policy({ podSelector: {}, ingress: [{ from: [peer] }] })],
+      pods,
+      namespaces: [{ metadata: { name: 'kube-system' } } as unknown as Namespace],
+      nodeName: 'n1',
+      dnsAddresses: ['10.244.0.3'],
+      nodeAddresses: ['192.0.2.1', '192.0.2.2', '2001:db8::1'],
+    });
+    const peers = [...rules.maps.keys()].find((name) => name.startsWith('peers-')) ?? '';
+    assert.deepEqual(elements(rules, peers), ['192.0.2.1', '192.0.2.2']);
+    assert.deepEqual(elements(rules, 'dns-servers'), []);
   });
 
   test('rules and sets that a policy no longer needs are removed', () => {

@@ -20,10 +20,12 @@ export interface PolicyInput {
   /** Rules are generated for the pods on this node. All other pods are only peers. */
   readonly nodeName: string;
   /**
-   * The cluster DNS addresses. The DNS server runs directly on the nodes, but network policies treat it as if it ran in the usual
+   * The cluster DNS addresses. If the DNS server runs directly on the nodes, network policies treat it as if it ran in the usual
    * `kube-dns` pods.
    */
   readonly dnsAddresses: readonly string[];
+  /** The addresses of all nodes, from which the ingress controller connects to pods. */
+  readonly nodeAddresses: readonly string[];
   /** The IP family of the rules. Absent means IPv4. */
   readonly family?: IpFamily | undefined;
   /** Whether Services use IPVS, whose packets take a different path through the kernel. */
@@ -32,10 +34,7 @@ export interface PolicyInput {
 
 /** The standard labels of CoreDNS pods. NetworkPolicies use them to select cluster DNS. */
 const DNS_LABELS = { 'k8s-app': 'kube-dns' };
-/**
- * The labels that policies use to select the ingress controller. It runs directly on the nodes, and has the same IP addresses as cluster
- * DNS.
- */
+/** The labels that policies use to select the ingress controller, which runs directly on the nodes. */
 const INGRESS_LABELS = { 'k8s-app': 'kubelab-ingress' };
 
 type Direction = 'ingress' | 'egress';
@@ -56,6 +55,7 @@ interface Endpoint {
  *   POLICY-1  if no policy selects a pod for a direction (ingress or egress), the pod has no rule for that direction
  *   POLICY-2  a connection is allowed if at least one policy allows it
  *   POLICY-3  replies on an allowed connection pass, and a pod can always reach itself
+ *   POLICY-4  a node can always reach its own pods
  */
 export function compilePolicies(input: PolicyInput): RuleSet {
   const compiler = new PolicyCompiler(input);
@@ -71,6 +71,7 @@ class PolicyCompiler {
   readonly #endpoints: readonly Endpoint[];
   readonly #namespaceLabels: ReadonlyMap<string, Labels>;
   readonly #dnsAddresses: readonly string[];
+  readonly #nodeAddresses: readonly string[];
   readonly #chains = new Map<string, readonly string[]>();
   readonly #sets = new Map<string, MapSpec>();
   /** The chains of the policies that select a pod, by the pod's address. */
@@ -79,7 +80,12 @@ class PolicyCompiler {
   constructor({ pods, namespaces, nodeName, family = 'IPv4', ...input }: PolicyInput) {
     this.#family = family;
     ({ ip: this.#ip, type: this.#type } = keywordsOf({ family }));
-    const dnsAddresses = input.dnsAddresses.filter((address) => ipFamilyOf(address) === family);
+    const ofPods = pods.flatMap((pod) => endpointOf(pod, nodeName, family));
+    const isOfFamily = (address: string) => ipFamilyOf(address) === family;
+    const dnsAddresses = input.dnsAddresses
+      .filter(isOfFamily)
+      .filter((address) => !ofPods.some((pod) => pod.address === address));
+    this.#nodeAddresses = input.nodeAddresses.filter(isOfFamily);
     const dns = dnsAddresses.map((address) => ({
       namespace: 'kube-system',
       labels: DNS_LABELS,
@@ -90,12 +96,14 @@ class PolicyCompiler {
       ]),
       isLocal: false,
     }));
-    const ingress = dns.map((server) => ({
-      ...server,
+    const ingress = this.#nodeAddresses.map((address) => ({
+      namespace: 'kube-system',
       labels: INGRESS_LABELS,
+      address,
       namedPorts: new Map<string, number>(),
+      isLocal: false,
     }));
-    this.#endpoints = [...pods.flatMap((pod) => endpointOf(pod, nodeName, family)), ...dns, ...ingress];
+    this.#endpoints = [...ofPods, ...dns, ...ingress];
     this.#namespaceLabels = new Map(namespaces.map(({ metadata }) => [metadata.name, metadata.labels ?? {}]));
     this.#dnsAddresses = dnsAddresses;
   }
@@ -134,6 +142,7 @@ class PolicyCompiler {
     const pairs = [...addresses].map((address) => `${address} . ${address}`);
     this.#sets.set('itself', setOfKeys(`${this.#type} . ${this.#type}`, pairs));
     this.#sets.set('dns-servers', setOfKeys(this.#type, this.#dnsAddresses));
+    this.#sets.set('nodes', setOfKeys(this.#type, this.#nodeAddresses));
     const ip = this.#ip;
     const known = ['ct state established,related accept', `${ip} saddr . ${ip} daddr @itself accept`];
     // Always allow neighbour discovery, the IPv6 equivalent of ARP.
@@ -163,12 +172,13 @@ class PolicyCompiler {
     ]);
     // The ingress controller on this node connects to pods from the node's address. Apply NetworkPolicy ingress rules to these connections,
     // just as to those from ingress controllers on other nodes. The node's other connections to its own pods are always allowed, because
-    // they come from the bridge's address or go through a Service.
+    // they come from the bridge's address or go through a Service. If a CNI plugin uses no bridge, the kubelet's probes may come from the
+    // node's address too, so everything from this node is allowed.
     this.#chains.set('from-ingress', [
       'type filter hook output priority -10;',
       ...known,
       'ct status dnat accept',
-      `${ip} saddr @dns-servers ${ip} daddr vmap @ingress-pods`,
+      `meta oifkind "bridge" ${ip} saddr @nodes ${ip} daddr vmap @ingress-pods`,
     ]);
     // IPVS re-sends packets as if they were locally generated, so the "forward" hook never sees them.
     if (hasIpvs) {
@@ -179,6 +189,7 @@ class PolicyCompiler {
     return { chains: this.#chains, sets: new Map(), maps: this.#sets };
   }
 
+  // #region pod-chains
   /**
    * Builds the chain for each selected pod and returns the verdicts by pod address. Pods that are selected by the same policies share a
    * chain.
@@ -193,6 +204,7 @@ class PolicyCompiler {
     }
     return verdicts;
   }
+  // #endregion
 
   #allow(
     field: 'saddr' | 'daddr',

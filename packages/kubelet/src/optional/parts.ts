@@ -7,7 +7,9 @@ import { join } from 'node:path';
 import { type KubeletFlags, kubeletFlags, type KubeletFlagSpec } from '../flags.ts';
 import type { OptionalPart, PartContext } from './part.ts';
 
-type Needs = Readonly<Record<'plugins' | 'topology' | 'cpus' | 'memory' | 'imageMounts', boolean>>;
+type Needs = Readonly<
+  Record<'plugins' | 'topology' | 'cpus' | 'memory' | 'imageMounts' | 'cniPlugin', boolean>
+>;
 type PartModule = { createPart(context: PartContext): OptionalPart | Promise<OptionalPart> };
 
 const PARTS: readonly ((needs: Needs) => false | Promise<PartModule>)[] = [
@@ -17,6 +19,7 @@ const PARTS: readonly ((needs: Needs) => false | Promise<PartModule>)[] = [
   (needs) => needs.cpus && import('./cpu-manager/part.ts'),
   (needs) => needs.memory && import('./memory-manager/part.ts'),
   (needs) => needs.imageMounts && import('./image-mounts/part.ts'),
+  (needs) => needs.cniPlugin && import('./cni-plugin/part.ts'),
 ];
 
 /**
@@ -40,7 +43,7 @@ export async function loadOptionalParts(
  * Determines which optional parts the node needs. The CPU manager is needed if one of its flags is set, or if it has a state file to check.
  * The same goes for the memory manager.
  */
-function needsOf({ facts, flags, folder }: PartContext): Needs {
+function needsOf({ facts, flags, folder, usesCniPlugin }: PartContext): Needs {
   const isSet = (prefix: string) =>
     Object.entries<KubeletFlagSpec>(kubeletFlags).some(
       ([name, spec]) =>
@@ -51,5 +54,12 @@ function needsOf({ facts, flags, folder }: PartContext): Needs {
   const memory = isSet('memory-manager-') || hasState('memory_manager_state');
   const topology = cpus || memory || isSet('topology-manager-');
   const imageMounts = flags['image-mounts-file'] !== undefined;
-  return { plugins: facts.pluginDir !== undefined, topology, cpus, memory, imageMounts };
+  return {
+    plugins: facts.pluginDir !== undefined,
+    topology,
+    cpus,
+    memory,
+    imageMounts,
+    cniPlugin: usesCniPlugin,
+  };
 }

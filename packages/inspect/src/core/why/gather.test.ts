@@ -10,6 +10,7 @@ import {
   CRON_JOBS,
   DEFINITIONS,
   DEPLOYMENTS,
+  EVENTS,
   INGRESS_CLASSES,
   INGRESSES,
   JOBS,
@@ -184,6 +185,51 @@ suite('NetworkPolicies', () => {
     );
     assert.equal(await outcomeOf([...objects, policy(to({ port: 8080 }), 'allow')]), 'healthy');
     assert.equal(await outcomeOf(objects, NETWORK_POLICIES), 'unknown');
+  });
+
+  const withPlugins = (types: string) =>
+    make(NODES, 'node-1', { status: READY }, { annotations: { 'kubelab.dev/cni-plugins': types } });
+  const MAY_APPLY = /Calico enforces NetworkPolicies on node node-1, and its own policies may apply/;
+
+  test("kubelab why says that a plugin's own policies may apply to a pod, a Service and an Ingress", async () => {
+    const objects = [service(), slice, pod, withPlugins('calico,portmap')] as const;
+    assert.match(await ask([pod, withPlugins('calico')]), MAY_APPLY);
+    for (const asked of [objects, [...ingress, ...objects]] as const) {
+      assert.equal(await outcomeOf(asked), 'unknown');
+      assert.match(await ask(asked), MAY_APPLY);
+      assert.match(await ask([...asked, policy()]), MAY_APPLY);
+    }
+    assert.equal(await outcomeOf([service(), slice, pod, withPlugins('flannel,portmap')]), 'healthy');
+    assert.equal(await outcomeOf(objects, NODES), 'healthy');
+  });
+
+  test("if a plugin enforces policies, only an ipBlock can admit kubelab's ingress controller", async () => {
+    const objects = [...ingress, service(), slice, pod, withPlugins('calico')] as const;
+    assert.match(
+      await ask([...objects, policy(from({ namespaceSelector: {} }))]),
+      /^network-policy: .*no rule admits the ingress controller \(an ipBlock/s,
+    );
+    assert.equal(
+      await outcomeOf([...objects, policy(from({ ipBlock: { cidr: '192.0.2.0/24' } }))]),
+      'unknown',
+    );
+  });
+
+  test('kubelab why points to the CNI plugin if a probe gets no response, but not if it is refused', async () => {
+    const containerStatuses = [{ name: 'c', started: true, state: { running: { startedAt: ago(60) } } }];
+    const unready = make(PODS, 'web', { spec: podSpec, status: { containerStatuses } });
+    const involvedObject = { kind: 'Pod', name: 'web', uid: 'Pod-web', fieldPath: 'spec.containers{c}' };
+    const after = (failure: string, on: Stored) => {
+      const event = { involvedObject, reason: 'Unhealthy', message: `Readiness probe failed: ${failure}` };
+      return ask([unready, on, make(EVENTS, 'e', event)]);
+    };
+    for (const plugin of ['calico', 'unknown']) {
+      const answer = await after('dial tcp 10.244.0.2:8080: i/o timeout', withPlugins(plugin));
+      assert.match(answer, /^probe: .*may have dropped its packets: the plugin's policies may apply/s);
+      assert.doesNotMatch(answer, /Check the probe's port/);
+    }
+    assert.match(await after('connect: connection refused', withPlugins('calico')), /Check the probe's port/);
+    assert.match(await after('i/o timeout', node), /Check the probe's port/);
   });
 
   test('kubelab why lists the NetworkPolicies that restrict a pod', async () => {

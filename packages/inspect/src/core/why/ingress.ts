@@ -1,5 +1,6 @@
 /** Explains why an Ingress does not route requests. */
 import type { Ingress, IngressClass } from '@kubelab/api';
+import { hasEnforcerNote } from './cni-plugin.ts';
 import {
   because,
   currentWarnings,
@@ -105,6 +106,7 @@ export const ingressRules: Rules<Ingress, Related> = {
     if (isProblem(policy)) return through(`${title(facts)} cannot reach a backend.`, policy);
     const examined =
       'its class, address, events, backend Services and their NetworkPolicies, and its certificates; no request was sent';
+    if (hasEnforcerNote(policy)) return unknown(policy.summary, examined);
     if (policy !== undefined)
       return unknown(
         `${title(facts)} has a backend whose NetworkPolicies admit only some clients. Check that its controller is among them.`,

@@ -1,7 +1,8 @@
 /** Explains how NetworkPolicies affect a pod and the connections to a Service. */
-import type { NetworkPolicy, Pod, Service } from '@kubelab/api';
+import type { NetworkPolicy, Node, Pod, Service } from '@kubelab/api';
 import { labelSelectorMatcher } from '@kubelab/api/labels';
 import { isPodActive, isPodReady } from '@kubelab/api/pods';
+import { enforcerNote } from './cni-plugin.ts';
 import {
   type AnyObject,
   because,
@@ -12,7 +13,7 @@ import {
   some,
   unknown,
 } from './facts.ts';
-import { NAMESPACES, NETWORK_POLICIES, PODS, SERVICES } from './kinds.ts';
+import { NAMESPACES, NETWORK_POLICIES, NODES, PODS, SERVICES } from './kinds.ts';
 import { containerPorts, selecting } from './pods.ts';
 import type { Backend, Lookup } from './rules.ts';
 
@@ -25,8 +26,14 @@ interface Client {
   readonly description: string;
   readonly namespace: string;
   readonly namespaceLabels: Labels | undefined;
-  readonly labels: Labels;
+  /** Undefined if no pod or namespace selector matches the client. */
+  readonly labels: Labels | undefined;
 }
+
+const ON_NODES = {
+  description: "the ingress controller (an ipBlock with the nodes' addresses)",
+  labels: undefined,
+};
 
 /** Returns the policies that isolate a pod in one direction. Policies do not apply to `hostNetwork` pods. */
 function isolating(
@@ -74,6 +81,7 @@ function admits({ from = [] }: Rule, pod: Pod, client: Client | undefined): bool
   const isSelected = from.some(
     ({ ipBlock, namespaceSelector, podSelector = {} }) =>
       ipBlock === undefined &&
+      client.labels !== undefined &&
       labelSelectorMatcher(podSelector).matches(client.labels) &&
       (namespaceSelector === undefined
         ? client.namespace === pod.metadata.namespace
@@ -84,18 +92,23 @@ function admits({ from = [] }: Rule, pod: Pod, client: Client | undefined): bool
 
 /**
  * Checks whether NetworkPolicies allow traffic to `ports`. Returns a problem if a port is blocked, an `unknown` finding if only some
- * clients are allowed, and undefined if the ports are open.
+ * clients are allowed or a CNI plugin may have policies of its own, and undefined if the ports are open.
  */
 export async function checkPolicies(
   { metadata, spec }: Service,
   ports: readonly ServicePort[],
   look: Lookup,
-  client?: Client,
+  controller?: Client,
 ): Promise<Finding | undefined> {
   const query = selecting({ matchLabels: spec?.selector ?? {} });
   if (!('labelSelector' in query) || spec?.type === 'ExternalName') return undefined;
   const policies = await look.list<NetworkPolicy>(NETWORK_POLICIES);
   const pods = (await look.list<Pod>(PODS, query)).filter((pod) => isPodActive(pod) && isPodReady(pod));
+  // Users who may not read Nodes still get an answer about the NetworkPolicies.
+  const nodeName = pods.find((pod) => pod.spec.hostNetwork !== true)?.spec.nodeName;
+  const note = nodeName && enforcerNote(await look.cluster.get<Node>(NODES, nodeName).catch(() => undefined));
+  // Only kubelab treats its ingress controller as a pod.
+  const client = controller && note ? { ...controller, ...ON_NODES } : controller;
   const namesFor = (selected: readonly Pod[]) => [
     ...new Set(selected.flatMap((pod) => isolating(policies, pod, 'Ingress')).map(nameOf)),
   ];
@@ -120,16 +133,21 @@ export async function checkPolicies(
     return because(
       'network-policy',
       `NetworkPolicy ${some(names)} isolates ${which} of Service ${metadata.name}, and no rule admits ${clients} to ${target}.`,
-      [`isolated pods: ${some(blocked.map(nameOf))}`],
+      [`isolated pods: ${some(blocked.map(nameOf))}`, note],
       `Add an \`ingress\` rule that admits ${clients} to ${target}, in a new policy or with ${edit}.`,
     );
   }
-  if (restricted.length === 0) return undefined;
+  const examined = 'its endpoints, and the ports that the policies allow; no request was sent';
+  if (restricted.length === 0)
+    return note
+      ? unknown(
+          `Service ${metadata.name} has ready endpoints, and no NetworkPolicy blocks them. ${note}`,
+          examined,
+        )
+      : undefined;
   const limiting = some(namesFor(restricted));
-  return unknown(
-    `Service ${metadata.name} has ready endpoints, but NetworkPolicy ${limiting} admits only some clients. Check that yours is among them.`,
-    'its endpoints, and the ports that the policies allow; no request was sent',
-  );
+  const summary = `Service ${metadata.name} has ready endpoints, but NetworkPolicy ${limiting} admits only some clients. Check that yours is among them.`;
+  return unknown(note ? `${summary} ${note}` : summary, examined);
 }
 
 /**

@@ -3,6 +3,7 @@ import type { NetworkPolicy, Node, Pod, PodTemplateSpec } from '@kubelab/api';
 import { getCondition } from '@kubelab/api/conditions';
 import { controllerOf } from '@kubelab/api/owners';
 import { isMemberPod, isPodReady, isPodTerminal, isTerminating } from '@kubelab/api/pods';
+import { withCniPlugin } from './cni-plugin.ts';
 import { whyContainer, whyEnded } from './container.ts';
 import { deletionRules } from './deletion.ts';
 import { whyEvicted } from './eviction.ts';
@@ -72,7 +73,8 @@ export const podRules: Rules<Pod, Related> = {
   },
   explain(facts, awaited) {
     if (isTerminating(facts.object)) return whyTerminating(facts, awaited);
-    const found = withPolicies(facts, whyEvicted(facts) ?? whyPod(facts, awaited));
+    const own = withPolicies(facts, whyEvicted(facts) ?? whyPod(facts, awaited));
+    const found = facts.object.spec.hostNetwork === true ? own : withCniPlugin(facts.node, own);
     const owner = controllerOf(facts.object);
     if (!isProblem(found) || ['starting', 'node'].includes(found.cause) || !isOutdated(facts)) return found;
     const answer = `${title(facts)} was created from an older template, and ${owner?.kind} ${owner?.name} does not replace it by itself.`;

@@ -1,4 +1,5 @@
 /** Explains why an HTTPRoute, or another route of the Gateway API, does not forward traffic. */
+import { hasEnforcerNote } from './cni-plugin.ts';
 import {
   because,
   conditionText,
@@ -95,6 +96,7 @@ export const routeRules: Rules<Route, Related> = {
       );
     const examined =
       'its Gateways and their listeners, ReferenceGrants, and its backend Services and their NetworkPolicies; no request was sent';
+    if (hasEnforcerNote(policy)) return unknown(policy.summary, examined);
     if (policy !== undefined)
       return unknown(
         `${title(facts)} has a backend whose NetworkPolicies admit only some clients. Check that its Gateway is among them.`,
