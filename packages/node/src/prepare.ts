@@ -1,4 +1,5 @@
 import { execFile } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
 import { constants, existsSync } from 'node:fs';
 import { access, mkdir, readdir, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -56,6 +57,8 @@ export async function prepareNode(flags: NodeFlags, log: Logger): Promise<NodeCg
   await bind(plugins, PLUGIN_DIR).catch((error: unknown) => {
     log.error('could not mount /var/lib/kubelet, which volume drivers need', { err: errorMessage(error) });
   });
+  if (flags.cni === 'none' && flags.init !== 'systemd')
+    await bind(await ownMachineId(flags['data-dir']), '/etc/machine-id');
   // Enables mount propagation for pods that request it. This affects only the node.
   await run('mount', ['--make-rshared', '/']).catch((error: unknown) => {
     log.debug('could not enable mount propagation', { err: errorMessage(error) });
@@ -98,6 +101,13 @@ export async function chooseIptables(): Promise<void> {
     }
   }
   process.env['PATH'] = `${LEGACY_TOOLS}:${process.env['PATH']}`;
+}
+
+/** Returns the file with the node's machine ID, and creates it if needed. Some CNI plugins, such as Weave Net, tell nodes apart by this ID. */
+export async function ownMachineId(dataDir: string): Promise<string> {
+  const path = join(dataDir, 'machine-id');
+  if (!existsSync(path)) await writeFile(path, `${randomBytes(16).toString('hex')}\n`);
+  return path;
 }
 
 /** Lets root use kubectl on a control-plane node. A link, unlike a copy, stays valid when the certificates are renewed. */

@@ -13,7 +13,7 @@ import { mountCniFolders, STANDARD_CNI } from '../cni-folders.ts';
 import { bridgeFiles, CLIENT_FILES, configureContainerd, type NodeSupport } from '../containerd.ts';
 import { type Files, writeFiles } from '../files.ts';
 import type { NodeFlags } from '../flags.ts';
-import { bind } from '../prepare.ts';
+import { bind, ownMachineId } from '../prepare.ts';
 import { CA_FILE, CERT_DIR, KUBELET_ENVIRONMENT, kubeletEnvironment, kubeletFiles } from './kubelet-files.ts';
 import { bootFiles, SSH_FILES, SSH_FOLDER, sshAddressFiles } from './system-files.ts';
 
@@ -70,9 +70,7 @@ export async function installPodNetwork(podCidr: string): Promise<void> {
  * matters because journald names its log folder after it.
  */
 async function keepOnVolume(data: string): Promise<void> {
-  const id = join(data, 'machine-id');
-  if (!existsSync(id)) await writeFile(id, await run(['systemd-id128', 'new']));
-  await writeFile('/etc/machine-id', await readFile(id));
+  await writeFile('/etc/machine-id', await readFile(await ownMachineId(data)));
   // On a control-plane node, the folder is mounted from the host.
   if ((await readFile('/proc/self/mountinfo', 'utf8')).includes(' /etc/kubernetes ')) return;
   await mkdir(join(data, 'kubernetes/manifests'), { recursive: true });

@@ -178,6 +178,8 @@ function containerWords(plan: LabPlan, member: MemberPlan, context: ContainerCon
       const [program, ...entry] = hasSystemd ? SYSTEMD_ENTRY : NODE_ENTRY;
       words.push(
         ...(hasSystemd ? SYSTEMD_OPTIONS : []),
+        // CNI plugins mount cgroup2. In the host's cgroup namespace, which is the default with cgroup v1, that resets the host's options.
+        ...(plan.cni === 'none' && !hasSystemd ? ['--cgroupns', 'private'] : []),
         ...dataVolume(plan, member, context),
         ...volumeMount(sharedVolumeName(plan), SHARED_VOLUMES, context.labels),
         ...nodeWords(plan, member, context),

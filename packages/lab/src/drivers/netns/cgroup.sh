@@ -1,6 +1,7 @@
 #!/bin/sh
 # Sourced by init.sh. It moves the node into the cgroup $cgroup, so that limits, pause and kill apply to everything on the node. If the
 # machine does not allow that, the node runs without cgroups. $KUBELAB_CONTROLLERS limits the cgroup v2 controllers that are enabled.
+# $KUBELAB_OWN_CGROUPS is set if the cgroup that the node enters will be the root of its cgroup namespace: see own-cgroups.sh.
 root=/sys/fs/cgroup
 lab_cgroup=${cgroup%/*}
 
@@ -19,6 +20,8 @@ enter_v2() {
   type=$(cat $root/cgroup.type 2>/dev/null)
   case ${type:-domain} in domain) ;; *) problem="the cgroup at $root has the type \"$type\""; return ;; esac
   in_root=$(is_in_root '^0::/$' && echo yes)
+  # A process cannot enter a cgroup that passes controllers to its children, as that of the node's last run does.
+  [ -z "${KUBELAB_OWN_CGROUPS:-}" ] || find "$root/$cgroup/init" -depth -type d -exec rmdir {} + 2>/dev/null
   if ! { mkdir -p "$root/$cgroup/init" && echo $$ > "$root/$cgroup/init/cgroup.procs"; } 2>/dev/null; then
     rmdir "$root/$cgroup/init" "$root/$cgroup" 2>/dev/null
     problem="$root is not writable"
@@ -40,7 +43,8 @@ enter_v1() {
   done
   in_root=$(is_in_root '^[0-9]+:([^:]*,)?cpu(,[^:]*)?:/$' && echo yes)
   for hierarchy in $root/*/; do
-    [ "$hierarchy" != $root/unified/ ] && [ -f "${hierarchy}cgroup.procs" ] || continue
+    [ "$hierarchy" != $root/unified/ ] || [ -n "${KUBELAB_OWN_CGROUPS:-}" ] || continue
+    [ -f "${hierarchy}cgroup.procs" ] || continue
     mkdir -p "$hierarchy$cgroup" 2>/dev/null || continue
     if [ "$hierarchy" = $root/cpuset/ ]; then
       for level in "$lab_cgroup" "$cgroup"; do

@@ -36,4 +36,6 @@ esac
 
 . "$scripts/cgroup.sh"
 
-exec sh "$(dirname "$0")/../../../../node/src/reap.sh" "$@"
+set -- sh "$(dirname "$0")/../../../../node/src/reap.sh" "$@"
+[ -z "${KUBELAB_OWN_CGROUPS:-}" ] || set -- env -u KUBELAB_OWN_CGROUPS unshare --cgroup sh "$scripts/own-cgroups.sh" "$cgroup" "$@"
+exec "$@"

@@ -35,7 +35,10 @@ export function nodeProcess(lab: DriverLab, node: MemberPlan): ProcessSpec {
   const { folder, plan } = lab;
   const cgroup = nodeCgroup(lab, node);
   const paths = { config: folder.config(node.name), data: folder.data(node.name) };
-  const entry = kubelabCommand([...memberCommand(plan, node, paths), `--cgroup-parent=/${cgroup}`]);
+  // A node on which the user installs a CNI plugin has its own cgroup namespace: see `own-cgroups.sh`.
+  const hasOwnCgroups = plan.cni === 'none';
+  const parent = `--cgroup-parent=/${hasOwnCgroups ? 'node' : cgroup}`;
+  const entry = kubelabCommand([...memberCommand(plan, node, paths), parent]);
   // Hide the lab's folder from worker nodes. Control-plane nodes need it, because it holds the files of their static pods.
   const hidden = controlPlaneNodes(plan).has(node.name) ? '' : folder.path;
   const start = nodeEntry({
@@ -49,6 +52,7 @@ export function nodeProcess(lab: DriverLab, node: MemberPlan): ProcessSpec {
     command: 'unshare',
     args: [...start, entry.command, ...entry.args],
     env: {
+      ...(hasOwnCgroups && { KUBELAB_OWN_CGROUPS: 'yes' }),
       KUBELAB_ALLOWED: findMember(plan, LESSON_NODES[0]) === undefined ? '' : ownCode(INIT).join('\n'),
       KUBELAB_MOUNTS: (node.node?.mounts ?? []).map((mount) => hostPathOf(mount, folder.path)).join('\n'),
       KUBELAB_BUNDLES:

@@ -81,8 +81,16 @@ done <<END
 $file_systems
 END
 
-# /proc, /sys and /dev are shared with the host. /run holds the engine's sockets and state, and disappears with the node.
-for part in proc sys dev; do must mount --rbind "/$part" "root/$part"; done
+# A new sysfs lists the node's network interfaces. The kernel may refuse one in a user namespace, where the node then shares the host's.
+if mount -t sysfs -o nosuid,nodev,noexec sysfs root/sys 2>/dev/null; then
+  [ ! -d /sys/fs/cgroup ] || must mount --rbind /sys/fs/cgroup root/sys/fs/cgroup
+else
+  must mount --rbind /sys root/sys
+fi
+# CNI plugins pin their BPF programs here under fixed names, so this folder must never be the host's.
+[ ! -d root/sys/fs/bpf ] || mount -t bpf -o mode=700 bpf root/sys/fs/bpf 2>/dev/null || must mount -t tmpfs -o mode=700 tmpfs root/sys/fs/bpf
+# /proc and /dev are shared with the host. /run holds the engine's sockets and state, and disappears with the node.
+for part in proc dev; do must mount --rbind "/$part" "root/$part"; done
 [ ! -d /dev/shm ] || must mount -t tmpfs -o mode=1777,nosuid,nodev tmpfs root/dev/shm
 must mount -t tmpfs -o mode=755 tmpfs root/run
 must mkdir -p root/run/lock root/run/kubelab/mounts root/run/machine

@@ -42,6 +42,16 @@ suite('the files of a netns node', { skip }, () => {
     assert.equal(seen, '1777\nmachine\nmachine a machine a\nmachine machine\n');
   });
 
+  test("a node's sysfs lists its own interfaces, and its /sys/fs/bpf is not shared with the host or other nodes", () => {
+    const seen = onMachine(`
+      mount -t tmpfs tmpfs /sys/fs/bpf && mkdir /sys/fs/bpf/host
+      data=$PWD/lab/data/a name=a hidden=yes unshare --mount --net sh -c '. "$0"
+        ip link add of-node type bridge; ls -d /sys/class/net/of-node; mkdir /sys/fs/bpf/a; ls /sys/fs/bpf' "$script"
+      node b 'ls /sys/fs/bpf'; ls /sys/fs/bpf`);
+    // The kernel may preload files with the extension .debug into a new bpffs.
+    assert.equal(seen.replaceAll(/^.*\.debug\n/gm, ''), '/sys/class/net/of-node\na\nhost\n');
+  });
+
   test('a node can write to host folders through mounts, and a missing host folder is created', () => {
     const write = 'echo one > /run/kubelab/mounts/0/f; echo two > /run/kubelab/mounts/1/f';
     assert.equal(onMachine(`node a '${write}'; cat given/f new/f`), 'one\ntwo\n');
