@@ -56,6 +56,8 @@ export interface Driver {
   kill(lab: DriverLab, member: MemberPlan): Promise<void>;
   /** Kills the member and deletes its data, because it is being removed from the lab. */
   discard(lab: DriverLab, member: MemberPlan): Promise<void>;
+  /** Replaces the network namespace of a node that is down. A container needs no such step, because it gets a new one at each start. */
+  renewNetwork?(lab: DriverLab, node: MemberPlan): Promise<void>;
   pause(lab: DriverLab, member: MemberPlan): Promise<void>;
   resume(lab: DriverLab, member: MemberPlan): Promise<void>;
   /** Cuts a member off from the lab's network. It keeps running, but cannot be reached. */

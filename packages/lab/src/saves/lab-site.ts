@@ -6,6 +6,7 @@ import { ensurePki } from '../folder/pki.ts';
 import { gatewayAccess } from '../folder/store-access.ts';
 import { type OpenLab, setDown } from '../open.ts';
 import { inTurns } from '../operate.ts';
+import { cnisOf } from './node-cni.ts';
 import { configurationsOf } from './node-configuration.ts';
 import { SaveFolder } from './save-folder.ts';
 import type { Revived, Site } from './site.ts';
@@ -21,6 +22,7 @@ export function labSite(lab: OpenLab): Site {
       Promise.resolve(Object.fromEntries(membersOf(plan, 'node').map(({ name, node = {} }) => [name, node]))),
     places: () => driver.volumePlaces(lab),
     configurations: () => configurationsOf(lab),
+    cnis: () => cnisOf(lab),
     revive: (except = []) => revive(lab, except),
     hold: (kinds) =>
       driver.hold(

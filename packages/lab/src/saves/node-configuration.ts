@@ -3,6 +3,7 @@ import { describeLab } from '../core/description.ts';
 import { type MemberPlan, membersOf } from '../core/plan.ts';
 import type { OpenLab } from '../drivers/driver.ts';
 import { run } from '../run.ts';
+import type { Save } from './save-folder.ts';
 
 /** The configuration archive of each node, keyed by node name. Equal configurations produce identical archives. */
 export type NodeConfigurations = Readonly<Record<string, string>>;
@@ -51,7 +52,7 @@ export async function changedNodes(
 export async function restoreConfigurations(
   lab: OpenLab,
   nodes: readonly MemberPlan[],
-  saved: NodeConfigurations,
+  { configurations = {}, cnis }: Pick<Save, 'configurations' | 'cnis'>,
 ): Promise<string[]> {
   const { plan, driver } = lab;
   const on = async (node: MemberPlan, words: readonly string[], input = '') =>
@@ -59,7 +60,9 @@ export async function restoreConfigurations(
   const changes = await Promise.all(
     nodes.map((node) => {
       const mounts = (node.node?.mounts ?? []).map(({ containerPath }) => containerPath);
-      return on(node, [...MACHINE, 'restore', ...mounts], saved[node.name]);
+      // A CNI plugin that the user has installed is restored later, because it has to work until its pods are gone.
+      const skipped = cnis === undefined ? mounts : [...mounts, '/etc/cni/net.d'];
+      return on(node, [...MACHINE, 'restore', ...skipped], configurations[node.name]);
     }),
   );
   const restored = nodes.filter((_, index) => changes[index] !== '').map(({ name }) => name);

@@ -12,6 +12,7 @@ import type { OpenLab } from '../drivers/driver.ts';
 import { VolumeRestore } from './claim-files.ts';
 import { nodeOf, NODES } from './core/objects.ts';
 import { labSite } from './lab-site.ts';
+import { changedCnis, restoreCnis } from './node-cni.ts';
 import { changedNodes, restoreConfigurations } from './node-configuration.ts';
 import { findEtcdProblem, renewStore } from './renew-store.ts';
 import { Reset, type ResetOptions, type ResetOutcome } from './reset.ts';
@@ -52,6 +53,8 @@ export async function resetLab(
   });
   using store = new StoreGateway(await labSite(lab).access());
   let { restartsPods } = options;
+  const cnis = await changedCnis({ ...lab, plan: { ...lab.plan, members } }, save.cnis, saved);
+  const cniNodes = [...cnis.keys()].map(({ name }) => name);
 
   const renew = async (fault: string) => {
     tell(`rebuilding etcd from the save: ${fault}`);
@@ -61,7 +64,7 @@ export async function resetLab(
   };
   const reconfigure = async (nodes: readonly MemberPlan[]) => {
     if (nodes.length === 0) return;
-    const names = await restoreConfigurations(lab, nodes, save.configurations ?? {});
+    const names = await restoreConfigurations(lab, nodes, save);
     if (names.length > 0) tell(`restored the configuration of ${listNames(names)}`);
     // Only wait for nodes that were Ready in the save, because a node may have been saved in a broken state.
     const wereReady = names.filter((name) => isNodeReady(nodeOf(saved.get(NODES + name))));
@@ -85,6 +88,13 @@ export async function resetLab(
       revived,
       sinceMs,
       restartsPods,
+      cni: {
+        nodes: cniNodes,
+        restore() {
+          tell(`restarting ${listNames(cniNodes)}, because the CNI plugin has changed since the save`);
+          return restoreCnis(lab, cnis);
+        },
+      },
     });
     const outcome = await reset.run();
     await reset.settled();
@@ -95,7 +105,8 @@ export async function resetLab(
   // configuration is restored, because the edit may be the reason that etcd is down.
   const edited = await changedNodes(lab, save.configurations);
   let fault = edited.length > 0 && undo === undefined ? undefined : await findEtcdProblem(lab, store);
-  const changesMore = changed.length + later.length + removedNodes(lab, save).length + edited.length > 0;
+  const changesMore =
+    changed.length + later.length + removedNodes(lab, save).length + edited.length + cnis.size > 0;
   return await withUndo(site, { name: save.name, objects: saved, changesMore }, undo, async () => {
     lab = await withoutLaterNodes(lab, save);
     await reconfigure(edited);

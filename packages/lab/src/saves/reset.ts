@@ -49,6 +49,8 @@ export interface ResetOptions {
   readonly revived: readonly Revived[];
   readonly sinceMs: number;
   readonly restartsPods: boolean;
+  /** The nodes whose CNI plugin differs from the save, and the function that restores it and restarts them. */
+  readonly cni?: { readonly nodes: readonly string[]; restore(): Promise<void> };
   /** How long to wait for nodes to become Ready. The wait for pods has its own timeout of the same length. */
   readonly waitMs: number;
 }
@@ -98,18 +100,20 @@ export class Reset {
   }
 
   async run(): Promise<ResetOutcome> {
-    const { site, saved, revived, restartsPods } = this.#options;
+    const { site, saved, revived, sinceMs, restartsPods, cni } = this.#options;
     await logFault(dirname(site.saves.path), 'reset', []);
     this.#nodes = new Set(Object.keys(await site.nodes()));
     // Restart the pods on nodes that were down. Their containers no longer exist, even if the pod status says that they are running.
     const wereDown = new Set(revived.flatMap(({ name, wasDown }) => (wasDown ? [name] : [])));
+    for (const name of cni?.nodes ?? []) wereDown.add(name);
     for (const key of podsWhere(
       saved,
       ({ spec: { nodeName } }) => nodeName !== undefined && (restartsPods || wereDown.has(nodeName)),
     ))
       this.#restart.add(key);
     try {
-      await this.#clear(() => this.#awaitNodes());
+      const clear = () => this.#clear(() => this.#awaitNodes(revived, sinceMs));
+      await (cni === undefined || cni.nodes.length === 0 ? clear() : this.#restoreCni(cni, clear));
       const volumeCount = await this.#putFilesBack();
       const contested = await this.#converge();
       await this.#putEventsBack();
@@ -173,6 +177,36 @@ export class Reset {
     return found;
   }
 
+  /** Runs `clear`, and then restarts the nodes with the saved CNI plugin, or without one. */
+  async #restoreCni(cni: NonNullable<ResetOptions['cni']>, clear: () => Promise<unknown>): Promise<void> {
+    const { store, saved } = this.#options;
+    const { objects } = this.#live;
+    await this.#holdControllers();
+    // A runtime can only remove a sandbox with the help of the plugin, so terminate these pods while the plugin's objects still exist.
+    const attached = (await this.#compare()).ending.filter((key) => {
+      const { nodeName = '', hostNetwork } = podOf(objects.get(key))?.spec ?? {};
+      return hostNetwork !== true && cni.nodes.includes(nodeName);
+    });
+    this.#firstRevision = this.#live.revision;
+    await endPods(store, this.#live, attached, this.#nodes);
+    for (const key of attached) for (const keys of [this.#ended, this.#changed]) keys.add(key);
+    await clear();
+    await cni.restore();
+    const sinceMs = Date.now();
+    await this.#live.read(NODE_LEASES);
+    await this.#awaitNodes(
+      cni.nodes.map((name) => ({ name, wasDown: true })),
+      sinceMs,
+    );
+    const lacksPlugin = (stored: Stored | undefined) => lacksCniPlugin(nodeOf(stored)?.status?.conditions);
+    await this.#until('these nodes still report a CNI plugin', async () => {
+      await this.#live.read(NODES);
+      return cni.nodes.filter(
+        (name) => lacksPlugin(saved.get(NODES + name)) && !lacksPlugin(objects.get(NODES + name)),
+      );
+    });
+  }
+
   /** Sets a deletion timestamp on the objects that these changes delete. */
   async #markDeleted(changes: readonly Change[]): Promise<void> {
     const { store } = this.#options;
@@ -202,8 +236,8 @@ export class Reset {
   }
 
   /** Waits until the restarted nodes are back. If the controllers started before that, they would evict the pods of these nodes. */
-  async #awaitNodes(): Promise<void> {
-    const { saved, revived, sinceMs } = this.#options;
+  async #awaitNodes(revived: readonly Revived[], sinceMs: number): Promise<void> {
+    const { saved } = this.#options;
     const nodes = revived.filter(({ name }) => saved.has(NODES + name));
     const { revision, objects } = this.#live;
     // A Lease counts as renewed if it has a newer etcd revision or a newer `renewTime`. `renewTime` alone is not enough, because the clock

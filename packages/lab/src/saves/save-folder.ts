@@ -10,6 +10,7 @@ import { isNodeName } from '../core/node-names.ts';
 import type { NodeSettings } from '../core/settings.ts';
 import { archiveOf, type DigestsByPlace } from './claim-files.ts';
 import type { Objects } from './core/objects.ts';
+import type { NodeCnis } from './node-cni.ts';
 import type { NodeConfigurations } from './node-configuration.ts';
 
 /** The name of the save that is made automatically for a new lab. */
@@ -29,6 +30,8 @@ export interface Save {
   readonly nodes: Readonly<Record<string, NodeSettings>>;
   /** The configurations of the nodes that were running. Only set in labs with systemd. */
   readonly configurations?: NodeConfigurations;
+  /** The CNI plugins of the nodes that were running. Only set in labs with `--cni none`. */
+  readonly cnis?: NodeCnis;
   readonly volumes: DigestsByPlace;
   /** The name of the folder that contains the objects and the volume archives. It is next to the save's JSON file. */
   readonly data: string;
@@ -38,7 +41,10 @@ export interface Save {
   readonly isUndo?: true;
 }
 
-export type SaveContents = Pick<Save, 'name' | 'revision' | 'nodes' | 'configurations' | 'isUndo'> & {
+export type SaveContents = Pick<
+  Save,
+  'name' | 'revision' | 'nodes' | 'configurations' | 'cnis' | 'isUndo'
+> & {
   readonly objects: Objects;
 };
 
@@ -271,6 +277,9 @@ function isSave(save: Partial<Record<keyof Save, unknown>> | undefined): save is
     Object.keys(save.volumes).every((place) => NAME.test(place)) &&
     (save.checksums === undefined || save.checksums instanceof Object) &&
     Object.values(save.configurations ?? {}).every((archive) => typeof archive === 'string') &&
+    Object.values(save.cnis ?? {}).every((cni: Partial<NodeCnis[string]> | null) =>
+      [cni?.digest, cni?.programs, cni?.archive].every((text) => typeof text === 'string'),
+    ) &&
     isTable(save.nodes) &&
     Object.keys(save.nodes).length > 0 &&
     Object.keys(save.nodes).every(isNodeName)

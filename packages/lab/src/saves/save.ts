@@ -70,9 +70,9 @@ export async function writeState(
   places: readonly Place[],
 ): Promise<Save> {
   const configurations = await site.configurations?.();
-  return site.saves.write({ ...contents, ...(configurations && { configurations }) }, (folder) =>
-    saveFiles(places, folder),
-  );
+  const cnis = await site.cnis?.();
+  const ofNodes = { ...(configurations && { configurations }), ...(cnis && { cnis }) };
+  return site.saves.write({ ...contents, ...ofNodes }, (folder) => saveFiles(places, folder));
 }
 
 /** Creates the first save as soon as all nodes are Ready and have their labels. Used for labs that were not started by `kubelab up`. */

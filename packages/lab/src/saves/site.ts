@@ -1,5 +1,6 @@
 import type { MemberKind } from '../core/plan.ts';
 import type { NodeSettings } from '../core/settings.ts';
+import type { NodeCnis } from './node-cni.ts';
 import type { NodeConfigurations } from './node-configuration.ts';
 import type { Place } from './volume-archive.ts';
 import type { SaveFolder } from './save-folder.ts';
@@ -17,6 +18,8 @@ export interface Site {
   places(): Promise<readonly Place[]>;
   /** Returns the systemd units and configuration files of the running nodes, if they use systemd. */
   configurations?(): Promise<NodeConfigurations | undefined>;
+  /** Returns the state of the CNI plugin on the running nodes, if the user provides the plugin. */
+  cnis?(): Promise<NodeCnis | undefined>;
   /** Starts, resumes and reconnects members as needed, apart from those in `except`. */
   revive(except?: readonly string[]): Promise<readonly Revived[]>;
   /** Kills the members of these kinds, and returns the function that starts them again. */

@@ -126,6 +126,15 @@ export class NetnsDriver extends ProcessDriver {
     await super.discard(lab, member);
   }
 
+  async renewNetwork({ plan }: DriverLab, node: MemberPlan): Promise<void> {
+    const namespace = nodeNamespace(plan, node);
+    await killRemainingProcesses(namespace);
+    // The kernel removes a deleted namespace's devices in the background, so delete the veth first to free its name on the bridge.
+    await tryRun(['ip', '-n', namespace, 'link', 'delete', 'eth0']);
+    await tryRun(['ip', 'netns', 'delete', namespace]);
+    await ensureAll(nodeCommands(plan, node));
+  }
+
   /** Removes the node's port from the lab's bridge, like pulling its cable. */
   override async cut(lab: DriverLab, member: MemberPlan): Promise<void> {
     if (member.host !== undefined) refuseToCutPod(member.name, member.host);

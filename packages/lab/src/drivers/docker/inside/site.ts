@@ -1,13 +1,19 @@
 import { recordedMarks } from '../../../folder/node-files.ts';
 import type { RunningLab } from '../../../running-lab.ts';
+import { readCnis } from '../../../saves/node-cni.ts';
 import { readConfigurations } from '../../../saves/node-configuration.ts';
 import { SaveFolder } from '../../../saves/save-folder.ts';
 import type { Site } from '../../../saves/site.ts';
+import { CONTAINER_PATHS } from '../containers.ts';
 import { holdContainers, placesInContainers } from '../saves.ts';
 import { type Container, kindOf } from './list.ts';
 
 export function containerSite(lab: RunningLab, containers: () => Promise<Container[]>): Site {
   const nodes = async () => (await containers()).filter(({ kind }) => kind === 'node');
+  const runningWith = async (flag: string) =>
+    (await nodes())
+      .filter(({ state, command }) => state === 'running' && command.includes(flag))
+      .map(({ member, id }) => ({ name: member, via: ['docker', 'exec', id], data: CONTAINER_PATHS.data }));
   return {
     saves: new SaveFolder(lab.images),
     async access() {
@@ -26,12 +32,8 @@ export function containerSite(lab: RunningLab, containers: () => Promise<Contain
           isRunning: state === 'running',
         })),
       ),
-    configurations: async () =>
-      readConfigurations(
-        (await nodes())
-          .filter(({ state, command }) => state === 'running' && command.includes('--init=systemd'))
-          .map(({ member, id }) => ({ name: member, via: ['docker', 'exec', id] })),
-      ),
+    configurations: async () => readConfigurations(await runningWith('--init=systemd')),
+    cnis: async () => readCnis(await runningWith('--cni=none')),
     async revive() {
       const affected = (await lab.status()).members.filter(
         ({ state, isCut }) => state !== 'running' || isCut,
