@@ -12,6 +12,7 @@ import { findBusybox, writeTestImage } from './support/test-image.ts';
 import { Asker, type Case, SUGGESTED } from './why/asker.ts';
 import { CASES, CLUSTER_CASES, failingConversion } from './why/cases.ts';
 import { checkArguments, checkWhy } from './why/command.ts';
+import { GATEWAY_CASES, SHARED_OBJECTS } from './why/gateway-cases.ts';
 import { pod, podSpec, recreate, service, workload } from './why/objects.ts';
 
 /** Causes real problems, runs `kubelab why`, applies the suggested next step, and checks that the step fixes the problem. */
@@ -156,7 +157,7 @@ const netns = await probeNetns();
 const skip =
   withoutKubectl || (busybox === undefined && 'no static busybox is installed') || (!netns.ok && netns.why);
 
-suite('kubelab why with real containers', { skip, timeout: 600_000 }, () => {
+suite('kubelab why with real containers', { skip, timeout: 900_000 }, () => {
   const lab = new TestLab('why-real');
   const archive = join(lab.home, 'web.tar');
   let asker: Asker;
@@ -180,5 +181,10 @@ suite('kubelab why with real containers', { skip, timeout: 600_000 }, () => {
 
   suite('each suggested next step fixes its problem', { concurrency: true }, () => {
     for (const [name, each] of Object.entries(CONTAINER_CASES)) test(name, () => asker.check(each, name));
+  });
+
+  suite('after each suggested next step, the Gateway responds', { concurrency: 6 }, () => {
+    before(() => asker.run(SHARED_OBJECTS));
+    for (const [name, each] of Object.entries(GATEWAY_CASES)) test(name, () => asker.check(each, name));
   });
 });

@@ -65,6 +65,8 @@ const WORKS: Readonly<Record<string, (object: Seen) => boolean>> = {
   PodDisruptionBudget: holds('DisruptionAllowed'),
   CustomResourceDefinition: holds('Established'),
   Ingress: hasAddress,
+  Gateway: holds('Programmed'),
+  HTTPRoute: ({ status }) => /"True"/.test(JSON.stringify(status)) && !/"False"/.test(JSON.stringify(status)),
   Service: (service) => service.spec?.['type'] !== 'LoadBalancer' || hasAddress(service),
 };
 
