@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { request } from 'node:https';
 import { type AddressInfo, createServer } from 'node:net';
 import type { Duplex } from 'node:stream';
@@ -16,31 +17,34 @@ export interface PodPort {
 
 const CONNECT_MS = 10_000;
 
-/** Listens on loopback and forwards each connection to the pod that `choose` returns for it. Returns the local port. */
-export async function openForward(
-  lab: DriverLab,
+export const FORWARDED = 'forwarded until you press Ctrl+C';
+
+/** Listens on loopback, and forwards each connection to one that `dial` opens. `onListening` gets the local port. */
+export async function forwardUntilInterrupted(
   localPort: number,
-  choose: () => Promise<PodPort>,
-  onError: (message: string) => void,
-) {
-  const server = createServer((socket) => {
+  dial: () => Promise<Duplex>,
+  onListening: (port: number) => void,
+): Promise<void> {
+  const server = createServer({ allowHalfOpen: true }, (socket) => {
     socket.on('error', () => socket.destroy());
     void (async () => {
       try {
-        const remote = await dialPod(lab, await choose());
+        const remote = await dial();
         await Promise.all([pipeline(socket, remote), pipeline(remote, socket)]);
       } catch (error) {
-        if (!socket.destroyed) onError(errorMessage(error));
+        if (!socket.destroyed) process.stderr.write(`${errorMessage(error)}\n`);
         socket.destroy();
       }
     })();
   });
   await listen(server, { port: localPort, host: '127.0.0.1' });
-  return { port: (server.address() as AddressInfo).port, close: () => server.close() };
+  onListening((server.address() as AddressInfo).port);
+  await Promise.race([once(process, 'SIGINT'), once(process, 'SIGTERM')]);
+  server.close();
 }
 
 /** Opens a connection to a pod's port through the API server, as `kubectl port-forward` does. */
-async function dialPod(lab: DriverLab, { namespace, pod, port }: PodPort): Promise<Duplex> {
+export async function dialPod(lab: DriverLab, { namespace, pod, port }: PodPort): Promise<Duplex> {
   const { url, identity } = await adminAccess(lab);
   const path = `/api/v1/namespaces/${encodeURIComponent(namespace)}/pods/${encodeURIComponent(pod)}/portforward`;
   return new Promise((resolve, reject) => {

@@ -19,7 +19,7 @@ const GROUPS: Readonly<Record<string, CommandTable>> = {
   'Get started': {
     ...from(() => import('./up.ts'), { up: 'start a lab, or add nodes and components to it' }),
     ...from(() => import('./demo.ts'), { demo: 'deploy a small application to experiment with' }),
-    ...from(() => import('./open.ts'), { open: 'open the dashboard or a Service, and print its address' }),
+    ...from(() => import('./open.ts'), { open: 'open the dashboard, a Service, a Gateway or an Ingress' }),
     ...from(() => import('./learn.ts'), { learn: 'list the lessons, or start one in a separate lab' }),
     ...from(() => import('./down.ts'), { down: 'stop a lab and delete it with all its data' }),
   },

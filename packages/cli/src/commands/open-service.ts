@@ -1,4 +1,3 @@
-import { once } from 'node:events';
 import {
   EndpointSlice,
   Ingress,
@@ -14,14 +13,14 @@ import type { DriverLab } from '@kubelab/lab';
 import { describeLab, membersOf } from '@kubelab/lab/plan';
 import { canConnect } from '@kubelab/lab/processes';
 import { adminClient } from '../cluster/clients.ts';
-import { openForward, type PodPort } from '../cluster/forward.ts';
+import { dialPod, FORWARDED, forwardUntilInterrupted, type PodPort } from '../cluster/forward.ts';
 import { addressesOf, addressOf, type ServiceAddress } from '../core/service-access.ts';
 
-export interface ServiceRequest {
-  /** The Service as typed: `svc/web`, `service/web:http` or `shop/web`. */
+export interface OpenRequest {
+  /** The object as typed, such as `svc/web`, `service/web:http`, `shop/web` or `gateway/shop`. */
   readonly word: string;
   readonly namespace: string;
-  /** Whether to forward a port even if the Service is directly reachable. */
+  /** Whether to forward a port even if the object is directly reachable. */
   readonly forward: boolean;
   readonly localPort: number;
   /** Called with the first address that a browser can open. */
@@ -29,10 +28,10 @@ export interface ServiceRequest {
 }
 
 /** The timeout for a test connection, which never leaves this machine. */
-const TRY_MS = 1000;
+export const TRY_MS = 1000;
 
 /** Prints the addresses of a Service, best first. If none is reachable, it forwards a port until it is interrupted. */
-export async function openService(lab: DriverLab, request: ServiceRequest): Promise<number> {
+export async function openService(lab: DriverLab, request: OpenRequest): Promise<number> {
   const wanted = parseService(request.word, request.namespace);
   using client = await adminClient(lab);
   const service = await getService(client, wanted);
@@ -60,17 +59,15 @@ export async function openService(lab: DriverLab, request: ServiceRequest): Prom
   if (port.protocol === 'UDP') throw new Error('only TCP ports can be forwarded');
   // Check for endpoints now, so that a Service without any fails immediately instead of on the first connection.
   await chooseEndpoint(client, service, port);
-  const forward = await openForward(
-    lab,
+  await forwardUntilInterrupted(
     request.localPort,
-    () => chooseEndpoint(client, service, port),
-    (message) => process.stderr.write(`${message}\n`),
+    async () => dialPod(lab, await chooseEndpoint(client, service, port)),
+    (local) => {
+      const address = addressOf(port, '127.0.0.1', local);
+      process.stdout.write(`${address}  ${FORWARDED}\n`);
+      if (address.startsWith('http')) request.onAddress(address);
+    },
   );
-  const address = addressOf(port, '127.0.0.1', forward.port);
-  process.stdout.write(`${address}  forwarded until you press Ctrl+C\n`);
-  if (address.startsWith('http')) request.onAddress(address);
-  await Promise.race([once(process, 'SIGINT'), once(process, 'SIGTERM')]);
-  forward.close();
   return 0;
 }
 
@@ -85,8 +82,8 @@ function parseService(word: string, namespace: string): ServiceName {
   const [kind = '', name, ...more] = path.split('/');
   if (more.length > 0 || kind === '' || name === '' || port === '')
     throw new UsageError(
-      `"${word}" is not a Service`,
-      'use svc/<name>, or svc/<name>:<port> if the Service has several ports',
+      `"${word}" is not a Service, a Gateway or an Ingress`,
+      'use svc/<name>, gateway/<name> or ingress/<name>, followed by :<port> if it has several ports',
     );
   if (name === undefined) return { namespace, name: kind, port };
   return /^(svc|services?)$/.test(kind) ? { namespace, name, port } : { namespace: kind, name, port };

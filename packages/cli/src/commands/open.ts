@@ -2,16 +2,17 @@ import { spawn } from 'node:child_process';
 import { openLab } from '@kubelab/lab';
 import { dashboardUrl } from '../cluster/dashboard-url.ts';
 import { defineCommand, toggle } from './command.ts';
+import { isGatewayOrIngress, openGateway } from './open-gateway.ts';
 import { openService } from './open-service.ts';
 
 export const open = defineCommand({
-  usage: 'open [svc/<name>[:<port>]] [-n <namespace>]',
+  usage: 'open [svc|gateway|ingress/<name>[:<port>]] [-n <namespace>]',
   summary:
-    'Prints the address of the dashboard with a new access key, or the address of a Service, and opens it if there is a browser.',
+    'Prints the address of the dashboard with a new access key, or the address of a Service, Gateway or Ingress, and opens it if there is a browser.',
   flags: {
     'no-browser': toggle('only print the address'),
-    namespace: { type: 'string', default: 'default', description: 'the namespace of the Service (-n)' },
-    forward: toggle('forward a local port to the Service, even if this machine can reach it directly'),
+    namespace: { type: 'string', default: 'default', description: 'the namespace of the object (-n)' },
+    forward: toggle('forward a local port, even if this machine can reach the address directly'),
     'local-port': {
       type: 'number',
       default: 0,
@@ -20,12 +21,12 @@ export const open = defineCommand({
   },
   words: [0, 1],
   suggest: [],
-  async run({ flags, words: [service] }) {
+  async run({ flags, words: [word] }) {
     const isForPeople = !flags['no-browser'] && process.stdout.isTTY;
     const lab = await openLab(flags.name);
-    if (service !== undefined) {
-      return openService(lab, {
-        word: service,
+    if (word !== undefined) {
+      return (isGatewayOrIngress(word) ? openGateway : openService)(lab, {
+        word,
         namespace: flags.namespace,
         forward: flags.forward || flags['local-port'] !== 0,
         localPort: flags['local-port'],

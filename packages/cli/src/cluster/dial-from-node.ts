@@ -1,0 +1,49 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { Duplex, PassThrough } from 'node:stream';
+import { text } from 'node:stream/consumers';
+import type { OpenLab } from '@kubelab/lab';
+import { describeLab, membersOf } from '@kubelab/lab/plan';
+
+/** Connects its standard input and output to a TCP port. It writes one byte first, to signal that the connection is open. */
+const RELAY = `
+const [, host, port] = process.argv;
+const socket = require('net').connect({ host, port, allowHalfOpen: true, noDelay: true, timeout: 10000 });
+socket.on('timeout', () => socket.destroy(new Error('the connection timed out')));
+socket.on('error', (error) => process.stderr.write(error.message, () => process.exit(1)));
+socket.on('end', () => process.stdout.write('', () => process.exit()));
+socket.on('connect', () => {
+  process.stdout.write('+');
+  process.stdin.pipe(socket.setTimeout(0)).pipe(process.stdout);
+});`;
+
+/** Opens a connection from one of the lab's running nodes, for addresses that only the lab's network can reach and that have no pod. */
+export async function dialFromNode(lab: OpenLab, host: string, port: number): Promise<Duplex> {
+  const states = await lab.driver.status(lab);
+  const node = membersOf(lab.plan, 'node').find(
+    ({ name }) => states.get(name)?.state === 'running' && states.get(name)?.isCut !== true,
+  );
+  if (node === undefined) throw new Error('no node is running and connected to the network');
+  const program = describeLab(lab.plan).usesHostPrograms ? process.execPath : 'node';
+  const [command = '', ...args] = await lab.driver.shellCommand(lab, node, [
+    program,
+    '-e',
+    RELAY,
+    '--',
+    host,
+    `${port}`,
+  ]);
+  const child = spawn(command, args);
+  await once(child, 'spawn');
+  const complaint = text(child.stderr);
+  await once(child.stdout, 'readable');
+  if (String(child.stdout.read(1)) !== '+')
+    throw new Error(`${node.name} cannot connect to port ${port} of ${host}: ${(await complaint).trim()}`);
+  // The relay exits when the server has finished. Its closed input must not abort the stream, because output may still be buffered.
+  const input = new PassThrough();
+  input
+    .pipe(child.stdin)
+    .on('error', () => undefined)
+    .on('close', () => input.resume());
+  return Duplex.from({ readable: child.stdout, writable: input }).once('close', () => child.kill());
+}
