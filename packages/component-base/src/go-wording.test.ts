@@ -8,6 +8,7 @@ const CASES = {
     'https://lb-1:6553: dial tcp 10.0.0.2:6553: connect: connection refused',
   'No connection established. Last error: Error: connect ENOENT /run/x.sock':
     'No connection established: dial unix /run/x.sock: connect: no such file or directory',
+  'read ECONNRESET': 'read: connection reset by peer',
   'getaddrinfo ENOTFOUND lb-2': 'dial tcp: lookup lb-2: no such host',
   'listen EADDRINUSE: address already in use 0.0.0.0:10259':
     'listen tcp 0.0.0.0:10259: bind: address already in use',

@@ -31,6 +31,11 @@ export function inGoWording(message: string): string {
     .replaceAll(/getaddrinfo (?:ENOTFOUND|EAI_AGAIN) (\S*\w)/g, 'dial tcp: lookup $1: no such host')
     .replaceAll(/listen E[A-Z]+: ([a-z ]+) (\S*:\d+)/g, 'listen tcp $2: bind: $1')
     .replaceAll(/\bE[A-Z]+: ([a-z ]+), (open|mkdir|stat) '([^']*)'/g, '$2 $3: $1')
+    .replaceAll(
+      'Client network socket disconnected before secure TLS connection was established',
+      'TLS handshake: EOF',
+    )
+    .replaceAll(/\b(read|write) ECONNRESET/g, '$1: connection reset by peer')
     .replaceAll(UNKNOWN_AUTHORITY, `${UNVERIFIED}: certificate signed by unknown authority`)
     .replaceAll(
       /(?<!x509: |tls: )certificate (has expired|is not yet valid)/g,
