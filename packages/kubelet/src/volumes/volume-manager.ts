@@ -16,6 +16,7 @@ import type { Readable } from 'node:stream';
 import { bytesOf, claimNameOf, podLimits } from '@kubelab/api';
 import { errorMessage } from '@kubelab/component-base';
 import type { ContainerSpec, NodeObject, PodObject, VolumeSpec } from '../core/types.ts';
+import { usedVolumes } from '../core/used-volumes.ts';
 import { onceWithRetry } from '../loops.ts';
 import type { DeviceMapping, Mount } from '../runtime/types.ts';
 import { unmappedIdProblem } from '../user-namespace.ts';
@@ -81,7 +82,7 @@ export class VolumeManager {
 
   async setUp(pod: PodObject): Promise<VolumePaths> {
     const entries = await Promise.all(
-      (pod.spec.volumes ?? []).map(async (volume) => {
+      usedVolumes(pod).map(async (volume) => {
         try {
           return [volume.name, await this.#setUpOne(pod, volume)] as const;
         } catch (error) {
@@ -294,7 +295,7 @@ export class VolumeManager {
 
   /** Returns the size of each disk-backed emptyDir, keyed by volume name. */
   async emptyDirUsage(pod: PodObject): Promise<Map<string, number>> {
-    const volumes = (pod.spec.volumes ?? []).filter(
+    const volumes = usedVolumes(pod).filter(
       ({ emptyDir }) => emptyDir !== undefined && emptyDir.medium !== 'Memory',
     );
     return new Map(

@@ -147,7 +147,23 @@ describe('a pod’s volumes', () => {
       creationTimestamp: '',
       labels: { a: 'b' },
     },
-    spec: { containers: [{ name: 'web' }], serviceAccountName: 'default', ...spec },
+    spec: {
+      containers: [
+        { name: 'web', volumeMounts: spec.volumes?.map(({ name }) => ({ name, mountPath: name })) ?? [] },
+      ],
+      serviceAccountName: 'default',
+      ...spec,
+    },
+  });
+
+  test('a volume is set up only once a container uses it', async () => {
+    const unused = pod({
+      containers: [{ name: 'web' }],
+      volumes: [{ name: 'v', secret: { secretName: 'no' } }],
+    });
+    assert.deepEqual(await volumes.setUp(unused), new Map());
+    unused.spec.ephemeralContainers = [{ name: 'debug', volumeMounts: [{ name: 'v', mountPath: '/v' }] }];
+    await assert.rejects(volumes.setUp(unused), /secret "no" not found/);
   });
 
   test('a projected volume combines a token, a ConfigMap and pod fields', async () => {

@@ -82,7 +82,11 @@ suite('explaining why a pod is not running', () => {
         /^configmap: .*key a, which is missing from ConfigMap few[^]*edit configmap few`/,
       ],
       [
-        testPod('mount', { volumes: [{ name: 'v', secret: { secretName: 'a b' } }] }),
+        testPod(
+          'mount',
+          { volumes: [{ name: 'v', secret: { secretName: 'a b' } }] },
+          { volumeMounts: [{ name: 'v', mountPath: '/v' }] },
+        ),
         /^secret: .*\n {2}event FailedMount.*\n.*create secret generic 'a b' /,
       ],
       [testPod('class', { runtimeClassName: 'none' }), /^sandbox: .*\n.*RuntimeClass "none" not found/],
