@@ -17,6 +17,7 @@ import type { DriverLab } from '@kubelab/lab';
 import { balancerOf, hasKindObjects, inside, type LabPlan, runsInPods } from '@kubelab/lab/plan';
 import { adminClient } from '../cluster/clients.ts';
 import { writeClusterInfo } from '../join/join-objects.ts';
+import { runsControllers } from './core/enabled-controllers.ts';
 import { kindObjects, proxyOptionsPatch } from './core/kind-objects.ts';
 import { NAMESPACE } from './core/kubeadm-workloads.ts';
 import { dnsReady, until, type Waiter, WaitTimeout } from './wait-ready.ts';
@@ -27,6 +28,14 @@ import { dnsReady, until, type Waiter, WaitTimeout } from './wait-ready.ts';
  */
 const INSTALLED = 'kubelab.dev/kind-addons-installed';
 const CONTROL_PLANE = ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler'];
+const NEEDED_CONTROLLERS = [
+  'nodeipam',
+  'nodelifecycle',
+  'serviceaccount',
+  'deployment',
+  'replicaset',
+  'daemonset',
+];
 const PODS_MS = 60_000;
 /** Start times are truncated to seconds. */
 const SECOND_MS = 1000;
@@ -61,6 +70,7 @@ export async function kindAddonsReady(
   const hasAddonPods = lab.plan.addonPods !== undefined;
   // Without a CNI plugin, the nodes are NotReady and CoreDNS stays Pending.
   if (!hasAddonPods && lab.plan.cni === 'none') return;
+  if (!runsControllers(lab.plan, ...NEEDED_CONTROLLERS)) return;
   const patient = { ...waiter, waitMs: Math.min(waiter.waitMs, PODS_MS) };
   const check = () =>
     isNew ? missingPods(client, hasKindObjects(lab.plan) ? CONTROL_PLANE : []) : unreadyAddons(client, start);

@@ -17,6 +17,7 @@ import { splitList } from '@kubelab/component-base/ip';
 import {
   balancerOf,
   describeLab,
+  flagList,
   hasKindObjects,
   inside,
   type KindWorkload,
@@ -79,6 +80,8 @@ function proxyObjects(plan: LabPlan): KindObject[] {
       configMap('kube-proxy', { 'config.conf': kubeProxyConfig(plan) }),
       typed(DaemonSet, builtInKubeProxy(proxyAddresses(plan).health)),
     ];
+  // These two addresses are in the ConfigMap.
+  const { 'healthz-bind-address': _, 'metrics-bind-address': __, ...others } = proxyArgs(plan);
   return [
     binding('kubeadm:node-proxier', 'system:node-proxier', 'kube-proxy'),
     // kubelab's kube-proxy also reports its rules to traces, and checks who may read its metrics.
@@ -88,7 +91,7 @@ function proxyObjects(plan: LabPlan): KindObject[] {
       metadata: { ...metadata('kube-proxy'), annotations: { [PROXY_OPTIONS]: proxyOptionsText(plan) } },
       data: { 'config.conf': kubeProxyConfig(plan), 'kubeconfig.conf': kubeProxyKubeconfig(plan) },
     }),
-    typed(DaemonSet, kubeProxy()),
+    typed(DaemonSet, kubeProxy(flagList(others))),
   ];
 }
 
@@ -179,12 +182,13 @@ export function corefile({ clusterDomain }: Pick<LabPlan, 'clusterDomain'>): str
 `;
 }
 
-/**
- * Returns kube-proxy's health and metrics addresses. They are read from the first node, because a kind configuration sets the same
- * kube-proxy flags on all nodes.
- */
+/** Returns the user's flags for kube-proxy. They are read from the first node, because a kind configuration sets the same on all nodes. */
+function proxyArgs(plan: LabPlan): Readonly<Record<string, string>> {
+  return membersOf(plan, 'node')[0]?.node?.kubeProxyArgs ?? {};
+}
+
 function proxyAddresses(plan: LabPlan) {
-  const args = membersOf(plan, 'node')[0]?.node?.kubeProxyArgs ?? {};
+  const args = proxyArgs(plan);
   return {
     health: args['healthz-bind-address'] ?? '0.0.0.0:10256',
     metrics: args['metrics-bind-address'] ?? '127.0.0.1:10249',

@@ -74,7 +74,7 @@ export function coredns(affinity = ON_DIFFERENT_NODES): NewObject<Deployment> {
   });
 }
 
-export function kubeProxy(): NewObject<DaemonSet> {
+export function kubeProxy(extraArgs: readonly string[]): NewObject<DaemonSet> {
   return daemonSet(PROXY_LABELS, PROXY_LABELS, {
     serviceAccountName: 'kube-proxy',
     containers: [
@@ -85,6 +85,7 @@ export function kubeProxy(): NewObject<DaemonSet> {
           ADDON_PROGRAMS['kube-proxy'].path,
           `--config=${PROXY_FOLDER}/config.conf`,
           '--hostname-override=$(NODE_NAME)',
+          ...extraArgs,
         ],
         env: [{ name: 'NODE_NAME', valueFrom: { fieldRef: { fieldPath: 'spec.nodeName' } } }],
         securityContext: { privileged: true },

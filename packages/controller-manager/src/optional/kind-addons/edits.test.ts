@@ -39,3 +39,15 @@ test('a ConfigMap edit is reported as ignored for kube-proxy and kubeadm, and al
   assert.deepEqual(reported('b', true), ['kube-proxy', 'kubeadm-config', 'coredns']);
   assert.deepEqual(reported('a', true), []);
 });
+
+test('an edit of the ConfigMap that a kube-proxy pod reads is not reported', () => {
+  const map = (text: string): ConfigMap =>
+    ({
+      metadata: { name: 'kube-proxy' },
+      data: { 'config.conf': text, 'kubeconfig.conf': 'k' },
+    }) as ConfigMap;
+  assert.equal(
+    ignoredConfigEdit(map('a'), map('b'), () => false),
+    undefined,
+  );
+});

@@ -55,5 +55,7 @@ export function ignoredConfigEdit(
 ): string | undefined {
   const reason = REASONS.get(name);
   if (reason === undefined || semanticEqual(before.data, data)) return undefined;
+  // Only a kube-proxy that runs in its pods has a kubeconfig in the ConfigMap, and such a kube-proxy reads it.
+  if (before.data?.['kubeconfig.conf'] !== undefined) return undefined;
   return name === 'coredns' && !isHollow() ? undefined : `The change has no effect, because ${reason}.`;
 }
