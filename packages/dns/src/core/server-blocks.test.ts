@@ -37,6 +37,7 @@ test("an invalid Corefile is rejected with CoreDNS's message", () => {
       "plugin/forward: Corefile:10 - Error during parsing: Wrong argument count or unexpected line ending after '.'",
     ],
     ['.:53', '.:53 .', 'cannot serve dns://.:53 - it is already defined'],
+    [COREFILE, '# nothing', 'Corefile has no server block'],
     ['errors', 'acl', 'plugin/acl: kubelab cannot enforce access rules'],
   ] as const)
     assert.throws(() => edited(from, to), { message });

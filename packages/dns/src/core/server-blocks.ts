@@ -54,8 +54,8 @@ const PLUGINS: ReadonlyMap<string, readonly [implemented: string, ignored: strin
 /** The other plugins of CoreDNS. */
 const IGNORED_PLUGINS =
   wordsOf(`any auto autopath azure bind bufsize cancel chaos clouddns debug dns64 dnssec dnstap erratic etcd file geoip
-  grpc grpc_server header https https3 import k8s_external local metadata minimal multisocket nomad nsid on pprof proxyproto quic rewrite root
-  route53 secondary sign template timeouts tls trace transfer tsig view whoami`);
+  grpc grpc_server header https https3 import k8s_external local metadata minimal multisocket nomad nsid on pprof proxyproto quic rewrite
+  root route53 secondary sign template timeouts tls trace transfer tsig view whoami`);
 
 /** The default of the `kubernetes` plugin. */
 const TTL_SECONDS = 5;
@@ -74,6 +74,7 @@ export function serverBlocks(text: string, path: string, isFile: (path: string) 
         server.block.flatMap((line) => checkPlugin(line, at, isFile)),
       ),
     );
+  if (servers.length === 0) throw new Error(`${path} has no server block`);
   const seen = new Set<string>();
   for (const { domain, port } of servers.flatMap(({ zones }) => zones)) {
     const zone = `dns://${domain === '.' ? '' : domain}.:${port}`;

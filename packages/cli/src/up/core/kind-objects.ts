@@ -96,8 +96,8 @@ function proxyObjects(plan: LabPlan): KindObject[] {
 }
 
 function dnsWorkload(plan: LabPlan): KindObject[] {
-  if (!runsInPods(plan, 'coredns'))
-    return [typed(Deployment, builtInCoredns(describeLab(plan).hasPodNetwork))];
+  const { hasPodNetwork, usesHostPrograms } = describeLab(plan);
+  if (!runsInPods(plan, 'coredns')) return [typed(Deployment, builtInCoredns(hasPodNetwork))];
   const verbs = ['list', 'watch'];
   return [
     typed(ClusterRole, {
@@ -108,7 +108,7 @@ function dnsWorkload(plan: LabPlan): KindObject[] {
       ],
     }),
     binding('system:coredns', 'system:coredns', 'coredns'),
-    typed(Deployment, coredns(hasKindObjects(plan) ? ON_CONTROL_PLANE : undefined)),
+    typed(Deployment, coredns(usesHostPrograms, hasKindObjects(plan) ? ON_CONTROL_PLANE : undefined)),
   ];
 }
 

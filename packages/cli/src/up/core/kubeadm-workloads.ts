@@ -31,7 +31,9 @@ const ON_DIFFERENT_NODES: PodSpec['affinity'] = {
   },
 };
 
-export function coredns(affinity = ON_DIFFERENT_NODES): NewObject<Deployment> {
+export function coredns(usesHostPrograms: boolean, affinity = ON_DIFFERENT_NODES): NewObject<Deployment> {
+  // The host's copy of kubelab may be readable only by its owner. It is mounted read-only.
+  const add = ['NET_BIND_SERVICE', ...(usesHostPrograms ? ['DAC_OVERRIDE'] : [])];
   const probePorts = [
     { name: 'liveness-probe', port: 8080 },
     { name: 'readiness-probe', port: 8181 },
@@ -60,7 +62,7 @@ export function coredns(affinity = ON_DIFFERENT_NODES): NewObject<Deployment> {
         securityContext: {
           allowPrivilegeEscalation: false,
           readOnlyRootFilesystem: true,
-          capabilities: { add: ['NET_BIND_SERVICE'], drop: ['ALL'] },
+          capabilities: { add, drop: ['ALL'] },
         },
         volumeMounts: [{ name: 'config-volume', mountPath: '/etc/coredns', readOnly: true }],
       },
