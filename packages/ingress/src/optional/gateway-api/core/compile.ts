@@ -10,6 +10,7 @@ import { intersect } from './hostnames.ts';
 import { asHttpRoute } from './grpc-route.ts';
 import {
   acceptedCondition,
+  choosesAddress,
   type JudgedListener,
   judgeListeners,
   type ListenerOwner,
@@ -317,17 +318,15 @@ function statusOf(
   { addresses, problem = 'Waiting for a load balancer address' }: Assignment,
 ): GatewayStatus {
   const isServed = listeners.some((listener) => listener.isServed);
-  // `localhost` is where the lab publishes the shared ports.
-  const foreign = (gateway.spec.addresses ?? []).some(
-    ({ value = '' }) => !['', 'localhost', ...addresses].includes(value),
-  );
+  const foreign = choosesAddress(gateway);
   const accepted =
     rejectionOf(gateway) ??
     (foreign
       ? notAccepted('UnsupportedAddress', 'Addresses are assigned automatically. Remove spec.addresses')
       : acceptedCondition(listeners, 'The Gateway is served'));
   let programmed = condition('Programmed', true, 'Programmed', 'The listeners accept connections');
-  if (!isServed || foreign)
+  if (foreign) programmed = condition('Programmed', false, 'AddressNotUsable', accepted.message);
+  else if (!isServed)
     programmed = condition('Programmed', false, 'Invalid', 'No listener accepts connections');
   else if (addresses.length === 0) programmed = condition('Programmed', false, 'AddressNotAssigned', problem);
   return {

@@ -329,6 +329,19 @@ suite('addresses and shared ports', () => {
     assert.equal(ask(plan, facts('x', '/')), 'web');
   });
 
+  test('a Gateway that asks for a specific address gets none', () => {
+    const { metadata, spec } = gateway('gw');
+    const plan = compileGateways(
+      sources({ gateways: [{ metadata, spec: { ...spec, addresses: [{ value: '192.0.2.77' }] } }] }),
+    );
+    const status = plan.gatewayStatus.get('default/gw');
+    assert.deepEqual(reasons(status?.conditions), {
+      Accepted: 'False UnsupportedAddress',
+      Programmed: 'False AddressNotUsable',
+    });
+    assert.deepEqual([status?.addresses, plan.services], [[], []]);
+  });
+
   test('Gateways conflict on a shared port only if their protocols differ or their routes overlap', () => {
     const gateways = [gateway('a'), gateway('b')];
     const at = (value: string) => ({ matches: [{ path: { value } }], ...to('web') });

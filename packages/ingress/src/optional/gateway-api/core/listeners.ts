@@ -86,7 +86,7 @@ export function judgeListeners(
       isTls,
       isServed,
       isClosed: !isServed && !isConflicted && (clients.refusal ?? clients.authorities) !== undefined,
-      needsPort: !isRejected && KINDS[listener.protocol] !== undefined,
+      needsPort: !isRejected && !choosesAddress(gateway) && KINDS[listener.protocol] !== undefined,
       supportedKinds,
       certificate,
       clientAuthorities: clients.authorities,
@@ -105,6 +105,11 @@ export function judgeListeners(
       ],
     };
   });
+}
+
+/** Whether the Gateway asks for a specific address. It then gets none. `localhost` is where the lab publishes the shared ports. */
+export function choosesAddress({ spec }: DeepReadonly<Gateway>): boolean {
+  return (spec.addresses ?? []).some(({ value = '' }) => value !== '' && value !== 'localhost');
 }
 
 /** Returns the `Accepted` condition of a Gateway that is not served at all. */
