@@ -39,9 +39,10 @@ test('the endpoints of an address are the Ready nodes, in each IP family', async
   for (const i of [1, 2])
     client.seed(Node, {
       metadata: { name: `node-${i}` },
+      spec: {},
       status: nodeStatus('True', `10.0.0.${i}`, `fd00::${i}`),
     });
-  client.seed(Node, { metadata: { name: 'hollow' }, status: nodeStatus('True', '127.0.0.1') });
+  client.seed(Node, { metadata: { name: 'hollow' }, spec: {}, status: nodeStatus('True', '127.0.0.1') });
   const addresses = startController();
   addresses.request('gateways', [request]);
   await clock.advance(2000);

@@ -257,7 +257,7 @@ suite('listeners', () => {
     };
     const served = (privateKey: string) => {
       const secret: Secret = {
-        metadata: meta('c'),
+        metadata: gateway('c').metadata,
         data: { 'tls.crt': btoa(cert), 'tls.key': btoa(privateKey) },
       };
       const objects = {
