@@ -28,3 +28,7 @@ for (const [what, bytes] of [
 test('a file with two configurations is rejected with the reason', async () => {
   await assert.rejects(parseConfig('a: 1\n---\nb: 2\n'), /contains 2 documents/);
 });
+
+test('lines may end with CR alone', async () => {
+  assert.deepEqual(await parseConfig('a:\r  b: 1\rc: 2\r'), { a: { b: 1 }, c: 2 });
+});

@@ -67,7 +67,7 @@ const CASES: readonly (readonly [line: string, expected: string])[] = [
   ['learn ./', ':files'],
   ['restore ', ':files'],
   ['kubectl apply -f ', ':files'],
-  ['kind ', 'create delete get export load version'],
+  ['kind ', 'build create delete get export load version'],
   ['kind -v 1 get ', 'clusters nodes kubeconfig'],
   ['kind --ins', '--install'],
   ['kind create cluster -n dev --re', '--retain'],

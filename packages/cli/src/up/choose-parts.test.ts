@@ -149,3 +149,13 @@ test('patches in a kind config file do not change the flags of an existing conta
     assert.deepEqual((await up(argv, { current, driver: 'docker', file })).extraArgs, current.extraArgs);
   }
 });
+
+test('a repeated component flag reaches the component once for each value', async () => {
+  const flags = ['--service-account-issuer=https://a', '--service-account-issuer=https://b'];
+  const plan = await up(flags.map((flag) => `--apiserver-arg=${flag}`));
+  const command = memberCommand(plan, findMember(plan, 'apiserver-1'), { config: '/c', data: '/d' });
+  assert.deepEqual(
+    command.filter((word) => word.startsWith('--service-account-issuer')),
+    flags,
+  );
+});
