@@ -5,8 +5,8 @@ import { reviewVersionFlag } from './core/review-version.ts';
 import { PARTS } from './optional/parts.ts';
 
 /**
- * Flag names match upstream's. Only `--grpc-port`, `--envtest`, `--tracing`, `--built-in-metrics-api`, `--etcd-startup-timeout` and
- * `--member-logs-endpoint` are specific to kubelab.
+ * Flag names match upstream's. Only `--grpc-port`, `--envtest`, `--tracing`, `--built-in-metrics-api`, `--etcd-startup-timeout`,
+ * `--etcd-fallback-servers` and `--member-logs-endpoint` are specific to kubelab.
  */
 const OWN_FLAGS = {
   // Serving
@@ -102,6 +102,12 @@ const OWN_FLAGS = {
     type: 'duration',
     default: 0,
     description: 'exit if etcd has not responded this long after the start; 0 keeps waiting',
+  },
+  'etcd-fallback-servers': {
+    type: 'list',
+    default: [],
+    description:
+      'more etcd members, to which the server fails over once --etcd-servers has responded at the start',
   },
   'watch-cache': {
     type: 'boolean',

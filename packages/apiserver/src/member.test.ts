@@ -12,7 +12,7 @@ import { createPki, freePorts, Member, serverArgs, startStore } from './testing/
 
 test('two API servers in one process have their own flags and metrics, and stop independently', async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'kubelab-apiserver-'));
-  const [etcdPort, peerPort, ...ports] = await freePorts(4);
+  const [etcdPort, peerPort, unusedPort, ...ports] = await freePorts(5);
   const [first, second] = [must(ports[0]), must(ports[1])];
   const etcdUrl = `http://127.0.0.1:${etcdPort}`;
   const store = new Member(() => startStore(folder, etcdUrl, must(peerPort)));
@@ -24,10 +24,11 @@ test('two API servers in one process have their own flags and metrics, and stop 
   });
   await createPki(folder, `https://127.0.0.1:${first}`);
   const ca = await readFile(join(folder, 'pki/ca.crt'));
-  const start = (port: number, token: string) => {
+  const start = (port: number, token: string, etcdFlags: readonly string[] = []) => {
     const tokens = fileWith(`${token},admin,1,system:masters`);
     const argv = [...serverArgs(folder, etcdUrl, { port, grpcPort: 0 }), `--token-auth-file=${tokens}`];
-    return startMember(apiserver, argv, { log: silentLogger });
+    const others = argv.filter((word) => etcdFlags.length === 0 || !word.startsWith('--etcd-servers='));
+    return startMember(apiserver, [...others, ...etcdFlags], { log: silentLogger });
   };
   const ask = (port: number, token: string, path: string) =>
     new Promise<{ code: number | undefined; body: string }>((resolve, reject) => {
@@ -37,7 +38,9 @@ test('two API servers in one process have their own flags and metrics, and stop 
       ).once('error', reject);
     });
   members.push(await start(first, 'one'));
-  members.push(await start(second, 'two'));
+  // The second server only reaches etcd by failing over.
+  const fallback = [`--etcd-servers=http://127.0.0.1:${unusedPort}`, `--etcd-fallback-servers=${etcdUrl}`];
+  members.push(await start(second, 'two', fallback));
 
   assert.equal((await ask(first, 'one', '/api/v1/limitranges')).code, 200);
   assert.equal((await ask(first, 'two', '/readyz')).code, 401);

@@ -43,13 +43,18 @@ export async function startApiServer(context: ComponentContext<typeof FLAGS>, gu
   const { flags, clock, log, random, signal, onStop } = context;
   const tls = readTls(flags);
   // 1. The store, and everything that does not need an open port.
-  const store = createEtcdStore(
-    { endpoints: flags['etcd-servers'], ...etcdTls(flags), clock, log },
-    flags['etcd-prefix'],
-  );
-  onStop(() => store.close());
+  const connect = (endpoints: readonly string[]) => {
+    const etcd = createEtcdStore({ endpoints, ...etcdTls(flags), clock, log }, flags['etcd-prefix']);
+    onStop(() => etcd.close());
+    return etcd;
+  };
   const { 'etcd-servers': endpoints, 'etcd-startup-timeout': timeoutMs } = flags;
-  if (timeoutMs > 0) await waitForStore(store, { endpoints, timeoutMs }, context);
+  if (timeoutMs > 0) {
+    const first = connect(endpoints);
+    await waitForStore(first, { endpoints, timeoutMs }, context);
+    first.close();
+  }
+  const store = connect([...endpoints, ...flags['etcd-fallback-servers']]);
   const server = await ApiServer.create(flags, { store, clock, random, log, signal });
   onStop(() => server.stop());
 

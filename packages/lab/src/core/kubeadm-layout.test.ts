@@ -19,6 +19,25 @@ test('in an HA control plane, no component is pinned to a single etcd member or 
   assert.deepEqual(flagsOf(plan, 'scheduler-2', 'master'), []);
 });
 
+test("with systemd, an API server's manifest names only its node's etcd member, and port 6444 is free for exercises", () => {
+  const plan = testPlan({
+    controlPlanePods: true,
+    etcd: 3,
+    apiservers: 2,
+    init: 'systemd',
+    driver: 'docker',
+  });
+  assert.deepEqual(flagsOf(plan, 'apiserver-2', 'etcd-servers'), ['https://127.0.0.1:2379']);
+  const { variables } = kubeadmCommand(plan, must(findMember(plan, 'apiserver-2')), {
+    config: '/own',
+    data: '',
+  });
+  assert.partialDeepStrictEqual(variables, {
+    KUBELAB_APISERVER_ETCD_FALLBACK_SERVERS: 'https://etcd-1:2379,https://etcd-3:2379',
+    KUBELAB_APISERVER_GRPC_PORT: '16444',
+  });
+});
+
 test("an API server that is added to a node does not replace the first one's certificates", () => {
   const request = { ...SMALL_LAB, controlPlanePods: true };
   const plan = extendPlan(testPlan(request), { ...request, apiservers: 2 }, testAllocator());

@@ -4,6 +4,7 @@
  */
 import { extraArgsOf, KUBEADM_PKI } from './component-files.ts';
 import { componentOf, type HostVolume, manifestName } from './control-plane-pods.ts';
+import { describeLab } from './description.ts';
 import { flagList, memberCommand, type MemberPaths } from './member-command.ts';
 import { balancerOf, inside, type LabPlan, type MemberPlan, membersOf } from './plan.ts';
 import { flagName, isPart, type Part, withArgs } from './upstream.ts';
@@ -107,6 +108,11 @@ export function kubeadmCommand(plan: LabPlan, member: MemberPlan, { config }: Me
   );
   // Make the API server exit if it cannot reach etcd at startup, as upstream's does.
   if (kind === 'apiserver') own.push('--etcd-startup-timeout=20s');
+  // The load balancer has no health checks, so an API server must keep working after it has lost its own etcd member.
+  const local = kind === 'apiserver' ? localEtcd(plan, member) : undefined;
+  const others = membersOf(plan, 'etcd').filter((etcd) => local !== undefined && etcd !== local);
+  if (others.length > 0)
+    own.push(`--etcd-fallback-servers=${others.map((etcd) => `https://${inside(etcd, 'client')}`).join()}`);
   const variables = own.map((word): [string, string] => [
     `kubelab-${component}-${flagName(word)}`.replaceAll('-', '_').toUpperCase(),
     word.slice(word.indexOf('=') + 1),
@@ -127,8 +133,7 @@ function addedFlags(plan: LabPlan, member: MemberPlan, kubeconfig: string | unde
   // kubelet fills in.
   const address = member.address ?? '$(HOST_IP)';
   const isIpv4 = member.address !== undefined || plan.ipFamily === undefined;
-  const [etcd, ...otherEtcds] = membersOf(plan, 'etcd');
-  const isStacked = etcd !== undefined && otherEtcds.length === 0 && etcd.host === member.host;
+  const etcd = localEtcd(plan, member);
   const elected = {
     'authentication-kubeconfig': kubeconfig,
     'authorization-kubeconfig': kubeconfig,
@@ -146,7 +151,7 @@ function addedFlags(plan: LabPlan, member: MemberPlan, kubeconfig: string | unde
       'authorization-mode': 'Node,RBAC',
       'enable-admission-plugins': 'NodeRestriction',
       'enable-bootstrap-token-auth': true,
-      'etcd-servers': isStacked ? `https://127.0.0.1:${etcd.ports.client}` : undefined,
+      'etcd-servers': etcd && `https://127.0.0.1:${etcd.ports.client}`,
       'kubelet-preferred-address-types': 'InternalIP,ExternalIP,Hostname',
       'requestheader-extra-headers-prefix': 'X-Remote-Extra-',
       'requestheader-group-headers': 'X-Remote-Group',
@@ -161,6 +166,17 @@ function addedFlags(plan: LabPlan, member: MemberPlan, kubeconfig: string | unde
       controllers: '*,bootstrapsigner,tokencleaner',
     },
   };
+}
+
+/**
+ * Returns the etcd member on an API server's node, if the manifest names only that one, as kubeadm's does. With several members, that
+ * applies only to labs with systemd, because the server then cannot start while its member is down.
+ */
+function localEtcd(plan: LabPlan, { host }: MemberPlan): MemberPlan | undefined {
+  const members = membersOf(plan, 'etcd');
+  return members.length === 1 || describeLab(plan).hasSystemd
+    ? members.find((etcd) => etcd.host === host)
+    : undefined;
 }
 
 /** Returns the hostPath volumes that kubeadm mounts for this component. `data` is etcd's data folder on the node. */

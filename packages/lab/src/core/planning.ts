@@ -203,7 +203,9 @@ function withKubeletArgs(
 /** Plans one member, and allocates free ports for it on this machine. */
 export function planMember(plan: LabPlan, kind: MemberKind, index: number, allocate: Allocator): MemberPlan {
   const name = `${kind}-${index}`;
-  const ports = PORTS[kind];
+  // Exercises use 6444 as the API server's wrong port, so nothing may listen there.
+  const ports =
+    kind === 'apiserver' && plan.init === 'systemd' ? { ...PORTS[kind], grpc: 16_444 } : PORTS[kind];
   if (kind === 'dashboard' && plan.driver !== 'docker') return planLocalDashboard(plan, name, allocate);
   switch (plan.driver) {
     case 'hollow': {
