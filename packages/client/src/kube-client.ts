@@ -126,7 +126,7 @@ export function createClient(config: ClientConfig, deps: RuntimeDeps): KubeClien
       closings === closedBefore ? transportTo(server) : Promise.reject(new Error(CLOSED));
     const send = (trace?: string) =>
       callServers(
-        { servers, clock, transportTo: unlessClosed },
+        { servers, clock, log: deps.log, transportTo: unlessClosed },
         { verb, path, query, contentType, body, trace },
         options.timeoutMs ?? CALL_TIMEOUT_MS,
       );

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { errors, isStatus } from '@kubelab/api';
-import { seededRandom } from '@kubelab/component-base';
+import { seededRandom, silentLogger } from '@kubelab/component-base';
 import { FakeClock } from '@kubelab/component-base/testing';
 import type { CallRequest, KubeVerb } from '@kubelab/rpc/kube-api';
 import { callServers } from './call.ts';
@@ -150,4 +150,23 @@ test('if all servers refuse connections, a call is retried with backoff and fail
   assert.ok((await result) instanceof TransportError);
   assert.ok(asked.length >= 6 && asked.length <= 20, String(asked.length));
   assert.equal(clock.pendingTimers, 0);
+});
+
+test('a server that has never responded is reported at its first failure, and only then', async () => {
+  const clock = new FakeClock();
+  const warnings: unknown[] = [];
+  const log = { ...silentLogger, warn: (msg: string) => void warnings.push(msg) };
+  const deps = {
+    servers: new Servers(['a'], clock, seededRandom(1)),
+    clock,
+    log,
+    transportTo: () => Promise.reject(refused),
+  };
+  const request = { verb: 'get', path: '/api', query: '', contentType: '', body: new Uint8Array(0) } as const;
+  const failure = assert.rejects(callServers(deps, request, 10_000), refused);
+  await clock.advance(1000);
+  assert.deepEqual(warnings, ['failed to reach the API server']);
+  await clock.advance(10_000);
+  await failure;
+  assert.equal(warnings.length, 1);
 });

@@ -1,5 +1,5 @@
 import { type ApiError, apiErrorFrom, type Status } from '@kubelab/api';
-import type { Clock } from '@kubelab/component-base';
+import type { Clock, Logger } from '@kubelab/component-base';
 import type { CallRequest } from '@kubelab/rpc/kube-api';
 import type { Server, Servers } from './servers.ts';
 import { textOf, type Transport, TransportError, type TransportResponse } from './transport.ts';
@@ -7,6 +7,7 @@ import { textOf, type Transport, TransportError, type TransportResponse } from '
 export interface CallDeps {
   readonly servers: Servers;
   readonly clock: Clock;
+  readonly log?: Logger;
   transportTo(server: Server): Promise<Transport>;
 }
 
@@ -52,6 +53,9 @@ export async function callServers(
       }
     } catch (error) {
       if (!(error instanceof TransportError)) throw error;
+      // Report a server's very first failure at once, because a wrong address would otherwise go unmentioned until the call gives up.
+      if (server.heardAtMs < 0 && server.failureCount === 0)
+        deps.log?.warn('failed to reach the API server', { err: error.message });
       // After a timeout, only mark the server as failed if it has been completely silent since this request started.
       const isSilent = server.heardAtMs < startMs;
       if (!error.timedOut || isSilent) servers.failed(server, error, since);
