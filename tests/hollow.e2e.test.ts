@@ -100,6 +100,18 @@ suite(isThorough ? 'a light lab with several nodes' : 'a hollow lab', { timeout:
     for (let i = 0; i < 2; i++) await lab.ok(['export-logs', folder]);
   });
 
+  test('anonymous users can read cluster-info', {
+    skip: kubectl === undefined && 'no kubectl is installed',
+  }, async () => {
+    const words = [
+      '--as=system:anonymous',
+      'get',
+      '--raw',
+      '/api/v1/namespaces/kube-public/configmaps/cluster-info',
+    ];
+    assert.match(await lab.kubectlOk(words), /certificate-authority-data/);
+  });
+
   test('the JavaScript client writes and reads', async () => {
     const config = new KubeConfig();
     config.loadFromFile(lab.kubeconfig);

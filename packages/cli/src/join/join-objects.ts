@@ -1,5 +1,3 @@
-import { readFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import {
   ClusterRole,
   ClusterRoleBinding,
@@ -27,10 +25,9 @@ import {
   nodeEnvironmentOf,
   registryForward,
 } from '@kubelab/lab/plan';
+import { LABELS, writeClusterInfo } from './cluster-info.ts';
 
 const RBAC = 'rbac.authorization.k8s.io';
-/** The label that API servers put on the default objects of every cluster. Exports skip these objects. */
-const LABELS = { 'kubernetes.io/bootstrapping': 'true' };
 const group = (name: string) => ({ apiGroup: RBAC, kind: 'Group', name });
 const user = (name: string) => ({ apiGroup: RBAC, kind: 'User', name });
 
@@ -47,7 +44,7 @@ function onConfig(name: string, verbs: string[]) {
 export async function writeJoinObjects(client: KubeClient, lab: DriverLab): Promise<void> {
   const { plan } = lab;
   const inSystem = (name: string) => ({ name, namespace: 'kube-system', labels: LABELS });
-  await writeClusterInfo(client, lab, apiAddress(plan));
+  await writeClusterInfo(lab, apiAddress(plan));
   await ensureConfig(client, inSystem(JOIN_CONFIG), 'lab.json', JSON.stringify(joinInfo(plan), undefined, 2));
   const accounts = Object.values(NODE_ACCOUNTS);
   for (const name of accounts) await ensure(client, ServiceAccount, { metadata: inSystem(name) });
@@ -80,24 +77,6 @@ export async function writeJoinObjects(client: KubeClient, lab: DriverLab): Prom
   await bind('kubelab:node-ingress', 'kubelab:ingress', account('kubelab-ingress'));
 }
 
-/** Publishes the cluster's CA certificate and the API server's `host:port` in the `cluster-info` ConfigMap. */
-export async function writeClusterInfo(
-  client: KubeClient,
-  { folder }: DriverLab,
-  server: string,
-): Promise<void> {
-  const ca = await readFile(join(folder.path, 'pki/ca.crt'), 'utf8');
-  const inPublic = (name: string) => ({ name, namespace: 'kube-public', labels: LABELS });
-  await ensureConfig(client, inPublic('cluster-info'), 'kubeconfig', clusterKubeconfig(server, ca));
-  // A new node has no certificate yet, so allow anonymous users to read `cluster-info`, which is signed with the bootstrap token.
-  await grant(
-    client,
-    inPublic('kubelab:cluster-info'),
-    [user('system:anonymous')],
-    [onConfig('cluster-info', ['get'])],
-  );
-}
-
 async function grant(
   client: KubeClient,
   metadata: Metadata,
@@ -123,21 +102,6 @@ function joinInfo(plan: LabPlan): JoinInfo {
   };
 }
 
-function clusterKubeconfig(server: string, ca: string): string {
-  const cluster = {
-    server: `https://${server}`,
-    'certificate-authority-data': Buffer.from(ca).toString('base64'),
-  };
-  const config = {
-    apiVersion: 'v1',
-    kind: 'Config',
-    clusters: [{ name: '', cluster }],
-    contexts: [],
-    users: [],
-  };
-  return `${JSON.stringify(config, undefined, 2)}\n`;
-}
-
 async function ensure<T extends KubeObject>(
   client: KubeClient,
   type: ResourceType<T>,
@@ -146,9 +110,7 @@ async function ensure<T extends KubeObject>(
   await client.create(type, object).catch(ignoring('AlreadyExists'));
 }
 
-/**
- * Sets one key of a ConfigMap, creating the ConfigMap if necessary. Other keys, such as the bootstrap signer's signatures, are preserved.
- */
+/** Sets one key of a ConfigMap, creating the ConfigMap if necessary. */
 async function ensureConfig(
   client: KubeClient,
   metadata: Metadata,

@@ -25,6 +25,7 @@ import { startProxy } from '@kubelab/lab/processes';
 import { labSite, saveFirstReady, SaveFolder } from '@kubelab/lab/saves';
 import { setStopping } from '../cluster/end-pods.ts';
 import { nameFlag } from '../core/text.ts';
+import { ensureClusterInfo } from '../join/cluster-info.ts';
 import { refreshKubeconfig } from '../kubeconfig/merge-kubeconfig.ts';
 import { explainFailure } from '../up/explain-failure.ts';
 import { FailingMembers } from '../up/failing.ts';
@@ -175,6 +176,11 @@ function startSteps(
           advertiseRegistry(lab).catch((error: unknown) =>
             skip(`Could not write the ConfigMap local-registry-hosting: ${errorMessage(error)}`),
           ),
+          // In a lab with kubeadm's objects, the next step writes cluster-info.
+          !hasKubeadmObjects(plan) &&
+            ensureClusterInfo(lab).catch((error: unknown) =>
+              skip(`Could not write the ConfigMap cluster-info: ${errorMessage(error)}`),
+            ),
         ]),
     },
     hasKubeadmObjects(plan) && {

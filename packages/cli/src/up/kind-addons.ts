@@ -16,7 +16,7 @@ import type { KubeClient } from '@kubelab/client';
 import type { DriverLab } from '@kubelab/lab';
 import { balancerOf, hasKindObjects, inside, type LabPlan, runsInPods } from '@kubelab/lab/plan';
 import { adminClient } from '../cluster/clients.ts';
-import { writeClusterInfo } from '../join/join-objects.ts';
+import { writeClusterInfo } from '../join/cluster-info.ts';
 import { runsControllers } from './core/enabled-controllers.ts';
 import { kindObjects, proxyOptionsPatch } from './core/kind-objects.ts';
 import { NAMESPACE } from './core/kubeadm-workloads.ts';
@@ -93,7 +93,7 @@ async function install(client: KubeClient, lab: DriverLab): Promise<void> {
       await client.create(type, object);
   }
   // As in kind, cluster-info contains the API address that is reachable from inside the cluster.
-  await writeClusterInfo(client, lab, inside(balancerOf(lab.plan), 'rest'));
+  await writeClusterInfo(lab, inside(balancerOf(lab.plan), 'rest'));
   const patch = { metadata: { annotations: { [INSTALLED]: 'true' } } };
   await client.patch(Namespace, { name: NAMESPACE }, patch, { type: 'merge' });
 }
