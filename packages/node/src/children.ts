@@ -200,6 +200,8 @@ export function dockerdCommand(
     'ip-masq': 'false',
     'userland-proxy': 'false',
     'exec-opt': 'native.cgroupdriver=cgroupfs',
+    // As in kind, a RuntimeClass can select this handler.
+    'add-runtime': 'test-handler=runc',
     'log-level': 'warn',
     'cgroup-parent': flags['cgroup-parent'],
   };
