@@ -59,38 +59,45 @@ async function within(folder: string, path: string): Promise<string> {
   return real;
 }
 
-/** Serves the services' journal entries. If the journal has none, searches `<service>.log`, `<service>/<service>.log` and `<service>`. */
+/** Serves the services' journal entries, or else their log files. */
 async function serveServices(
-  { folder, hasJournal }: NodeLogPlaces,
+  places: NodeLogPlaces,
   query: LogQuery,
   response: ServerResponse,
 ): Promise<void> {
-  const { services, pattern = '', tailLines = Infinity } = query;
-  if (hasJournal === true && (await isInJournal(services)))
+  if (places.hasJournal === true && (await isInJournal(query.services)))
     return sendJournal(query, response.writeHead(200, TEXT));
-  const texts: string[] = [];
-  for (const service of services) {
-    const names = [`${service}.log`, `${service}/${service}.log`, service];
-    const found = await Promise.all(names.map((name) => within(folder, name).catch(() => undefined)));
-    const file = found.find((path) => path !== undefined);
-    const advice =
-      hasJournal === true ? '' : ', which has no journal. Use "kubelab logs", or a lab with --init systemd';
-    if (file === undefined) throw new HttpError(404, `log of "${service}" not found on the node${advice}`);
-    const lines = (await readFile(file, 'utf8')).trimEnd().split('\n');
-    const wanted = lines.filter((line) => line.includes(pattern));
-    texts.push(
-      wanted
-        .slice(Math.max(0, wanted.length - tailLines))
-        .map((line) => `${line}\n`)
-        .join(''),
-    );
+  const texts = await Promise.all(query.services.map((service) => fileLog(places, service, query)));
+  response.writeHead(200, TEXT).end(texts.join(''));
+}
+
+/**
+ * Reads `<service>.log`, `<service>/<service>.log` or `<service>`. As upstream, a problem is reported in the text, because kubectl does not
+ * show the body of an error response.
+ */
+async function fileLog(
+  { folder, hasJournal }: NodeLogPlaces,
+  service: string,
+  query: LogQuery,
+): Promise<string> {
+  const names = [`${service}.log`, `${service}/${service}.log`, service];
+  const found = await Promise.all(names.map((name) => within(folder, name).catch(() => undefined)));
+  const file = found.find((path) => path !== undefined);
+  if (file === undefined || !(await stat(file)).isFile()) {
+    const advice = 'This node has no journal: use "kubelab logs", or create the lab with --init systemd.\n';
+    return `\nlog not found for ${service}\n${hasJournal === true ? '' : advice}`;
   }
   if ((query.boot ?? query.sinceMs ?? query.untilMs) !== undefined)
-    throw new HttpError(
-      400,
-      'boot, sinceTime and untilTime apply only to the journal, but the query resolved to log files',
-    );
-  response.writeHead(200, TEXT).end(texts.join(''));
+    return `\n${service} logs to a file, to which boot, sinceTime and untilTime do not apply\n`;
+  const { pattern = '', tailLines = Infinity } = query;
+  const lines = (await readFile(file, 'utf8'))
+    .trimEnd()
+    .split('\n')
+    .filter((line) => line.includes(pattern));
+  return lines
+    .slice(Math.max(0, lines.length - tailLines))
+    .map((line) => `${line}\n`)
+    .join('');
 }
 
 function text(name: string): string {

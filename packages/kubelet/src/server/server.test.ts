@@ -205,8 +205,9 @@ describe('the kubelet’s port', () => {
     for (const path of ['elsewhere', '..%2Ftls.key', 'none'])
       assert.equal((await get(`/logs/${path}`, apiServer)).code, 404, path);
     assert.equal((await get('/logs/?query=/web/web.log', apiServer)).body, 'one\ntwo\nthree\n');
+    assert.match((await get('/logs/?query=web&boot=0', apiServer)).body, /logs to a file/);
     assert.equal((await get('/logs/?query=../tls.key', apiServer)).code, 404);
-    for (const query of ['query', 'query=web&boot=0', 'query=/web/web.log&tailLines=1'])
+    for (const query of ['query', 'query=/web/web.log&tailLines=1'])
       assert.equal((await get(`/logs/?${query}`, apiServer)).code, 400, query);
     assert.match(
       (await get('/logs/?query=kubelet&boot=0', apiServer)).body,
