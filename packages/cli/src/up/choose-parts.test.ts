@@ -153,7 +153,9 @@ test('patches in a kind config file do not change the flags of an existing conta
 test('a repeated component flag reaches the component once for each value', async () => {
   const flags = ['--service-account-issuer=https://a', '--service-account-issuer=https://b'];
   const plan = await up(flags.map((flag) => `--apiserver-arg=${flag}`));
-  const command = memberCommand(plan, findMember(plan, 'apiserver-1'), { config: '/c', data: '/d' });
+  const member = findMember(plan, 'apiserver-1');
+  assert.ok(member);
+  const command = memberCommand(plan, member, { config: '/c', data: '/d' });
   assert.deepEqual(
     command.filter((word) => word.startsWith('--service-account-issuer')),
     flags,

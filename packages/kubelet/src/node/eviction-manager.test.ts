@@ -11,7 +11,7 @@ import { startTestKubelet, testPod } from '../testing/test-kubelet.ts';
 /** Shortens the ten seconds between two measurements. */
 const clock: Clock = { ...realClock, sleep: (ms, signal) => realClock.sleep(Math.min(ms, 100), signal) };
 
-test('EVICT-1 a pod over its own storage limit fails without DisruptionTarget, unless it is critical or does not use the volume', async (t) => {
+test('EVICT-1 exceeding a storage limit evicts a pod without DisruptionTarget, but not a critical pod', async (t) => {
   // A kubelet only measures usage if its runtime is not hollow.
   const runtime = Object.assign(new HollowRuntime({ clock, podCidr: () => '10.244.1.0/24' }), {
     isHollow: false,
