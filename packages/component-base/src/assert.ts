@@ -36,3 +36,10 @@ export function must<T>(value: T | undefined | null, what = 'a value'): T {
   if (value === undefined || value === null) throw new AssertionError('MUST', `${what} is missing`);
   return value;
 }
+
+/** Reports whether an error indicates a bug in kubelab, as opposed to a failed call or a rejected input. */
+export function isInternalError(error: unknown): boolean {
+  // `fetch` reports a network error as a TypeError with a cause.
+  if (error instanceof TypeError && error.cause !== undefined) return false;
+  return [AssertionError, TypeError, RangeError, ReferenceError].some((type) => error instanceof type);
+}

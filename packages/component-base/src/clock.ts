@@ -14,7 +14,7 @@ export interface Timer {
   cancel(): void;
 }
 
-/** The last result of `rfc3339`. An API server formats the current time several times for each write. */
+/** The last result of `rfc3339` in this process. An API server formats the current time several times for each write. */
 let formatted = { second: Number.NaN, text: '' };
 
 /** Formats a time like `metav1.Time`, as RFC 3339 in UTC with whole seconds: `2026-01-31T09:00:00Z`. */

@@ -3,7 +3,7 @@ import { followCutFile } from './cut-off.ts';
 import { errorMessage } from './errors.ts';
 import { type FlagSpecs, UsageError } from './flags.ts';
 import { inGoWording } from './go-wording.ts';
-import { isInternalError } from './internal-errors.ts';
+import { isInternalError } from './assert.ts';
 import { messageWithCause } from './log.ts';
 import { type ComponentOptions, prepareMember } from './member.ts';
 import { freeCompilationsEarly, isTuned } from './tuning.ts';

@@ -1,4 +1,6 @@
-/** Rewrites Node.js's messages about networks, certificates and files as Go words them, because users search for upstream's messages. Pure. */
+/**
+ * Rewrites Node.js's messages about networks, certificates and files as Go words them, because users search for upstream's messages. Pure.
+ */
 
 const UNVERIFIED = 'tls: failed to verify certificate: x509';
 const CONNECT: Readonly<Record<string, string>> = {
@@ -8,8 +10,11 @@ const CONNECT: Readonly<Record<string, string>> = {
   ENOENT: 'connect: no such file or directory',
   ETIMEDOUT: 'i/o timeout',
 };
-const UNKNOWN_AUTHORITY =
-  /(self-signed certificate( in certificate chain)?|unable to verify the first certificate|unable to get( local)? issuer certificate|certificate signature failure)(; if the root CA .*--use-system-ca)?/g;
+const UNKNOWN_AUTHORITY = new RegExp(
+  '(self-signed certificate( in certificate chain)?|unable to verify the first certificate|' +
+    'unable to get( local)? issuer certificate|certificate signature failure)(; if the root CA .*--use-system-ca)?',
+  'g',
+);
 /** The start and the end of a line of OpenSSL's error queue. */
 const OPENSSL =
   /(?:\w+:)?error:\w+:(?:SSL|x509 certificate) routines:\w*:([\w/ ]+)(?::\S*:\d+:(?:SSL alert number \d+)?\n?)?/g;
@@ -42,7 +47,11 @@ export function inGoWording(message: string): string {
       `${UNVERIFIED}: certificate has expired or is not yet valid`,
     )
     .replaceAll(
-      /(?:tls: .*x509: )?Hostname\/IP does not match certificate's altnames: \w+: (\S+?)\.? is not in the cert's \w+: ((?:(?:IP Address:)?\S+, )*(?:IP Address:)?\S+)/g,
+      new RegExp(
+        String.raw`(?:tls: .*x509: )?Hostname/IP does not match certificate's altnames: \w+: (\S+?)\.? ` +
+          String.raw`is not in the cert's \w+: ((?:(?:IP Address:)?\S+, )*(?:IP Address:)?\S+)`,
+        'g',
+      ),
       (_, host: string, names: string) =>
         `${UNVERIFIED}: certificate is valid for ${names.replaceAll(/DNS:|IP Address:|\.$/g, '')}, not ${host}`,
     )

@@ -3,7 +3,7 @@
  * restarted process reads the same object again.
  */
 import { appendFileSync } from 'node:fs';
-import { AssertionError, SharedStateError } from './assert.ts';
+import { isInternalError, SharedStateError } from './assert.ts';
 import { attempt, errorMessage } from './errors.ts';
 import type { LogFields, Logger } from './log.ts';
 
@@ -12,13 +12,6 @@ export const INTERNAL_ERROR = 'internal error';
 
 /** Like the `process_*` metrics, the count covers all components in the process. */
 let count = 0;
-
-/** Reports whether an error indicates a bug in kubelab, as opposed to a failed call or a rejected input. */
-export function isInternalError(error: unknown): boolean {
-  // `fetch` reports a network error as a TypeError with a cause.
-  if (error instanceof TypeError && error.cause !== undefined) return false;
-  return [AssertionError, TypeError, RangeError, ReferenceError].some((type) => error instanceof type);
-}
 
 /**
  * Logs and counts an error that no code expected, and lets the caller continue with other work. `during` names the work that failed.

@@ -1,7 +1,7 @@
 import { mkdirSync, openSync, writeSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { inGoWording } from './go-wording.ts';
-import { isInternalError } from './internal-errors.ts';
+import { isInternalError } from './assert.ts';
 
 /** Writes one JSON object per line to stderr: `{ts, level, component, msg, …}`. Messages are constants, and data goes into fields. */
 export interface Logger {
@@ -15,7 +15,10 @@ export interface Logger {
 }
 
 export type LogLevel = 'error' | 'warn' | 'info' | 'debug';
-/** The structured fields of a log entry. An Error in `err` is logged as its message, and with its stack if it is a bug or the level is `error`. */
+/**
+ * The structured fields of a log entry. An Error in `err` is logged as its message, and with its stack if it is a bug or the level is
+ * `error`.
+ */
 export type LogFields = Readonly<Record<string, unknown>>;
 
 /** A log destination: a file path, a file descriptor (2 for stderr), or an object that accepts lines. */

@@ -1,6 +1,7 @@
 import { EndpointSlice, hasCause, ignoring, isStatus, Node, Service } from '@kubelab/api';
-import { watch, type Watched } from '@kubelab/client';
-import { errorMessage, type Timer } from '@kubelab/component-base';
+import { type InformerFactory, type KubeClient, watch, type Watched } from '@kubelab/client';
+import { type Clock, errorMessage, type Logger, type Random, type Timer } from '@kubelab/component-base';
+import type { Backends } from './backends.ts';
 import {
   type AddressRequest,
   type Assignment,
@@ -11,13 +12,23 @@ import {
 } from './core/address-service.ts';
 import { keyOf } from './core/compile.ts';
 import { isSame } from './core/is-same.ts';
-import type { IngressDeps } from './deps.ts';
+import type { IngressFlags } from './flags.ts';
 
 /** The maximum random delay before a write. The controller runs on every node, and the delay usually lets just one of them write. */
 const WRITE_DELAY_MS = 300;
 const RETRY_MS = 5000;
 
-type AddressesDeps = Omit<IngressDeps, 'addresses' | 'certificates' | 'place'>;
+export interface AddressesDeps {
+  readonly flags: Pick<IngressFlags, 'publish-status-address' | 'ingress-class' | 'load-balancer'>;
+  readonly client: KubeClient;
+  readonly createInformers: () => InformerFactory;
+  readonly backends: Backends;
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly log: Logger;
+  /** Aborted when the component stops. */
+  readonly signal: AbortSignal;
+}
 
 /**
  * Maintains the Services from which Gateways and Ingresses get their addresses.

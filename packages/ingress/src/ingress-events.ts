@@ -50,8 +50,8 @@ export function noticesOf({ metadata, spec }: DeepReadonly<Ingress>): Notice[] {
 }
 
 /**
- * Reports problems of Ingresses and Gateways as events. Every node runs an instance of the controller. All instances use the same event name,
- * so the event is stored only once.
+ * Reports problems of Ingresses and Gateways as events. Every node runs an instance of the controller. All instances use the same event
+ * name, so the event is stored only once.
  */
 export class IngressEvents {
   readonly #deps: IngressEventsDeps;

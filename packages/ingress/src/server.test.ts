@@ -12,7 +12,7 @@ import { seededRandom, silentLogger } from '@kubelab/component-base';
 import { eventually } from '@kubelab/component-base/testing';
 import { createAuthority, issueCertificate, type KeyPair } from '@kubelab/pki';
 import { CLOSED } from './core/access.ts';
-import type { ServedListener } from './optional/gateway-api/core/compile.ts';
+import type { ServedListener } from './optional/gateway-api/core/served-listener.ts';
 import type { HttpRules, Route, RouteOptions, RouteTable, Target } from './core/routes.ts';
 import { nodePorts } from './optional/gateway-api/core/node-ports.ts';
 import { GatewayPorts } from './optional/gateway-api/ports.ts';

@@ -1,17 +1,18 @@
 /** Applies the rules of an announcing node in a real kernel. A client and two nodes, each in a network namespace, share a bridge. */
 import assert from 'node:assert/strict';
-import { execFileSync, spawn } from 'node:child_process';
+import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { after, before, suite, test } from 'node:test';
 import { compileDistribution, DISTRIBUTION_TABLES } from './core/distribute.ts';
+import type { RuleSet } from './core/ruleset.ts';
 import { applyScript } from './nft.ts';
 import { nftApplier } from './table-keeper.ts';
 
-const FAMILIES = {
-  IPv4: { prefix: '198.51.100.', bits: 24, host: 32, flags: [] },
-  IPv6: { prefix: 'fd00:51::', bits: 64, host: 128, flags: ['nodad'] },
-};
+const FAMILIES = [
+  { family: 'IPv4', prefix: '198.51.100.', bits: 24, host: 32, flags: '' },
+  { family: 'IPv6', prefix: 'fd00:51::', bits: 64, host: 128, flags: 'nodad' },
+] as const;
 const SERVER = `
   require('node:net').createServer((s) => s.on('data', () => s.write(process.argv[1] + ' ' + s.remoteAddress)).on('error', () => {}))
     .listen(80, process.argv[2], () => console.log('up'));
@@ -34,19 +35,20 @@ const skip = await applyScript('').then(
   () => 'needs nft and root',
 );
 
-for (const [family, { prefix, bits, host, flags }] of Object.entries(FAMILIES))
+for (const { family, prefix, bits, host, flags } of FAMILIES)
   suite(`a load balancer with externalTrafficPolicy Local, ${family}`, { skip }, () => {
-    const [client, a, b, address] = [1, 2, 3, 200].map((last) => `${prefix}${last}`);
-    const space = (name) => `kubelab-distribute-${process.pid}-${name}`;
-    const ip = (name, line) => execFileSync('ip', ['-n', space(name), ...line.trim().split(' ')]);
-    const children = [];
-    const start = (name, ...words) => {
+    const [client, a, b, address] = [`${prefix}1`, `${prefix}2`, `${prefix}3`, `${prefix}200`];
+    const space = (name: string) => `kubelab-distribute-${process.pid}-${name}`;
+    const ip = (name: string, line: string) =>
+      execFileSync('ip', ['-n', space(name), ...line.trim().split(' ')]);
+    const children: ChildProcess[] = [];
+    const start = (name: string, ...words: string[]) => {
       const child = spawn('nsenter', [`--net=/run/netns/${space(name)}`, process.execPath, '-e', ...words]);
       children.push(child);
       return { input: child.stdin, lines: createInterface(child.stdout) };
     };
-    let applied;
-    const distribute = async (ready, draining = [], affinitySeconds) => {
+    let applied: RuleSet | undefined;
+    const distribute = async (ready: string[], draining: string[] = [], affinitySeconds?: number) => {
       const uplink = { family, name: 'eth0', address: a };
       const rules = compileDistribution([{ address, ready, draining, affinitySeconds }], uplink);
       await nftApplier(DISTRIBUTION_TABLES[family], async (input) => {
@@ -54,8 +56,8 @@ for (const [family, { prefix, bits, host, flags }] of Object.entries(FAMILIES))
       })(applied, rules);
       applied = rules;
     };
-    let asker;
-    const ask = async (line) => {
+    let asker: ReturnType<typeof start>;
+    const ask = async (line: number | 'old'): Promise<string[]> => {
       asker.input.write(`${line}\n`);
       return JSON.parse((await once(asker.lines, 'line'))[0]);
     };

@@ -241,7 +241,8 @@ export const kubeletFlags = {
     default: 'NeverVerifyPreloadedImages',
     field: 'imagePullCredentialsVerificationPolicy',
     description:
-      'which images on the node a pod may use without pull credentials: NeverVerify, NeverVerifyPreloadedImages, NeverVerifyAllowlistedImages or AlwaysVerify',
+      'which images on the node a pod may use without pull credentials: ' +
+      'NeverVerify, NeverVerifyPreloadedImages, NeverVerifyAllowlistedImages or AlwaysVerify',
   },
   'preloaded-images-verification-allowlist': {
     type: 'list',

@@ -103,7 +103,9 @@ export async function chooseIptables(): Promise<void> {
   process.env['PATH'] = `${LEGACY_TOOLS}:${process.env['PATH']}`;
 }
 
-/** Returns the file with the node's machine ID, and creates it if needed. Some CNI plugins, such as Weave Net, tell nodes apart by this ID. */
+/**
+ * Returns the file with the node's machine ID, and creates it if needed. Some CNI plugins, such as Weave Net, tell nodes apart by this ID.
+ */
 export async function ownMachineId(dataDir: string): Promise<string> {
   const path = join(dataDir, 'machine-id');
   if (!existsSync(path)) await writeFile(path, `${randomBytes(16).toString('hex')}\n`);

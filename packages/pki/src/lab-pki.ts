@@ -86,8 +86,8 @@ export async function ensureLabPki(folder: string, plan: PkiPlan, nowMs: number)
 }
 
 /**
- * Issues a new certificate in place of each one that lacks an IP address of `plan`, with the same validity period. Changes no other file, so
- * members may be running. Returns true if it replaced any.
+ * Issues a new certificate in place of each one that lacks an IP address of `plan`, with the same validity period. Changes no other file,
+ * so members may be running. Returns true if it replaced any.
  */
 export async function addMissingAddresses(folder: string, plan: PkiPlan): Promise<boolean> {
   const store = new PkiFolder(folder, 0, 'addresses');

@@ -48,8 +48,8 @@ export async function openGateway(lab: OpenLab, request: OpenRequest): Promise<n
   const entry = chooseEntryPoint(title, found.entryPoints, wanted);
   if (!describeLab(lab.plan).hasContainers)
     throw new Error(`hollow nodes run no ingress controller, so ${title} cannot respond`);
-  const { address: host } = found;
-  if (host === undefined)
+  const { address } = found;
+  if (address === undefined)
     throw new Error(
       `${title} has no address: run "kubelab why ${kind.kind.toLowerCase()}/${name} -n ${namespace}${nameFlag(lab.plan)}"`,
     );
@@ -60,14 +60,17 @@ export async function openGateway(lab: OpenLab, request: OpenRequest): Promise<n
   };
   const { port, protocol } = entry;
   // Only TCP ports can be probed, so assume that a UDP port is reachable.
-  if (!request.forward && (protocol === 'UDP' || (await canConnect({ host, port, timeout: TRY_MS })))) {
-    show(host, port, `${kind.kind} address`);
+  if (
+    !request.forward &&
+    (protocol === 'UDP' || (await canConnect({ host: address, port, timeout: TRY_MS })))
+  ) {
+    show(address, port, `${kind.kind} address`);
     return 0;
   }
   if (protocol === 'UDP') throw new Error('only TCP ports can be forwarded');
   await forwardUntilInterrupted(
     request.localPort,
-    () => dialFromNode(lab, host, port),
+    () => dialFromNode(lab, address, port),
     (local) => show('127.0.0.1', local, FORWARDED),
   );
   return 0;

@@ -8,7 +8,8 @@ import { openService } from './open-service.ts';
 export const open = defineCommand({
   usage: 'open [svc|gateway|ingress/<name>[:<port>]] [-n <namespace>]',
   summary:
-    'Prints the address of the dashboard with a new access key, or the address of a Service, Gateway or Ingress, and opens it if there is a browser.',
+    'Prints the address of the dashboard with a new access key, or the address of a Service, Gateway or Ingress, ' +
+    'and opens it if there is a browser.',
   flags: {
     'no-browser': toggle('only print the address'),
     namespace: { type: 'string', default: 'default', description: 'the namespace of the object (-n)' },

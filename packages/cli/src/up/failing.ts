@@ -88,8 +88,7 @@ export class FailingMembers {
     const lab = this.#lab;
     const { plan, driver } = lab;
     const down = plan.members.filter(
-      ({ name, host }) =>
-        host !== undefined && states.get(name)?.state === 'down' && !lab.state.down.includes(name),
+      ({ name }) => states.get(name)?.state === 'down' && !lab.state.down.includes(name),
     );
     const removed = down.length === 0 ? [] : await withoutManifests(lab);
     for (const [host = '', members] of Map.groupBy(down, (member) => member.host)) {

@@ -33,7 +33,8 @@ export const UP_FLAGS = {
     type: 'string',
     suggest: TIMINGS,
     description:
-      "how fast failures are handled: lab (within seconds, the default), light (five times slower), repair (pods stay on a failed node for five minutes; the default with --init systemd) or kubernetes (upstream's timeouts)",
+      'how fast failures are handled: lab (within seconds, the default), light (five times slower), ' +
+      "repair (pods stay on a failed node for five minutes; the default with --init systemd) or kubernetes (upstream's timeouts)",
   },
   runtime: {
     type: 'string',

@@ -27,7 +27,10 @@ const POLL = { share: 1 / 20, minMs: 20, maxMs: 250 };
 const FAILING_POLL = { share: 1 / 5, minMs: 1000, maxMs: 5000 };
 /** The readiness timeout. It is long enough for a first start, which includes compilation. */
 export const READY_MS = 180_000;
-/** A node writes the configuration of the built-in CNI plugin within this time after its kubelet has started, unless the user has removed it. */
+/**
+ * A node writes the configuration of the built-in CNI plugin within this time after its kubelet has started, unless the user has removed
+ * it.
+ */
 const CNI_MS = 20_000;
 const NODES_PATH = '/api/v1/nodes';
 const NODE_LEASES_PATH = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases';
@@ -135,7 +138,7 @@ export async function nodesReady(
   await until('all nodes to be Ready', waiter, async () => {
     waiter.failing.awaited = membersOf(lab.plan, 'apiserver');
     const all = await listNodes(lab);
-    // With the built-in CNI plugin, keep waiting for nodes that report no plugin. Their container runtime may start before it is configured.
+    // With the built-in CNI plugin, keep waiting for nodes that report no plugin. Their runtime may start before it is configured.
     const nodes = all.filter(({ status }) => !(hasBuiltInCni && lacksCniPlugin(status?.conditions)));
     withoutPlugin = nodes.flatMap(({ metadata, status }) =>
       lacksCniPlugin(status?.conditions) ? [metadata.name] : [],

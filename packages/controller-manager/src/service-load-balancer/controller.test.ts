@@ -55,7 +55,7 @@ test('LBA-3 the cleanup finalizer follows the type, and a deleted Service passes
   t.after(stop);
   const web = { name: 'web', namespace: 'default' };
   const finalizers = () => client.find(Service, 'default/web')?.metadata.finalizers ?? [];
-  const becomes = async (type) => {
+  const becomes = async (type: string) => {
     await client.patch(Service, web, { spec: { type } }, { type: 'merge' });
     await quiet();
   };

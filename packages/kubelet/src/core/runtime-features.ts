@@ -1,7 +1,6 @@
 /** Pod settings that only some container runtimes support, and how the node reports that support. */
 import type { NodeStatus } from '@kubelab/api';
 import type { EngineFeatures, HandlerFeatures, Mount } from '../runtime/types.ts';
-import type { Refusal } from './admission.ts';
 import type { ContainerSpec, PodObject } from './types.ts';
 
 const NEWER_RUNTIME = 'on the host, and create the lab with --driver netns --runtime containerd';
@@ -24,7 +23,10 @@ export function featureStatus(features: EngineFeatures): Pick<NodeStatus, 'featu
 }
 
 /** Rejects `supplementalGroupsPolicy: Strict` if the runtime would still add the user's groups from the image. */
-export function groupsPolicyRefusal({ spec }: PodObject, features: EngineFeatures): Refusal | undefined {
+export function groupsPolicyRefusal(
+  { spec }: PodObject,
+  features: EngineFeatures,
+): { reason: string; message: string } | undefined {
   if (spec.securityContext?.supplementalGroupsPolicy !== 'Strict' || features.strictGroups === true)
     return undefined;
   return {
@@ -61,7 +63,9 @@ export function recursiveReadOnlyProblem(
   );
 }
 
-/** Keeps `recursiveReadOnly` only if the runtime supports it. Such a mount must be private, or it could receive writable submounts later. */
+/**
+ * Keeps `recursiveReadOnly` only if the runtime supports it. Such a mount must be private, or it could receive writable submounts later.
+ */
 export function withRecursion({ recursiveReadOnly, ...mount }: Mount, features: HandlerFeatures): Mount {
   if (recursiveReadOnly === undefined || features.recursiveReadOnly !== true) return mount;
   return { ...mount, recursiveReadOnly, propagation: 'private' };

@@ -79,8 +79,8 @@ async function kubeadmPodFiles(lab: DriverLab, member: MemberPlan, program: PodP
 
 /**
  * Writes a launcher script that is named after the upstream program, such as `kube-apiserver`, but starts kubelab's component. The script
- * runs Node.js through a symlink of the same name, so that `ps` shows that name to administrators and to lab drivers. The link is created in
- * the pod, because a virtual machine may reject absolute links in a folder that it shares with the host.
+ * runs Node.js through a symlink of the same name, so that `ps` shows that name to administrators and to lab drivers. The link is created
+ * in the pod, because a virtual machine may reject absolute links in a folder that it shares with the host.
  */
 async function writeLauncher(
   { folder }: DriverLab,

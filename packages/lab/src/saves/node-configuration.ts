@@ -3,7 +3,6 @@ import { describeLab } from '../core/description.ts';
 import { type MemberPlan, membersOf } from '../core/plan.ts';
 import type { OpenLab } from '../drivers/driver.ts';
 import { run } from '../run.ts';
-import type { Save } from './save-folder.ts';
 
 /** The configuration archive of each node, keyed by node name. Equal configurations produce identical archives. */
 export type NodeConfigurations = Readonly<Record<string, string>>;
@@ -52,7 +51,7 @@ export async function changedNodes(
 export async function restoreConfigurations(
   lab: OpenLab,
   nodes: readonly MemberPlan[],
-  { configurations = {}, cnis }: Pick<Save, 'configurations' | 'cnis'>,
+  { configurations = {}, cnis }: { readonly configurations?: NodeConfigurations; readonly cnis?: object },
 ): Promise<string[]> {
   const { plan, driver } = lab;
   const on = async (node: MemberPlan, words: readonly string[], input = '') =>

@@ -41,11 +41,15 @@ test('a ConfigMap edit is reported as ignored for kube-proxy and kubeadm, and al
 });
 
 test('an edit of the ConfigMap that a kube-proxy pod reads is not reported', () => {
-  const map = (text: string): ConfigMap =>
-    ({
-      metadata: { name: 'kube-proxy' },
-      data: { 'config.conf': text, 'kubeconfig.conf': 'k' },
-    }) as ConfigMap;
+  const map = (text: string): ConfigMap => ({
+    metadata: {
+      name: 'kube-proxy',
+      uid: 'u',
+      resourceVersion: '1',
+      creationTimestamp: '2026-01-01T00:00:00Z',
+    },
+    data: { 'config.conf': text, 'kubeconfig.conf': 'k' },
+  });
   assert.equal(
     ignoredConfigEdit(map('a'), map('b'), () => false),
     undefined,

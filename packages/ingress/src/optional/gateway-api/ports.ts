@@ -7,7 +7,7 @@ import { HTTPS_LISTENER, isIngressPort, type Listener } from '../../listener.ts'
 import { PortFront } from '../../port-front.ts';
 import { type OpenPort, PortSet } from '../../port-set.ts';
 import type { IngressServer, ServerPart } from '../../server.ts';
-import type { ServedListener } from './core/compile.ts';
+import type { ServedListener } from './core/served-listener.ts';
 import { type Candidate, candidatesFor, chooseGatewayRoute, streamBackends } from './core/match.ts';
 import { portKey, type ServedPort } from './core/node-ports.ts';
 import { forwardStream, UdpForwarder } from './stream-forward.ts';

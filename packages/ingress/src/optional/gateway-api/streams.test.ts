@@ -11,7 +11,7 @@ import { connect as connectTls, createServer as createTlsServer } from 'node:tls
 import { seededRandom, silentLogger } from '@kubelab/component-base';
 import { eventually } from '@kubelab/component-base/testing';
 import { createAuthority, issueCertificate, type KeyPair } from '@kubelab/pki';
-import type { ServedListener } from './core/compile.ts';
+import type { ServedListener } from './core/served-listener.ts';
 import type { AddressPort } from '../../core/address-service.ts';
 import type { BackendTls, Upstream } from '../../core/routes.ts';
 import { IngressServer } from '../../server.ts';

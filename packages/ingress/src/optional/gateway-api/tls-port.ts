@@ -5,7 +5,7 @@ import type { Listener } from '../../listener.ts';
 import { sniff, handOver } from '../../port-front.ts';
 import type { IngressServer } from '../../server.ts';
 import { serverNameOf } from './client-hello.ts';
-import type { ServedListener } from './core/compile.ts';
+import type { ServedListener } from './core/served-listener.ts';
 import { type Candidate, candidatesFor, isExclusive } from './core/match.ts';
 import { forwardStream } from './stream-forward.ts';
 

@@ -40,6 +40,7 @@ function whyUnanswered({ answer, evidence }: Explanation, plugin: string): Expla
     'probe',
     `${answer} The probe got no response, so the CNI plugin (${plugin}) may have dropped its packets: the plugin's policies may apply.`,
     evidence,
-    "Check the plugin's policies and the logs of its pod on this node. If they allow the traffic, check whether the program responds in time.",
+    "Check the plugin's policies and the logs of its pod on this node. " +
+      'If they allow the traffic, check whether the program responds in time.',
   );
 }

@@ -1,4 +1,7 @@
-/** The kinds of the Gateway API, and the fields that `why` reads. The rules rely on the standard conditions, so they work with any controller. */
+/**
+ * The kinds of the Gateway API, and the fields that `why` reads. The rules rely on the standard conditions, so they work with any
+ * controller.
+ */
 import type { LabelSelector } from '@kubelab/api';
 import type { Condition } from '../objects.ts';
 import type { AnyObject } from './facts.ts';

@@ -59,7 +59,8 @@ export const gatewayRules: Rules<Gateway, Related> = {
         'route',
         `No route refers to ${title(facts)}, so it forwards no traffic.`,
         [],
-        `Create a route, such as an HTTPRoute, with \`parentRefs: [{name: ${nameOf(gateway)}, namespace: ${gateway.metadata.namespace}}]\`.`,
+        `Create a route, such as an HTTPRoute, ` +
+          `with \`parentRefs: [{name: ${nameOf(gateway)}, namespace: ${gateway.metadata.namespace}}]\`.`,
       );
     const addresses = some((gateway.status?.addresses ?? []).map(({ value }) => value));
     return healthy(
@@ -133,11 +134,13 @@ async function whyNoClass({ metadata, spec }: Gateway, look: Lookup): Promise<Ex
   const target = `gateways.${GROUP}/${metadata.name}`;
   return because(
     'class',
-    `Gateway ${metadata.name} names GatewayClass ${spec.gatewayClassName}, which ${own === undefined ? 'does not exist' : 'no controller has accepted'}.`,
+    `Gateway ${metadata.name} names GatewayClass ${spec.gatewayClassName}, ` +
+      `which ${own === undefined ? 'does not exist' : 'no controller has accepted'}.`,
     [conditionText(bad) ?? `gateway classes: ${some(classes.map(nameOf)) || 'none'}`],
     other === undefined
       ? 'Install a Gateway controller and its GatewayClass.'
-      : `Install its controller, or use another class, for example with ${patchIn(metadata.namespace, target, { spec: { gatewayClassName: nameOf(other) } })}.`,
+      : `Install its controller, or use another class, ` +
+          `for example with ${patchIn(metadata.namespace, target, { spec: { gatewayClassName: nameOf(other) } })}.`,
   );
 }
 

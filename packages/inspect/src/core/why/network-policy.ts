@@ -146,7 +146,9 @@ export async function checkPolicies(
         )
       : undefined;
   const limiting = some(namesFor(restricted));
-  const summary = `Service ${metadata.name} has ready endpoints, but NetworkPolicy ${limiting} admits only some clients. Check that yours is among them.`;
+  const summary =
+    `Service ${metadata.name} has ready endpoints, but NetworkPolicy ${limiting} admits only some clients. ` +
+    `Check that yours is among them.`;
   return unknown(note ? `${summary} ${note}` : summary, examined);
 }
 

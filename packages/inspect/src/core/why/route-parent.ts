@@ -97,7 +97,8 @@ async function whyNoParent(
     [`${kind.resource}: ${some(all.map((one) => `${one.metadata.namespace}/${nameOf(one)}`)) || 'none'}`],
     elsewhere === undefined
       ? `Create the ${kind.kind}, or correct \`parentRefs\`.`
-      : `If you mean the one in namespace ${elsewhere}, say so with ${changeParent(look.subject, route, reference, { ...reference, namespace: elsewhere })}.`,
+      : `If you mean the one in namespace ${elsewhere}, ` +
+          `say so with ${changeParent(look.subject, route, reference, { ...reference, namespace: elsewhere })}.`,
   );
 }
 
@@ -135,7 +136,8 @@ function whyNotAccepted(attachment: Attachment, rejected: Condition): Explanatio
       'hostname',
       `${name} is for ${some(route.spec.hostnames ?? [])}, but ${parentName} accepts it only for ${some(hosts)}.`,
       evidence,
-      `Change the listener's \`hostname\`, or the route's \`hostnames\`, for example with ${patchIn(route.metadata.namespace, targetOf(routeKind, route), { spec: { hostnames: hosts.slice(0, 1) } })}.`,
+      `Change the listener's \`hostname\`, or the route's \`hostnames\`, for example with ` +
+        `${patchIn(route.metadata.namespace, targetOf(routeKind, route), { spec: { hostnames: hosts.slice(0, 1) } })}.`,
     );
   return because(
     'condition',
@@ -152,7 +154,9 @@ function whyNamespaceRejected(
 ): Explanation {
   const { namespace = '' } = route.metadata;
   const { from = 'Same', selector } = listener.allowedRoutes?.namespaces ?? {};
-  const rejects = `No listener of ${parentKind.kind} ${nameOf(parent)} accepts ${routeKind.kind} ${nameOf(route)} from namespace ${namespace}.`;
+  const rejects =
+    `No listener of ${parentKind.kind} ${nameOf(parent)} ` +
+    `accepts ${routeKind.kind} ${nameOf(route)} from namespace ${namespace}.`;
   if (from === 'Selector') {
     const labels = Object.entries(selector?.matchLabels ?? {}).map(([key, value]) => `${key}=${value}`);
     const example =

@@ -69,7 +69,8 @@ export async function checkTlsSecrets(
     return undefined;
   return because(
     'certificate',
-    `${user} serves ${uncovered}, but the certificate in Secret ${some(secrets.map(({ name }) => name))} is not valid for that name, so clients reject it.`,
+    `${user} serves ${uncovered}, but the certificate in Secret ${some(secrets.map(({ name }) => name))} ` +
+      `is not valid for that name, so clients reject it.`,
     [`subject alternative names: ${some(names) || 'none (clients ignore the common name)'}`],
     replaceCertificate(secrets[0]),
   );

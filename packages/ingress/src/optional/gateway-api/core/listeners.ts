@@ -1,10 +1,7 @@
-import { createPrivateKey, X509Certificate } from 'node:crypto';
-import { createSecureContext } from 'node:tls';
-import type { Secret } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
-import { attempt } from '@kubelab/component-base';
 import { keyOf } from '../../../core/compile.ts';
 import type { Certificate } from '../../../core/routes.ts';
+import { certificateIn } from '../key-pair.ts';
 import { clientCheckOf } from './frontend-tls.ts';
 import { type GatewaySources, isGranted } from './sources.ts';
 import {
@@ -33,7 +30,9 @@ export interface JudgedListener {
   readonly isServed: boolean;
   /** Whether the listener should check its clients, but is invalid. It then rejects all of them. */
   readonly isClosed: boolean;
-  /** Whether the Gateway's Service has the listener's port. This does not depend on references, so that the address stays when one breaks. */
+  /**
+   * Whether the Gateway's Service has the listener's port. This does not depend on references, so that the address stays when one breaks.
+   */
   readonly needsPort: boolean;
   readonly supportedKinds: readonly { readonly group: string; readonly kind: string }[];
   readonly certificate: Certificate | undefined;
@@ -209,23 +208,6 @@ function judgeReferences(
     else certificate ??= found;
   }
   return { supportedKinds, certificate, resolved: resolvedCondition(failures) };
-}
-
-/** Parsing a certificate takes milliseconds, and the listeners are validated again after every change of an endpoint. */
-const parsed = new WeakMap<object, Certificate | undefined>();
-
-function certificateIn(secret: DeepReadonly<Secret> | undefined): Certificate | undefined {
-  if (secret === undefined) return undefined;
-  if (!parsed.has(secret)) {
-    const part = (name: string) => Buffer.from(String(secret.data?.[name] ?? ''), 'base64').toString();
-    const pair = { cert: part('tls.crt'), key: part('tls.key') };
-    const isUsable = attempt(() => {
-      createSecureContext(pair);
-      return new X509Certificate(pair.cert).checkPrivateKey(createPrivateKey(pair.key));
-    });
-    parsed.set(secret, isUsable === true ? pair : undefined);
-  }
-  return parsed.get(secret);
 }
 
 /** Returns the `Accepted` condition of a Gateway or a ListenerSet. `validMessage` is used if all its listeners are valid. */

@@ -1,7 +1,7 @@
 import { matchesRules } from '../../../core/http-rules.ts';
 import { matchesPath, type RequestFacts } from '../../../core/match.ts';
 import type { Route, WeightedBackend } from '../../../core/routes.ts';
-import type { ServedListener } from './compile.ts';
+import type { ServedListener } from './served-listener.ts';
 import { compareHosts, hostMatches, patternsFor } from './hostnames.ts';
 
 /** A listener that could serve a host. */

@@ -4,7 +4,7 @@
  */
 import { type AddressRequest, INGRESS_ADDRESS } from '../../../core/address-service.ts';
 import { matchesPath } from '../../../core/match.ts';
-import type { ServedListener } from './compile.ts';
+import type { ServedListener } from './served-listener.ts';
 import { compareHosts } from './hostnames.ts';
 import { type Candidate, candidatesFor, isExclusive, routesFor } from './match.ts';
 
@@ -53,7 +53,9 @@ function isShareable(listener: ServedListener): boolean {
   return !TAKEN.has(listener.port) && (kind === 'udp' || (RESERVED[listener.port] ?? kind) === kind);
 }
 
-/** Returns the ports to open, by `portKey`. `listeners` must be ordered by age, because the oldest decides the protocol of a shared port. */
+/**
+ * Returns the ports to open, by `portKey`. `listeners` must be ordered by age, because the oldest decides the protocol of a shared port.
+ */
 export function nodePorts(
   listeners: readonly ServedListener[],
   requests: ReadonlyMap<string, Pick<AddressRequest, 'ports'>>,
