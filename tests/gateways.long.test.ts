@@ -81,7 +81,7 @@ suite('the addresses of Gateways and Ingresses', { skip: ipFamiliesUnavailable()
     );
     await apply(`---\n${others.join('\n---\n')}`);
     const assigned = async () =>
-      (await field('services', '..status.loadBalancer.ingress[*].ip')).split(' ').length;
+      (await field('services', '.items[*].status.loadBalancer.ingress[*].ip')).split(' ').length;
     await eventually('all addresses are in use', async () => (await assigned()) === 50, 60_000);
     await apply(gatewayFor('late', 'web'));
     const programmed = () => field('gateway/late', '.status.conditions[?(@.type=="Programmed")]');
