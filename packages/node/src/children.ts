@@ -166,6 +166,7 @@ export function helpersCommand(flags: NodeFlags, { nodeIp, listenIps }: NodeAddr
     'tls-cert-file': `${config}/pki/ingress.crt`,
     'tls-private-key-file': `${config}/pki/ingress.key`,
     'published-ports': flags['published-web-ports'],
+    'load-balancer': flags['load-balancer'] ? undefined : false,
   });
   const own = flagList({
     'pod-bound': flags['pod-bound-helpers'] || undefined,

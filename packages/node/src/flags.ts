@@ -85,6 +85,11 @@ export const nodeFlags = {
       'run kube-proxy, DNS and network policies only while the node has their pods, as in a kind cluster',
   },
   ingress: { type: 'boolean', default: true, description: 'run the ingress controller' },
+  'load-balancer': {
+    type: 'boolean',
+    default: true,
+    description: 'give Ingresses and Gateways load balancer addresses; if false, they get cluster IPs',
+  },
   'node-capacity': {
     type: 'string',
     default: 'cpu=4,memory=4Gi,pods=110',

@@ -397,6 +397,7 @@ function nodeFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): strin
     'addon-pods': plan.addonPods?.join(','),
     'pod-bound-helpers': hasKindObjects(plan) || undefined,
     ingress: hasExtra(plan, 'ingress') ? undefined : false,
+    'load-balancer': hasExtra(plan, 'ingress') && !hasExtra(plan, 'load-balancer') ? false : undefined,
     'cluster-dns': plan.dnsIp,
     'cluster-domain': plan.clusterDomain,
     'node-capacity': `cpu=${member.node?.cpu ?? plan.nodeCpu},memory=${member.node?.memory ?? plan.nodeMemory},pods=110`,

@@ -68,6 +68,7 @@ test('add-ons such as ingress need KUBELAB_KIND_EXTRAS, except in kind clusters 
   const extras = ['--gateway-api=true', '--load-balancer-range'];
   assert.deepEqual(flagsOf(planned()), ['--built-in-metrics-api=false', '--ingress=false', ...kind]);
   assert.deepEqual(flagsOf(planned({}, 'ingress, load-balancer,metrics')), [...kind, ...extras].toSorted());
+  assert.ok(flagsOf(planned({}, 'ingress')).includes('--load-balancer=false'));
   assert.deepEqual(flagsOf(planned({ kindAddons: undefined })), extras);
   assert.throws(() => planned({}, 'dns'), /invalid KUBELAB_KIND_EXTRAS "dns": use any of ingress, /);
 });
