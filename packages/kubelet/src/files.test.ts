@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdir, mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
+import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -9,8 +9,9 @@ test('concurrent replaceFile calls all succeed and the last one wins, even after
   const folder = await mkdtemp(join(tmpdir(), 'kubelab-files-'));
   t.after(() => rm(folder, { recursive: true }));
   const path = join(folder, 'node', 'state');
-  await assert.rejects(replaceFile(path, 'early'), { code: 'ENOENT' });
-  await mkdir(join(folder, 'node'));
+  await writeFile(join(folder, 'node'), 'a file in place of the folder');
+  await assert.rejects(replaceFile(path, 'early'), { code: 'EEXIST' });
+  await rm(join(folder, 'node'));
   await Promise.all(['a long first text', 'a second', 'last'].map((text) => replaceFile(path, text)));
   assert.equal(await readFile(path, 'utf8'), 'last');
   assert.deepEqual(await readdir(join(folder, 'node')), ['state']);
