@@ -83,7 +83,8 @@ END
 
 # A new sysfs lists the node's network interfaces. The kernel may refuse one in a user namespace, where the node then shares the host's.
 if mount -t sysfs -o nosuid,nodev,noexec sysfs root/sys 2>/dev/null; then
-  [ ! -d /sys/fs/cgroup ] || must mount --rbind /sys/fs/cgroup root/sys/fs/cgroup
+  # Container runtimes detect AppArmor and SELinux by their file systems.
+  for part in fs/cgroup kernel/security fs/selinux; do [ ! -d /sys/$part ] || must mount --rbind /sys/$part root/sys/$part; done
 else
   must mount --rbind /sys root/sys
 fi
