@@ -200,7 +200,7 @@ suite('NetworkPolicies', () => {
       assert.match(await ask([...asked, policy()]), MAY_APPLY);
     }
     assert.equal(await outcomeOf([service(), slice, pod, withPlugins('flannel,portmap')]), 'healthy');
-    assert.equal(await outcomeOf(objects, NODES), 'healthy');
+    assert.equal(await outcomeOf([...objects, policy()], NODES), BLOCKED);
   });
 
   test("if a plugin enforces policies, only an ipBlock can admit kubelab's ingress controller", async () => {

@@ -104,9 +104,8 @@ export async function checkPolicies(
   if (!('labelSelector' in query) || spec?.type === 'ExternalName') return undefined;
   const policies = await look.list<NetworkPolicy>(NETWORK_POLICIES);
   const pods = (await look.list<Pod>(PODS, query)).filter((pod) => isPodActive(pod) && isPodReady(pod));
-  // Users who may not read Nodes still get an answer about the NetworkPolicies.
   const nodeName = pods.find((pod) => pod.spec.hostNetwork !== true)?.spec.nodeName;
-  const note = nodeName && enforcerNote(await look.cluster.get<Node>(NODES, nodeName).catch(() => undefined));
+  const note = nodeName && enforcerNote(await look.optional(look.cluster.get<Node>(NODES, nodeName)));
   // Only kubelab treats its ingress controller as a pod.
   const client = controller && note ? { ...controller, ...ON_NODES } : controller;
   const namesFor = (selected: readonly Pod[]) => [
