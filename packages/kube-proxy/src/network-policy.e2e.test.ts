@@ -140,6 +140,21 @@ suite('network policies in the kernel', { skip: unavailable() }, () => {
     assert.deepEqual([fromNode(NODE_IP), reaches('api', 'web')], ['yes', 'no']);
   });
 
+  test("POLICY-4 without a bridge, the node reaches an isolated pod from the node's address", () => {
+    const onNode = (...words: string[]) => within('node', ['ip', ...words]);
+    apply({ podSelector: {}, policyTypes: ['Ingress'] });
+    onNode('link', 'set', 'web', 'nomaster');
+    onNode('route', 'add', PLACES.web, 'dev', 'web', 'src', NODE_IP);
+    within('web', ['ip', 'neighbour', 'flush', 'all']);
+    try {
+      assert.equal(within('node', [process.execPath, '-e', CLIENT, PLACES.web, '80']), 'yes');
+    } finally {
+      onNode('route', 'delete', PLACES.web);
+      onNode('link', 'set', 'web', 'master', 'pods');
+      within('web', ['ip', 'neighbour', 'flush', 'all']);
+    }
+  });
+
   test('a connection must pass both egress and ingress NetworkPolicies, and ipBlock.except is enforced', () => {
     apply(
       {
