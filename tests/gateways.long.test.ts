@@ -82,7 +82,8 @@ suite('the addresses of Gateways and Ingresses', { skip: ipFamiliesUnavailable()
     await apply(`---\n${others.join('\n---\n')}`);
     const assigned = async () =>
       (await field('services', '.items[*].status.loadBalancer.ingress[*].ip')).split(' ').length;
-    await eventually('all addresses are in use', async () => (await assigned()) === 50, 60_000);
+    // The last of the 50 belongs to the Ingresses, whose Service is in kube-system.
+    await eventually('all addresses are in use', async () => (await assigned()) === 49, 60_000);
     await apply(gatewayFor('late', 'web'));
     const programmed = () => field('gateway/late', '.status.conditions[?(@.type=="Programmed")]');
     const isExplained = async () => /no address is left.*AddressNotAssigned.*False/.test(await programmed());
