@@ -36,7 +36,8 @@ install_defaults() {
       continue
     fi
     mkdir -p "${file%/*}"
-    cp -p "$wanted/$file" "$file"
+    # The owner is not copied, because chown fails in a folder that a virtual machine shares with the host through sshfs.
+    cp --preserve=mode,timestamps "$wanted/$file" "$file"
   done
   mkdir -p $installed
   cp -a $wanted/. $installed
