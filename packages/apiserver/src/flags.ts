@@ -106,8 +106,7 @@ const OWN_FLAGS = {
   'etcd-fallback-servers': {
     type: 'list',
     default: [],
-    description:
-      'more etcd members, to which the server fails over once --etcd-servers has responded at the start',
+    description: 'additional etcd endpoints for failover; startup waits only for --etcd-servers',
   },
   'watch-cache': {
     type: 'boolean',

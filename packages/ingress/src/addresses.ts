@@ -148,7 +148,10 @@ export class Addresses {
     const key = keyOf(request);
     const problem = `Failed to create Service ${key}: ${errorMessage(error)}`;
     if (this.#rejections.get(key) === problem) return;
-    log.warn('failed to write the Service of an address', { service: key, err: errorMessage(error) });
+    log.warn('failed to write the Service for a Gateway or Ingress', {
+      service: key,
+      err: errorMessage(error),
+    });
     if (!isStatus(error, 'Forbidden', 'Invalid')) return;
     this.#rejections.set(key, problem);
     for (const listener of this.#listeners) listener();

@@ -163,7 +163,7 @@ export const kubeletFlags = {
     field: 'cgroupDriver',
     check: ([name]) =>
       name === 'cgroupfs' || name === 'systemd' ? undefined : 'must be cgroupfs or systemd',
-    description: 'cgroupfs; with systemd, the kubelet logs a warning and still uses cgroupfs',
+    description: 'the cgroup driver; only cgroupfs is supported, and systemd is ignored with a warning',
   },
   'cgroup-root': {
     type: 'string',
@@ -322,7 +322,7 @@ export const kubeletFlags = {
   },
   'image-mounts-file': {
     type: 'string',
-    description: 'a JSON file with the node’s files to mount for certain images in kube-system',
+    description: 'a JSON file that lists node files to mount into kube-system containers, by image',
   },
 
   // Static pods

@@ -90,7 +90,7 @@ async function start(
       throw new Error(`validate CRI v1 runtime API for endpoint "${endpoint}": ${errorMessage(error)}`);
     });
   if (flags['cgroup-driver'] === 'systemd')
-    log.warn('ignoring the cgroup driver systemd, because this kubelet only has cgroupfs');
+    log.warn('ignoring cgroup driver systemd: only cgroupfs is supported');
   const facts = nodeFacts(flags, machine, runtime);
 
   // 2. The client for the API server, which need not be available yet.

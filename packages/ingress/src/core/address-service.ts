@@ -113,7 +113,7 @@ function endpointOf({ metadata, status }: DeepReadonly<Node>, family: string): E
 export function assignmentOf(service: DeepReadonly<Service>): Assignment {
   const { spec, status } = service;
   if (!isManaged(service))
-    return { addresses: [], problem: `Another Service has the name ${keyOf(service)}. Delete or rename it` };
+    return { addresses: [], problem: `Another Service has the name ${keyOf(service)}. Delete that Service` };
   if (spec.type !== 'LoadBalancer') return { addresses: spec.clusterIPs ?? [] };
   const addresses = (status?.loadBalancer?.ingress ?? []).flatMap(({ ip, hostname }) => ip ?? hostname ?? []);
   const failed = status?.conditions?.find((condition) => condition.status === 'False');

@@ -95,7 +95,7 @@ async function readFolder(
       if (isPeriodic && wereInvalid.has(file)) isChanged = found.delete(file) || isChanged;
     }
     if (ignored.length > 0 && (!isPeriodic || invalid.has(file)))
-      options.log.warn('ignoring fields of a manifest file', { path: file, err: ignored.join(', ') });
+      options.log.warn('ignoring unknown fields in a manifest file', { path: file, err: ignored.join(', ') });
   }
   return isChanged;
 }

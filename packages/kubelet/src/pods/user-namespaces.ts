@@ -45,7 +45,7 @@ export class UserNamespaces {
     if (first === undefined)
       throw new Error(
         `could not find an empty slot to allocate a user namespace: each pod with hostUsers: false needs ${IDS_PER_POD} more IDs. ` +
-          'Remove hostUsers, or enlarge the range in /etc/subuid and /etc/subgid of the user that runs the node',
+          "Remove hostUsers, or enlarge the range of the user kubelet (or of a rootless node's user) in /etc/subuid and /etc/subgid",
       );
     const mappings = [{ hostId: first, containerId: 0, length: IDS_PER_POD }];
     writeFileSync(`${file}.new`, JSON.stringify({ uidMappings: mappings, gidMappings: mappings }), {

@@ -89,7 +89,7 @@ export function whyNotReady(node: Node, noun = 'it'): Explanation | undefined {
       'node',
       `Node ${name} is not ready because its container runtime has no valid CNI configuration.`,
       evidence,
-      'Restore the file in /etc/cni/net.d on the node. A node with systemd keeps the original below /run/kubelab/defaults.',
+      'Restore the file in /etc/cni/net.d on the node. A node with systemd keeps the original under /run/kubelab/defaults.',
     );
   if (lacksCniPlugin(node.status?.conditions))
     return because(

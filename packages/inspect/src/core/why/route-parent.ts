@@ -98,7 +98,7 @@ async function whyNoParent(
     elsewhere === undefined
       ? `Create the ${kind.kind}, or correct \`parentRefs\`.`
       : `If you mean the one in namespace ${elsewhere}, ` +
-          `say so with ${changeParent(look.subject, route, reference, { ...reference, namespace: elsewhere })}.`,
+          `set that namespace with ${changeParent(look.subject, route, reference, { ...reference, namespace: elsewhere })}.`,
   );
 }
 
