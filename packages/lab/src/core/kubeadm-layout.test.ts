@@ -38,6 +38,22 @@ test("with systemd, an API server's manifest names only its node's etcd member, 
   });
 });
 
+test('with systemd, each of three control-plane nodes has all four components', () => {
+  const plan = testPlan({
+    controlPlanePods: true,
+    etcd: 3,
+    apiservers: 3,
+    init: 'systemd',
+    driver: 'docker',
+  });
+  assert.deepEqual(
+    hostedBy(plan, 'node-3')
+      .map(({ name }) => name)
+      .toSorted(),
+    ['apiserver-3', 'controller-manager-3', 'etcd-3', 'scheduler-3'],
+  );
+});
+
 test("an API server that is added to a node does not replace the first one's certificates", () => {
   const request = { ...SMALL_LAB, controlPlanePods: true };
   const plan = extendPlan(testPlan(request), { ...request, apiservers: 2 }, testAllocator());

@@ -123,13 +123,15 @@ export function extendPlan(plan: LabPlan, request: LabRequest, allocate: Allocat
     ? Array.from({ length: hosts }, (_, at) => request.controlPlaneSettings?.[at]?.name ?? `node-${at + 1}`)
     : [...controlPlaneNodes(plan)];
   const parts = request.parts ?? plan;
+  // One standby is enough for a failover, but exercises expect kubeadm's manifests on every control-plane node.
+  const elected = plan.init === 'systemd' && hosts > 0 ? request.apiservers : Math.min(2, request.apiservers);
   const wanted: Readonly<Record<MemberKind, number>> = {
     etcd: isNew && parts.store === undefined ? request.etcd : countOf(plan, 'etcd'),
     apiserver: request.apiservers,
     lb: 1,
     images: request.driver === 'hollow' ? 0 : 1,
-    scheduler: Math.min(2, request.apiservers),
-    'controller-manager': Math.min(2, request.apiservers),
+    scheduler: elected,
+    'controller-manager': elected,
     addons: isUpstream(parts, 'controller-manager') ? 1 : 0,
     node: hosts + request.nodes,
     dashboard: 1,
