@@ -173,5 +173,5 @@ async function whyNotValid(kind: Kind, gateway: Gateway, listener: Listener, loo
 
 /** Returns the advice to correct the setting that a condition names. */
 export function correct({ resource }: Kind, { metadata }: AnyObject): string {
-  return `Fix the problem that the condition reports with ${kubectlIn(metadata.namespace, 'edit', `${resource}.${GROUP}/${metadata.name}`)}.`;
+  return `Fix the reported problem with ${kubectlIn(metadata.namespace, 'edit', `${resource}.${GROUP}/${metadata.name}`)}.`;
 }
