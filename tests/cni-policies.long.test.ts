@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, suite, test } from 'node:test';
-import { isPodTerminal, lacksCniPlugin, type Node, type Pod } from '@kubelab/api';
+import { getCondition, isPodTerminal, lacksCniPlugin, type Node, type Pod } from '@kubelab/api';
 import { eventually } from '@kubelab/component-base/testing';
 import { TestLab } from './support/lab.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
@@ -159,8 +159,14 @@ suite('a lab with a CNI plugin that may enforce policies', { skip: unavailable()
 
   test("a reset to the initial state leaves a NotReady node without the plugin's files, links and rules", async () => {
     await onNode('ip link add plugin0 type bridge; mkdir -p /var/lib/calico');
+    const patch = JSON.stringify({
+      status: { conditions: [{ type: 'NetworkUnavailable', status: 'True' }] },
+    });
+    await lab.kubectlOk(['patch', 'node', 'node-1', '--subresource=status', '--patch', patch]);
     await lab.ok(['reset'], { timeoutMs: 240_000 });
-    assert.ok(lacksCniPlugin((await node()).status?.conditions));
+    const conditions = (await node()).status?.conditions;
+    assert.ok(lacksCniPlugin(conditions));
+    assert.equal(getCondition(conditions, 'NetworkUnavailable'), undefined);
     assert.equal(await onNode('find /etc/cni/net.d /var/lib/cni -mindepth 1'), '');
     const rest = await onNode('ls /opt/cni/bin /var/lib; ip link; nft list ruleset');
     assert.doesNotMatch(rest, /calico|flannel|plugin|CNI-/);

@@ -16,6 +16,7 @@ import {
   podsUsing,
   podsWhere,
   readyEndpoints,
+  withoutNetworkCondition,
 } from './core/differences.ts';
 import { releasedLeases } from './core/leases.ts';
 import {
@@ -191,6 +192,8 @@ export class Reset {
     await endPods(store, this.#live, attached, this.#nodes);
     for (const key of attached) for (const keys of [this.#ended, this.#changed]) keys.add(key);
     await clear();
+    await this.#live.read(NODES);
+    await store.write(cni.nodes.flatMap((name) => withoutNetworkCondition(NODES + name, objects)));
     await cni.restore();
     const sinceMs = Date.now();
     await this.#live.read(NODE_LEASES);

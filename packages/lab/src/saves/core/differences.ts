@@ -233,6 +233,14 @@ function followsPods({ kind, metadata: { labels = {} } }: KubeObject): boolean {
   );
 }
 
+/** Returns the write that removes the condition `NetworkUnavailable`, which a CNI plugin has set, from a live Node. */
+export function withoutNetworkCondition(key: string, live: Objects): Change[] {
+  const node = nodeOf(live.get(key));
+  if (node === undefined) return [];
+  const conditions = node.status?.conditions?.filter(({ type }) => type !== 'NetworkUnavailable');
+  return [{ key, value: valueOf({ ...node, status: { ...node.status, conditions } }) }];
+}
+
 const DEAD_NODE_TAINTS = new Set([
   'node.kubernetes.io/not-ready',
   'node.kubernetes.io/unreachable',
