@@ -10,3 +10,8 @@ test("the next steps for a lab without a CNI plugin show Calico's IP pool settin
     /CALICO_IPV4POOL_CIDR=10\.244\.0\.0\/16 and CALICO_IPV6POOL_CIDR=fd00::\/56/,
   );
 });
+
+test('the next steps need no setting for Calico if the lab has the ConfigMap kubeadm-config', () => {
+  const plan: Partial<LabPlan> = { clusterCidr: '10.244.0.0/16', addonPods: ['coredns'] };
+  assert.doesNotMatch(cniNextSteps(plan as LabPlan, ['node-1'], 'kubectl').join('\n'), /CALICO_/);
+});

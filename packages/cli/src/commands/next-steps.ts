@@ -1,5 +1,5 @@
 /** What `up`, `start` and `restore` print once the lab is ready. */
-import { describeLab, type LabPlan, listNames, membersOf } from '@kubelab/lab/plan';
+import { describeLab, hasKubeadmObjects, type LabPlan, listNames, membersOf } from '@kubelab/lab/plan';
 import { KUBELAB } from '@kubelab/lab/self';
 import { dashboardUrl } from '../cluster/dashboard-url.ts';
 import { shellQuote } from '../core/shell-quote.ts';
@@ -72,7 +72,7 @@ function ownApplicationRows(plan: LabPlan): [string, string][] {
 
 /** Returns instructions for installing a CNI plugin. */
 export function cniNextSteps(plan: LabPlan, waiting: readonly string[], kubectl: string): string[] {
-  // Calico ignores the nodes' pod CIDRs, so its IP pools have to be set explicitly.
+  // Calico ignores the nodes' pod CIDRs. It reads the pod network from the ConfigMap `kubeadm-config`, if the lab has one.
   const pools = plan.clusterCidr
     .split(',')
     .map((cidr) => `CALICO_IPV${cidr.includes(':') ? 6 : 4}POOL_CIDR=${cidr}`);
@@ -82,7 +82,6 @@ export function cniNextSteps(plan: LabPlan, waiting: readonly string[], kubectl:
     '',
     `  ${kubectl} apply -f <the plugin's manifest>`,
     `  ${kubectl} wait --for=condition=Ready nodes --all --timeout=5m`,
-    '',
-    `For Calico, set ${pools.join(' and ')} in its manifest.`,
+    ...(hasKubeadmObjects(plan) ? [] : ['', `For Calico, set ${pools.join(' and ')} in its manifest.`]),
   ];
 }
