@@ -86,6 +86,11 @@ suite('nodes with systemd', { skip: await reserveEngine(), timeout: 1_500_000 },
     assert.deepEqual(await hostSettings(), hostBefore);
   });
 
+  test('nodes have Python with its YAML module', async () => {
+    const script = `import yaml; print(yaml.safe_load(open("${CONFIG}"))["kind"])`;
+    assert.equal(await ssh('node-2', `python3 -c '${script}'`), 'KubeletConfiguration');
+  });
+
   test('nodes reach each other with ssh, which accepts only keys', async () => {
     assert.equal(await ssh('node-1', 'ssh node-2 hostname'), 'node-2');
     const { code, stderr } = await lab.kubelab([
