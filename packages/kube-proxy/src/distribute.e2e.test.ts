@@ -25,7 +25,11 @@ const CLIENT = `
   require('node:readline').createInterface(process.stdin).on('line', async (line) => {
     const answers = [];
     if (line === 'old') for (const s of open) answers.push(await ask(s));
-    else for (let i = 0; i < Number(line); i++) answers.push(await ask((open[open.length] = require('node:net').connect(80, process.argv[1]))));
+    else for (let i = 0; i < Number(line); i++) {
+      // A change of the session affinity may reset earlier connections.
+      open.push(require('node:net').connect(80, process.argv[1]).on('error', () => {}));
+      answers.push(await ask(open.at(-1)));
+    }
     console.log(JSON.stringify(answers));
   });
 `;
@@ -59,7 +63,7 @@ for (const { family, prefix, bits, host, flags } of FAMILIES)
     let asker: ReturnType<typeof start>;
     const ask = async (line: number | 'old'): Promise<string[]> => {
       asker.input.write(`${line}\n`);
-      return JSON.parse((await once(asker.lines, 'line'))[0]);
+      return JSON.parse((await once(asker.lines, 'line', { signal: AbortSignal.timeout(60_000) }))[0]);
     };
 
     before(async () => {
