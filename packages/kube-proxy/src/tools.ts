@@ -14,10 +14,14 @@ export function runTool(
     child.stdout.setEncoding('utf8').on('data', (text: string) => (stdout += text));
     child.stderr.setEncoding('utf8').on('data', (text: string) => (stderr += text));
     child.once('error', (error) => reject(new Error(`${tool}: ${error.message}`)));
-    child.once('close', (code) =>
+    child.once('close', (code, signal) =>
       code === 0 && !(failsOnStderr && stderr !== '')
         ? resolve(stdout)
-        : reject(new Error(`${tool}: ${stderr.trim() || `exit ${code}`}`)),
+        : reject(
+            new Error(
+              `${tool}: ${stderr.trim() || (signal === null ? `exit ${code}` : `killed by ${signal}`)}`,
+            ),
+          ),
     );
     child.stdin.on('error', () => undefined);
     child.stdin.end(input);
