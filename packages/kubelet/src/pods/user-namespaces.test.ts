@@ -35,5 +35,5 @@ test('the subordinate IDs of the user "kubelet" limit the ranges', async (t) => 
 test('a rootless node without spare IDs says how to get more', async (t) => {
   const map = '0 1000 1\n1 100000 65536';
   const { firstId } = setUp(t, { '/proc/self/uid_map': map, '/proc/self/gid_map': map });
-  await assert.rejects(firstId('a'), /enlarge the range in \/etc\/subuid/);
+  await assert.rejects(firstId('a'), /enlarge the range .* in \/etc\/subuid/);
 });
