@@ -182,7 +182,9 @@ test('a member that is paused at startup joins once it resumes, and writes then 
   cluster.signal('etcd-3', 'SIGCONT');
   await whole;
   await cluster.end(leader, 'SIGKILL');
-  await client.put({ key: bytesOf('f'), value: bytesOf('with it') });
+  // The client does not repeat a write that it has sent to the killed member before noticing the closed connection.
+  const put = () => client.put({ key: bytesOf('f'), value: bytesOf('with it') });
+  await put().catch(put);
 });
 
 interface Writer {
