@@ -31,7 +31,7 @@ test('an invalid flag prints one plain line and exits with code 2, even if it is
   assert.match(run('--key=/no/such').join(), /^2,Error: --key: open \/no\/such: no such file or directory /);
   assert.match(
     run(`--config=${import.meta.filename}`).join(),
-    /^2,Error: --config .*: it must be a JSON object[^\n]+\n$/,
+    /^2,Error: failed to load x config file, path: \S+, error: it must be a JSON object[^\n]+\n$/,
   );
   assert.match(run().join(), /^1,\{.*the store is down/);
 });

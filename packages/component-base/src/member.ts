@@ -220,7 +220,7 @@ function readFlags<S extends FlagSpecs>(
     keys,
   }: ConfigFile = path === undefined || Object.hasOwn(own, 'config')
     ? { values: {}, ignored: [] }
-    : readConfigFile(path, readConfig);
+    : readConfigFile(name, path, readConfig);
   const envPrefix = `KUBELAB_${name.replaceAll('-', '_').toUpperCase()}`;
   const blameFile = (error: unknown): unknown => {
     const [, value, flag = '', why] = FLAG_ERROR.exec(errorMessage(error)) ?? [];
@@ -242,11 +242,13 @@ function readFlags<S extends FlagSpecs>(
   }
 }
 
-function readConfigFile(path: string, read: (text: string) => ConfigFile): ConfigFile {
+function readConfigFile(component: string, path: string, read: (text: string) => ConfigFile): ConfigFile {
   try {
     return read(decodeText(readFileSync(path), 'it'));
   } catch (error) {
-    throw new UsageError(`--config ${path}: ${errorMessage(error)}`);
+    throw new UsageError(
+      `failed to load ${component} config file, path: ${path}, error: ${errorMessage(error)}`,
+    );
   }
 }
 

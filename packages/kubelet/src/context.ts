@@ -12,6 +12,7 @@ import { isStaticPod } from './core/static-pod.ts';
 import { containerFieldPath, type PodEvent } from './core/types.ts';
 import type { KubeletFlags } from './flags.ts';
 import type { ImageSource } from './images/image-sources.ts';
+import { linkingLogs } from './logs/log-links.ts';
 import { keepingLogs } from './logs/removed-logs.ts';
 import type { NodeFacts } from './node/node-facts.ts';
 import type { PodCidrFile } from './node/pod-cidr.ts';
@@ -60,7 +61,7 @@ export function createContext(options: KubeletOptions): KubeletContext {
     ? informers.of(Node)
     : informers.filtered(Node, { fieldSelector: `metadata.name=${nodeName}` });
   const workers = new PodWorkers();
-  const runtime = keepingLogs({ ...options, workers });
+  const runtime = linkingLogs(keepingLogs({ ...options, workers }), flags['pod-logs-dir'], log);
   const recorder =
     options.events ??
     createEventRecorder(client, { component: 'kubelet', host: nodeName, clock, random, log });

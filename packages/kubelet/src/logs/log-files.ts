@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { mkdir, readdir, rename, rm, stat, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { errorMessage, logFailure } from '@kubelab/component-base';
@@ -11,6 +12,7 @@ import { repeat } from '../loops.ts';
 import type { PodWorkers } from '../pods/pod-workers.ts';
 import type { ContainerRecord } from '../runtime/types.ts';
 import { LogCopy } from './log-copy.ts';
+import { linkFolder, linkName } from './log-links.ts';
 import { type LogLimitFlags, logLimits, rotate } from './rotate.ts';
 
 export interface LogFilesOptions extends Pick<KubeletContext, 'runtime' | 'clock' | 'log'> {
@@ -21,7 +23,6 @@ export interface LogFilesOptions extends Pick<KubeletContext, 'runtime' | 'clock
 /** Upstream's defaults for containerLogMaxSize and containerLogMaxFiles. */
 const LIMITS = { fileBytesMax: 10 * 1024 * 1024, filesMax: 5 };
 const SYNC_MS = 5_000;
-const FILE_NAME_BYTES_MAX = 255;
 
 /**
  * Provides container logs as the files that log collectors expect. A CRI runtime writes these files itself. With a Docker engine, logs are
@@ -51,8 +52,7 @@ export class LogFiles {
   async sync(): Promise<void> {
     const { runtime, workers } = this.#options;
     const { knowsAllPods } = workers;
-    // This folder holds symlinks whose names contain the pod name, namespace, container name and container id.
-    const containerDir = join(this.#podDir, '../containers');
+    const containerDir = linkFolder(this.#podDir);
     let records = workers.containers().filter(({ startedAtMs }) => startedAtMs !== undefined);
     if (!runtime.writesLogFiles) {
       if (!workers.pods().some((pod) => readsLogs(pod, this.#podDir))) {
@@ -71,11 +71,13 @@ export class LogFiles {
     const present = new Set(await readdir(containerDir));
     for (const [name, target] of wanted)
       if (!present.has(name)) await this.#attempt(name, () => symlink(target, join(containerDir, name)));
-    for (const name of present) {
-      if (!wanted.has(name) && knowsAllPods)
-        await this.#attempt(name, () => rm(join(containerDir, name), { force: true }));
-    }
     await this.#removeOldFolders();
+    for (const name of present) {
+      const link = join(containerDir, name);
+      // `records` lacks the containers of a pod that is being read again, so keep a link for as long as the runtime keeps its file.
+      const isInUse = wanted.has(name) || (runtime.writesLogFiles === true && existsSync(link));
+      if (!isInUse && knowsAllPods) await this.#attempt(name, () => rm(link, { force: true }));
+    }
     if (runtime.writesLogFiles)
       for (const record of records) await this.#attempt(record.name, () => this.#rotate(record));
   }
@@ -146,13 +148,4 @@ export function readsLogs(pod: PodObject, podDir: string): boolean {
       hostPath !== undefined && (`${podDir}/`.startsWith(path) || path.startsWith('/var/log/containers/'))
     );
   });
-}
-
-/**
- * Returns the symlink name `<pod>_<namespace>_<container>-<id>.log`, which log collectors parse. Long names are truncated, as in
- * Kubernetes.
- */
-function linkName({ pod, name, id }: ContainerRecord): string {
-  const whole = `${pod.name}_${pod.namespace}_${name}-${id}`;
-  return `${whole.slice(0, FILE_NAME_BYTES_MAX - '.log'.length)}.log`;
 }

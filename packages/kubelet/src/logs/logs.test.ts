@@ -11,6 +11,7 @@ import { HollowRuntime } from '../runtime/hollow/hollow-runtime.ts';
 import type { ContainerRecord, Runtime } from '../runtime/types.ts';
 import { criLines } from './log-copy.ts';
 import { LogFiles, type LogFilesOptions, readsLogs } from './log-files.ts';
+import { linkingLogs } from './log-links.ts';
 import { rotate } from './rotate.ts';
 
 let folder: string;
@@ -144,6 +145,28 @@ test('LOG-1 a restarted kubelet removes no logs before it has listed its pods', 
   workers.knowsAllPods = true;
   await files.sync();
   assert.deepEqual(await readdir(podDir), []);
+});
+
+test("a container's symlink is created when it starts, and removed with it", async () => {
+  const { files, podDir, containerDir, fill } = criFiles('links', { pods: () => [pod('web')] });
+  const inner = Object.assign(new HollowRuntime({ clock: new FakeClock(), podCidr: () => undefined }), {
+    writesLogFiles: true,
+    startContainer: async () => void (await fill()),
+    containerStatus: async () => record,
+    removeContainer: async () => undefined,
+  });
+  const runtime = linkingLogs(inner, podDir, silentLogger);
+  await runtime.startContainer('c1');
+  const link = join(containerDir, 'web_shop_app-c1.log');
+  await eventually('the link', () => readlink(link));
+  await files.sync();
+  assert.equal(
+    await readFile(link, 'utf8'),
+    'a full log',
+    "the link stays while the pod's containers are unknown",
+  );
+  await runtime.removeContainer('c1');
+  assert.deepEqual(await readdir(containerDir), []);
 });
 
 test('log symlink names are truncated to 255 characters, and a failed symlink does not stop log rotation', async () => {

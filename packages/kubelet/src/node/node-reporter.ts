@@ -137,7 +137,7 @@ export class NodeReporter {
         return;
       } catch (err) {
         if (signal.aborted) throw err;
-        logFailure(log, 'failed to register the node', err);
+        logFailure(log, 'Unable to register node with API server', err);
         await clock.sleep(retryMs, signal);
       }
     }

@@ -2,6 +2,7 @@ import { traced } from '@kubelab/client';
 import { lacksCniPlugin } from '@kubelab/api';
 import { errorMessage } from '@kubelab/component-base';
 import { goDuration } from '../core/backoff.ts';
+import type { WaitingReason } from '../core/container-status.ts';
 import type { KillAction, PodPlan, StartAction } from '../core/plan-pod.ts';
 import { GRACE_SECONDS_DEFAULT, type PodRuntime } from '../core/types.ts';
 import { PAUSE_IMAGE } from '../runtime/pause-archive.ts';
@@ -22,6 +23,10 @@ import type { Waker } from './waker.ts';
 /** The key under which retries are scheduled for work on the whole pod, as opposed to one container. */
 const WHOLE_POD = '';
 const NETWORK_RETRY_MS = 2000;
+/** Upstream's log message for a pod that cannot be started, which administrators search for. */
+export const SYNC_ERROR = 'Error syncing pod, skipping';
+/** How often a crash loop is logged during a long back-off. */
+const BACKOFF_LOG_MS = 60_000;
 /**
  * The pause after a `RestartAllContainers` restart. Such restarts have no back-off, so a pod that fails immediately could otherwise
  * overload the node.
@@ -145,7 +150,9 @@ async function waitsForNetwork({ deps, view, waker }: Worker, plan: PodPlan): Pr
   if (plan.newSandbox === undefined || view.pod.spec.hostNetwork === true) return false;
   const problem = await deps.runtime.networkProblem?.();
   if (problem === undefined) return false;
-  deps.event(view.pod, 'Warning', 'NetworkNotReady', `network is not ready: ${problem}`);
+  const message = `network is not ready: ${problem}`;
+  deps.event(view.pod, 'Warning', 'NetworkNotReady', message);
+  logSyncError(deps, view, message);
   waker.retryAfter(WHOLE_POD, NETWORK_RETRY_MS);
   return true;
 }
@@ -184,7 +191,8 @@ function sandboxFailed({ deps, view, waker }: Worker, error: unknown): undefined
   if (error instanceof RuntimeError && error.reason === 'down') throw error;
   const message = `Failed to create pod sandbox: ${errorMessage(error)}`;
   deps.event(view.pod, 'Warning', 'FailedCreatePodSandBox', message);
-  deps.log.warn('failed to create the pod sandbox', { pod: view.pod.metadata.name, err: error });
+  const failure = { reason: 'CreatePodSandboxError', message };
+  logSyncError(deps, view, actionError('CreatePodSandbox', podText(view.pod), failure));
   view.runtime = undefined;
   waker.failed(WHOLE_POD);
 }
@@ -192,15 +200,25 @@ function sandboxFailed({ deps, view, waker }: Worker, error: unknown): undefined
 export function volumesFailed({ deps, view, waker }: Worker, error: unknown): undefined {
   const message = errorMessage(error);
   deps.event(view.pod, 'Warning', 'FailedMount', message);
-  deps.log.warn('failed to set up volumes', { pod: view.pod.metadata.name, err: message });
+  logSyncError(deps, view, message);
   waker.failed(WHOLE_POD);
 }
 
 function claimsFailed({ deps, view, waker }: Worker, error: unknown): false {
   const message = `Failed to prepare dynamic resources: ${errorMessage(error)}`;
   deps.event(view.pod, 'Warning', 'FailedPrepareDynamicResources', message);
+  logSyncError(deps, view, message);
   waker.failed(WHOLE_POD);
   return false;
+}
+
+function logSyncError({ log }: PodDeps, { pod: { metadata } }: PodView, err: string): void {
+  log.warn(SYNC_ERROR, { pod: metadata.name, namespace: metadata.namespace, podUID: metadata.uid, err });
+}
+
+/** Describes a failed step of a sync in upstream's format. */
+function actionError(action: string, target: string, { reason, message = '' }: WaitingReason): string {
+  return `failed to "${action}" for "${target}" with ${reason}: "${message}"`;
 }
 
 export async function killContainer(
@@ -249,11 +267,13 @@ function mayStart({ deps, view, waker }: Worker, { container, lastRun }: StartAc
     event(view.pod, 'Warning', 'BackOff', message, name);
   }
   const delay = goDuration(backoff.delayMs(key));
-  view.waiting.set(name, {
+  const looping = {
     reason: 'CrashLoopBackOff',
     message: `back-off ${delay} restarting failed container=${name} pod=${text}`,
-  });
-  waker.after(remainingMs);
+  };
+  view.waiting.set(name, looping);
+  logSyncError(deps, view, actionError('StartContainer', name, looping));
+  waker.after(Math.min(remainingMs, BACKOFF_LOG_MS));
   return false;
 }
 
@@ -278,13 +298,7 @@ async function tryStart(
   } catch (error) {
     if (!(error instanceof StartError)) throw error;
     view.waiting.set(name, error.waiting);
-    const { reason } = error.waiting;
-    deps.log.warn('failed to start a container', {
-      pod: view.pod.metadata.name,
-      container: name,
-      reason,
-      err: error.message,
-    });
+    logSyncError(deps, view, actionError('StartContainer', name, error.waiting));
     // The container was created and then failed. The next pass sees that it has exited, and applies the crash loop back-off.
     if (error.leavesContainer) {
       view.runtime = undefined;

@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, test } from 'node:test';
 import { Event, getCondition, type NewObject, Pod } from '@kubelab/api';
-import { realClock } from '@kubelab/component-base';
+import { type LogFields, realClock, silentLogger } from '@kubelab/component-base';
 import { eventually } from '@kubelab/component-base/testing';
 import { parseAllowedSysctls } from '../core/sysctls.ts';
 import { HollowRuntime } from '../runtime/hollow/hollow-runtime.ts';
@@ -438,3 +438,19 @@ for (const source of ['sidecar', 'prepare', 'web']) {
     );
   });
 }
+
+test("a crash loop and a missing ConfigMap are logged with upstream's message", async () => {
+  const lines: string[] = [];
+  const warn = (message: string, fields?: LogFields) =>
+    void lines.push(`${message}: ${String(fields?.['err'])}`);
+  kubelet = await startTestKubelet({ log: { ...silentLogger, warn } });
+  const exits = { 'hollow.kubelab.dev/run-seconds': '0.01', 'hollow.kubelab.dev/exit-code': '1' };
+  await kubelet.client.create(Pod, annotated(testPod('crashing'), exits));
+  const containers = [{ name: 'app', image: 'i', envFrom: [{ configMapRef: { name: 'missing' } }] }];
+  await kubelet.client.create(Pod, testPod('unconfigured', { containers }));
+  for (const pattern of [
+    /^Error syncing pod, skipping: failed to "StartContainer" for "\w+" with CrashLoopBackOff: "back-off \S+ restarting/,
+    /^Error syncing pod, skipping: failed to "StartContainer" for "app" with CreateContainerConfigError: .*missing/,
+  ])
+    await eventually(String(pattern), () => lines.some((line) => pattern.test(line)));
+});

@@ -14,7 +14,7 @@ import {
 } from '../core/types.ts';
 import { RuntimeError, type RuntimeEvent } from '../runtime/types.ts';
 import { nodeRefusal, partRefusal } from './admit-pod.ts';
-import { carryOut, restartAll, volumesFailed, type Worker } from './carry-out.ts';
+import { carryOut, restartAll, SYNC_ERROR, volumesFailed, type Worker } from './carry-out.ts';
 import type { PodDeps } from './deps.ts';
 import { PodView } from './pod-view.ts';
 import type { WorkerHandle } from './pod-workers.ts';
@@ -79,6 +79,10 @@ export class PodWorker implements WorkerHandle {
 
   get podIps(): readonly string[] {
     return this.#view.podIps;
+  }
+
+  get status(): PodObject['status'] {
+    return this.#view.previous();
   }
 
   get usesResources(): boolean {
@@ -191,7 +195,7 @@ export class PodWorker implements WorkerHandle {
       this.#view.runtime = undefined;
       // Do not schedule a retry if the runtime is down, because all workers are woken when it recovers.
       if (!(error instanceof RuntimeError && error.reason === 'down')) {
-        logFailure(this.#log, 'failed to sync pod', error);
+        logFailure(this.#log, SYNC_ERROR, error);
         this.#waker.failed(PASS);
       }
     }

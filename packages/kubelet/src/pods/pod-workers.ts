@@ -8,6 +8,8 @@ export interface WorkerHandle {
   readonly uid: string;
   readonly pod: PodObject;
   readonly podIps: readonly string[];
+  /** The newest status. The one in `pod` may be older, and a static pod has none. */
+  readonly status: PodObject['status'];
   /** Whether the pod was admitted and has not terminated. */
   readonly usesResources: boolean;
   /** False once `remove` has been called. */
@@ -51,8 +53,12 @@ export class PodWorkers {
     return [...this.byUid.values()].map(({ pod }) => pod);
   }
 
+  /** Returns a pod with its newest status. */
   find(namespace: string, name: string): PodObject | undefined {
-    return this.pods().find((pod) => pod.metadata.namespace === namespace && pod.metadata.name === name);
+    const worker = this.byUid
+      .values()
+      .find(({ pod }) => pod.metadata.namespace === namespace && pod.metadata.name === name);
+    return worker?.status === undefined ? worker?.pod : { ...worker.pod, status: worker.status };
   }
 
   /** Returns the pods that were admitted and have not terminated. */

@@ -49,6 +49,12 @@ export function isWholeLog({ previous, limitBytes, stream, options }: LogQuery):
   return !previous && !follow && !timestamps && !isRestricted && stream === 'All';
 }
 
+/** Upstream's explanations for the most common waiting reasons. */
+const WAITING_TEXTS: Readonly<Record<string, string>> = {
+  ErrImagePull: "image can't be pulled",
+  ImagePullBackOff: 'trying and failing to pull image',
+};
+
 /** Returns the container instance whose log is requested. Throws an error with the message that kubectl prints. */
 export async function runForLog(
   runtime: Runtime,
@@ -60,7 +66,10 @@ export async function runForLog(
     throw new HttpError(404, `container "${name}" is not valid for pod "${pod.metadata.name}"`);
   }
   const { containers } = await runtime.listPods(pod.metadata.uid);
-  const runs = runsOf(containers, name).filter(({ startedAtMs }) => startedAtMs !== undefined);
+  // An instance that failed to start counts too, and its log is empty.
+  const runs = runsOf(containers, name).filter(
+    (run) => run.startedAtMs !== undefined || run.state === 'exited',
+  );
   // For `--previous`, use the container instance that `lastState` names, even while the container is waiting to restart.
   const status = containerStatusesOf(pod.status).find((each) => each.name === name);
   const lastId = status?.lastState?.terminated?.containerID;
@@ -82,7 +91,7 @@ export async function runForLog(
   const reason = status?.state?.waiting?.reason ?? 'ContainerCreating';
   throw new HttpError(
     400,
-    `container "${name}" in pod "${pod.metadata.name}" is waiting to start: ${reason}`,
+    `container "${name}" in pod "${pod.metadata.name}" is waiting to start: ${WAITING_TEXTS[reason] ?? reason}`,
   );
 }
 

@@ -71,3 +71,22 @@ test('a container that exited and was never restarted has no previous log', () =
     previousRun([run(1, 'exited')], undefined, 'run-1'),
     /previous terminated container "app" in pod "web" not found/,
   ));
+
+test('a container that failed to start has a log, and one without an image explains why it has none', async () => {
+  const runtime = new HollowRuntime({ clock: new FakeClock(), podCidr: () => undefined });
+  const { startedAtMs: _, ...failed } = run(0, 'exited');
+  const state = { waiting: { reason: 'ImagePullBackOff' } };
+  const pod: PodObject = {
+    metadata: { ...identity, resourceVersion: '1', creationTimestamp: '' },
+    spec: { containers: [{ name: 'app' }] },
+    status: {
+      containerStatuses: [{ name: 'app', state, ready: false, restartCount: 0, image: 'i', imageID: '' }],
+    },
+  };
+  await assert.rejects(
+    runForLog(runtime, pod, 'app', false),
+    /waiting to start: trying and failing to pull image$/,
+  );
+  runtime.listPods = async () => ({ sandboxes: [], containers: [failed] });
+  assert.equal((await runForLog(runtime, pod, 'app', false)).id, 'run-0');
+});
