@@ -217,6 +217,18 @@ test("kubelab provisions local-path volumes unless kind's own provisioner is run
   assert.equal(client.objects(PersistentVolume)[0]?.spec?.csi?.driver, 'node.storage.kubelab.dev');
 });
 
+test('a local-path class rejects the access modes for several nodes, as the real provisioner does', async (t) => {
+  for (const mode of ['ReadWriteMany', 'ReadOnlyMany']) {
+    const { client, events, stop } = await start((fake) => {
+      fake.seed(StorageClass, { metadata: { name: 'local-path' }, provisioner: 'rancher.io/local-path' });
+      fake.seed(PersistentVolumeClaim, claim({ storageClassName: 'local-path', accessModes: [mode] }));
+    });
+    t.after(stop);
+    assert.deepEqual(client.objects(PersistentVolume), []);
+    assert.match(events.at(-1)?.message ?? '', /"local-path": NodePath only supports ReadWriteOnce/);
+  }
+});
+
 test('a claim with a data source or a selector gets a ProvisioningFailed event instead of an empty volume', async (t) => {
   const source = { kind: 'PersistentVolumeClaim', name: 'original' };
   const specs = { dataSource: source, dataSourceRef: source, selector: { matchLabels: { disk: 'ssd' } } };

@@ -46,6 +46,7 @@ import {
   isOurs,
   REMOVE_FOLDERS,
   unsupportedField,
+  unsupportedMode,
   volumeFor,
   waitingFor,
   withEntry,
@@ -251,7 +252,7 @@ export function persistentVolumeBinder(
     if (driver === undefined)
       return events.event(claim, 'Normal', 'ExternalProvisioning', waitingFor(provisioner));
     const fail = (message: string) => events.event(claim, 'Warning', 'ProvisioningFailed', message);
-    const problem = unsupportedField(claim);
+    const problem = unsupportedField(claim) ?? unsupportedMode(claim, storageClass);
     if (problem !== undefined) return fail(problem);
     const nodeName = claim.metadata.annotations[SELECTED_NODE];
     const node = nodeName === undefined ? anyNode() : nodes.get(nodeName);

@@ -62,6 +62,19 @@ export function unsupportedField({ spec }: CachedClaim): string | undefined {
   return field && `kubelab does not implement spec.${field} for its built-in provisioners`;
 }
 
+/** Returns local-path's own error message if the claim asks that provisioner for a volume that several nodes can mount. */
+export function unsupportedMode(
+  { spec }: CachedClaim,
+  { metadata, provisioner }: CachedClass,
+): string | undefined {
+  if (provisioner !== LOCAL_PATH || !spec?.accessModes?.some((mode) => mode.endsWith('Many')))
+    return undefined;
+  return (
+    `failed to provision volume with StorageClass "${metadata.name}": ` +
+    'NodePath only supports ReadWriteOnce and ReadWriteOncePod (1.22+) access modes'
+  );
+}
+
 /** The storage classes of a new lab. */
 export const classes: readonly NewObject<StorageClass>[] = [
   {
