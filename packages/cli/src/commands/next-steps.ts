@@ -23,21 +23,26 @@ function nextSteps(
 ): string {
   const name = nameFlag(plan);
   const nodes = membersOf(plan, 'node');
+  const lastNode = nodes.at(-1)?.name;
+  // With the other timings, pods stay on a dead node for five minutes.
+  const healsQuickly = plan.timings === 'lab' || plan.timings === 'light';
+  const invitation = healsQuickly ? ' Open it, kill a node, and watch its pods being recreated.' : '';
   return [
     '',
     `Lab "${plan.name}" is ready (${(tookMs / 1000).toFixed(1)} s): ${plan.driver} driver, ${counted(nodes.length, 'node')}.`,
     ...Object.entries(plan.upstream ?? {}).map(([part, program]) => `It uses ${program} as its ${part}.`),
     '',
-    ...(page === undefined
-      ? []
-      : [`  ${page}`, '  is the dashboard. Open it, kill a node, and watch its pods being recreated.', '']),
+    ...(page === undefined ? [] : [`  ${page}`, `  is the dashboard.${invitation}`, '']),
     ...commandLines([
       [`${KUBELAB} demo${name}`, 'deploy a small application to experiment with'],
       [`${KUBELAB} kubectl${name} get pods -A`, 'works even if kubectl is not installed'],
-      ...(nodes.length > 1
+      ...(describeLab(plan).hasSystemd
+        ? [[`${KUBELAB} ssh ${lastNode}${name}`, 'log in to a node as root'] as const]
+        : []),
+      ...(nodes.length > 1 && healsQuickly
         ? [
             [
-              `${KUBELAB} kill ${nodes.at(-1)?.name}${name} --watch`,
+              `${KUBELAB} kill ${lastNode}${name} --watch`,
               'watch its pods being recreated on other nodes',
             ] as const,
           ]
