@@ -32,7 +32,7 @@ const MISTAKES = [
   ['/var/lib/kubelet/kubeadm-flags.env', 's/"$/ --fast"/', /crash-looping[^]*unknown flag: --fast/],
   [CONFIG, 's/ca.crt/wrong.crt/', /crash-looping[^]*\/etc\/kubernetes\/pki\/wrong\.crt/],
   [CONFIG, '$a maxPods: many', /crash-looping[^]*config\.yaml: invalid value "many" for maxPods/],
-  [CONFIG, 's/^port/  port/', /crash-looping[^]*config\.yaml.* line \d+/],
+  [CONFIG, 's/^port/  port/', /crash-looping[^]*failed to load kubelet config file.*config\.yaml.* line \d+/],
   [CONFIG, 's/containerd.sock/wrong.sock/', /crash-looping[^]*\/run\/containerd\/wrong\.sock/],
   ['/etc/kubernetes/kubelet.conf', 's/:6443/:6553/', /is running, but[^]*6553: connect: connection refused/],
 ] as const;
@@ -41,6 +41,7 @@ suite('nodes with systemd', { skip: await reserveEngine(), timeout: 1_500_000 },
   const lab = new TestLab('systemd');
   let stopEngine = () => Promise.resolve();
   let hostBefore: string[] = [];
+  let banner = '';
   const ssh = async (node: string, line: string) => (await lab.ok(['ssh', node, '--', line])).trim();
   const kubectl = (line: string) => ssh('node-1', `kubectl ${line}`);
   const whySays = (pattern: RegExp) =>
@@ -55,7 +56,7 @@ suite('nodes with systemd', { skip: await reserveEngine(), timeout: 1_500_000 },
   before(async () => {
     stopEngine = await startEngine();
     hostBefore = await hostSettings();
-    await lab.ok(['up', '--init', 'systemd', ...SIZE], SLOW);
+    banner = await lab.ok(['up', '--init', 'systemd', ...SIZE], SLOW);
     await ssh('node-2', 'echo "* * * * * touch /tmp/from-cron" | crontab -');
     // On a slow machine, the node is NotReady for longer than the default five minutes.
     const spec = JSON.stringify({
@@ -84,6 +85,11 @@ suite('nodes with systemd', { skip: await reserveEngine(), timeout: 1_500_000 },
     assert.equal(await ssh('node-2', mounts), 'ro\nro\nrw');
     assert.equal(await ssh('node-2', 'ls /sys/fs/cgroup/unified 2>/dev/null; true'), '');
     assert.deepEqual(await hostSettings(), hostBefore);
+  });
+
+  test('kubelab up suggests ssh, and not waiting for the pods of a killed node', () => {
+    assert.match(banner, /kubelab ssh node-2/);
+    assert.doesNotMatch(banner, /kill/);
   });
 
   test('nodes have Python with its YAML module', async () => {
@@ -162,8 +168,31 @@ suite('nodes with systemd', { skip: await reserveEngine(), timeout: 1_500_000 },
     const { stderr } = await lab.kubelab(['start']);
     assert.match(stderr, /Last log lines of scheduler-1.*\n {2}Error: unknown flag: --fast/);
     assert.match(stderr, /scheduler-1 keeps exiting/);
+    assert.match(
+      await ssh('node-1', 'journalctl -u kubelet'),
+      /"kube-scheduler\\" with CrashLoopBackOff.*Error syncing pod/,
+    );
     await ssh('node-1', `sed -i 's/- --fast/- --leader-elect=true/' ${manifest}`);
     await lab.ok(['start']);
+  });
+
+  test('a control plane pod is Ready only if its probes succeed', async () => {
+    const manifest = '/etc/kubernetes/manifests/kube-scheduler.yaml';
+    const ready = (name: string) =>
+      kubectl(`-n kube-system wait --for=condition=Ready pod/${name}-node-1 --timeout=60s`);
+    for (const name of ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler'])
+      await ready(name);
+    await ssh('node-1', `sed -i 's/containerPort: 10259/containerPort: 10260/' ${manifest}`);
+    const failed = "-n kube-system events | grep 'Startup probe failed.*10260'";
+    await eventually('the probe fails', () => kubectl(failed), 90_000, 1000);
+    assert.match(await kubectl('-n kube-system get pod kube-scheduler-node-1'), /0\/1 +Running/);
+    await ssh('node-1', `sed -i 's/containerPort: 10260/containerPort: 10259/' ${manifest}`);
+    await eventually('the pod is Ready', () => ready('kube-scheduler'), 120_000, 1000);
+  });
+
+  test('no StorageClass is the default', async () => {
+    const classes = await kubectl('get storageclass --no-headers');
+    assert.deepEqual(classes.match(/^\S+( \(default\))?/gm), ['shared', 'standard']);
   });
 
   test('cron runs jobs', () =>

@@ -99,7 +99,8 @@ export const controllers: readonly Registration[] = [
   {
     name: 'storage-class-installer',
     ownRole: 'system:controller:storage-class-installer',
-    make: (deps, { flags }) => (flags['kind-addons'] ? undefined : storageClassInstaller(deps)),
+    make: (deps, { flags }) =>
+      flags['kind-addons'] ? undefined : storageClassInstaller(deps, flags['default-storage-class']),
   },
   {
     name: 'storage-version-migrator-controller',

@@ -192,6 +192,11 @@ export const flagSpecs = {
     description:
       'install the CustomResourceDefinitions of the Gateway API and the GatewayClass kubelab, once in each cluster',
   },
+  'default-storage-class': {
+    type: 'boolean',
+    default: true,
+    description: 'in a new cluster, make the StorageClass standard the default',
+  },
   'kind-addons': {
     type: 'boolean',
     default: false,

@@ -322,7 +322,7 @@ export const kubeletFlags = {
   },
   'image-mounts-file': {
     type: 'string',
-    description: 'a JSON file that lists node files to mount into kube-system containers, by image',
+    description: 'a JSON file that lists node files to mount into containers, by image',
   },
 
   // Static pods

@@ -47,5 +47,7 @@ export async function writeAddonPrograms(flags: NodeFlags, { nodeIp }: NodeAddre
     const shared = [...SYSTEM_PATHS.filter(existsSync), programFolder(args.at(-1) ?? ''), command];
     mounts[image] = { ...Object.fromEntries(shared.map((each) => [each, each])), [path]: launcher };
   }
-  await writeFiles('/', { [imageMountsFile(flags)]: JSON.stringify(mounts) });
+  // A node with systemd is a container, so its programs come from kubelab's image. Other nodes may be using the host's.
+  const namespace = flags.init === 'systemd' ? undefined : 'kube-system';
+  await writeFiles('/', { [imageMountsFile(flags)]: JSON.stringify({ namespace, mounts }) });
 }

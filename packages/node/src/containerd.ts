@@ -201,6 +201,7 @@ export function containerdConfig(
     (name) => `    [${cri}.containerd.runtimes.${name}]
       runtime_type = "io.containerd.runc.v2"
       [${cri}.containerd.runtimes.${name}.options]
+        # kubelab's kubelet supports only the cgroupfs driver. If this is true, pods cannot start.
         SystemdCgroup = false
 ${runc === undefined ? '' : `        BinaryName = ${quoted(runc)}\n`}`,
   );

@@ -16,3 +16,17 @@ test('SC-1 the storage classes are created only once, so a class that a user del
   await quiet();
   assert.deepEqual(names(), ['standard']);
 });
+
+test('the class standard is the default, unless that is turned off', async (t) => {
+  for (const hasDefault of [true, false]) {
+    const { client, stop } = await startHarness((deps) => [storageClassInstaller(deps, hasDefault)], {
+      prepare: (fake) => void fake.seed(Namespace, { metadata: { name: 'kube-system' }, spec: {} }),
+    });
+    t.after(stop);
+    const standard = client.objects(StorageClass).find(({ metadata }) => metadata.name === 'standard');
+    assert.deepEqual(
+      standard?.metadata.annotations,
+      hasDefault ? { 'storageclass.kubernetes.io/is-default-class': 'true' } : {},
+    );
+  }
+});

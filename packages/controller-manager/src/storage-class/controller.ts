@@ -14,7 +14,10 @@ import { ifFree } from '../shared/writes.ts';
 const SYSTEM = 'kube-system';
 const INSTALLED = 'storage.kubelab.dev/classes-installed';
 
-export function storageClassInstaller({ client, informers }: ControllerDeps): ControllerSpec {
+export function storageClassInstaller(
+  { client, informers }: ControllerDeps,
+  hasDefault = true,
+): ControllerSpec {
   const namespaces = informers.of(Namespace);
   return {
     name: 'storage-class-installer',
@@ -25,7 +28,10 @@ export function storageClassInstaller({ client, informers }: ControllerDeps): Co
     async reconcile(name) {
       const system = namespaces.get(name);
       if (system === undefined || system.metadata.annotations?.[INSTALLED] !== undefined) return done;
-      for (const storageClass of classes) await ifFree(() => client.create(StorageClass, storageClass));
+      for (const each of classes) {
+        const metadata = hasDefault ? each.metadata : { ...each.metadata, annotations: {} };
+        await ifFree(() => client.create(StorageClass, { ...each, metadata }));
+      }
       const patch = { metadata: { annotations: { [INSTALLED]: 'true' } } }; // SC-1
       await client.patch(Namespace, refOf(system), patch, { type: 'merge' });
       return done;

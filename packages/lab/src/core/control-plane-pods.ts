@@ -89,6 +89,8 @@ export interface HostVolume {
 export interface MemberProgram {
   readonly command: readonly string[];
   readonly env?: readonly object[] | undefined;
+  /** The container's probes and their port. */
+  readonly probes?: object;
   readonly volumes: readonly HostVolume[];
 }
 
@@ -133,6 +135,7 @@ export function memberManifest(plan: LabPlan, member: MemberPlan, program: Membe
           imagePullPolicy: 'IfNotPresent',
           command: program.command,
           ...(program.env === undefined ? {} : { env: program.env }),
+          ...program.probes,
           resources: { requests: { cpu: cpuRequest(plan, member) } },
           volumeMounts: program.volumes.map(({ name, path, mountPath = path, isWritable = false }) => ({
             name,

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { must } from '@kubelab/component-base';
 import { SMALL_LAB, testAllocator, testPlan } from '../testing/plans.ts';
 import { cpuRequest, hostedBy } from './control-plane-pods.ts';
-import { kubeadmCommand, kubeadmFiles, kubeadmServer } from './kubeadm-layout.ts';
+import { kubeadmCommand, kubeadmFiles, kubeadmProbes, kubeadmServer } from './kubeadm-layout.ts';
 import { findMember, type LabPlan } from './plan.ts';
 import { extendPlan } from './planning.ts';
 
@@ -90,4 +90,23 @@ test('a lab from an earlier version is not switched to the kubeadm layout when n
   const { layout, ...earlier } = testPlan(request);
   assert.equal(layout, 'kubeadm');
   assert.equal(extendPlan(earlier, { ...request, nodes: 2 }, testAllocator()).layout, undefined);
+});
+
+test("only a lab with systemd has kubeadm's probes and no default StorageClass", () => {
+  const plain = testPlan({ controlPlanePods: true, driver: 'docker' });
+  const systemd = testPlan({ controlPlanePods: true, driver: 'docker', init: 'systemd' });
+  const probes = (plan: LabPlan, name: string) => kubeadmProbes(plan, must(findMember(plan, name)));
+  assert.deepEqual(probes(plain, 'apiserver-1'), {});
+  assert.partialDeepStrictEqual(probes(systemd, 'apiserver-1'), {
+    ports: [{ name: 'probe-port', containerPort: 6443 }],
+    readinessProbe: { httpGet: { path: '/readyz', port: 'probe-port', scheme: 'HTTPS' } },
+  });
+  assert.partialDeepStrictEqual(probes(systemd, 'etcd-1'), {
+    ports: [{ containerPort: 2381 }],
+    livenessProbe: { httpGet: { host: '127.0.0.1', path: '/livez', scheme: 'HTTP' } },
+  });
+  const hasDefaultClass = (plan: LabPlan) =>
+    kubeadmCommand(plan, must(findMember(plan, 'controller-manager-1')), { config: '/own', data: '' })
+      .variables['KUBELAB_CONTROLLER_MANAGER_DEFAULT_STORAGE_CLASS'];
+  assert.deepEqual([hasDefaultClass(plain), hasDefaultClass(systemd)], [undefined, 'false']);
 });

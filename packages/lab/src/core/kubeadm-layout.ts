@@ -20,6 +20,7 @@ const OWN_FLAGS: ReadonlySet<string> = new Set([
   'built-in-metrics-api',
   'leader-elect-identity',
   'kind-addons',
+  'default-storage-class',
   'cluster-dns-ip',
   'cluster-domain',
   'load-balancer-range',
@@ -192,4 +193,40 @@ export function kubeadmVolumes({ kind }: MemberPlan, data: string): HostVolume[]
     'controller-manager': [certs, kubeconfig],
   };
   return isPart(kind) ? volumes[kind] : [];
+}
+
+/** The paths of each component's startup, liveness and readiness probes. */
+const PROBE_PATHS: Readonly<Record<Part, readonly [string, string, string?]>> = {
+  etcd: ['/readyz', '/livez', '/readyz'],
+  apiserver: ['/livez', '/livez', '/readyz'],
+  scheduler: ['/livez', '/livez', '/readyz'],
+  'controller-manager': ['/healthz', '/healthz'],
+};
+
+/**
+ * Returns kubeadm's probes and their port, as fields of the member's container. Only labs with systemd have them, because a liveness probe
+ * restarts a component that the user has paused.
+ */
+export function kubeadmProbes(plan: LabPlan, { kind, ports }: MemberPlan): object {
+  if (!describeLab(plan).hasSystemd || !isPart(kind)) return {};
+  const [startup, liveness, readiness] = PROBE_PATHS[kind];
+  // The API server is probed at the node's address, which is the default.
+  const target = {
+    ...(kind !== 'apiserver' && { host: '127.0.0.1' }),
+    port: 'probe-port',
+    scheme: kind === 'etcd' ? 'HTTP' : 'HTTPS',
+  };
+  const probe = (path: string, failureThreshold: number, periodSeconds: number) => ({
+    httpGet: { ...target, path },
+    failureThreshold,
+    periodSeconds,
+    timeoutSeconds: 15,
+  });
+  const containerPort = kind === 'etcd' ? ETCD_METRICS_PORT : (ports.rest ?? ports.https);
+  return {
+    ports: [{ name: target.port, containerPort, protocol: 'TCP' }],
+    startupProbe: { ...probe(startup, 24, 10), initialDelaySeconds: 10 },
+    livenessProbe: { ...probe(liveness, 8, 10), initialDelaySeconds: 10 },
+    ...(readiness !== undefined && { readinessProbe: probe(readiness, 3, 1) }),
+  };
 }

@@ -300,8 +300,10 @@ function addonsFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): str
 
 /** Returns the flags for the controllers that exist only in kubelab. */
 function addonSettings(plan: LabPlan) {
-  const { hasPodNetwork, hasBuiltInRoles } = describeLab(plan);
+  const { hasPodNetwork, hasBuiltInRoles, hasSystemd } = describeLab(plan);
   return {
+    // A kubeadm cluster has no default class, so a claim without a class binds to a volume that the administrator has created.
+    'default-storage-class': hasSystemd ? false : undefined,
     'kind-addons': hasKindObjects(plan) || undefined,
     // With kubeadm's objects, `kube-dns` is an ordinary Service that selects the CoreDNS pods.
     'cluster-dns-ip': hasKubeadmObjects(plan) ? '' : plan.dnsIp,

@@ -6,6 +6,7 @@ import {
   type KubeadmCommand,
   kubeadmCommand,
   kubeadmFiles,
+  kubeadmProbes,
   kubeadmServer,
   kubeadmVolumes,
 } from '../core/kubeadm-layout.ts';
@@ -64,6 +65,7 @@ async function kubeadmPodFiles(lab: DriverLab, member: MemberPlan, program: PodP
   const needsAddress = started.command.some((word) => word.includes('$(HOST_IP)'));
   const manifest = memberManifest(plan, member, {
     command: started.command,
+    probes: kubeadmProbes(plan, member),
     env: [...(needsAddress ? [HOST_IP] : []), { name: 'PATH', value: `${paths.config}/bin:${PATH}` }],
     volumes: [...kubeadmVolumes(member, paths.data), ...own],
   });

@@ -101,7 +101,7 @@ function configuration(settings: FlagValues): string {
     // The kubelet listens on all addresses, because the node's address may change when it restarts.
     `address: ${String(settings.address).includes(':') ? '"::"' : '0.0.0.0'}`,
     `authentication:\n  x509:\n    clientCAFile: ${CA_FILE}`,
-    'cgroupDriver: cgroupfs',
+    "# kubelab's kubelet supports only this cgroup driver.\ncgroupDriver: cgroupfs",
     `cgroupRoot: ${settings['cgroup-root']}`,
     `clusterDNS:\n- ${settings['cluster-dns']}`,
     `clusterDomain: ${settings['cluster-domain']}`,

@@ -5,8 +5,12 @@
 import { readFile } from 'node:fs/promises';
 import type { OptionalPart, PartContext } from '../part.ts';
 
-/** For each image name without its tag, maps a path in the container to a path on the node. */
-type ImageMounts = Readonly<Record<string, Readonly<Record<string, string>>>>;
+interface ImageMounts {
+  /** If set, only pods in this namespace get the mounts. Others may be forbidden to use hostPath volumes, and must not see the host's files. */
+  readonly namespace?: string;
+  /** For each image name without its tag, maps a path in the container to a path on the node. */
+  readonly mounts: Readonly<Record<string, Readonly<Record<string, string>>>>;
+}
 
 export async function createPart({
   flags,
@@ -14,11 +18,11 @@ export async function createPart({
   readonly flags: Pick<PartContext['flags'], 'image-mounts-file'>;
 }): Promise<OptionalPart> {
   const text = await readFile(flags['image-mounts-file'] ?? '', 'utf8');
-  const byImage = new Map(Object.entries(JSON.parse(text) as ImageMounts));
+  const { namespace, mounts } = JSON.parse(text) as ImageMounts;
+  const byImage = new Map(Object.entries(mounts));
   return {
     grant({ metadata }, { image = '' }) {
-      // Other namespaces may be forbidden to use hostPath volumes, so their pods must not see the node's files in this way either.
-      if (metadata.namespace !== 'kube-system') return {};
+      if (namespace !== undefined && metadata.namespace !== namespace) return {};
       const paths = Object.entries(byImage.get(image.replace(/:[^/]*$/, '')) ?? {});
       return {
         mounts: paths.map(([containerPath, hostPath]) => ({
