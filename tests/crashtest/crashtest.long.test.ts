@@ -171,11 +171,37 @@ suite('crashtest', { concurrency: 2, skip: withoutKubectl }, () => {
     );
     assert.match(
       fixed.stdout,
-      /^No findings in 1 of 1 trial .*; 1 passed\. The replay failed in 0 of 5 attempts/,
+      /^The recorded symptom came back in 0 of 5 attempts: .*\n\nNo findings in 1 of 1 trial .*; 1 passed\. The replay failed in 0 of 5/,
       fixed.stderr,
     );
     assert.match(await readFile(join(folder, 'finding-1/finding.txt'), 'utf8'), /The check exited/);
     assert.deepEqual([found.code, fixed.code], [1, 0]);
+  });
+
+  test('an action that a stale cache repeats is found in the second trial, although the final state is right', async (t) => {
+    const folder = await scratch(t);
+    const workload = `--workload=${create()} && kubectl wait configmap/db --for=jsonpath={.data.evicted}=true`;
+    const { code, stdout, stderr } = await crashtest(
+      folder,
+      workload,
+      '--settle=2s',
+      `--report=${folder}`,
+      '--',
+      ...operator('repeat'),
+    );
+    assert.match(stdout, /^1\. .*ConfigMap db got \d+ Evicted Events instead of \d\.$/m, stderr);
+    assert.match(stderr, /\[2\/.*suspected: .*\nConfirming: .*\nFound: /);
+    assert.match(
+      await readFile(join(folder, 'finding-1/diff.txt'), 'utf8'),
+      /> update ConfigMap db \(no change\) ×\d+$/m,
+    );
+    assert.equal(code, 1);
+    const again = await crashtest(folder, '--replay', join(folder, 'finding-1/replay.json'), '--attempts=2');
+    assert.match(
+      again.stdout,
+      /^The recorded symptom came back in [12] of 2 attempts: ConfigMap db got/,
+      again.stderr,
+    );
   });
 
   test("a lost-response fault reveals the operator's bug, and --invariant names the change that broke the invariant", async (t) => {

@@ -60,9 +60,28 @@ const list = (path: string) => api<{ items: Item[]; metadata: { resourceVersion:
 
 let hasCreated = false;
 
+/** Evicts the database again and again until the cache shows the eviction. The final state is always right. */
+async function evict({ metadata, data }: Item): Promise<void> {
+  const { name, uid } = metadata;
+  if (data?.evicted !== undefined) return;
+  await api('PUT', `configmaps/${name}`, {
+    metadata: { ...metadata, resourceVersion: undefined },
+    data: { evicted: 'true' },
+  });
+  const involvedObject = { kind: 'ConfigMap', namespace: 'default', name, uid };
+  await api('POST', 'events', {
+    metadata: { generateName: `${name}-` },
+    involvedObject,
+    reason: 'Evicted',
+    type: 'Normal',
+  });
+  void delay(30).then(() => enqueue(name));
+}
+
 async function reconcile(name: string): Promise<void> {
   // An operator must not delete data based only on its cache.
   const cached = databases.get(name);
+  if (bug === 'repeat') return cached && evict(cached);
   const isOutdated = bug === 'old-view' && cached?.metadata.deletionTimestamp !== undefined;
   const database = isOutdated ? cached : await api('GET', `configmaps/${name}`);
   if (database === undefined) return;

@@ -3,7 +3,7 @@ export { faultText } from './core/faults/index.ts';
 export { type Finding, repeated, summaryOf } from './core/findings.ts';
 export { compileInvariant } from './core/invariants.ts';
 export { planTrials, type Shard } from './core/plan.ts';
-export { parseReplay, type Replay, replayText, type Subject } from './core/replay-file.ts';
+export { parseReplay, type Recorded, type Replay, replayText, type Subject } from './core/replay-file.ts';
 export {
   diffText,
   findingText,
@@ -18,6 +18,7 @@ export type { ApiRequest } from './core/wire.ts';
 export type { Observer } from './observer.ts';
 export type { Launch, OperatorPod } from './operator-pod.ts';
 export { API_SERVER_NAMES, type Proxy } from './proxy.ts';
+export { Replayer } from './replay.ts';
 export { createSandbox } from './sandbox.ts';
 export { Search } from './search.ts';
 export { type Cluster, Session } from './session.ts';

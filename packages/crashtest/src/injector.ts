@@ -6,6 +6,7 @@ import { type Fault, faultType } from './core/faults/index.ts';
 import type { Names } from './core/names.ts';
 import {
   type Change,
+  type EventWrite,
   type Moment,
   type Read,
   type Request,
@@ -20,12 +21,14 @@ import {
   type Delivery,
   isExpiringLease,
   isOn,
+  normalEventOf,
   permitsStaleList,
   preconditionOf,
 } from './core/wire.ts';
 import { isLeaderLock, type Observer } from './observer.ts';
 import type { Answer, Interceptor } from './proxy.ts';
 
+const EVENTS = /^events(\.events\.k8s\.io)?$/;
 const LEASES = 'leases.coordination.k8s.io';
 /** A write within this time after a failed write is marked as `followsError`, because the operator may only be reporting that failure. */
 const ERROR_REPORT_MS = 1000;
@@ -41,6 +44,7 @@ export class Injector implements Interceptor, Injection {
   slowEventMs = 0;
   readonly writes: Write[] = [];
   readonly requests: Request[] = [];
+  readonly events: EventWrite[] = [];
   readonly reads = new Set<Read>();
   readonly writtenResources = new Set<string>();
   hasSeenError = false;
@@ -75,6 +79,8 @@ export class Injector implements Interceptor, Injection {
       if (!matches(moment, fault.at)) return;
       this.revision = revisionOf(change.object);
       this.hooks.onMoment?.();
+      // A fault that this change has triggered begins with the change.
+      if (this.startMs > change.atMs && this.hooks.onMoment !== undefined) this.startMs = change.atMs;
     } else if ('until' in fault && fault.until !== undefined && matches(moment, fault.until))
       this.untilMs = Math.min(this.untilMs, change.atMs);
   }
@@ -119,7 +125,13 @@ export class Injector implements Interceptor, Injection {
   async onWrite(request: ApiRequest, body: Buffer, forward: () => Promise<Answer>): Promise<boolean> {
     const { resource, namespace, subresource } = request;
     const type = resource === LEASES ? Lease : await this.#observer.typeOf(resource);
-    if (type === undefined) return forward().then(() => true);
+    if (type === undefined) {
+      const answer = await forward();
+      const event =
+        EVENTS.test(resource) && request.method !== 'DELETE' ? normalEventOf(answer.body) : undefined;
+      if (event !== undefined) this.events.push({ ...event, atMs: realClock.monotonic() });
+      return true;
+    }
     if (type !== Lease) this.writtenResources.add(resource);
     const precondition = preconditionOf(request, body);
     if (precondition !== undefined && this.phase === 'armed')

@@ -4,9 +4,10 @@ import { realClock } from '@kubelab/component-base';
 import { Accepted, acceptText } from './core/accepted.ts';
 import type { Fault } from './core/faults/index.ts';
 import type { Finding } from './core/findings.ts';
-import { parseReplay, replayText } from './core/replay-file.ts';
+import { parseReplay, type Recorded, replayText } from './core/replay-file.ts';
 import { junitXml, reportJson, reportText } from './core/report.ts';
 import type { Symptom } from './core/symptom.ts';
+import { Replayer } from './replay.ts';
 import { Search } from './search.ts';
 import { baselineOf } from './testing/runs.ts';
 import type { Trial } from './trial.ts';
@@ -24,6 +25,7 @@ const { generalize } = baselineOf((run) => run.put('other', 'Database/one').put(
 interface Options {
   readonly accepted?: string;
   readonly attempts?: number;
+  readonly recorded?: Recorded;
   readonly jobs?: number;
   /** The estimated time to confirm one symptom. The total time budget is one hour. */
   readonly repeatMs?: number;
@@ -65,9 +67,8 @@ async function searched(
       return { ...usual, ...(runs.shift() as Partial<Trial>) } as Trial;
     },
   });
-  const search = new Search({
-    sessions: Array.from({ length: options.jobs ?? 1 }, (_, job) => sessionOf(job)),
-    faults,
+  const sessions = Array.from({ length: options.jobs ?? 1 }, (_, job) => sessionOf(job));
+  const common = {
     generalize,
     accepted: new Accepted(options.accepted ?? '', generalize),
     budget: controllers.budget.signal,
@@ -75,15 +76,17 @@ async function searched(
     signal: controllers.interrupt.signal,
     onTrial: () => undefined,
     onStep: () => Promise.resolve(),
-  });
-  const stopped = await (options.attempts === undefined
-    ? search.run()
-    : search.replay(options.attempts)
-  ).then(
+  };
+  const { attempts, recorded = {} } = options;
+  const search =
+    attempts === undefined
+      ? new Search({ ...common, sessions, faults })
+      : new Replayer({ ...common, session: sessionOf(0), fault: A, recorded, attempts });
+  const stopped = await search.run().then(
     () => undefined,
     (error: unknown) => (assert.equal(error, controllers.interrupt.signal.reason), 'interrupted'),
   );
-  const result = search.result();
+  const result: ReturnType<Replayer['result']> = search.result();
   const steps = new Map(faults.map((fault) => [fault, `the step before ${fault.at.object}`]));
   const plan = options.attempts === undefined ? { size: faults.length, steps } : undefined;
   const results = result.trials.map(({ result }) => result);
@@ -129,7 +132,7 @@ test("a failure that first occurs in a rerun is reported as intermittent, with t
 test('one bug that affects two objects is one finding, and a different bug is a separate finding', async () => {
   const { findings, order } = await searched(
     ['Secret one-tls', 'Secret two-tls', 'Secret one-key'].map(crash),
-    ['Secret one-ca', 'Secret two-ca', 'Secret one-pin', 'Secret one-ca', 'Secret one-pin'].map((id) =>
+    ['Secret one-ca', 'Secret one-ca', 'Secret two-ca', 'Secret one-pin', 'Secret one-pin'].map((id) =>
       missing(id),
     ),
   );
@@ -139,34 +142,47 @@ test('one bug that affects two objects is one finding, and a different bug is a 
   );
   assert.deepEqual(order, [
     'hasty one-tls',
+    'patient one-tls',
     'hasty two-tls',
     'hasty one-key',
-    'patient one-tls',
     'patient one-key',
   ]);
 });
 
-test('when time is short, a failed trial is rerun before new trials start, even if that exceeds the time budget', async () => {
+test('a failed trial is rerun before new trials start, even if that exceeds the time budget', async () => {
   const bug = missing('Secret x');
-  assert.deepEqual((await searched([A, B], [bug, bug], { repeatMs: 2_000_000 })).order, [
-    'hasty a',
-    'patient a',
-    'hasty b',
-  ]);
+  assert.deepEqual((await searched([A, B], [bug, bug])).order, ['hasty a', 'patient a', 'hasty b']);
   assert.deepEqual((await searched([A, B], [bug, 'budget', bug])).results, ['finding', 'not-tried']);
 });
 
-test('when time is short, a failure that does not reproduce is rerun only once, so that others can be confirmed', async () => {
-  const runs = [missing('Secret x'), missing('Secret y'), {}, missing('Secret y')];
-  const options = {
-    // After both trials have run, raise the estimate so that the remaining budget is tight.
-    get repeatMs() {
-      return runs.length > 2 ? 0 : 2_000_000;
-    },
+test('a failure that does not reproduce at once is rerun after the other trials, or earlier if time is short', async () => {
+  const runs = () => [missing('Secret x'), {}, missing('Secret x')];
+  assert.deepEqual((await searched([A, B], [missing('Secret x')])).order, [
+    'hasty a',
+    'patient a',
+    'hasty b',
+    'patient a',
+    'patient a',
+  ]);
+  const { order, results } = await searched([A, B], runs(), { repeatMs: 2_000_000 });
+  assert.deepEqual(order, ['hasty a', 'patient a', 'patient a', 'hasty b']);
+  assert.deepEqual(results, ['finding', 'passed']);
+});
+
+test('a repeated action is confirmed without the long waits', async () => {
+  const run: Partial<Trial> = {
+    symptoms: [{ type: 'repeated', object: 'Job a', field: 'Stopped', message: '' }],
   };
-  const { order, results } = await searched([A, B], runs, options);
-  assert.deepEqual(order, ['hasty a', 'hasty b', 'patient a', 'patient b']);
-  assert.deepEqual(results, ['not-repeated', 'finding']);
+  const { order, results } = await searched([A], [run, run]);
+  assert.deepEqual([order, results], [['hasty a', 'hasty a'], ['finding']]);
+});
+
+test('the summary of an incomplete search says how long the whole plan would take', async () => {
+  const split = { reset: 1000, operatorStart: 2000, workload: 20_000, fault: 500, settling: 1500 };
+  assert.match(
+    reportText(await searched([A, B, C], [{ split }, 'budget'])),
+    /^The whole plan would take about 75 s with one job\.\nA trial took 25\.0 s on average: reset 1\.0 s, operator start 2\.0 s, /m,
+  );
 });
 
 test('a missing object is still reported if the rerun of the trial shows only a flapping condition', async () => {
@@ -194,10 +210,10 @@ test('trials are divided among parallel jobs, and a bug that two jobs hit is rep
 test('the report lists what was not covered, and never counts an inconclusive trial as passed', async () => {
   const report = await searched(['Secret <a>', 'Secret b', 'Secret c', 'Secret d'].map(crash), [
     missing('Secret x'),
+    missing('Secret x'),
     { wasInjected: false },
     {},
     'budget',
-    missing('Secret x'),
   ]);
   assert.equal(
     reportText(report),
@@ -218,7 +234,7 @@ test('the report lists what was not covered, and never counts an inconclusive tr
 });
 
 test("an intermittent symptom is reported with the evidence from its run, and is counted in the report's summary line", async () => {
-  const report = await searched([A, B, C], [{}, missing('Secret x'), missing('Secret x')]);
+  const report = await searched([A, B, C], [{}, missing('Secret x'), {}, missing('Secret x')]);
   assert.match(
     reportText(report),
     /^No findings in 3 of 3 trials \(0 s\); 1 passed\. 1 intermittent symptom\. 100% /,
@@ -238,7 +254,7 @@ test("an intermittent symptom is reported with the evidence from its run, and is
 });
 
 test('an interrupted search still has a result, including the symptoms that were not confirmed yet', async () => {
-  const report = await searched([A, B, C], [missing('Secret x'), {}, 'interrupt']);
+  const report = await searched([A, B, C], [missing('Secret x'), {}, {}, 'interrupt']);
   assert.match(
     reportText(report),
     /^No findings in 2 of 3 .* 1 intermittent symptom\..*\nThe test stopped early: interrupted\n/,
@@ -257,6 +273,62 @@ test('a replay makes several attempts, and reports a finding if any of them repr
     reportText(never),
     /^No findings in 1 of 1 trial .*; 1 passed\. The replay failed in 0 of 5 attempts\.$/m,
   );
+});
+
+const RECORDED = { symptom: missing('Secret x').symptoms?.[0] };
+const replayed = (runs: Partial<Trial>[], recorded: Recorded = RECORDED, accepted = '') =>
+  searched([A], runs, { attempts: 5, recorded, accepted });
+
+test('the first line of a replay says how often the recorded symptom came back', async () => {
+  const report = await replayed([missing('Secret y', 'Secret x'), {}, missing('Secret x')]);
+  assert.match(
+    reportText(report),
+    /^The recorded symptom came back in 2 of 5 attempts: Secret x was never created\.\n\n1\. Killed .* Secret x was/,
+  );
+  const unreached = await replayed(Array.from({ length: 5 }, () => ({ wasInjected: false })));
+  assert.match(reportText(unreached), /^No attempt could check the recorded symptom: /);
+  assert.deepEqual(unreached.results, ['not-reached']);
+  const accepted = await replayed([missing('Secret x')], RECORDED, 'missing Secret x');
+  assert.match(reportText(accepted), /^The recorded symptom came back in 1 of 5/);
+  assert.deepEqual(accepted.results, ['accepted']);
+});
+
+test('FIND-1 a replay lists other differences apart, and fails only if one of them repeats', async () => {
+  const once = await replayed([missing('Secret y'), {}, missing('Secret z')]);
+  assert.deepEqual([once.results, once.findings, once.intermittent.length], [['passed'], [], 2]);
+  assert.match(
+    reportText(once),
+    /^The recorded symptom came back in 0 of 5 attempts[^]*The replay failed in 0 of 5/,
+  );
+  const twice = await replayed([missing('Secret z', 'Secret y'), {}, missing('Secret y')]);
+  assert.deepEqual(twice.results, ['finding']);
+  assert.match(
+    reportText(twice),
+    /came back in 0 of 5 .*\n\nOther differences that appeared more than once:\n1\. Killed .* Secret y was never created\.\n\n1 finding .* failed in 2 of 5/,
+  );
+});
+
+test('a replay file without a symptom is judged by its summary', async () => {
+  const count = async (summary: string, run: Partial<Trial>) =>
+    (await replayed([run], { summary })).replay?.recurred;
+  const summary = 'Killed after creating Secret y. Secret x was never created.';
+  assert.deepEqual(
+    [await count(summary, missing('Secret x')), await count(summary, missing('Secret y'))],
+    [1, 0],
+  );
+  const phase: Partial<Trial> = {
+    symptoms: [
+      {
+        type: 'field',
+        object: 'Job a',
+        field: 'status.phase',
+        message: 'Job a has status.phase "A" instead of "B".',
+      },
+    ],
+  };
+  assert.equal(await count('Restarted after the workload. Job a has a different status.phase.', phase), 1);
+  assert.equal(await count('Job a has status.pha…', phase), 1);
+  assert.equal(await count('Restarted after the workload. Job a has no status.ready.', phase), 0);
 });
 
 test('an accepted finding also matches with another fault or object name, but does not hide a new failure', async () => {
@@ -327,6 +399,7 @@ test('parseReplay accepts format 1, and explains why it rejects any other file',
     () => parseReplay(text.replace('"crash"', '"flood"')),
     /its "fault" field is missing or invalid/,
   );
+  assert.throws(() => parseReplay(text.replace('"summary"', '"symptom"')), /"symptom" field is invalid/);
   assert.throws(() => parseReplay(text.replace('"true"', '1')), /its commands or options/);
   for (const other of ['', 'null', '[]', '{}']) assert.throws(() => parseReplay(other), /not a replay.json/);
 });

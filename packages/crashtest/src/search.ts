@@ -1,4 +1,4 @@
-/** Runs all trials, then repeats the ones that showed symptoms, and merges the findings. */
+/** Runs the trials, repeats the ones that show symptoms, and merges the findings. */
 import { realClock } from '@kubelab/component-base';
 import type { Accepted } from './core/accepted.ts';
 import type { Fault } from './core/faults/index.ts';
@@ -8,7 +8,7 @@ import type { Symptom } from './core/symptom.ts';
 import type { Session } from './session.ts';
 import type { Trial } from './trial.ts';
 
-type Runner = Pick<Session, 'trial' | 'evidenceOf' | 'hastyMs' | 'isLate' | 'repeatMs'>;
+export type Runner = Pick<Session, 'trial' | 'evidenceOf' | 'hastyMs' | 'isLate' | 'repeatMs'>;
 
 export interface SearchOptions {
   /** Each session runs one trial at a time, on its own cluster. */
@@ -33,10 +33,17 @@ export interface SearchOptions {
 }
 
 /** An unconfirmed finding. It holds symptoms that appeared in one run of a trial and in none of that trial's earlier runs. */
-type Suspect = Finding & { readonly trial: TrialResult };
+type Suspect = Finding & {
+  readonly trial: TrialResult;
+  /** The symptoms of all runs of the trial so far. */
+  seen: readonly Symptom[];
+  /** The symptoms that are already part of a finding, and no longer count. */
+  readonly known: readonly Symptom[];
+  repeatsLeft: number;
+};
 
 interface Attempt {
-  readonly run: Trial;
+  readonly all: readonly Symptom[];
   /** The significant symptoms that are not listed in the `--accepted` file. */
   readonly symptoms: readonly Symptom[];
   /**
@@ -55,11 +62,10 @@ const DIFFERENCES: readonly Symptom['type'][] = [
   'extra',
   'terminating',
   'recreated',
+  'repeated',
   'field',
   'condition',
 ];
-/** Ordered by precedence, lowest first. The result of a replay is the highest result of any of its attempts. */
-const VERDICTS: readonly TrialResult['result'][] = ['passed', 'accepted', 'finding'];
 
 export class Search {
   readonly #options: SearchOptions;
@@ -81,8 +87,8 @@ export class Search {
   }
 
   /**
-   * Runs trials for untried faults first, and then confirms suspected findings. It stops trying new faults early enough for the
-   * confirmations to fit in the time budget.
+   * Runs the trials in order. A trial with a new symptom is repeated at once. Further repeats wait until the end, and the search stops
+   * trying new faults early enough for them to fit in the time budget.
    */
   async run(): Promise<void> {
     const work = async (session: Runner) => {
@@ -100,28 +106,6 @@ export class Search {
       ),
     );
     this.#signal.throwIfAborted();
-  }
-
-  /**
-   * Runs the replayed trial up to `attempts` times. A single failed attempt is reported as a finding, because an earlier crash test has
-   * already confirmed it.
-   */
-  async replay(attempts: number): Promise<void> {
-    const { sessions, budget } = this.#options;
-    const [session] = sessions;
-    const [trial] = this.#trials;
-    if (session === undefined || trial === undefined) return;
-    const counts = (trial.attempts = { failed: 0, passed: 0, withoutVerdict: 0 });
-    for (let count = 0; count < attempts && (count === 0 || !budget.aborted); count++) {
-      const { run, symptoms, verdict } = await this.#attempt(session, trial, 'patient', this.#signal);
-      const result = verdict?.result ?? 'finding';
-      counts[result === 'passed' ? 'passed' : VERDICTS.includes(result) ? 'failed' : 'withoutVerdict']++;
-      if (trial.result !== 'finding' && VERDICTS.indexOf(result) >= VERDICTS.indexOf(trial.result)) {
-        if (verdict === undefined) await this.#found(session, trial, run, symptoms);
-        else Object.assign(trial, verdict);
-      }
-      this.#options.onTrial({ fault: trial.fault, result, durationMs: trial.durationMs / (count + 1) });
-    }
   }
 
   /** Returns the results so far, even after an interruption. Symptoms that were seen only once are reported as intermittent. */
@@ -160,10 +144,15 @@ export class Search {
     });
     if (attempt === undefined) return;
     const { run, symptoms, verdict } = attempt;
+    trial.split = run.split;
     if (verdict !== undefined) Object.assign(trial, verdict);
-    else if (!this.#merge(trial, symptoms))
-      this.#unconfirmed.push(await this.#suspect(session, trial, run, symptoms));
+    const isOpen = verdict === undefined && !this.#merge(trial, symptoms);
+    const suspect = isOpen ? await this.#suspect(session, trial, run, symptoms) : undefined;
     this.#options.onTrial(trial);
+    if (suspect === undefined) return;
+    const isNew = sameCause(this.#suspects, suspect, this.#options.generalize) === suspect;
+    if (isNew) await this.#confirm(session, suspect);
+    else this.#unconfirmed.push(suspect);
   }
 
   /** Records an unconfirmed finding. Its evidence is collected now, because the symptoms may never occur again. */
@@ -177,7 +166,17 @@ export class Search {
     const isNew = () =>
       sameCause(this.#suspects, { fault, symptoms }, this.#options.generalize) === undefined;
     const evidence = await session.evidenceOf(run, symptoms, isNew());
-    const suspect = { fault, symptoms, also: [], waitedMs: 0, evidence, trial };
+    const suspect = {
+      fault,
+      symptoms,
+      also: [],
+      waitedMs: 0,
+      evidence,
+      trial,
+      seen: symptoms,
+      known: [],
+      repeatsLeft: REPEATS_MAX,
+    };
     Object.assign(trial, { result: 'not-repeated', detail: symptoms[0]?.message });
     // Another job may have seen the same symptom in the meantime.
     const isAnnounced = !isNew();
@@ -186,11 +185,11 @@ export class Search {
     return suspect;
   }
 
-  /** FIND-1: confirms a finding only if the same symptom appears in two runs. The second run uses the long timeouts. */
+  /** FIND-1: confirms a finding only if the same symptom appears in two runs. Queues the suspect again if it needs another repeat. */
   async #confirm(session: Runner, suspect: Suspect): Promise<void> {
     const { budget, generalize } = this.#options;
     const { trial } = suspect;
-    if (this.#merge(trial, suspect.symptoms)) return;
+    if (suspect.known.length === 0 && this.#merge(trial, suspect.symptoms)) return;
     // Mark the trial as passed if the fault did not cause the symptoms. That is the case if every symptom is one of the `DIFFERENCES` and
     // also appeared in a fault-free run with the long timeouts.
     if (suspect.symptoms.every((symptom) => DIFFERENCES.includes(symptom.type) && session.isLate(symptom)))
@@ -202,44 +201,61 @@ export class Search {
       if (earlier.trial.result === 'passed') trial.result = 'not-tried';
       return;
     }
-    this.#repeated.push(suspect);
-    await this.#options.onStep('Confirming', suspect);
-    await this.#repeat(session, suspect, REPEATS_MAX, []);
+    if (suspect.repeatsLeft === REPEATS_MAX) {
+      this.#repeated.push(suspect);
+      await this.#options.onStep('Confirming', suspect);
+    }
+    suspect.repeatsLeft--;
+    const open = await this.#repeat(session, suspect);
+    if (open !== undefined && open.repeatsLeft > 0) this.#unconfirmed.push(open);
   }
 
-  /** Reruns the trial of an unconfirmed finding up to `limit` times, until one of its symptoms recurs. Symptoms in `known` do not count. */
-  async #repeat(session: Runner, suspect: Suspect, limit: number, known: readonly Symptom[]): Promise<void> {
-    const { trial } = suspect;
-    let seen = suspect.symptoms;
-    for (let left = limit; left > 0 && (left === REPEATS_MAX || this.#hasTime(session)); left--) {
-      const { run, symptoms: all, verdict } = await this.#attempt(session, trial, 'patient', this.#signal);
-      // A slow operator can only explain symptoms from the first run, because later runs already use the long timeouts.
-      const wasSlow = run.longestSilenceMs > session.hastyMs && seen === suspect.symptoms;
-      const isExplained = (symptom: Symptom) => session.isLate(symptom) || (wasSlow && canHeal(symptom));
-      if (verdict !== undefined) {
-        if (VERDICTS.includes(verdict.result) && seen.every(isExplained))
-          return void Object.assign(trial, verdict);
-        continue;
-      }
-      const symptoms = significant(except(all, known));
-      const common = significant(repeated(seen, symptoms));
-      if (common.length === 0) {
-        if (symptoms.length === 0) continue;
-        seen = [...seen, ...symptoms];
-        await this.#suspect(session, trial, run, symptoms);
-        continue;
-      }
-      await this.#found(session, trial, run, common);
-      const rest = except(suspect.symptoms, common);
-      const [main] = rest;
-      const hasFailed = common.some(({ type }) => type === 'workload-failed');
-      if (main === undefined || main !== suspect.symptoms[0] || hasFailed || isExplained(main)) return;
-      // Only secondary symptoms were reproduced, so keep trying to confirm the main symptom. Use a copy of the trial for this. The report
-      // does not count the copy.
-      const own: Suspect = { ...suspect, symptoms: rest, trial: { ...trial, result: 'not-repeated' } };
-      this.#suspects.push(own);
-      return this.#repeat(session, own, left - 1, [...known, ...common]);
+  /** Reruns the trial of an unconfirmed finding. Returns what is still unconfirmed afterwards. */
+  async #repeat(session: Runner, suspect: Suspect): Promise<Suspect | undefined> {
+    const { trial, seen, known } = suspect;
+    // Waiting longer cannot undo what has already happened, such as a repeated action.
+    const how = seen.some(canHeal) ? 'patient' : 'hasty';
+    const { run, symptoms: all, verdict } = await this.#attempt(session, trial, how, this.#signal);
+    // A slow operator can only explain symptoms from the first run, because later runs already use the long timeouts.
+    const wasSlow = run.longestSilenceMs > session.hastyMs && seen === suspect.symptoms;
+    const isExplained = (symptom: Symptom) => session.isLate(symptom) || (wasSlow && canHeal(symptom));
+    if (verdict !== undefined) {
+      const isCleared =
+        (verdict.result === 'passed' || verdict.result === 'accepted') && seen.every(isExplained);
+      return isCleared ? void Object.assign(trial, verdict) : suspect;
     }
+    const symptoms = significant(except(all, known)).filter(
+      (symptom) => how === 'patient' || !canHeal(symptom),
+    );
+    const common = significant(repeated(seen, symptoms));
+    if (common.length === 0) {
+      if (symptoms.length === 0) return suspect;
+      suspect.seen = [...seen, ...symptoms];
+      await this.#suspect(session, trial, run, symptoms);
+      return suspect;
+    }
+    const finding = await findingOf(session, trial.fault, run, common);
+    if (!this.#merge(trial, common)) {
+      Object.assign(trial, { result: 'finding', finding: this.#findings.push(finding), detail: undefined });
+      await this.#options.onStep('Found', finding);
+    }
+    const rest = except(suspect.symptoms, common);
+    const [main] = rest;
+    const hasFailed = common.some(({ type }) => type === 'workload-failed');
+    if (main === undefined || main !== suspect.symptoms[0] || hasFailed || isExplained(main))
+      return undefined;
+    // Only secondary symptoms were reproduced, so keep trying to confirm the main symptom. Use a copy of the trial for this. The report
+    // does not count the copy.
+    const copy = { ...trial, result: 'not-repeated' } as const;
+    const own: Suspect = {
+      ...suspect,
+      symptoms: rest,
+      seen: rest,
+      known: [...known, ...common],
+      trial: copy,
+    };
+    this.#suspects.push(own);
+    return own;
   }
 
   async #attempt(
@@ -247,22 +263,11 @@ export class Search {
     trial: TrialResult,
     how: 'hasty' | 'patient',
     signal: AbortSignal,
-  ): Promise<Attempt> {
+  ): Promise<Attempt & { readonly run: Trial }> {
     const startMs = realClock.monotonic();
     const run = await session.trial(trial.fault, how, signal);
     trial.durationMs += Math.round(realClock.monotonic() - startMs);
-    const all = significant(run.symptoms);
-    const symptoms = this.#options.accepted.without(all);
-    return { run, symptoms, verdict: verdictOf(run, all, symptoms) };
-  }
-
-  async #found(session: Runner, trial: TrialResult, run: Trial, symptoms: readonly Symptom[]): Promise<void> {
-    const evidence = await session.evidenceOf(run, symptoms, true);
-    if (this.#merge(trial, symptoms)) return;
-    const waitedMs = run.waitedMs >= session.hastyMs ? run.waitedMs : 0;
-    const finding = { fault: trial.fault, symptoms, also: [], waitedMs, evidence };
-    Object.assign(trial, { result: 'finding', finding: this.#findings.push(finding), detail: undefined });
-    await this.#options.onStep('Found', finding);
+    return { run, ...attemptOf(run, this.#options.accepted) };
   }
 
   /** Merges the trial into an existing finding with the same cause. Returns false if there is no such finding. */
@@ -279,9 +284,25 @@ export class Search {
   }
 }
 
-function verdictOf(run: Trial, all: readonly Symptom[], unaccepted: readonly Symptom[]): Attempt['verdict'] {
+export function attemptOf(run: Trial, accepted: Accepted): Attempt {
+  const all = significant(run.symptoms);
+  const symptoms = accepted.without(all);
   const detail = (all[0] ?? run.symptoms[0])?.message;
-  if (!run.wasInjected) return { result: 'not-reached', detail };
-  if (run.isInconclusive) return { result: 'inconclusive', detail: undefined };
-  return unaccepted.length > 0 ? undefined : { result: all.length > 0 ? 'accepted' : 'passed', detail };
+  const verdictOf = (): Attempt['verdict'] => {
+    if (!run.wasInjected) return { result: 'not-reached', detail };
+    if (run.isInconclusive) return { result: 'inconclusive', detail: run.race };
+    return symptoms.length > 0 ? undefined : { result: all.length > 0 ? 'accepted' : 'passed', detail };
+  };
+  return { all, symptoms, verdict: verdictOf() };
+}
+
+/** Builds a finding from the session's most recent run. */
+export async function findingOf(
+  session: Runner,
+  fault: Fault,
+  run: Trial,
+  symptoms: readonly Symptom[],
+): Promise<Finding> {
+  const waitedMs = run.waitedMs >= session.hastyMs && symptoms.some(canHeal) ? run.waitedMs : 0;
+  return { fault, symptoms, also: [], waitedMs, evidence: await session.evidenceOf(run, symptoms, true) };
 }

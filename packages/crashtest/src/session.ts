@@ -233,6 +233,7 @@ export class Session implements Disposable {
   ): Promise<Trial> {
     const { subject, cluster, sandbox, pod, timeoutMs } = this.#options;
     options.signal.throwIfAborted();
+    const startMs = realClock.monotonic();
     if (this.#connection !== undefined && cluster.saves !== undefined) await cluster.saves.reset();
     else this.#connection = await this.#prepare();
     const learned = {
@@ -241,7 +242,17 @@ export class Session implements Disposable {
       startup: this.#startup,
       lateKeys: this.#lateKeys,
     };
-    return runTrial({ ...options, ...this.#connection, ...learned, subject, sandbox, pod, timeoutMs });
+    const trial = await runTrial({
+      ...options,
+      ...this.#connection,
+      ...learned,
+      subject,
+      sandbox,
+      pod,
+      timeoutMs,
+    });
+    const countedMs = Object.values(trial.split).reduce((sum, ms) => sum + ms);
+    return { ...trial, split: { ...trial.split, reset: realClock.monotonic() - startMs - countedMs } };
   }
 
   /** Creates the cluster, runs the setup and saves the result. Background processes that the setup starts keep running. */

@@ -9,7 +9,7 @@ import { OUTPUT } from './core/findings.ts';
 import { Names, NO_NAMING } from './core/names.ts';
 import { isActivity, type Pace } from './core/pace.ts';
 import type { Subject } from './core/replay-file.ts';
-import { type Change, hasBlockingWebhook } from './core/run.ts';
+import { type Change, hasBlockingWebhook, noTime } from './core/run.ts';
 import type { Symptom } from './core/symptom.ts';
 import { Injector } from './injector.ts';
 import type { Observer } from './observer.ts';
@@ -58,6 +58,7 @@ export class Supervision implements AsyncDisposable {
    * restart.
    */
   longestSilenceMs = 0;
+  readonly split = noTime();
 
   readonly #options: SupervisionOptions;
   readonly #stack = new AsyncDisposableStack();
@@ -67,6 +68,7 @@ export class Supervision implements AsyncDisposable {
   /** The number of writes before the operator's last start. */
   #earlierWrites = 0;
   #activeMs = now();
+  #polledMs = now();
   /** Three timestamps for the active fault: when it took effect, when it was released, and when the operator was ready again. */
   readonly #faultMs = { held: Infinity, released: Infinity, recovered: Infinity };
 
@@ -112,6 +114,7 @@ export class Supervision implements AsyncDisposable {
       now() < untilMs;
       await realClock.sleep(POLL_MS, this.#options.signal)
     ) {
+      this.#countTime();
       await this.#superviseOperator();
       await this.#options.pod?.sync();
       this.#superviseWorkload();
@@ -167,12 +170,25 @@ export class Supervision implements AsyncDisposable {
     return hooks.showsDeletedObjects ? [startMs, this.#faultMs.released + HOLD_MS] : undefined;
   }
 
+  /** When the fault was released. */
+  get releasedMs(): number {
+    return this.#faultMs.released;
+  }
+
   [Symbol.asyncDispose](): Promise<void> {
     return this.#stack.disposeAsync();
   }
 
   get #isKeptDown(): boolean {
     return this.injector.hooks.keepsOperatorDown === true && this.injector.phase === 'active';
+  }
+
+  #countTime(): void {
+    const isHeld = this.injector.phase === 'active';
+    const isStarting = !this.operator.isReady && !this.#isKeptDown;
+    const running = this.workload?.end === undefined ? 'workload' : 'settling';
+    this.split[isStarting ? 'operatorStart' : isHeld ? 'fault' : running] += now() - this.#polledMs;
+    this.#polledMs = now();
   }
 
   #kill(): void {

@@ -1,11 +1,12 @@
 /** One run of the workload, with or without a fault. */
 import { realClock } from '@kubelab/component-base';
-import { compare, compareUnfinished } from './core/checks.ts';
+import { sinceFault, workloadRace } from './core/blame.ts';
+import { compareUnfinished } from './core/checks.ts';
 import { relevantFields } from './core/fields.ts';
-import { keyOfSymptom } from './core/findings.ts';
+import { canHeal, keyOfSymptom } from './core/findings.ts';
 import { violations } from './core/invariants.ts';
 import { Names, NO_NAMING } from './core/names.ts';
-import { type Run, writeCount } from './core/run.ts';
+import { type Run, type TimeSplit, writeCount } from './core/run.ts';
 import type { Symptom } from './core/symptom.ts';
 import { durationText } from './core/words.ts';
 import type { Startup } from './operator.ts';
@@ -43,8 +44,11 @@ export interface Trial {
   readonly run: Run;
   readonly symptoms: readonly Symptom[];
   readonly wasInjected: boolean;
-  /** True if the workload failed before the operator had a chance to recover. */
+  /** True if the workload failed before the operator had a chance to recover, or if it had a `race`. */
   readonly isInconclusive: boolean;
+  /** Describes a race in the workload that explains the symptoms. */
+  readonly race: string | undefined;
+  readonly split: TimeSplit;
   /** How long the cluster had been idle when the trial ended. */
   readonly waitedMs: number;
   /** The longest idle period that was followed by another change. The workload's usual pauses are not counted. */
@@ -67,13 +71,16 @@ export async function runTrial(options: TrialOptions): Promise<Trial> {
   }
 
   await steps.settle();
-  if (supervision.injector.onQuiet()) await steps.settle();
+  steps.wasSettled = supervision.injector.onQuiet();
+  if (steps.wasSettled) await steps.settle();
   const [run, symptoms] = [steps.snapshot(), steps.differences()];
   await steps.runCheck();
   return steps.result(run, symptoms);
 }
 
 class TrialSteps {
+  /** Whether the cluster had settled after the workload when the fault began. */
+  wasSettled = false;
   readonly #options: TrialOptions;
   readonly #supervision: Supervision;
   readonly #initial: Run['initial'];
@@ -129,7 +136,7 @@ class TrialSteps {
   }
 
   /** Waits until the cluster is quiet. A cluster that looks wrong gets more time, because it may still recover. */
-  async settle(looksWrong = () => this.differences().length > 0 || this.#lacksWrites()): Promise<void> {
+  async settle(looksWrong = () => this.differences().some(canHeal) || this.#lacksWrites()): Promise<void> {
     const { quietMs, settleMsMax } = this.#options;
     const supervision = this.#supervision;
     const startMs = realClock.monotonic();
@@ -159,6 +166,7 @@ class TrialSteps {
       changes: [...observer.changes],
       writes: [...injector.writes],
       requests: [...injector.requests],
+      events: [...injector.events],
       faultMs: injector.startMs,
       initial: this.#initial,
       final: observer.objects(),
@@ -171,11 +179,12 @@ class TrialSteps {
 
   /** Returns the differences between the cluster and the baseline runs. The result is cached until the next change. */
   differences(): Symptom[] {
-    const { observer, baseline, lateKeys } = this.#options;
-    const changeCount = observer.changes.length;
+    const { observer, baseline, fault, lateKeys } = this.#options;
+    const changeCount =
+      observer.changes.length + this.#supervision.injector.events.length + Number(this.wasSettled);
     if (baseline !== undefined && this.#compared.changeCount !== changeCount) {
-      const symptoms = compare(baseline, this.snapshot()).filter((one) => !lateKeys?.has(keyOfSymptom(one)));
-      this.#compared = { changeCount, symptoms };
+      const all = sinceFault(baseline, this.snapshot(), this.wasSettled ? undefined : fault?.at);
+      this.#compared = { changeCount, symptoms: all.filter((one) => !lateKeys?.has(keyOfSymptom(one))) };
     }
     return this.#compared.symptoms;
   }
@@ -184,23 +193,38 @@ class TrialSteps {
     const { failures, injector, operator, workload, isInconclusive, silenceMs, longestSilenceMs } =
       this.#supervision;
     const { subject, baseline } = this.#options;
+    // The first symptom is the one that the report highlights.
+    const symptoms = [
+      ...failures.filter(({ type }) => type === 'operator-exited'),
+      ...violations(subject.invariants ?? [], run, baseline?.naming ?? NO_NAMING),
+      ...differences,
+      ...failures.filter(({ type }) => type !== 'operator-exited'),
+    ];
+    const race = this.#raceBehind(run, symptoms);
     return {
       run,
-      // The first symptom is the one that the report highlights.
-      symptoms: [
-        ...failures.filter(({ type }) => type === 'operator-exited'),
-        ...violations(subject.invariants ?? [], run, baseline?.naming ?? NO_NAMING),
-        ...differences,
-        ...failures.filter(({ type }) => type !== 'operator-exited'),
-      ],
+      symptoms,
+      race,
+      split: this.#supervision.split,
       wasInjected: injector.phase !== 'armed',
-      isInconclusive,
+      isInconclusive: isInconclusive || race !== undefined,
       waitedMs: silenceMs,
       longestSilenceMs,
       startup: this.#startup,
       operatorLog: operator.log,
       workloadLog: (workload?.output ?? '') + this.#checkLog,
     };
+  }
+
+  /** A race in the workload can explain a different final state, but not an exit, a repeated action or a violated invariant. */
+  #raceBehind(run: Run, symptoms: readonly Symptom[]): string | undefined {
+    const { baseline } = this.#options;
+    const { injector, releasedMs } = this.#supervision;
+    const { hiddenResource } = injector.hooks;
+    const isAboutState =
+      symptoms.length > 0 && symptoms.every((one) => canHeal(one) || one.type === 'condition');
+    if (baseline === undefined || hiddenResource === undefined || !isAboutState) return undefined;
+    return workloadRace(baseline, run, hiddenResource, releasedMs);
   }
 
   #waitUntil(isDone: () => boolean, awaited?: string | (() => string)): Promise<boolean> {

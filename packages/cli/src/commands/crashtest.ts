@@ -125,7 +125,7 @@ export const crashtest = defineCommand({
     'Exits with 0 without findings, 1 with findings, and 2 if the test could not run.',
   flags,
   async run({ flags, rest }) {
-    const { fault, ...subject } = await subjectOf(flags, rest);
+    const { fault, recorded, ...subject } = await subjectOf(flags, rest);
     const [shard, accepted] = [shardOf(flags.shard), await acceptedIn(flags.accepted)];
     await requireUsable(flags, subject);
     const interrupt = new AbortController();
@@ -140,6 +140,7 @@ export const crashtest = defineCommand({
       const report = await runCrashtest({
         subject,
         fault,
+        recorded,
         attempts: flags.attempts ?? ATTEMPTS,
         shard,
         jobs: flags.jobs,
@@ -230,7 +231,7 @@ const partsOf = (words: readonly string[]) =>
 
 async function subjectOf(given: Flags<typeof flags>, rest: readonly string[]) {
   const file = given.replay;
-  const stored: Partial<Replay> =
+  const stored: Partial<ReturnType<typeof parseReplay>> =
     file === undefined
       ? {}
       : await readText(file)
@@ -256,6 +257,7 @@ async function subjectOf(given: Flags<typeof flags>, rest: readonly string[]) {
       settle: given.settle ?? stored.options?.settle,
     },
     fault: stored.fault,
+    recorded: stored.recorded ?? {},
   };
 }
 

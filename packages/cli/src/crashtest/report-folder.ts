@@ -52,7 +52,7 @@ export async function writeFinding(
   const own = (finding.folder ??= await newFolder(folder, prefix));
   const { operatorLog, workloadLog, recording } = finding.evidence;
   const files = {
-    'replay.json': replayText({ ...replay, fault: finding.fault }, summaryOf(finding)),
+    'replay.json': replayText({ ...replay, fault: finding.fault }, summaryOf(finding), finding.symptoms[0]),
     'finding.txt': `${findingText(finding)}\n`,
     'diff.txt': diffText(finding),
     'accept.txt': acceptText(finding),

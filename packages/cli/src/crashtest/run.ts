@@ -1,20 +1,23 @@
 /** Runs a whole crash test: searches for bugs on light labs, and then confirms the findings on upstream Kubernetes. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { errorMessage, realClock } from '@kubelab/component-base';
+import { errorMessage, must, realClock } from '@kubelab/component-base';
 import {
   Accepted,
   createSandbox,
   type Finding,
   type OperatorPod,
   planTrials,
+  type Recorded,
   repeated,
   type Replay,
+  Replayer,
   type Report,
   Search,
   Session,
   type Shard,
   summaryOf,
+  type TrialResult,
 } from '@kubelab/crashtest';
 import { warn } from '../terminal.ts';
 import type { UpFlags } from '../up/flags.ts';
@@ -27,6 +30,7 @@ export interface Crashtest {
   readonly subject: Omit<Replay, 'fault'>;
   /** The only fault to inject, for a replay. */
   readonly fault: Replay['fault'] | undefined;
+  readonly recorded: Recorded;
   readonly attempts: number;
   readonly shard: Shard | undefined;
   readonly jobs: number;
@@ -141,7 +145,7 @@ export async function runCrashtest(test: Crashtest): Promise<Report> {
     using stack = new DisposableStack();
     const { sessions, baseline } = await openSessions(stack, replaysUpstream, jobs);
     const plan = fault === undefined ? planTrials(baseline, shard) : undefined;
-    const faults = fault === undefined ? (plan?.faults ?? []) : [fault];
+    const faults = plan?.faults ?? [];
     notes.push(...(plan?.notes ?? []));
     const earlier = reportFolder && (await keepEarlierReport(reportFolder, fault !== undefined));
     if (earlier) warn(`The earlier report was moved to ${earlier}`);
@@ -151,27 +155,26 @@ export async function runCrashtest(test: Crashtest): Promise<Report> {
     tell = (line) => progress.tell(line);
     stack.defer(() => void (tell = warn));
     const { generalize } = baseline;
-    const search = new Search({
-      sessions,
-      faults,
+    const options = {
       generalize,
       accepted: new Accepted(test.accepted, generalize),
       budget,
-      deadlineMs,
       signal,
-      onTrial: (trial) => progress.add(trial),
-      async onStep(step, finding) {
+      onTrial: (trial: TrialResult) => progress.add(trial),
+      async onStep(step: string, finding: Finding) {
         tell(`${step}: ${summaryOf(finding)}`);
         if (step !== 'Found') return;
         progress.findingCount++;
         if (replaysUpstream) finding.upstream = 'confirmed';
         if (reportFolder !== undefined) await writeFinding(reportFolder, 'finding', finding, subject);
       },
-    });
-    const stopped = await (plan === undefined ? search.replay(test.attempts) : search.run()).then(
-      () => undefined,
-      whyStopped,
-    );
+    };
+    const { recorded, attempts } = test;
+    const search =
+      fault === undefined
+        ? new Search({ ...options, sessions, faults, deadlineMs })
+        : new Replayer({ ...options, session: must(sessions[0]), fault, recorded, attempts });
+    const stopped = await search.run().then(() => undefined, whyStopped);
     return { ...search.result(), plan, shard, stopped };
   }
 

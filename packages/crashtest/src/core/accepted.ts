@@ -7,7 +7,7 @@ import type { Symptom } from './symptom.ts';
  * Returns a symptom's id for the `--accepted` file. The id omits the injected fault, because several faults can expose the same bug, and
  * the time budget and the shard determine which of those faults runs first.
  */
-function idOf(symptom: Symptom): string {
+export function idOfSymptom(symptom: Symptom): string {
   const [message = '', output = ''] = symptom.message.split(OUTPUT);
   const isNamed = symptom.object !== undefined || symptom.field !== undefined;
   // Include the program's output only if it is a panic message, because that tells different crashes apart. Other output varies between
@@ -20,7 +20,7 @@ const normalized = (line: string) => line.trim().replace(/\s+/g, ' ');
 
 /** Returns the lines to add to the `--accepted` file for a finding. They cover the symptoms of all trials in the finding. */
 export function idsOf({ symptoms, also }: Pick<Finding, 'symptoms' | 'also'>): string[] {
-  return [...new Set([symptoms, ...also.map((other) => other.symptoms)].flatMap(leading).map(idOf))];
+  return [...new Set([symptoms, ...also.map((other) => other.symptoms)].flatMap(leading).map(idOfSymptom))];
 }
 
 export function acceptText(finding: Finding): string {
@@ -45,7 +45,7 @@ export class Accepted {
    * symptoms (see `leading`) are accepted.
    */
   without(symptoms: readonly Symptom[]): Symptom[] {
-    const isNew = (symptom: Symptom) => !this.#ids.has(this.#generalize(idOf(symptom)));
+    const isNew = (symptom: Symptom) => !this.#ids.has(this.#generalize(idOfSymptom(symptom)));
     return leading(symptoms).some(isNew) ? symptoms.filter(isNew) : [];
   }
 }

@@ -3,9 +3,10 @@ import { conditionSymptoms } from './conditions.ts';
 import { fieldsOf, type Ignores, relevantFields } from './fields.ts';
 import { generalizing, learnNaming, type Naming } from './names.ts';
 import { isDerived, isWorkloadStep, Outcome, type Step } from './outcome.ts';
+import { churn, repeatedEvents } from './repeats.ts';
 import { keyOfMoment, type Run } from './run.ts';
 import type { Symptom } from './symptom.ts';
-import { counted, timesText } from './words.ts';
+import { counted } from './words.ts';
 
 export interface Baseline {
   readonly outcomes: readonly Outcome[];
@@ -39,7 +40,7 @@ export function disagreements({ outcomes }: Baseline): string[] {
 }
 
 /**
- * Compares a run with the baseline runs by final state, number of deletions and condition history. Returns the differences, most
+ * Compares a run with the baseline runs by final state, repeated actions and condition history. Returns the differences, most
  * significant first.
  */
 export function compare(baseline: Baseline, run: Run): Symptom[] {
@@ -54,6 +55,7 @@ export function compare(baseline: Baseline, run: Run): Symptom[] {
   const rest = ids.filter((id) => !explained.has(id));
   return [
     ...ofObjects,
+    ...rest.flatMap((id) => repeatedEvents(outcomes, trial, id)),
     ...rest.flatMap((id) => fieldDifferences(outcomes, trial, id)),
     ...rest.flatMap((id) => conditionSymptoms(outcomes, baseline.ignores, trial, id)),
   ];
@@ -150,23 +152,6 @@ function terminating(outcomes: readonly Outcome[], trial: Outcome, id: string): 
   const isStuck = ({ objects }: Outcome) =>
     objects.get(id)?.some(({ metadata }) => metadata.deletionTimestamp !== undefined) === true;
   return isStuck(trial) && !outcomes.some(isStuck) ? stuck(id) : undefined;
-}
-
-function churn(outcomes: readonly Outcome[], trial: Outcome, object: string): Symptom | undefined {
-  const usual = (action: 'create' | 'delete') =>
-    Math.max(...outcomes.map((each) => each.times(object, action)));
-  const [created, deleted] = [trial.times(object, 'create'), trial.times(object, 'delete')];
-  const [action, actual] =
-    created > usual('create') ? (['create', created] as const) : (['delete', deleted] as const);
-  const expected = usual(action);
-  if (actual <= expected) return undefined;
-  // Ignore an object that only this trial created, if it was created once and then deleted. The baseline runs may never create such a
-  // short-lived object if the workload is faster than the operator.
-  if (created === 1 && deleted === 1 && usual('create') === 0 && trial.count(object) === 0) return undefined;
-  const message = object.includes('*')
-    ? `${object}: ${counted(actual, 'object')} ${actual === 1 ? 'was' : 'were'} ${action}d instead of ${expected}.`
-    : `${object} was ${action}d ${timesText(actual)}, but ${timesText(expected)} in undisturbed runs.`;
-  return { type: 'recreated', object, expected: String(expected), actual: String(actual), message };
 }
 
 /**

@@ -5,7 +5,7 @@ import type { Baseline } from './checks.ts';
 import type { Evidence } from './findings.ts';
 import { Outcome } from './outcome.ts';
 import type { Request, Run } from './run.ts';
-import { aligned, columns, unified } from './side-by-side.ts';
+import { aligned, columns, type Row, unified } from './side-by-side.ts';
 import type { Symptom } from './symptom.ts';
 import { targetText } from './words.ts';
 
@@ -31,7 +31,7 @@ export function compareRuns(
     ...unified(yamlOf(usual, id, cleaner), yamlOf(trial, id, cleaner)),
   ]);
 
-  const rows = aligned(requestLines(usual), requestLines(trial));
+  const rows = alignedRequests(requestLines(usual), requestLines(trial));
   const at = rows.findIndex(([, right]) => right === FAULT_LINE);
   const shown = rows.slice(Math.max(0, at - ROWS.before), at + ROWS.after);
   const requests = columns([['UNDISTURBED', 'WITH THE FAULT'], ...shown]);
@@ -73,25 +73,59 @@ function yamlOf(outcome: Outcome, id: string, cleaner: Cleaner): string[] {
     });
 }
 
-/** Formats the operator's requests. Consecutive list requests (as at startup) are merged into one line, and so are repeated requests. */
-function requestLines(outcome: Outcome): string[] {
+interface RequestLine {
+  readonly text: string;
+  count: number;
+}
+
+/**
+ * Formats the operator's requests. Consecutive list requests (as at startup) are merged into one line. A request that is repeated before
+ * any other request has changed something is shown once, with a count.
+ */
+function requestLines(outcome: Outcome): RequestLine[] {
   const { requests = [], faultMs = Infinity } = outcome.run;
-  const lines: string[] = [];
+  const lines: RequestLine[] = [];
   const add = (part: readonly Request[]) => {
     let listed = new Set<string>();
+    const recent = new Map<string, RequestLine>();
     for (const request of part) {
-      if (request.verb !== 'list') listed = new Set();
-      else if (listed.size > 0) lines.pop();
-      if (request.verb === 'list') listed.add(request.resource.split('.')[0] ?? '');
-      const kinds = listed.size > 3 ? `${listed.size} kinds` : [...listed].sort().join(', ');
-      const line = listed.size > 0 ? `list ${kinds}` : requestText(outcome, request);
-      if (line !== lines.at(-1)) lines.push(line);
+      if (request.verb === 'list') {
+        if (listed.size > 0) lines.pop();
+        listed.add(request.resource.split('.')[0] ?? '');
+        lines.push({
+          text: `list ${listed.size > 3 ? `${listed.size} kinds` : [...listed].sort().join(', ')}`,
+          count: 1,
+        });
+        continue;
+      }
+      const text = requestText(outcome, request);
+      const known = recent.get(text);
+      if (known !== undefined) {
+        known.count++;
+        continue;
+      }
+      const line = { text, count: 1 };
+      if (request.change !== undefined) recent.clear();
+      recent.set(text, line);
+      lines.push(line);
+      listed = new Set();
     }
   };
   add(requests.filter(({ atMs }) => atMs <= faultMs));
-  if (faultMs < Infinity) lines.push(FAULT_LINE);
+  if (faultMs < Infinity) lines.push({ text: FAULT_LINE, count: 1 });
   add(requests.filter(({ atMs }) => atMs > faultMs));
   return lines;
+}
+
+/** Aligns the requests of two runs regardless of their counts, and then adds the counts. */
+function alignedRequests(left: readonly RequestLine[], right: readonly RequestLine[]): Row[] {
+  const [lefts, rights] = [left.values(), right.values()];
+  const shown = ({ value }: IteratorResult<RequestLine, undefined>) =>
+    value && (value.count > 1 ? `${value.text} ×${value.count}` : value.text);
+  return aligned(
+    left.map(({ text }) => text),
+    right.map(({ text }) => text),
+  ).map(([usual, own]) => [usual && shown(lefts.next()), own && shown(rights.next())]);
 }
 
 /** Describes a request, for example "update status.phase of Database db" or "create Secret db-tls again: 409". */

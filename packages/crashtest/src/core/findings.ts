@@ -43,6 +43,7 @@ const ORDER: Record<Symptom['type'], number> = {
   terminating: 1,
   recreated: 1,
   invariant: 2,
+  repeated: 2,
   condition: 3,
   field: 3,
   'never-settles': 4,
@@ -83,7 +84,7 @@ export function leading(symptoms: readonly Symptom[]): Symptom[] {
 
 /** Reports whether the symptom is a state that the operator can still repair, rather than an event that has already happened. */
 export function canHeal({ type }: Symptom): boolean {
-  return !['operator-exited', 'recreated', 'invariant', 'condition'].includes(type);
+  return !['operator-exited', 'recreated', 'repeated', 'invariant', 'condition'].includes(type);
 }
 
 /** Returns the symptoms that occurred in both runs. */

@@ -85,28 +85,62 @@ export class Outcome {
   }
 
   fields(id: string): Fields {
+    const fields = this.#fields.get(id) ?? this.#fieldsOf(this.objects.get(id) ?? []);
+    this.#fields.set(id, fields);
+    return fields;
+  }
+
+  /** Returns the fields that the step's object had after that step. */
+  fieldsAfter({ change }: Step): Fields {
+    return this.#fieldsOf([change.object]);
+  }
+
+  /** Counts the operator's Normal Events about the objects with this id, by reason. */
+  eventCounts(id: string): Map<string, number> {
+    const uids = new Set(this.stepsOf(id).map(({ change }) => change.object.metadata.uid));
+    const own = (this.run.events ?? []).filter(({ uid }) => uids.has(uid));
+    const counts = new Map<string, number>();
+    for (const { reason, count } of new Map(own.map((event) => [event.name, event])).values())
+      counts.set(reason, (counts.get(reason) ?? 0) + count);
+    return counts;
+  }
+
+  /** Counts the operator's rejected writes to the objects with this id, and to the objects that they own. */
+  failedWriteCount(id: string): number {
+    const uids = new Set(this.stepsOf(id).map(({ change }) => change.object.metadata.uid));
+    const targets = new Set(
+      this.run.changes.flatMap(({ resource, object: { metadata } }) =>
+        [metadata, ...(metadata.ownerReferences ?? [])].some(({ uid }) => uids.has(uid))
+          ? [`${resource} ${metadata.name}`]
+          : [],
+      ),
+    );
+    const failed = (this.run.requests ?? []).filter(({ code = 0 }) => code >= 400);
+    return failed.filter(({ resource, name }) => targets.has(`${resource} ${name}`)).length;
+  }
+
+  /**
+   * Counts how often an object with this id was created, deleted or evicted. It does not count short-lived objects that even a correct operator
+   * would create.
+   */
+  times(id: string, action: 'create' | 'delete' | 'evict'): number {
+    const steps = this.stepsOf(id);
+    const unavoidable = new Set(
+      steps.flatMap(({ change }) => (this.#isUnavoidable(change) ? [change.object.metadata.uid] : [])),
+    );
+    const own = steps.filter(({ moment, write }) =>
+      action === 'evict' ? write?.subresource === 'eviction' : moment.action === action,
+    );
+    return new Set(own.map(({ change }) => change.object.metadata.uid)).difference(unavoidable).size;
+  }
+
+  #fieldsOf(objects: readonly KubeObject[]): Fields {
     const rename = (text: string) =>
       text.replace(WORD, (word) => {
         const kind = this.#names.generated.get(word);
         return kind === undefined ? (this.#uids.get(word) ?? word) : `<name of a ${kind}>`;
       });
-    const fields = this.#fields.get(id) ?? fieldsOf(this.objects.get(id) ?? [], this.#ignores, rename);
-    this.#fields.set(id, fields);
-    return fields;
-  }
-
-  /**
-   * Counts how often an object with this id was created or deleted. It does not count short-lived objects that even a correct operator
-   * would create.
-   */
-  times(id: string, action: 'create' | 'delete'): number {
-    const steps = this.stepsOf(id);
-    const unavoidable = new Set(
-      steps.flatMap(({ change }) => (this.#isUnavoidable(change) ? [change.object.metadata.uid] : [])),
-    );
-    return steps.filter(
-      ({ moment, change }) => moment.action === action && !unavoidable.has(change.object.metadata.uid),
-    ).length;
+    return fieldsOf(objects, this.#ignores, rename);
   }
 
   /**

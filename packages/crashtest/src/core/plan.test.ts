@@ -23,9 +23,9 @@ test('the plan has a crash after every write except timestamp-only updates, and 
   const { faults } = planOf([]);
   assert.deepEqual(faults.filter(({ type }) => type === 'crash').map(faultText), [
     'Killed after creating Secret db-tls.',
-    'Killed after deleting Secret db-tls.',
     'Killed after creating Secret db-tls-internal.',
     'Killed after updating status.seen of Database db.',
+    'Killed after deleting Secret db-tls.',
   ]);
   assert.deepEqual(
     faults.slice(0, 2).map(({ type }) => type),
@@ -105,12 +105,33 @@ test('the first trials cover every fault type and workload step, even if the fir
     return run;
   };
   const { faults, steps } = planOf(ALL_READS, busy);
-  const first = faults.slice(0, 16);
+  const first = faults.slice(0, 18);
   assert.ok(faults.length > 80);
   assert.equal(first[0]?.type, 'restart');
   assert.deepEqual(new Set(first.map(({ type }) => type)), new Set(FAULT_TYPES));
   assert.equal(new Set(first.map((fault) => steps.get(fault))).size, 5);
   assert.equal(steps.get(first[0]), 'the end of the workload');
+});
+
+test('a lag after a write without a resourceVersion is the second trial, even after many protected writes', () => {
+  const { faults } = planOf(ALL_READS, (run) => {
+    run.put('other', 'Database/db');
+    for (const name of 'abcdefghij')
+      run.put('operator', `Secret/${name}`).put('operator', 'Database/db', { status: { name } });
+    run.isGuarded = false;
+    return run.put('operator', 'Database/db', { status: { name: 'evicted' } });
+  });
+  assert.equal(
+    faultText(faults[1] as Fault),
+    'The Database watch lagged behind, starting with the update of status.name of Database db (11th time).',
+  );
+});
+
+test('a write whose fields differ between the baseline runs gets only one conflict trial', () => {
+  const { faults } = planOf([], (run) =>
+    run.put('other', 'Database/db').put('operator', 'Database/db', { status: { [run.seed]: 1 } }),
+  );
+  assert.equal(faults.filter(({ type }) => type === 'conflict').length, 1);
 });
 
 test('the plan has exactly one restart, as its first trial, even if the baseline runs end with different steps', () => {

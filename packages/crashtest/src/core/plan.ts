@@ -1,9 +1,10 @@
-/** Plans which faults to inject, based on the runs without faults. The first trials cover every fault type and workload step. */
+/** Plans which faults to inject, based on the runs without faults. `order.ts` then puts them in order. */
 import { fnv1a32 } from '@kubelab/api';
 import type { Baseline } from './checks.ts';
-import { type Candidate, type ExternalChange, type OperatorWrite, RANK } from './faults/fault-type.ts';
+import { type Candidate, type ExternalChange, type OperatorWrite } from './faults/fault-type.ts';
 import { type Fault, FAULT_TYPES, faultType } from './faults/index.ts';
 import { relevantFields } from './fields.ts';
+import { ordered, type PlannedTrial } from './order.ts';
 import { isDerived, isStatusOnly, isWorkloadStep, type Outcome, type Step } from './outcome.ts';
 import { keyOfMoment, type Read, signatureOf, type Write } from './run.ts';
 import { changeText } from './words.ts';
@@ -24,7 +25,7 @@ export interface Plan {
   readonly notes: readonly string[];
 }
 
-/** Amounts that are added to a trial's rank (see `RANK`), so that it runs later. */
+/** Amounts that are added to a trial's rank (see `RANK`), so that it runs later than other trials of its fault type. */
 const PENALTY = {
   /** Faults at updates are tried later, because an operator's updates are usually idempotent, unlike its create and delete requests. */
   update: 1,
@@ -35,8 +36,6 @@ const PENALTY = {
    * because an operator often checks only whether the first object exists.
    */
   singleObject: 0.5,
-  /** For a change that happens before the workload starts, such as the creation of a leader election lock or a metrics Service. */
-  startup: 4,
   /**
    * For an object that another client creates. Missing a creation is less harmful, because the operator's next list request reveals it. A
    * list does not reveal a missed deletion or an overwritten update.
@@ -46,17 +45,7 @@ const PENALTY = {
   sideEffect: 3,
   /** Like `sideEffect`, for a change that only updates the status of a derived object such as a Pod. */
   derivedStatus: 5,
-  /** Added to a trial's rank once for each earlier trial that injects the same fault and targets a similar object. */
-  similarTrial: 2,
-  /** Added if the change occurs in only some of the runs without faults, because the trial may never reach it. */
-  unstableChange: 6,
 };
-
-/**
- * Moves a trial earlier by lowering its rank. It applies to the first trial of each fault type and to the first trial of each workload
- * step.
- */
-const FIRST_BONUS = 3;
 
 /**
  * Breaks ties between trials that have the same rank and target the same change. `lag` and `old-view` come last, because delaying an event
@@ -94,15 +83,15 @@ export function planTrials(baseline: Baseline, shard: Shard = { index: 1, count:
     if (note !== undefined) notes.set(type, note);
   }
   const possible = candidates.filter(({ fault }) => !notes.has(fault.type));
-  const all = merged(possible, baseline);
-  const own = all.filter(({ fault }) => shardOf(fault, shard.count) === shard.index);
   const stepAt = new Map(outcomes.flatMap(workloadSteps));
   const stepOf = (fault: Fault) =>
     fault.type === 'restart' || (fault.type === 'slow-list' && fault.isSettled)
       ? END
       : (stepAt.get(keyOfMoment(fault.at)) ?? STARTUP);
-  const steps = new Map(own.map(({ fault }) => [fault, stepOf(fault)]));
-  return { faults: spread(own, steps), size: all.length, steps, notes: [...notes.values()] };
+  const all = merged(possible, baseline, stepOf);
+  const own = all.filter(({ fault }) => shardOf(fault, shard.count) === shard.index);
+  const steps = new Map(own.map(({ fault, step }) => [fault, step]));
+  return { faults: ordered(own), size: all.length, steps, notes: [...notes.values()] };
 }
 
 /**
@@ -114,20 +103,32 @@ function identityOf(fault: Fault, change: string): string {
   return `${fault.type} ${type.inRun === undefined ? change : (type.variantOf?.(fault) ?? '')}`;
 }
 
-/** Merges duplicate candidates, because each baseline run produces its own list, and adjusts their ranks. */
+/**
+ * Merges the candidates that would inject the same fault. A trial is deferred if its change occurs during the operator's start or in only a
+ * few of the baseline runs, or if an earlier trial has the same fault for a similar object.
+ */
 function merged(
   candidates: readonly Candidate<Fault>[],
   { outcomes, generalize }: Baseline,
-): Candidate<Fault>[] {
-  const groups = Map.groupBy(candidates, ({ fault }) => identityOf(fault, keyOfMoment(fault.at)));
-  const similar = new Map<string, number>();
+  stepOf: (fault: Fault) => string,
+): PlannedTrial[] {
+  // A fault at a pending write finds its target by counting, so it does not matter which fields the write changed.
+  const targetOf = (fault: Fault) =>
+    'earlierWrites' in fault
+      ? `${fault.at.object} ${fault.subresource} ${fault.earlierWrites}`
+      : keyOfMoment(fault.at);
+  const groups = Map.groupBy(candidates, ({ fault }) => identityOf(fault, targetOf(fault)));
+  const shapes = new Set<string>();
   return [...groups.values()].flatMap((same) =>
-    same.slice(0, 1).map(({ fault, rank }) => {
-      const shape = identityOf(fault, generalize(signatureOf(fault.at)));
-      const earlier = similar.get(shape) ?? 0;
-      similar.set(shape, earlier + 1);
-      const unstable = same.length < outcomes.length ? PENALTY.unstableChange : 0;
-      return { fault, rank: rank + earlier * PENALTY.similarTrial + unstable };
+    same.slice(0, 1).map((candidate) => {
+      const { fault, isLikely } = candidate;
+      const [step, shape] = [
+        stepOf(fault),
+        `${isLikely} ${identityOf(fault, generalize(signatureOf(fault.at)))}`,
+      ];
+      const isDeferred = step === STARTUP || 2 * same.length < outcomes.length || shapes.has(shape);
+      if (!isDeferred) shapes.add(shape);
+      return { ...candidate, step, isDeferred };
     }),
   );
 }
@@ -149,32 +150,10 @@ const END = 'the end of the workload';
 
 /** Maps each change to the last step of the workload that came before it. */
 function workloadSteps({ steps, run }: Outcome): [string, string][] {
-  let last = STARTUP;
+  let last = steps.some(isWorkloadStep) ? STARTUP : 'the start of the workload';
   return steps.map((step) => {
     if (isWorkloadStep(step) && step.change.atMs >= run.workloadMs[0]) last = changeText(step.moment);
     return [keyOfMoment(step.moment), last];
-  });
-}
-
-/**
- * Orders the trials by rank. To get a varied order, picking a trial lowers the priority of the remaining trials that have the same fault
- * type or workload step.
- */
-function spread(candidates: readonly Candidate<Fault>[], steps: Plan['steps']): Fault[] {
-  const counts = new Map<string, number>();
-  const groupsOf = (fault: Fault) => [fault.type, steps.get(fault) ?? STARTUP];
-  const crowding = (count = 0) => (count === 0 ? -FIRST_BONUS : Math.log2(count));
-  const scoreOf = ({ fault, rank }: Candidate<Fault>) => {
-    if (rank === RANK.first) return -Infinity;
-    const base = rank + (steps.get(fault) === STARTUP ? PENALTY.startup : 0);
-    return groupsOf(fault).reduce((sum, group) => sum + crowding(counts.get(group)), base);
-  };
-  const left = new Set(candidates);
-  return candidates.map(() => {
-    const best = left.values().reduce((a, b) => (scoreOf(b) < scoreOf(a) ? b : a));
-    left.delete(best);
-    for (const group of groupsOf(best.fault)) counts.set(group, (counts.get(group) ?? 0) + 1);
-    return best.fault;
   });
 }
 
@@ -201,6 +180,7 @@ function operatorWrite({ outcome, step, index, reads }: Place, write: Write): Op
     recreation: own.slice(own.indexOf(step)).find(({ moment }) => moment.action === 'create')?.moment,
     isDuplicable: at.action === 'create' && at.object.includes('*'),
     isWatched: reads.has(`watch ${at.resource}`),
+    isLast: next?.write === undefined,
     penalty:
       (at.action === 'update' ? PENALTY.update : 0) +
       (next?.write === undefined ? PENALTY.lastWrite : 0) +

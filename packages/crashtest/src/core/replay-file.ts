@@ -2,6 +2,7 @@
 import { attempt } from '@kubelab/component-base';
 import { type Fault, FAULT_TYPES, faultType } from './faults/index.ts';
 import type { Moment } from './run.ts';
+import type { Symptom } from './symptom.ts';
 
 export const REPLAY_FORMAT = 1;
 
@@ -24,6 +25,13 @@ export interface Subject {
   readonly ignore: readonly string[];
 }
 
+/** What the finding looked like when the file was written. */
+export interface Recorded {
+  readonly summary?: string | undefined;
+  /** The main symptom. Files from before version 0.3.0 do not have it. */
+  readonly symptom?: Symptom | undefined;
+}
+
 export interface Replay extends Subject {
   readonly fault: Fault;
   /** The options for the lab and for timeouts, by flag name. */
@@ -34,16 +42,17 @@ export interface Replay extends Subject {
   };
 }
 
-export function replayText(replay: Replay, summary: string): string {
-  return `${JSON.stringify({ kind: 'CrashtestReplay', format: REPLAY_FORMAT, summary, ...replay }, undefined, 2)}\n`;
+export function replayText(replay: Replay, summary: string, symptom?: Symptom): string {
+  return `${JSON.stringify({ kind: 'CrashtestReplay', format: REPLAY_FORMAT, summary, symptom, ...replay }, undefined, 2)}\n`;
 }
 
 /** Parses a replay file. Throws a descriptive error if the file is invalid. */
-export function parseReplay(text: string): Replay {
-  const file = (attempt(() => JSON.parse(text) as unknown) ?? {}) as Partial<Replay> & {
-    kind?: unknown;
-    format?: unknown;
-  };
+export function parseReplay(text: string): Replay & { readonly recorded: Recorded } {
+  const file = (attempt(() => JSON.parse(text) as unknown) ?? {}) as Partial<Replay> &
+    Recorded & {
+      kind?: unknown;
+      format?: unknown;
+    };
   if (file.kind !== 'CrashtestReplay') throw new Error('it is not a replay.json from a crashtest report');
   if (file.format !== REPLAY_FORMAT)
     throw new Error(
@@ -66,7 +75,15 @@ export function parseReplay(text: string): Replay {
   )
     throw new Error('its commands or options are missing or invalid');
   if (!isFault(fault)) throw new Error('its "fault" field is missing or invalid');
+  const { summary, symptom } = file;
+  if (
+    !isText(summary ?? '') ||
+    (symptom !== undefined &&
+      !isList([symptom?.type, symptom?.message, symptom?.object ?? '', symptom?.field ?? '']))
+  )
+    throw new Error('its "summary" or "symptom" field is invalid');
   return {
+    recorded: { summary, symptom },
     operator,
     ...(manifests && { manifests }),
     setup,

@@ -4,13 +4,14 @@ import { idsOf } from './accepted.ts';
 import { FAULT_TYPES, type Fault, faultText } from './faults/index.ts';
 import { causeOf, type Finding, summaryOf } from './findings.ts';
 import type { Plan, Shard } from './plan.ts';
+import { noTime, type TimeSplit } from './run.ts';
 import type { Symptom } from './symptom.ts';
 import { counted, durationText } from './words.ts';
 
 const WITHOUT_VERDICT = {
   'not-reached': 'the change at which to inject the fault did not occur',
   inconclusive:
-    'the workload failed while the fault was still active; make it wait for the operator, as with "kubectl wait"',
+    'the workload did not wait for the operator while the fault was active; use "kubectl wait", for example on status.observedGeneration',
 } as const;
 
 export interface TrialResult {
@@ -25,6 +26,8 @@ export interface TrialResult {
   /** Set only for a replay. */
   attempts?: { failed: number; passed: number; withoutVerdict: number };
   durationMs: number;
+  /** Where the time of the trial's first run went. */
+  split?: TimeSplit;
 }
 
 export interface Report {
@@ -33,6 +36,12 @@ export interface Report {
   readonly trials: readonly TrialResult[];
   /** The plan's size and steps. Absent in the report of a replay. */
   readonly plan?: Pick<Plan, 'size' | 'steps'> | undefined;
+  /** Set only for a replay. `recurred` of the `judged` attempts showed the recorded `symptom`. */
+  readonly replay?: {
+    readonly symptom: string | undefined;
+    readonly recurred: number;
+    readonly judged: number;
+  };
   readonly shard?: Shard | undefined;
   readonly notes: readonly string[];
   readonly warnings: readonly string[];
@@ -113,6 +122,41 @@ function verdictLine(report: Report): string {
     .join(' ');
 }
 
+/** Formats the first line of a replay's report, which says whether the bug is still there. */
+function replayLine({ symptom, recurred, judged }: NonNullable<Report['replay']>): string {
+  const of = symptom === undefined ? '.' : `: ${symptom}`;
+  if (judged === 0) return `No attempt could check the recorded symptom${of}`;
+  const subject = symptom === undefined ? 'A symptom appeared' : 'The recorded symptom came back';
+  return `${subject} in ${recurred} of ${counted(judged, 'attempt')}${of}`;
+}
+
+/** Returns the mean times of the trials that ran, and the time that one job would need for the whole plan at that rate. */
+function timingOf({
+  trials,
+  plan,
+}: Report): { trialMs: number; split: TimeSplit; planMs: number } | undefined {
+  const splits = trials.flatMap(({ split }) => split ?? []);
+  if (plan === undefined || splits.length === 0) return undefined;
+  const mean = (part: keyof TimeSplit) =>
+    Math.round(splits.reduce((sum, split) => sum + split[part], 0) / splits.length);
+  const split = noTime();
+  for (const part of Object.keys(split) as (keyof TimeSplit)[]) split[part] = mean(part);
+  const trialMs = Object.values(split).reduce((sum, ms) => sum + ms);
+  return { trialMs, split, planMs: trialMs * plan.size };
+}
+
+function timingLines(report: Report): string[] {
+  const timing = timingOf(report);
+  if (timing === undefined || triedCount(report) === report.plan?.size) return [];
+  const { trialMs, split, planMs } = timing;
+  const seconds = (ms: number) => `${(ms / 1000).toFixed(1)} s`;
+  return [
+    `The whole plan would take about ${durationText(planMs)} with one job.`,
+    `A trial took ${seconds(trialMs)} on average: reset ${seconds(split.reset)}, operator start ${seconds(split.operatorStart)}, ` +
+      `workload ${seconds(split.workload)}, fault ${seconds(split.fault)}, settling ${seconds(split.settling)}.`,
+  ];
+}
+
 /** Returns the workload steps for which trials were planned but none ran. */
 function untestedSteps({ trials, plan }: Report): string[] {
   const byStep = Map.groupBy(trials, ({ fault }) => plan?.steps.get(fault));
@@ -122,7 +166,7 @@ function untestedSteps({ trials, plan }: Report): string[] {
 }
 
 export function reportText(report: Report): string {
-  const { findings, intermittent, notes, warnings, stopped } = report;
+  const { findings, intermittent, replay, notes, warnings, stopped } = report;
   const left = withResult(report, 'not-tried');
   const byType = FAULT_TYPES.flatMap((type) => {
     const { length } = left.filter(({ fault }) => fault.type === type);
@@ -138,8 +182,15 @@ export function reportText(report: Report): string {
   ];
   const why = stopped === undefined ? 'the budget ran out' : 'the test stopped early';
   const lines = [
-    ...findings.map((finding, index) => `${index + 1}. ${findingText(finding)}\n`),
+    ...(replay === undefined ? [] : [`${replayLine(replay)}\n`]),
+    ...findings.flatMap((finding, index) => [
+      ...(replay !== undefined && index === Math.min(replay.recurred, 1)
+        ? ['Other differences that appeared more than once:']
+        : []),
+      `${index + 1}. ${findingText(finding)}\n`,
+    ]),
     verdictLine(report),
+    ...timingLines(report),
     ...(stopped === undefined ? [] : [`The test stopped early: ${stopped}`]),
     ...warnings.map((warning) => `Warning: ${warning}`),
     ...intermittent.map(
@@ -170,13 +221,15 @@ export function reportJson(report: Report): string {
   const json = {
     findings: findings.map(jsonOf),
     intermittent: intermittent.map(jsonOf),
-    trials: trials.map((trial) => ({ ...trial, fault: described(trial.fault) })),
+    trials: trials.map(({ split: _, ...trial }) => ({ ...trial, fault: described(trial.fault) })),
     coverage: plan && {
       planned: plan.size,
       tried: triedCount(report),
       shard,
       untestedSteps: untestedSteps(report),
+      timing: timingOf(report),
     },
+    replay: report.replay,
     notApplicable: notes,
     warnings,
     stopped,
@@ -188,7 +241,7 @@ export function reportJson(report: Report): string {
 /** Formats the expected and actual state in the style of a unified diff, followed by the requests and the objects. */
 export function diffText({ symptoms, evidence }: Finding): string {
   const hunks = symptoms.map(({ type, message, field, expected, actual }) => {
-    const label = field ?? (type === 'recreated' ? 'times' : 'count');
+    const label = type === 'recreated' || type === 'repeated' ? 'times' : (field ?? 'count');
     const sides = [
       expected !== undefined && `-${label}: ${expected}`,
       actual !== undefined && `+${label}: ${actual}`,

@@ -40,6 +40,17 @@ export interface Request {
   change?: Change | undefined;
 }
 
+/** The operator's creation or update of a Normal Event. */
+export interface EventWrite {
+  /** The Event's own name, which stays the same while its `count` grows. */
+  readonly name: string;
+  /** The UID of the object that the Event is about. */
+  readonly uid: string;
+  readonly reason: string;
+  readonly count: number;
+  readonly atMs: number;
+}
+
 /**
  * A read request as "<type> <resource>", such as `watch pods`. A `cached-list` is a list with `resourceVersion=0`, which allows a stale
  * response.
@@ -50,6 +61,7 @@ export interface Run {
   readonly changes: readonly Change[];
   readonly writes: readonly Write[];
   readonly requests?: readonly Request[];
+  readonly events?: readonly EventWrite[];
   /** When the fault began. */
   readonly faultMs?: number;
   readonly initial: readonly KubeObject[];
@@ -62,6 +74,11 @@ export interface Run {
   /** The period during which the operator saw stale data, if any. */
   readonly staleMs?: readonly [number, number] | undefined;
 }
+
+/** Where the time of a run went, in milliseconds. `workload` does not include the time in which a fault was active. */
+export type TimeSplit = Record<'reset' | 'operatorStart' | 'workload' | 'fault' | 'settling', number>;
+
+export const noTime = (): TimeSplit => ({ reset: 0, operatorStart: 0, workload: 0, fault: 0, settling: 0 });
 
 /** `delete` starts a deletion. If finalizers or a grace period delay it, `finalize` completes it. */
 export type Action = 'create' | 'update' | 'delete' | 'finalize';

@@ -5,6 +5,7 @@ export interface Symptom {
     | 'extra'
     | 'terminating'
     | 'recreated'
+    | 'repeated'
     | 'field'
     | 'condition'
     | 'invariant'
@@ -13,6 +14,7 @@ export interface Symptom {
     | 'workload-failed'
     | 'check-failed';
   readonly object?: string;
+  /** A field's path, the reason of repeated Events, or the source of an invariant. */
   readonly field?: string;
   readonly expected?: string | undefined;
   readonly actual?: string | undefined;

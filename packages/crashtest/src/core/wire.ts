@@ -3,6 +3,7 @@ import { type ObjectMeta, qualifiedResource } from '@kubelab/api';
 import { metadataOfProtobuf, objectOfProtobuf } from '@kubelab/api/server';
 import { attempt } from '@kubelab/component-base';
 import { parseApiPath } from '@kubelab/inspect/api-path';
+import type { EventWrite } from './run.ts';
 
 export interface ApiRequest {
   readonly method: string;
@@ -88,6 +89,23 @@ export function decodeBody(body: Buffer): Body {
  */
 export function isExpiringLease({ spec }: Body): boolean {
   return Boolean(spec?.holderIdentity && spec.renewTime && spec.leaseDurationSeconds);
+}
+
+/** Reads a Normal Event of either API group. Returns undefined for a Warning, which reports a problem rather than an action. */
+export function normalEventOf(body: Buffer): Omit<EventWrite, 'atMs'> | undefined {
+  const event: Body & EventFields = decodeBody(body);
+  const [name, uid] = [event.metadata?.name, (event.involvedObject ?? event.regarding)?.uid];
+  if (event.type === 'Warning' || !name || !uid || !event.reason) return undefined;
+  return { name, uid, reason: event.reason, count: event.series?.count || event.count || 1 };
+}
+
+interface EventFields {
+  readonly type?: string;
+  readonly reason?: string;
+  readonly count?: number;
+  readonly series?: { readonly count?: number } | null;
+  readonly involvedObject?: { readonly uid?: string };
+  readonly regarding?: { readonly uid?: string };
 }
 
 /** Returns the write's `resourceVersion` precondition, if it has one. */

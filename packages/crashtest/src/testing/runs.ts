@@ -2,7 +2,7 @@
 import type { KubeObject } from '@kubelab/api';
 import { learnBaseline } from '../core/checks.ts';
 import { ignoring } from '../core/ignore.ts';
-import type { Change, Read, Run, Write } from '../core/run.ts';
+import type { Change, EventWrite, Read, Run, Write } from '../core/run.ts';
 
 type Content = { readonly metadata?: object; readonly [field: string]: unknown };
 
@@ -11,9 +11,13 @@ export class RunBuilder {
   readonly seed: string;
   /** While true, the operator's writes are recorded with `followsError`, as if an earlier write had failed. */
   hasFailed = false;
+  /** Whether the operator's updates have a `resourceVersion`. */
+  isGuarded = true;
+  subresource = '';
   readonly #objects = new Map<string, KubeObject>();
   readonly #changes: Change[] = [];
   readonly #writes: Write[] = [];
+  readonly #events: EventWrite[] = [];
 
   constructor(seed: string) {
     this.seed = seed;
@@ -42,6 +46,14 @@ export class RunBuilder {
     return this.#record(who, 'DELETED', { ...before, metadata }, before);
   }
 
+  /** Records an Event about the object, and then raises its count as client-go does. */
+  event(id: string, reason: string, times = 1): this {
+    const [name, uid = ''] = [`event-${this.#events.length}`, this.#objects.get(id)?.metadata.uid];
+    for (let count = 1; count <= times; count++)
+      this.#events.push({ name, uid, reason, count, atMs: this.#changes.length });
+    return this;
+  }
+
   /** Returns the content for an object that is owned by `owner`. */
   ownedBy(owner: string, metadata: object = {}): Content {
     const { kind, metadata: own } =
@@ -56,6 +68,7 @@ export class RunBuilder {
     return {
       changes,
       writes,
+      events: this.#events,
       initial: [],
       final,
       kinds,
@@ -76,8 +89,8 @@ export class RunBuilder {
     if (who === 'operator')
       this.#writes.push({
         change,
-        subresource: '',
-        isGuarded: type === 'MODIFIED',
+        subresource: this.subresource,
+        isGuarded: this.isGuarded && type === 'MODIFIED',
         followsError: this.hasFailed,
       });
     return this;

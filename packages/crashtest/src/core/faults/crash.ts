@@ -4,7 +4,11 @@ import { actionText } from '../words.ts';
 import { type FaultType, RANK } from './fault-type.ts';
 
 export const crash: FaultType<{ readonly type: 'crash'; readonly at: Moment }> = {
-  atWrite: ({ at, penalty }) => ({ fault: { type: 'crash', at }, rank: RANK.best + penalty }),
+  atWrite: ({ at, isLast, penalty }) => ({
+    fault: { type: 'crash', at },
+    rank: RANK.best + penalty,
+    isLikely: !isLast,
+  }),
   inject: (_, injection) => ({ onCommitted: () => injection.killOperator('over') }),
   describe: ({ at }) => `Killed after ${actionText(at)}.`,
 };

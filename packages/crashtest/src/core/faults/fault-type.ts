@@ -26,13 +26,15 @@ export interface Candidate<F> {
   readonly fault: F;
   /** Lower ranks are tried first. See `RANK`. */
   readonly rank: number;
+  /** Whether the trial belongs to one of the lists that `order.ts` prefers. */
+  readonly isLikely?: boolean;
 }
 
 /**
  * Estimates of how likely a trial is to find a bug, where a lower value means more likely. They only affect which trials get to run within
  * the time budget. A trial's rank is one of these values plus the penalties in `plan.ts`.
  */
-export const RANK = { first: -1, best: 0, high: 1, good: 2, medium: 3, low: 4, lowest: 5 } as const;
+export const RANK = { best: 0, high: 1, good: 2, medium: 3, low: 4, lowest: 5 } as const;
 
 /** Identifies an operator's write before it reaches the API server. */
 export interface PendingWrite {
@@ -60,6 +62,8 @@ export interface OperatorWrite {
   /** Whether the write creates an object with a generated name, so that a retry would create a second one. */
   readonly isDuplicable: boolean;
   readonly isWatched: boolean;
+  /** Whether the operator writes nothing more until the workload's next step. */
+  readonly isLast: boolean;
   /** Added to the trial's rank. It is 0 for the writes at which an interruption is most likely to expose a bug. */
   readonly penalty: number;
 }
@@ -155,6 +159,8 @@ export interface FaultHooks {
    * that `fault.until` identifies, and after the workload has finished.
    */
   onQuiet?(): void;
+  /** The resource whose changes the operator does not see while the fault is active, although it sees those of other resources. */
+  readonly hiddenResource?: string;
   /** If true, the operator is not restarted while the fault is active. */
   readonly keepsOperatorDown?: boolean;
   /** If true, the operator still sees deleted objects while the fault is active, so it may briefly recreate their dependents. */

@@ -6,16 +6,19 @@ import { type FaultType, RANK } from './fault-type.ts';
 const SLOW_EVENT_MS = 100;
 
 export const lag: FaultType<{ readonly type: 'lag'; readonly at: Moment }> = {
-  atWrite({ at, isWatched, isDuplicable }) {
-    // Try creations first, because an operator that does not see an object that it has just created often creates it again.
-    const rank = isDuplicable ? RANK.best : at.action === 'create' ? RANK.good : RANK.medium;
-    return isWatched ? { fault: { type: 'lag', at }, rank } : undefined;
+  atWrite({ at, write, isWatched, isDuplicable }) {
+    // An operator that does not see its own write may repeat it. The server only rejects the repetition if the write has a
+    // `resourceVersion`, or creates an object with a fixed name.
+    const isUnprotected = at.action === 'create' ? isDuplicable : !write.isGuarded;
+    const rank = at.action === 'create' ? RANK.best : at.action === 'update' ? RANK.good : RANK.high;
+    return isWatched ? { fault: { type: 'lag', at }, rank, isLikely: isUnprotected } : undefined;
   },
   atChange: ({ at, isWatched, penalty }) =>
     isWatched ? { fault: { type: 'lag', at }, rank: RANK.low + penalty } : undefined,
   whyImpossible: ({ hasRead }) =>
     hasRead('watch') ? undefined : 'lag and relist: the operator has no HTTP watches',
   inject: ({ at }, injection) => ({
+    hiddenResource: at.resource,
     onMoment: () => injection.begin('active'),
     async onEvents(watch, isStart) {
       if (watch.resource === at.resource) {

@@ -10,6 +10,7 @@ export const relist: FaultType<{ readonly type: 'relist' } & Span> = {
   inject({ at }, injection) {
     const withMissedEvents = new WeakSet<ApiRequest>();
     return {
+      hiddenResource: at.resource,
       onMoment: () => injection.begin('active'),
       async onEvents(watch, isStart) {
         if (watch.resource !== at.resource) return 'deliver';

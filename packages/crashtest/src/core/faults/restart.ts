@@ -8,7 +8,7 @@ import { type FaultType, RANK } from './fault-type.ts';
  */
 export const restart: FaultType<{ readonly type: 'restart'; readonly at: Moment }> = {
   inRun: ({ lastStep: at }) =>
-    at === undefined ? [] : [{ fault: { type: 'restart', at }, rank: RANK.first }],
+    at === undefined ? [] : [{ fault: { type: 'restart', at }, rank: RANK.best }],
   inject: (_, injection) => ({ onQuiet: () => injection.killOperator('over') }),
   describe: () => 'Restarted after the workload.',
 };

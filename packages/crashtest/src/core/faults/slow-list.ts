@@ -39,9 +39,11 @@ export const slowList: FaultType<SlowList> = {
       { at: outcome.lastStep, isSettled: true },
       { at: halfDone, isSettled: false },
     ];
-    return listedResources(outcome).flatMap(({ resource, rank }) =>
+    return listedResources(outcome).flatMap(({ resource, ...priority }) =>
       restarts.flatMap(({ at, isSettled }) =>
-        at === undefined ? [] : [{ fault: { type: 'slow-list', at, isSettled, resource } as const, rank }],
+        at === undefined
+          ? []
+          : [{ fault: { type: 'slow-list', at, isSettled, resource } as const, ...priority }],
       ),
     );
   },
@@ -79,7 +81,7 @@ async function untilIdle(injection: Injection): Promise<void> {
  * Custom resources that rarely change rank first, because they usually hold configuration. Ties go to the resource that the operator lists
  * last, because operators often wait only for their first few list responses.
  */
-function listedResources({ run }: Outcome): { resource: string; rank: number }[] {
+function listedResources({ run }: Outcome): { resource: string; rank: number; isLikely: boolean }[] {
   const watched = [...run.reads].flatMap((read) => /^watch (.*)/.exec(read)?.[1] ?? []);
   if (watched.length < 2) return [];
   const changeCount = (resource: string) =>
@@ -97,5 +99,6 @@ function listedResources({ run }: Outcome): { resource: string; rank: number }[]
   return used.map((resource) => ({
     resource,
     rank: isCustom(resource) ? Math.min(RANK.best + custom.indexOf(resource), RANK.low) : RANK.lowest,
+    isLikely: isCustom(resource),
   }));
 }
