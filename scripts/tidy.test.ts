@@ -12,6 +12,7 @@ import {
   mainsThatDoMore,
   spreadsOfLiterals,
   unexplainedModuleState,
+  upwardImports,
 } from './tidy/structure.ts';
 
 /** Project rules that no linter checks: layers, package structure, pure cores, and documented and tested invariants. */
@@ -52,6 +53,22 @@ const LAYERS: Readonly<Record<string, number>> = {
   cli: 8,
 };
 
+/** The files and folders in `packages/cli/src`, from the bottom up. Each may only import from lower layers. */
+const CLI_LAYERS = [
+  ['core', 'reporter.ts', 'suggestions.ts', 'kubelab-version.ts', 'this-command.ts'],
+  ['archive-file.ts', 'output.ts', 'replace-file.ts', 'user-folders.ts', 'yaml-file.ts'],
+  ['command.ts', 'terminal.ts', 'demo', 'doctor', 'join', 'kubeconfig'],
+  ['cluster', 'completion', 'kubectl'],
+  ['kind', 'status', 'trace'],
+  ['backup', 'record', 'up'],
+  ['operations'],
+  ['crashtest', 'learn'],
+  ['commands'],
+  ['library'],
+  ['main.ts'],
+  ['index.ts'],
+];
+
 const LINE_LENGTH_MAX = 140;
 const MODE_TESTS_MAX = 25;
 
@@ -84,6 +101,10 @@ suite('tidy', () => {
       }),
     );
     assert.deepEqual(wrong, []);
+  });
+
+  test('the folders of cli import only from lower layers', () => {
+    assert.deepEqual(upwardImports(everything, 'packages/cli/src/', CLI_LAYERS), []);
   });
 
   test('the dashboard is not used as a library', () => {

@@ -7,6 +7,7 @@ import {
   mainsThatDoMore,
   spreadsOfLiterals,
   unexplainedModuleState,
+  upwardImports,
 } from './structure.ts';
 
 const SRC = 'packages/p/src/';
@@ -27,6 +28,20 @@ test('an import cycle is reported once, including cycles through types and dynam
     'd.ts': "import './a.ts';",
   };
   assert.deepEqual(found(circles, texts), ['a.ts → in/b.ts → c.ts → a.ts']);
+});
+
+test('upwardImports reports imports from the same or a higher layer, and folders without a layer', () => {
+  const texts = {
+    'top.ts': "import './left/a.ts';",
+    'left/a.ts': "import './b.ts';\nimport type { C } from '../right/c.ts';",
+    'right/c.ts': lazily('../top.ts'),
+    'right/c.test.ts': "import '../top.ts';",
+    'new/d.ts': '',
+  };
+  assert.deepEqual(
+    found((files) => upwardImports(files, SRC, [['left', 'right'], ['top.ts']]), texts),
+    ['left/a.ts imports right/c.ts', 'right/c.ts imports top.ts', 'new/d.ts has no layer'],
+  );
 });
 
 test('spreadsOfLiterals reports spreading an array or object literal, but allows `...[a, b].map(g)`', () => {

@@ -33,6 +33,28 @@ function wayBack(start: string, imports: ReadonlyMap<string, readonly string[]>)
   return undefined;
 }
 
+/**
+ * Finds the imports between the files and folders in `root` that do not go down to a lower layer. `layers` lists their names from the
+ * bottom up. Tests are exempt.
+ */
+export function upwardImports(
+  files: readonly SourceFile[],
+  root: string,
+  layers: readonly (readonly string[])[],
+): string[] {
+  const nameOf = (path: string) => path.slice(root.length).split('/')[0] ?? '';
+  const layerOf = (path: string) => layers.findIndex((names) => names.includes(nameOf(path)));
+  return files
+    .filter(({ path, isTest }) => path.startsWith(root) && !isTest)
+    .flatMap((file) => {
+      if (layerOf(file.path) < 0) return [`${file.path} has no layer`];
+      return importedPaths(file)
+        .filter((target) => target.startsWith(root) && nameOf(target) !== nameOf(file.path))
+        .filter((target) => layerOf(target) >= layerOf(file.path))
+        .map((target) => `${file.path} imports ${target}`);
+    });
+}
+
 /** Finds array and object literals that are spread directly. A literal that is filtered, mapped or indexed first is allowed. */
 export function spreadsOfLiterals(files: readonly SourceFile[]): string[] {
   return files.flatMap(({ path, text }) =>

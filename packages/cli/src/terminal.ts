@@ -8,7 +8,7 @@ import type { LabPlan } from '@kubelab/lab/plan';
 import { KUBELAB } from '@kubelab/lab/self';
 import { shellQuote } from './core/shell-quote.ts';
 import { nameFlag } from './core/text.ts';
-import type { Reporter, Step } from './operations/reporter.ts';
+import type { Reporter, Step } from './reporter.ts';
 
 /** 128 plus the number of SIGINT, as shells report it. */
 const INTERRUPTED = 130;

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import type { Read } from '@kubelab/inspect/why';
-import { defineCommand } from '../commands/command.ts';
+import { defineCommand } from '../command.ts';
 import { commandFirst } from '../core/leading-flags.ts';
 import { contextNamespace } from '../kubeconfig/context-namespace.ts';
 import { findSubject, OBJECT_FLAGS, parseObject } from './object-arguments.ts';

@@ -5,7 +5,7 @@ import type { KubeClient } from '@kubelab/client';
 import { type FlagSpecs, nearest, UsageError } from '@kubelab/component-base';
 import { kindNamed, type Read, type Subject } from '@kubelab/inspect/why';
 import type { DriverLab } from '@kubelab/lab';
-import { toggle } from '../commands/command.ts';
+import { toggle } from '../command.ts';
 import { contextNamespace } from '../kubeconfig/context-namespace.ts';
 import { adminKubeconfig } from './clients.ts';
 

@@ -7,7 +7,14 @@ import { errorMessage } from '@kubelab/component-base';
 import type { OpenLab } from '@kubelab/lab';
 import { openApiStream } from '@kubelab/lab/api';
 import { adminClient } from '../cluster/clients.ts';
-import { isBefore, joinCriLines, type LogLine, mergeByTime, parseLine } from '../core/merge-lines.ts';
+import {
+  isBefore,
+  joinCriLines,
+  type LogLine,
+  mergeByTime,
+  parseLine,
+  type RemovedLog,
+} from '../core/merge-lines.ts';
 import { warn } from '../terminal.ts';
 
 export interface AllLogsOptions {
@@ -20,12 +27,6 @@ export interface AllLogsOptions {
 
 interface PodLine extends LogLine {
   readonly from: string;
-}
-
-export interface RemovedLog {
-  readonly pod: { namespace: string; name: string; uid: string; labels: Record<string, string> };
-  readonly container: string;
-  readonly path: string;
 }
 
 /** How often to check for new pods while following logs. */

@@ -10,8 +10,8 @@ import { SNAPSHOT, volumeFolders, VOLUMES, writeBackup } from '../backup/backup-
 import { leftOutOfBackup } from '../backup/left-out.ts';
 import { saveSnapshot } from '../backup/store-snapshot.ts';
 import { adminClient } from '../cluster/clients.ts';
+import { defineCommand } from '../command.ts';
 import { isTaken } from '../replace-file.ts';
-import { defineCommand } from './command.ts';
 
 const ANSWER_MS = 5000;
 

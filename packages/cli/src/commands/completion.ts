@@ -1,8 +1,8 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { UsageError } from '@kubelab/component-base';
+import { type Command, type CommandTable, defineCommand, toggle } from '../command.ts';
 import { suggest } from '../completion/suggest.ts';
-import { type Command, type CommandTable, defineCommand, toggle } from './command.ts';
 
 const SHELLS = ['bash', 'zsh', 'fish'];
 

@@ -1,8 +1,8 @@
 import { UsageError } from '@kubelab/component-base';
 import { describeLab } from '@kubelab/lab/plan';
 import { runHere } from '@kubelab/lab/processes';
+import { toggle } from '../command.ts';
 import { installOnNodes, NODE_PATH } from '../kubectl/on-nodes.ts';
-import { toggle } from './command.ts';
 import { defineNodeCommand } from './node-command.ts';
 
 export const crictl = defineNodeCommand({

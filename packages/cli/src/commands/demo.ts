@@ -7,11 +7,11 @@ import { describeLab, type LabPlan, membersOf } from '@kubelab/lab/plan';
 import { DEMO_NAMESPACE, demoUrl, HOLLOW_DEMO } from '@kubelab/ui-common/demo';
 import { demoText } from '@kubelab/ui-common/demo-manifests';
 import { adminClient } from '../cluster/clients.ts';
+import { defineCommand, toggle } from '../command.ts';
 import { commandLines, nameFlag } from '../core/text.ts';
 import { applyDemo, demoPods, demoState, missingPods, removeDemo } from '../demo/objects.ts';
 import { failedVisit } from '../demo/visit.ts';
 import { kubelabHere, tell } from '../terminal.ts';
-import { defineCommand, toggle } from './command.ts';
 
 const POLL_MS = 500;
 /** The minimum time between progress messages. If the demo starts faster than this, no progress is printed. */

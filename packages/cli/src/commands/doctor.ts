@@ -1,12 +1,12 @@
 import { LabFolder, openCompose } from '@kubelab/lab';
 import { DRIVER_NAMES } from '@kubelab/lab/plan';
+import { defineCommand, toggle } from '../command.ts';
 import { oneOf } from '../core/flag-values.ts';
 import { judge } from '../doctor/core/judge.ts';
 import { renderRows } from '../doctor/core/render.ts';
 import { gatherFacts } from '../doctor/gather.ts';
 import { asCalled } from '../terminal.ts';
 import { driverName } from '../up/request.ts';
-import { defineCommand, toggle } from './command.ts';
 
 export const doctor = defineCommand({
   usage: 'doctor [flags]',

@@ -1,7 +1,7 @@
 import { LabFolder } from '@kubelab/lab';
+import { defineCommand, toggle } from '../command.ts';
 import { describeRemoval, downLab } from '../operations/down.ts';
 import { tell, terminalReporter } from '../terminal.ts';
-import { defineCommand, toggle } from './command.ts';
 
 export const down = defineCommand({
   usage: 'down [--images]',

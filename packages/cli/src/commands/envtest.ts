@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { errorMessage, UsageError } from '@kubelab/component-base';
 import { bundleMembers, findProgram } from '@kubelab/lab/processes';
 import { kubelabCommand } from '@kubelab/lab/self';
+import { defineCommand, toggle } from '../command.ts';
 import { shellQuote } from '../core/shell-quote.ts';
 import { keptKubectl } from '../kubectl/provide.ts';
 import { userCache } from '../user-folders.ts';
-import { defineCommand, toggle } from './command.ts';
 
 const NODES_MAX = 100;
 /** The variables that `./kubelab` sets for Node. */

@@ -1,6 +1,6 @@
 import { openLab } from '@kubelab/lab';
+import { defineCommand } from '../command.ts';
 import { exportLogs } from '../operations/export-logs.ts';
-import { defineCommand } from './command.ts';
 
 const command = defineCommand({
   usage: 'export-logs <folder>',

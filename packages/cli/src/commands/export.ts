@@ -11,9 +11,9 @@ import { manifestText } from '../backup/manifest-text.ts';
 import { boundToLab, type LabDefaults, type Manifest, portable } from '../backup/manifest.ts';
 import { type FoundObject, readUsersObjects } from '../backup/read-objects.ts';
 import { adminClient } from '../cluster/clients.ts';
+import { defineCommand, toggle } from '../command.ts';
 import { shellQuote } from '../core/shell-quote.ts';
 import { counted } from '../core/text.ts';
-import { defineCommand, toggle } from './command.ts';
 
 const DEFAULT_CLASS = 'storageclass.kubernetes.io/is-default-class';
 

@@ -1,5 +1,5 @@
 import { COMPONENTS } from '@kubelab/lab/self';
-import type { Command, CommandTable } from './command.ts';
+import type { Command, CommandTable } from '../command.ts';
 
 /** Builds the command table entries for the commands that a module exports. The module is only loaded when one of them is run. */
 function from<Name extends string>(

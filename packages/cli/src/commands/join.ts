@@ -30,6 +30,7 @@ import {
 } from '@kubelab/lab/plan';
 import { tryRun } from '@kubelab/lab/processes';
 import { apiClient } from '../cluster/clients.ts';
+import { COMMON, defineCommand } from '../command.ts';
 import { oneOf } from '../core/flag-values.ts';
 import { requireFeatures } from '../core/restrictions.ts';
 import { discover } from '../join/discover.ts';
@@ -38,7 +39,6 @@ import { requireAddress, reserveLink } from '../join/reserve-link.ts';
 import { tell, terminalReporter } from '../terminal.ts';
 import { requireCrio } from '../up/choose-runtime.ts';
 import { requireProxyMode } from '../up/proxy-mode.ts';
-import { COMMON, defineCommand } from './command.ts';
 
 const NODE_NAME = /^[a-z0-9]([a-z0-9-]{0,20}[a-z0-9])?$/;
 const POLL_MS = 250;

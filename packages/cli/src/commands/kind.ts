@@ -3,19 +3,28 @@ import { mkdtemp, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { errorMessage, KUBERNETES_VERSION, UsageError } from '@kubelab/component-base';
-import type { OpenLab } from '@kubelab/lab';
+import { LabFolder, type OpenLab } from '@kubelab/lab';
 import type { LabPlan } from '@kubelab/lab/plan';
-import { clusterNames, deleteCluster, findCluster, nodeNames } from '../kind/clusters.ts';
-import { clusterNameOf } from '../kind/core/cluster-config.ts';
-import { type Call, helpOf, isCommand, isQuiet, readCall } from '../kind/core/command-line.ts';
+import type { Command } from '../command.ts';
+import { shellQuote } from '../core/shell-quote.ts';
+import { clusterNames, findCluster, nodeNames } from '../kind/clusters.ts';
+import { clusterConfig, clusterNameOf, DRIVER_VARIABLE } from '../kind/core/cluster-config.ts';
+import {
+  type Call,
+  helpOf,
+  isCommand,
+  isQuiet,
+  type KindFlags,
+  readCall,
+} from '../kind/core/command-line.ts';
 import type { CommandName } from '../kind/core/commands.ts';
-import { contextOf } from '../kind/core/names.ts';
-import { addKindContext, kindKubeconfig, kubeconfigTarget } from '../kind/kubeconfig.ts';
+import { contextOf, labNameOf } from '../kind/core/names.ts';
+import { addKindContext, kindKubeconfig, kubeconfigTarget, removeKindContext } from '../kind/kubeconfig.ts';
+import { archivesToLoad, dockerImagesToLoad, type ImagesToLoad } from '../kind/load.ts';
 import { KIND_SYNTAX } from '../kind/syntax.ts';
 import { KUBELAB_VERSION } from '../kubelab-version.ts';
-import { type Reporter, SILENT } from '../operations/reporter.ts';
+import { type Reporter, SILENT } from '../reporter.ts';
 import { terminalReporter, warn } from '../terminal.ts';
-import type { Command } from './command.ts';
 
 /**
  * The kind release against which this command's behavior was checked. Some tools that call kind choose their flags based on this version.
@@ -36,8 +45,7 @@ const HANDLERS: Readonly<Record<CommandName, (input: Input) => Promise<void> | v
     report.info(`WARNING: no node image is built: clusters run kubelab's Kubernetes ${KUBERNETES_VERSION}`);
   },
   async 'create cluster'({ flags, report }) {
-    const { createCluster } = await import('../kind/create.ts');
-    await createCluster(flags, report, warn).catch(failedTo('create cluster'));
+    await createCluster(flags, report).catch(failedTo('create cluster'));
   },
   async 'delete cluster'({ cluster, flags, report }) {
     report.info(`Deleting cluster "${cluster}" ...`);
@@ -86,11 +94,11 @@ const HANDLERS: Readonly<Record<CommandName, (input: Input) => Promise<void> | v
     report.info(`logs of lab "${lab.plan.name}" exported to ${resolve(directory)}`);
     await writeFile(join(directory, 'kind-version.txt'), VERSION_LINE);
   },
-  async 'load docker-image'({ cluster, flags, words, report }) {
-    await (await import('../kind/load.ts')).loadDockerImages(cluster, words, flags.nodes, report);
+  async 'load docker-image'(input) {
+    await load(await dockerImagesToLoad(input.cluster, input.words, input.flags.nodes), input);
   },
-  async 'load image-archive'({ cluster, flags, words, report }) {
-    await (await import('../kind/load.ts')).loadArchives(cluster, words, flags.nodes, report);
+  async 'load image-archive'(input) {
+    await load(await archivesToLoad(input.cluster, input.words, input.flags.nodes), input);
   },
   version: ({ flags }) => answer(flags.quiet === true ? KIND_VERSION : VERSION_LINE),
 };
@@ -116,6 +124,71 @@ export const kind: Command = {
     }
   },
 };
+
+/** Creates a cluster with the `up` operation. Settings in the configuration file that have no effect are reported even with `-q`. */
+async function createCluster(flags: KindFlags, report: Reporter): Promise<void> {
+  const { takeCreationLock } = await import('@kubelab/lab/folder');
+  const { READY_MS } = await import('../cluster/wait-ready.ts');
+  const { readKindFile, requireNew, withKindHint } = await import('../kind/create.ts');
+  const { upLab } = await import('../operations/up.ts');
+  const { configOfText, FILE_BYTES_MAX } = await import('../up/request.ts');
+  const tell = report.info;
+  const notify = (notice: string) => warn(`WARNING: ${notice}`);
+  const { text, source } = await readKindFile(flags.config, FILE_BYTES_MAX);
+  const file = await configOfText(text, source);
+  const { cluster, config } = clusterConfig(file, flags, process.env);
+  const folder = new LabFolder(labNameOf(cluster));
+  // Hold the lock during the cleanup after a failure too. Otherwise the cleanup could delete a cluster that another command has created.
+  await using _lock = await takeCreationLock(folder, tell);
+  await requireNew(cluster, folder);
+  const kubeconfig = kubeconfigTarget(flags.kubeconfig);
+  for (const notice of config.notices) (file.notices.includes(notice) ? warn : tell)(`WARNING: ${notice}`);
+  tell(`Creating cluster "${cluster}" as kubelab lab "${folder.name}" ...`);
+  const options = {
+    name: folder.name,
+    // Wait at least `READY_MS`, so that a short --wait does not make cluster creation fail. kind itself only warns when --wait expires.
+    settings: { wait: Math.ceil(Math.max(flags.wait ?? 0, READY_MS)) },
+    config: { ...config, notices: [] },
+    notify,
+    kindCluster: cluster,
+    insteadOfHollow: `set ${DRIVER_VARIABLE}=hollow for nodes that only simulate pods`,
+    hasLock: true,
+  };
+  const { lab } = await upLab(options, report).catch(async (error: unknown) => {
+    if (flags.retain !== true)
+      await deleteCluster(cluster, flags.kubeconfig, report).catch((cause: unknown) =>
+        tell(`WARNING: failed to delete cluster "${cluster}": ${errorMessage(cause)}`),
+      );
+    throw withKindHint(error);
+  });
+  await addKindContext(lab, kubeconfig, false);
+  const context = contextOf(cluster);
+  const flag = flags.kubeconfig ? ` --kubeconfig ${shellQuote(flags.kubeconfig)}` : '';
+  tell(`Set kubectl context to "${context}"`);
+  tell(`You can now use your cluster with:\n\nkubectl cluster-info --context ${context}${flag}\n`);
+  tell(`To see it in the dashboard, run "kubelab open --name ${folder.name}".`);
+}
+
+/** Deletes a cluster. It is not an error if the cluster does not exist; its kubeconfig context is removed in either case. */
+export async function deleteCluster(
+  cluster: string,
+  kubeconfig: string | undefined,
+  report: Reporter,
+): Promise<void> {
+  const folder = new LabFolder(labNameOf(cluster));
+  if ((await findCluster(cluster)) !== undefined) {
+    const { downLab, describeRemoval } = await import('../operations/down.ts');
+    report.info(describeRemoval(folder, await downLab({ name: folder.name }, report)));
+  }
+  await removeKindContext(cluster, folder, kubeconfig);
+}
+
+async function load({ lab, sources, nodes }: ImagesToLoad, { flags, report }: Input): Promise<void> {
+  const { loadImages } = await import('../operations/load.ts');
+  for (const source of sources)
+    for (const name of await loadImages(lab, source, { nodes }, report))
+      report.info(`Image: "${name}" loaded into ${flags.nodes?.join(', ') || 'all nodes'}`);
+}
 
 /** Prints a result to stdout. All other output goes to stderr, because callers parse kind's stdout. */
 function answer(text: string): void {

@@ -4,11 +4,11 @@ import { isatty } from 'node:tty';
 import { type OpenLab, openLab } from '@kubelab/lab';
 import { findProgram } from '@kubelab/lab/processes';
 import { adminKubeconfig } from '../cluster/clients.ts';
+import { type Command, defineCommand, toggle } from '../command.ts';
 import { cachedRelease, downloadHint } from '../kubectl/cache.ts';
 import { provideKubectl } from '../kubectl/provide.ts';
 import type { ToolName } from '../kubectl/releases.ts';
 import { splitArguments } from '../kubectl/words.ts';
-import { type Command, defineCommand, toggle } from './command.ts';
 
 export const kubectl = clientCommand(
   'kubectl',

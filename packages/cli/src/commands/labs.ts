@@ -1,7 +1,7 @@
 import { table } from '@kubelab/inspect/plain-text';
 import { labNames, openCompose, type OpenLab, openLab } from '@kubelab/lab';
 import { COMPOSE_LAB, describeLab, fromHost, membersOf } from '@kubelab/lab/plan';
-import { defineCommand, toggle } from './command.ts';
+import { defineCommand, toggle } from '../command.ts';
 
 export const labs = defineCommand({
   usage: 'labs [--json]',

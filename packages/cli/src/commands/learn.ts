@@ -32,7 +32,7 @@ import {
   writePlace,
 } from '@kubelab/learn';
 import { dashboardUrl } from '../cluster/dashboard-url.ts';
-import { FILES, labs, TIMINGS } from '../completion/suggestions.ts';
+import { defineCommand, toggle } from '../command.ts';
 import { invalidValue } from '../core/flag-values.ts';
 import { shellQuote } from '../core/shell-quote.ts';
 import { buttonsOf } from '../learn/buttons.ts';
@@ -40,8 +40,8 @@ import { baseName, currentLab, DEFAULT_LAB, labFor, makeCurrent } from '../learn
 import { hasTerminal } from '../learn/consent.ts';
 import { findLessonLab, hostOf, type LessonLabOptions, runningLab } from '../learn/lesson-lab.ts';
 import { forTerminal, isWithinLesson, learnCommand, print, showCourse, showPage } from '../learn/show.ts';
+import { FILES, labs, TIMINGS } from '../suggestions.ts';
 import { THIS_COMMAND } from '../this-command.ts';
-import { defineCommand, toggle } from './command.ts';
 
 interface Turn {
   readonly lab: OpenLab;

@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
 import { UsageError } from '@kubelab/component-base';
 import { openLab } from '@kubelab/lab';
+import { defineCommand } from '../command.ts';
 import { type ImageSource, loadImages } from '../operations/load.ts';
 import { terminalReporter } from '../terminal.ts';
-import { defineCommand } from './command.ts';
 
 export const load = defineCommand({
   usage: 'load <image or tar>...',

@@ -1,9 +1,9 @@
 import { UsageError } from '@kubelab/component-base';
 import { openLab, requireMember } from '@kubelab/lab';
 import { runHere } from '@kubelab/lab/processes';
-import { memberNames } from '../completion/suggestions.ts';
+import { defineCommand, toggle } from '../command.ts';
 import { endWithReader } from '../output.ts';
-import { defineCommand, toggle } from './command.ts';
+import { memberNames } from '../suggestions.ts';
 
 export const logs = defineCommand({
   usage: 'logs <member> [-f] | logs --all [-l app=web] [--since 10m] [-f]',

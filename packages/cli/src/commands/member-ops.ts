@@ -1,8 +1,8 @@
 import { UsageError } from '@kubelab/component-base';
 import { openLab, operate, type Operation, requireMembers } from '@kubelab/lab';
 import { listNames } from '@kubelab/lab/plan';
-import { memberNames } from '../completion/suggestions.ts';
-import { type Command, defineCommand, toggle } from './command.ts';
+import { type Command, defineCommand, toggle } from '../command.ts';
+import { memberNames } from '../suggestions.ts';
 
 const MANY = 'A range such as node-1..100 selects several members.';
 /** The operations that inject a fault. With `--watch`, their commands also show how the cluster reacts. */

@@ -1,14 +1,14 @@
 import { UsageError } from '@kubelab/component-base';
 import { type OpenLab, openLab, requireMember } from '@kubelab/lab';
 import type { MemberPlan } from '@kubelab/lab/plan';
-import { nodeNames } from '../completion/suggestions.ts';
 import {
   type Command,
   type CommandFlags,
   type CommandInput,
   type CommandSpec,
   defineCommand,
-} from './command.ts';
+} from '../command.ts';
+import { nodeNames } from '../suggestions.ts';
 
 interface NodeCommandSpec<S extends CommandFlags>
   extends Pick<CommandSpec<S>, 'usage' | 'summary' | 'flags'> {

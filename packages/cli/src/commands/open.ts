@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { openLab } from '@kubelab/lab';
 import { dashboardUrl } from '../cluster/dashboard-url.ts';
-import { defineCommand, toggle } from './command.ts';
+import { defineCommand, toggle } from '../command.ts';
 import { isGatewayOrIngress, openGateway } from './open-gateway.ts';
 import { openService } from './open-service.ts';
 

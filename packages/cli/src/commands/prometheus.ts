@@ -1,7 +1,7 @@
 import { join, resolve } from 'node:path';
 import { openLab } from '@kubelab/lab';
+import { defineCommand } from '../command.ts';
 import { scrapeConfig } from '../core/scrape-config.ts';
-import { defineCommand } from './command.ts';
 
 export const prometheus = defineCommand({
   usage: 'prometheus',

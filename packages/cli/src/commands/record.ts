@@ -1,7 +1,7 @@
 import { openLab } from '@kubelab/lab';
+import { defineCommand } from '../command.ts';
 import { RECORDING_SIZE, recordLab } from '../operations/record.ts';
 import { parseSize } from '../record/output-file.ts';
-import { defineCommand } from './command.ts';
 
 export const record = defineCommand({
   usage: 'record <file.html>',

@@ -8,10 +8,10 @@ import { findMember, hostedBy, membersOf, requireManagedMembers } from '@kubelab
 import { withPlan } from '@kubelab/lab/saves';
 import { adminClient } from '../cluster/clients.ts';
 import { claimNameOf, deleteClaims, deleteVolumes, volumesOnlyOn } from '../cluster/local-claims.ts';
-import { nodeNames } from '../completion/suggestions.ts';
+import { defineCommand, toggle } from '../command.ts';
 import { releaseLink } from '../join/reserve-link.ts';
+import { nodeNames } from '../suggestions.ts';
 import { tell } from '../terminal.ts';
-import { defineCommand, toggle } from './command.ts';
 
 const DRAIN_POLL_MS = 250;
 

@@ -1,9 +1,9 @@
 import { FIRST_READY } from '@kubelab/lab/saves';
-import { saveNames } from '../completion/suggestions.ts';
+import { defineCommand, toggle } from '../command.ts';
 import { counted, nameFlag } from '../core/text.ts';
 import { RESET_MS, resetToSave } from '../operations/saves.ts';
+import { saveNames } from '../suggestions.ts';
 import { confirmLoss, exitOnInterrupt, terminalReporter, warn } from '../terminal.ts';
-import { defineCommand, toggle } from './command.ts';
 import { saveNameOf } from './save.ts';
 
 export const reset = defineCommand({

@@ -19,6 +19,7 @@ import { SaveFolder } from '@kubelab/lab/saves';
 import { withArchiveFile } from '../archive-file.ts';
 import { readHeader, SNAPSHOT, unpackBackup, VOLUMES, volumeFolders } from '../backup/backup-file.ts';
 import { restoreStore } from '../backup/store-snapshot.ts';
+import { COMMON, defineCommand } from '../command.ts';
 import { requireFeatures } from '../core/restrictions.ts';
 import { nameFlag } from '../core/text.ts';
 import { bringUp } from '../operations/start.ts';
@@ -26,7 +27,6 @@ import { tell, terminalReporter } from '../terminal.ts';
 import { requireDriver } from '../up/choose-driver.ts';
 import { requireCrio } from '../up/choose-runtime.ts';
 import { requireProxyMode } from '../up/proxy-mode.ts';
-import { COMMON, defineCommand } from './command.ts';
 import { printStarted } from './next-steps.ts';
 
 export const restore = defineCommand({

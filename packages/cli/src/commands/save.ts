@@ -2,11 +2,11 @@ import { errorMessage, UsageError } from '@kubelab/component-base';
 import { table } from '@kubelab/inspect/plain-text';
 import { openLab } from '@kubelab/lab';
 import { FIRST_READY, labSite, requireSaveName, type Save, SaveFolder } from '@kubelab/lab/saves';
-import { saveNames } from '../completion/suggestions.ts';
+import { defineCommand, toggle } from '../command.ts';
 import { counted, nameFlag } from '../core/text.ts';
 import { createSave, deleteSave } from '../operations/saves.ts';
+import { saveNames } from '../suggestions.ts';
 import { confirmLoss, tell, terminalReporter } from '../terminal.ts';
-import { defineCommand, toggle } from './command.ts';
 
 export const save = defineCommand({
   usage: 'save <name>',

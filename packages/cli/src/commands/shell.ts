@@ -3,9 +3,9 @@ import { UsageError } from '@kubelab/component-base';
 import { type OpenLab, openLab, requireMember } from '@kubelab/lab';
 import { describeLab, type MemberPlan } from '@kubelab/lab/plan';
 import { runHere } from '@kubelab/lab/processes';
-import { memberNames } from '../completion/suggestions.ts';
+import { defineCommand } from '../command.ts';
 import { shellQuote } from '../core/shell-quote.ts';
-import { defineCommand } from './command.ts';
+import { memberNames } from '../suggestions.ts';
 
 export const shell = defineCommand({
   usage: 'shell <member> [-- command...]',

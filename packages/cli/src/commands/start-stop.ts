@@ -1,11 +1,11 @@
 import { openLab, requireMembers } from '@kubelab/lab';
 import { listNames } from '@kubelab/lab/plan';
-import { memberNames } from '../completion/suggestions.ts';
+import { defineCommand } from '../command.ts';
 import { nameFlag } from '../core/text.ts';
 import { renewCertificates, startLab, startMembers } from '../operations/start.ts';
 import { stopLab, stopMembers } from '../operations/stop.ts';
+import { memberNames } from '../suggestions.ts';
 import { tell, terminalReporter, warn } from '../terminal.ts';
-import { defineCommand } from './command.ts';
 import { printStarted } from './next-steps.ts';
 
 export const start = defineCommand({

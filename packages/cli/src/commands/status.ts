@@ -1,9 +1,9 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { openLab } from '@kubelab/lab';
+import { defineCommand, toggle } from '../command.ts';
 import { endWithReader } from '../output.ts';
 import { gatherView } from '../status/gather.ts';
 import { COLOUR, PLAIN, renderView } from '../status/render.ts';
-import { defineCommand, toggle } from './command.ts';
 
 const REFRESH_MS = 500;
 const HOME_AND_CLEAR = '\x1b[H\x1b[J';

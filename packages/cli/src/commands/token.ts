@@ -7,9 +7,9 @@ import { apiAddress, describeLab, JOIN_GROUP, parseToken } from '@kubelab/lab/pl
 import { KUBELAB } from '@kubelab/lab/self';
 import { caCertificateHash } from '@kubelab/pki/cluster-info';
 import { adminClient } from '../cluster/clients.ts';
+import { defineCommand } from '../command.ts';
 import { writeJoinObjects } from '../join/join-objects.ts';
 import { tell } from '../terminal.ts';
-import { defineCommand } from './command.ts';
 
 const TYPE = 'bootstrap.kubernetes.io/token';
 const NAMESPACE = 'kube-system';

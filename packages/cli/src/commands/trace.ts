@@ -19,10 +19,10 @@ import {
   parseObject,
   readerOf,
 } from '../cluster/object-arguments.ts';
+import { defineCommand } from '../command.ts';
 import { otlpOf, otlpUrl } from '../core/otlp.ts';
 import { readTraces } from '../trace/read-traces.ts';
 import { sendTrace } from '../trace/send-otlp.ts';
-import { defineCommand } from './command.ts';
 
 const OUTPUTS: Readonly<Record<string, (trace: Trace, lab: string) => string>> = {
   tree: (found) => renderTrace(found, false),

@@ -1,11 +1,11 @@
 import { apiAddress, describeLab } from '@kubelab/lab/plan';
+import { COMMON, defineCommand } from '../command.ts';
 import { mergeIntoKubeconfig } from '../kubeconfig/merge-kubeconfig.ts';
 import { upLab } from '../operations/up.ts';
 import { tell, terminalReporter, warn } from '../terminal.ts';
 import { UP_FLAGS } from '../up/flags.ts';
 import { withStartHint } from '../up/rejected-config.ts';
 import { readConfigFile } from '../up/request.ts';
-import { COMMON, defineCommand } from './command.ts';
 import { printStarted } from './next-steps.ts';
 
 export const up = defineCommand({

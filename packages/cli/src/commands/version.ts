@@ -1,6 +1,6 @@
 import { KUBERNETES_VERSION } from '@kubelab/component-base';
+import { defineCommand, toggle } from '../command.ts';
 import { KUBELAB_VERSION } from '../kubelab-version.ts';
-import { defineCommand, toggle } from './command.ts';
 
 export const version = defineCommand({
   usage: 'version [--json]',

@@ -29,8 +29,8 @@ import {
   UnknownKindError,
 } from '../cluster/object-arguments.ts';
 import { boardOf } from '../cluster/question-board.ts';
+import { defineCommand } from '../command.ts';
 import { nameFlag } from '../core/text.ts';
-import { defineCommand } from './command.ts';
 
 const OUTPUTS: Readonly<Record<string, (diagnosis: Diagnosis, table?: PlacementTable) => string>> = {
   text: (diagnosis, table) =>

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { LabFolder } from '@kubelab/lab';
 import { testPlan } from '@kubelab/lab/testing';
-import { defineCommand } from '../commands/command.ts';
+import { defineCommand } from '../command.ts';
 import { COMMANDS } from '../commands/index.ts';
 import { suggest } from './suggest.ts';
 

@@ -1,9 +1,9 @@
 /** Computes shell completions for a partly typed command line from the command declarations. */
 import type { FlagSpec } from '@kubelab/component-base';
 import { COMPONENTS } from '@kubelab/lab/self';
-import { COMMON, type CommandFlags, type CommandTable, SHORT, type Syntax } from '../commands/command.ts';
+import { COMMON, type CommandFlags, type CommandTable, SHORT, type Syntax } from '../command.ts';
 import { commandIndex } from '../core/leading-flags.ts';
-import { FILES, type Suggestions } from './suggestions.ts';
+import { FILES, type Suggestions } from '../suggestions.ts';
 
 /** The line that tells the scripts in `shells/` to complete a file name. */
 const FILES_LINE = ':files';

@@ -6,6 +6,13 @@ export interface LogLine {
   readonly text: string;
 }
 
+/** An entry in `removed-pods.json`, the list of logs that a node retains. */
+export interface RemovedLog {
+  readonly pod: { namespace: string; name: string; uid: string; labels: Record<string, string> };
+  readonly container: string;
+  readonly path: string;
+}
+
 interface Head<T> {
   readonly lines: AsyncIterator<T>;
   line: T;

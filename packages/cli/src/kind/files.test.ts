@@ -7,12 +7,13 @@ import { afterEach, beforeEach, suite, test } from 'node:test';
 import { type DriverLab, LabFolder } from '@kubelab/lab';
 import type { LabPlan } from '@kubelab/lab/plan';
 import { parse } from 'yaml';
+import { deleteCluster } from '../commands/kind.ts';
 import type { Kubeconfig } from '../kubeconfig/kubeconfig-text.ts';
-import { SILENT } from '../operations/reporter.ts';
-import { clusterNames, deleteCluster, nodeNames } from './clusters.ts';
+import { SILENT } from '../reporter.ts';
+import { clusterNames, nodeNames } from './clusters.ts';
 import { install } from './install.ts';
 import { addKindContext, kindKubeconfig, kubeconfigTarget, removeKindContext } from './kubeconfig.ts';
-import { loadDockerImages } from './load.ts';
+import { dockerImagesToLoad } from './load.ts';
 
 const THEIRS = 'current-context: work\ncontexts:\n- name: work\n  context: {cluster: work}\n';
 let home = '';
@@ -64,8 +65,8 @@ test('kind load looks for an image in the Docker engine that runs the cluster', 
   process.env.PATH = home;
   t.after(() => Object.assign(process.env, { PATH }));
   // Images are checked before nodes, so the "unknown node" error shows that the image was found.
-  await assert.rejects(loadDockerImages('dev', ['web:1'], ['other'], SILENT), /unknown node/);
-  await assert.rejects(loadDockerImages('none', ['web:1'], [], SILENT), /no nodes found/);
+  await assert.rejects(dockerImagesToLoad('dev', ['web:1'], ['other']), /unknown node/);
+  await assert.rejects(dockerImagesToLoad('none', ['web:1']), /no nodes found/);
 });
 
 suite("a cluster in the user's kubeconfig", () => {

@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { UsageError } from '@kubelab/component-base';
 import { findProgram } from '@kubelab/lab/processes';
 import { shellQuote } from '../core/shell-quote.ts';
-import type { Reporter } from '../operations/reporter.ts';
+import type { Reporter } from '../reporter.ts';
 
 const LAUNCHER = fileURLToPath(new URL('../../../../kubelab', import.meta.url));
 /** Marks a script that kubelab installed earlier. Only a file with this header may be replaced. */

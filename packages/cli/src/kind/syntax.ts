@@ -1,6 +1,6 @@
 /** Shell completion for `kubelab kind`, from the table of kind's commands. */
-import type { CommandFlags, Syntax } from '../commands/command.ts';
-import { FILES } from '../completion/suggestions.ts';
+import type { CommandFlags, Syntax } from '../command.ts';
+import { FILES } from '../suggestions.ts';
 import { clusterNames } from './clusters.ts';
 import { ALL_FLAGS, GLOBAL_FLAGS, KIND_COMMANDS, type KindCommand, ROOT_FLAGS } from './core/commands.ts';
 

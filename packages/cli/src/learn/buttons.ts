@@ -1,7 +1,7 @@
 /** The handlers for the buttons in the dashboard's lesson pane. They run in the tutor process. */
 import { begin, foldersNamed, help, isUnderWay, next, readLesson, readPlace } from '@kubelab/learn';
 import type { Press } from '@kubelab/learn/tutor';
-import { SILENT } from '../operations/reporter.ts';
+import { SILENT } from '../reporter.ts';
 import { hostOf, type LessonLabOptions, runningLab } from './lesson-lab.ts';
 
 export function buttonsOf(given: LessonLabOptions): Press {

@@ -10,7 +10,7 @@ import { FIRST_READY } from '@kubelab/lab/saves';
 import { ensureTutor, firstMachine, type Host, type Lesson, readPlace } from '@kubelab/learn';
 import { installOnNodes, NODE_TOOLS } from '../kubectl/on-nodes.ts';
 import { provideKubectl } from '../kubectl/provide.ts';
-import type { Reporter } from '../operations/reporter.ts';
+import type { Reporter } from '../reporter.ts';
 import { asCalled, terminalReporter, warn } from '../terminal.ts';
 import { THIS_COMMAND } from '../this-command.ts';
 import { isSystemdName, requireSuitable } from './choose-lab.ts';

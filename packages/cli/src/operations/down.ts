@@ -7,7 +7,7 @@ import { withdrawClaim, withRemovalLock } from '@kubelab/lab/folder';
 import { requireManagedMembers } from '@kubelab/lab/plan';
 import { stopProxy } from '@kubelab/lab/processes';
 import { removeFromKubeconfig } from '../kubeconfig/merge-kubeconfig.ts';
-import type { Reporter } from './reporter.ts';
+import type { Reporter } from '../reporter.ts';
 
 export interface DownOptions {
   readonly name: string;

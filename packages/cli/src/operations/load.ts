@@ -13,7 +13,7 @@ import { describeLab, type MemberPlan, membersOf } from '@kubelab/lab/plan';
 import { tryRun } from '@kubelab/lab/processes';
 import { withArchiveFile } from '../archive-file.ts';
 import { registersItself } from '../core/kubelet-args.ts';
-import type { Reporter } from './reporter.ts';
+import type { Reporter } from '../reporter.ts';
 
 /**
  * The command that imports an archive into containerd. It must run on the node: on the host, `ctr` could connect to the host's own

@@ -10,7 +10,7 @@ import {
   takeTurn,
   type UndoOptions,
 } from '@kubelab/lab/saves';
-import type { Reporter } from './reporter.ts';
+import type { Reporter } from '../reporter.ts';
 
 export const RESET_MS = 180_000;
 const WAITING = 'waiting for another save or reset of this lab';

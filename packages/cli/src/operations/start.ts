@@ -24,12 +24,7 @@ import {
 import { startProxy } from '@kubelab/lab/processes';
 import { labSite, saveFirstReady, SaveFolder } from '@kubelab/lab/saves';
 import { setStopping } from '../cluster/end-pods.ts';
-import { nameFlag } from '../core/text.ts';
-import { ensureClusterInfo } from '../join/cluster-info.ts';
-import { refreshKubeconfig } from '../kubeconfig/merge-kubeconfig.ts';
-import { explainFailure } from '../up/explain-failure.ts';
-import { FailingMembers } from '../up/failing.ts';
-import { advertiseRegistry } from '../up/registry-hosting.ts';
+import { FailingMembers } from '../cluster/failing.ts';
 import {
   controllersReady,
   dnsReady,
@@ -39,8 +34,13 @@ import {
   rolesReady,
   storeReady,
   type Waiter,
-} from '../up/wait-ready.ts';
-import type { Reporter, Step } from './reporter.ts';
+} from '../cluster/wait-ready.ts';
+import { nameFlag } from '../core/text.ts';
+import { ensureClusterInfo } from '../join/cluster-info.ts';
+import { refreshKubeconfig } from '../kubeconfig/merge-kubeconfig.ts';
+import type { Reporter, Step } from '../reporter.ts';
+import { explainFailure } from '../up/explain-failure.ts';
+import { advertiseRegistry } from '../up/registry-hosting.ts';
 
 export interface StartedLab {
   readonly lab: OpenLab;
@@ -186,7 +186,7 @@ function startSteps(
     hasKubeadmObjects(plan) && {
       title: 'Waiting for the pods in kube-system',
       run: async (tell, skip) =>
-        (await import('../up/kind-addons.ts')).kindAddonsReady(
+        (await import('../kind/addons.ts')).kindAddonsReady(
           { ...waiter, tell },
           { started, sinceMs, withoutPlugin },
           skip,

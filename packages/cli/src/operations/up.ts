@@ -15,17 +15,17 @@ import {
 } from '@kubelab/lab/plan';
 import { SaveFolder } from '@kubelab/lab/saves';
 import { requireFeatures } from '../core/restrictions.ts';
+import { chooseKindNetwork } from '../kind/network.ts';
+import type { Reporter } from '../reporter.ts';
 import { usableDriver } from '../up/choose-driver.ts';
 import { chooseParts } from '../up/choose-parts.ts';
 import { chooseRuntime, requireCrio } from '../up/choose-runtime.ts';
 import { requireCniSupport } from '../up/cni.ts';
 import { needsContainerd, withinDriverLimits } from '../up/driver-limits.ts';
 import type { UpFlags } from '../up/flags.ts';
-import { chooseKindNetwork } from '../up/kind-network.ts';
 import { proxyChoice, proxyOfFile, requireProxyMode } from '../up/proxy-mode.ts';
 import { requestOf, requireHosts, requireRoom } from '../up/request.ts';
 import { stopChanged } from '../up/stop-changed.ts';
-import type { Reporter } from './reporter.ts';
 import { bringUp, type StartedLab } from './start.ts';
 
 export interface UpOptions {

@@ -7,8 +7,7 @@ import { Semaphore } from '@kubelab/component-base/semaphore';
 import { someOf } from '@kubelab/inspect/plain-text';
 import { lastLines, LEFT_OUT, type RecordedLog } from '@kubelab/inspect/recording';
 import type { OpenLab } from '@kubelab/lab';
-import type { RemovedLog } from '../commands/all-logs.ts';
-import { joinCriLines } from '../core/merge-lines.ts';
+import { joinCriLines, type RemovedLog } from '../core/merge-lines.ts';
 
 export interface LogOptions {
   readonly read: (path: string) => Promise<string>;

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { areChildrenShielded, tryRun } from '@kubelab/lab/processes';
-import type { Output, Reporter } from '../operations/reporter.ts';
+import type { Output, Reporter } from '../reporter.ts';
 
 /** The Debian and Ubuntu packages that the netns driver needs. */
 const PACKAGES = ['docker.io', 'nftables', 'iptables', 'iproute2', 'procps', 'conntrack'];

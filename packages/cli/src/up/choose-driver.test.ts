@@ -7,7 +7,7 @@ import { probeNetns } from '@kubelab/lab/netns';
 import type { LabPlan } from '@kubelab/lab/plan';
 import { dockerScript, onlyPrograms } from '@kubelab/lab/testing';
 import { answers, ENGINES, rootless } from '../doctor/testing/machines.ts';
-import { SILENT } from '../operations/reporter.ts';
+import { SILENT } from '../reporter.ts';
 import { chooseDriver, requireDriver } from './choose-driver.ts';
 import { hollowNotice } from './hollow-notice.ts';
 

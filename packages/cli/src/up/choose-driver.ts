@@ -11,9 +11,9 @@ import { type NetnsProbe, probeNetns, tryNode } from '@kubelab/lab/netns';
 import type { DriverName, Gap } from '@kubelab/lab/plan';
 import { missingTools } from '@kubelab/lab/processes';
 import { expectsDocker, realNodesAdvice, reasonAgainstDocker, sharesKernel } from '../core/restrictions.ts';
-import type { Reporter } from '../operations/reporter.ts';
+import { EngineError } from '../core/up-errors.ts';
+import type { Reporter } from '../reporter.ts';
 import { offerPackages } from './apt.ts';
-import { EngineError } from './errors.ts';
 import { hollowAlarm } from './hollow-notice.ts';
 
 /** Optional tools for nodes, each with the problem that occurs if it is missing. */

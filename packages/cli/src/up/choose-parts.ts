@@ -24,9 +24,9 @@ import {
 } from '@kubelab/lab/plan';
 import { findProgram, isProgram } from '@kubelab/lab/processes';
 import { clientOfStore } from '../cluster/clients.ts';
-import type { CommandFlags } from '../commands/command.ts';
+import type { CommandFlags } from '../command.ts';
 import { flagProblem, splitKubeletArg } from '../core/kubelet-args.ts';
-import { unchangeable } from './errors.ts';
+import { unchangeable } from '../core/up-errors.ts';
 import { checkVersions, type ProgramVersion } from './upstream-versions.ts';
 
 /** Defines a flag that passes flags on to a component. */
@@ -300,7 +300,7 @@ async function checkArgs(
     return { program, output: stdout };
   }
   if (args === undefined) return undefined;
-  const { SPECS } = await import('../core/kubeadm/component-flags.ts');
+  const { SPECS } = await import('../kind/core/kubeadm/component-flags.ts');
   const problem = flagProblem(SPECS[part], argv);
   if (problem !== undefined)
     throw new UsageError(`invalid argument for "--${part}-arg" flag: ${problem.message}`, problem.hint);

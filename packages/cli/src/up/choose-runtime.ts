@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { UsageError } from '@kubelab/component-base';
 import { describeDriver, type DriverName, type NodeRuntime } from '@kubelab/lab/plan';
 import { CRIO_PROGRAMS_FOLDER, isProgram, missingTools } from '@kubelab/lab/processes';
-import { WrongDriverError } from './errors.ts';
+import { WrongDriverError } from '../core/up-errors.ts';
 
 /** containerd, its shim, and the client that imports images. */
 const CONTAINERD = ['containerd', 'containerd-shim-runc-v2', 'ctr'];

@@ -2,7 +2,7 @@
 import { UsageError } from '@kubelab/component-base';
 import { describeDriver, type LabCni, type LabPlan, type LabRequest } from '@kubelab/lab/plan';
 import { oneOf } from '../core/flag-values.ts';
-import { unchangeable, WrongDriverError } from './errors.ts';
+import { unchangeable, WrongDriverError } from '../core/up-errors.ts';
 
 /**
  * Returns the CNI plugin for a new or existing lab. Throws a usage error if the value is invalid or would change an existing lab's plugin.

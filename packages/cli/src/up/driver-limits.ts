@@ -11,7 +11,7 @@ import {
   type NodeMount,
   type NodePort,
 } from '@kubelab/lab/plan';
-import type { Tell } from '../core/kubeadm/settings.ts';
+import type { Tell } from '../kind/core/kubeadm/settings.ts';
 
 /**
  * The maximum number of ports that each get their own warning. Above that, one warning covers all ports, because some configuration files

@@ -3,8 +3,8 @@ import { test } from 'node:test';
 import { LabFolder, type MemberStatus, type OpenLab } from '@kubelab/lab';
 import { composePlan, type MemberPlan, membersOf } from '@kubelab/lab/plan';
 import { onlyPrograms } from '@kubelab/lab/testing';
+import { FailingMembers } from '../cluster/failing.ts';
 import { explainFailure } from './explain-failure.ts';
-import { FailingMembers } from './failing.ts';
 
 function explain(status: () => Promise<ReadonlyMap<string, MemberStatus>>): Promise<string> {
   const plan = composePlan();

@@ -1,10 +1,10 @@
 import type { OpenLab } from '@kubelab/lab';
 import { readableLine } from '@kubelab/lab/plan';
+import type { FailingMembers } from '../cluster/failing.ts';
 import { nameFlag } from '../core/text.ts';
 import { judge } from '../doctor/core/judge.ts';
 import { renderRows } from '../doctor/core/render.ts';
 import { gatherFacts } from '../doctor/gather.ts';
-import type { FailingMembers } from './failing.ts';
 
 const LINES_SHOWN = 12;
 

@@ -1,8 +1,8 @@
 import type { Flags } from '@kubelab/component-base';
 import { featureGatesFlag, KNOWN_FEATURES } from '@kubelab/component-base/feature-gates';
 import { DRIVER_NAMES, IP_FAMILIES, kubeProxyFlags } from '@kubelab/lab/plan';
-import { toggle } from '../commands/command.ts';
-import { TIMINGS } from '../completion/suggestions.ts';
+import { toggle } from '../command.ts';
+import { TIMINGS } from '../suggestions.ts';
 import { argFlag, partFlags } from './choose-parts.ts';
 
 /** The flags of `up`. */

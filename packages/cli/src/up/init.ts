@@ -2,7 +2,7 @@
 import { UsageError } from '@kubelab/component-base';
 import { describeDriver, type LabPlan, type LabRequest, type NodeInit } from '@kubelab/lab/plan';
 import { oneOf } from '../core/flag-values.ts';
-import { WrongDriverError } from './errors.ts';
+import { WrongDriverError } from '../core/up-errors.ts';
 
 type Needs = Partial<Pick<LabRequest, 'runtime'>> & { readonly driver?: LabRequest['driver'] | undefined };
 

@@ -9,7 +9,7 @@ import { probeNetns } from '@kubelab/lab/netns';
 import { composePlan, memberCommand } from '@kubelab/lab/plan';
 import { missingTools } from '@kubelab/lab/processes';
 import { onlyPrograms } from '@kubelab/lab/testing';
-import { SILENT } from '../operations/reporter.ts';
+import { SILENT } from '../reporter.ts';
 import { kernelHasIpvs, proxyChoice, proxyOfFile, requireProxyMode } from './proxy-mode.ts';
 
 const NO_IPVS = /kernel has no IPVS.*kubelab up --proxy-mode nftables" instead/;

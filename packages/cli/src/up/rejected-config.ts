@@ -1,7 +1,7 @@
 import { UsageError } from '@kubelab/component-base';
 import { readText } from '@kubelab/component-base/text';
 import { LabFolder } from '@kubelab/lab';
-import { expandK3dVariables } from '../core/k3d-config.ts';
+import { expandK3dVariables } from './core/k3d-config.ts';
 import { FILE_BYTES_MAX } from './request.ts';
 
 /**

@@ -21,13 +21,13 @@ import {
   NODES_MAX,
   workerCount,
 } from '@kubelab/lab/plan';
-import { TIMINGS } from '../completion/suggestions.ts';
 import { invalidValue, oneOf } from '../core/flag-values.ts';
-import { expandK3dVariables } from '../core/k3d-config.ts';
 import { readKubeletArgs, requireValidMarks } from '../core/kubelet-args.ts';
 import { NODE_CPU_MIN, NODE_MEMORY_MIN, PORT_MAX } from '../core/node-settings.ts';
+import { unchangeable, WrongDriverError } from '../core/up-errors.ts';
+import { TIMINGS } from '../suggestions.ts';
 import { cniChoice } from './cni.ts';
-import { unchangeable, WrongDriverError } from './errors.ts';
+import { expandK3dVariables } from './core/k3d-config.ts';
 import type { UpFlags } from './flags.ts';
 import { initChoice } from './init.ts';
 
@@ -59,7 +59,7 @@ function readFolder(folder: string, wanted: RegExp): Record<string, string> {
 
 export async function configOfText(text: string, path: string): Promise<LabConfig> {
   const { contentOf, yamlDocuments, yamlValue } = await import('../yaml-file.ts');
-  const { readLabConfig } = await import('../core/lab-config.ts');
+  const { readLabConfig } = await import('./core/lab-config.ts');
   const expanded = expandK3dVariables(text, process.env);
   // Allow duplicate keys in a patch, as kind does.
   const parsePatch = (patch: string) =>

@@ -10,8 +10,8 @@ import {
   type LabConfig,
 } from '@kubelab/lab/plan';
 import { Fields } from '../../core/fields.ts';
-import { cannotSkip } from '../../core/kind-config.ts';
 import { CONTROL_PLANE } from '../../core/node-settings.ts';
+import { cannotSkip } from './config.ts';
 import { DEFAULT_CLUSTER, labNameOf, nodeNamesOf, requireClusterName } from './names.ts';
 
 export const DRIVER_VARIABLE = 'KUBELAB_KIND_DRIVER';

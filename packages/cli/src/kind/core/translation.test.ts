@@ -3,9 +3,9 @@ import { suite, test } from 'node:test';
 import { LabFolder } from '@kubelab/lab';
 import { isNodeName } from '@kubelab/lab/plan';
 import { parse } from 'yaml';
-import { readKindConfig } from '../../core/kind-config.ts';
 import { clusterConfig, clusterNameOf, DEFAULT_CONFIG, requireKindFormat } from './cluster-config.ts';
 import { helpOf, isQuiet, readCall } from './command-line.ts';
+import { readKindConfig } from './config.ts';
 import { labNameOf, nodeNamesOf } from './names.ts';
 
 const call = (line: string) => readCall(line.split(' '));

@@ -10,13 +10,13 @@ import {
   readParts,
   type RegistrySettings,
 } from '@kubelab/lab/plan';
-import { Fields } from './fields.ts';
+import { Fields } from '../../core/fields.ts';
+import { kubeletExtraArgs, PORT_MAX, readNode } from '../../core/node-settings.ts';
+import { readSwitches } from '../../core/switches.ts';
+import { readKindConfig } from '../../kind/core/config.ts';
+import type { ReadFolder } from '../../kind/core/kubeadm/patch-folder.ts';
+import type { ParseYaml } from '../../kind/core/kubeadm/patches.ts';
 import { readK3dConfig } from './k3d-config.ts';
-import { readKindConfig } from './kind-config.ts';
-import type { ReadFolder } from './kubeadm/patch-folder.ts';
-import type { ParseYaml } from './kubeadm/patches.ts';
-import { kubeletExtraArgs, PORT_MAX, readNode } from './node-settings.ts';
-import { readSwitches } from './switches.ts';
 
 /**
  * Reads a configuration in kubelab's, kind's or k3d's format. Throws a usage error that names the invalid key. `parseYaml` parses the

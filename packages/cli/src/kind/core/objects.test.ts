@@ -12,9 +12,9 @@ import {
   planLab,
 } from '@kubelab/lab/plan';
 import { parse, parseAllDocuments } from 'yaml';
-import { readKindConfig } from '../../core/kind-config.ts';
-import { clusterConfig } from '../../kind/core/cluster-config.ts';
-import { kindObjects, proxyOptionsPatch } from './kind-objects.ts';
+import { clusterConfig } from './cluster-config.ts';
+import { readKindConfig } from './config.ts';
+import { kindObjects, proxyOptionsPatch } from './objects.ts';
 
 const CONTROL_PLANE = { labels: { 'node-role.kubernetes.io/control-plane': '' } };
 const allocate: Allocator = {

@@ -16,11 +16,11 @@ import type { KubeClient } from '@kubelab/client';
 import type { DriverLab } from '@kubelab/lab';
 import { balancerOf, hasKindObjects, inside, type LabPlan, runsInPods } from '@kubelab/lab/plan';
 import { adminClient } from '../cluster/clients.ts';
+import { dnsReady, until, type Waiter, WaitTimeout } from '../cluster/wait-ready.ts';
+import { runsControllers } from '../core/enabled-controllers.ts';
 import { writeClusterInfo } from '../join/cluster-info.ts';
-import { runsControllers } from './core/enabled-controllers.ts';
-import { kindObjects, proxyOptionsPatch } from './core/kind-objects.ts';
 import { NAMESPACE } from './core/kubeadm-workloads.ts';
-import { dnsReady, until, type Waiter, WaitTimeout } from './wait-ready.ts';
+import { kindObjects, proxyOptionsPatch } from './core/objects.ts';
 
 /**
  * An annotation that is set on the kube-system namespace once the add-ons are installed. It keeps kubelab from recreating add-on objects

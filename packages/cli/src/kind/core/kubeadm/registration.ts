@@ -1,8 +1,8 @@
 /** Translates the InitConfiguration or JoinConfiguration of a node. Pure. */
 import { splitList } from '@kubelab/component-base/ip';
 import { isNodeName, type KubeletArgs } from '@kubelab/lab/plan';
-import { Fields } from '../fields.ts';
-import { TAINT } from '../node-settings.ts';
+import { Fields } from '../../../core/fields.ts';
+import { TAINT } from '../../../core/node-settings.ts';
 import { addKubeletArg } from './kubelet.ts';
 import { always, type Comparison, ignored, NO_EFFECT, type Setting, translate } from './settings.ts';
 

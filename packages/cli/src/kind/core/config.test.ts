@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { suite, test } from 'node:test';
 import { describeDriver, withArgs } from '@kubelab/lab/plan';
-import { withinDriverLimits } from '../up/driver-limits.ts';
-import { chooseKindNetwork } from '../up/kind-network.ts';
-import { configOfText } from '../up/request.ts';
+import { withinDriverLimits } from '../../up/driver-limits.ts';
+import { configOfText } from '../../up/request.ts';
+import { chooseKindNetwork } from '../network.ts';
 import { readToml } from './toml.ts';
 
 const TAINT = 'node-role.kubernetes.io/control-plane:NoSchedule';

@@ -8,12 +8,12 @@ import {
   type NodePort,
   type NodeSettings,
 } from '@kubelab/lab/plan';
-import { Fields } from './fields.ts';
+import { Fields } from '../../core/fields.ts';
+import { CONTROL_PLANE, readMount, readPort } from '../../core/node-settings.ts';
 import { minorOf } from './kubeadm/documents.ts';
 import { type ParseYaml, readPatches } from './kubeadm/patches.ts';
 import type { Registration } from './kubeadm/registration.ts';
 import type { PatchedNode } from './kubeadm/translate.ts';
-import { CONTROL_PLANE, readMount, readPort } from './node-settings.ts';
 
 export interface KindNode extends PatchedNode {
   readonly role: 'control-plane' | 'worker';

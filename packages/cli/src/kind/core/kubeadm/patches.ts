@@ -1,7 +1,7 @@
 /** Reads the kubeadm patches of a kind file, and applies them as kind does. Pure. */
 import { jsonPatch, mergePatch } from '@kubelab/api/server';
 import { errorMessage, UsageError } from '@kubelab/component-base';
-import { Fields } from '../fields.ts';
+import { Fields } from '../../../core/fields.ts';
 import {
   argsList,
   argsMap,

@@ -1,7 +1,7 @@
 /** Converts the files in kubeadm's `patches.directory` into patches of kubeadm's configuration documents. Pure. */
 import { posix } from 'node:path';
 import { isWithin, mountAt, type NodeMount, type Part, PARTS, PROGRAM_NAMES } from '@kubelab/lab/plan';
-import { splitKubeletArg } from '../kubelet-args.ts';
+import { splitKubeletArg } from '../../../core/kubelet-args.ts';
 import { SECTIONS } from './cluster.ts';
 import { isTree, type Tree } from './documents.ts';
 import { type ParseYaml, type Patch, withoutHeader } from './patches.ts';

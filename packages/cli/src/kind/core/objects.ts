@@ -27,7 +27,6 @@ import {
   membersOf,
   runsInPods,
 } from '@kubelab/lab/plan';
-import { builtInCoredns, builtInKubeProxy, kindnetDaemonSet, ON_CONTROL_PLANE } from './kind-workloads.ts';
 import {
   BOOTSTRAPPED,
   coredns,
@@ -38,6 +37,7 @@ import {
   NAMESPACE,
   PROXY_FOLDER,
 } from './kubeadm-workloads.ts';
+import { builtInCoredns, builtInKubeProxy, kindnetDaemonSet, ON_CONTROL_PLANE } from './workloads.ts';
 
 const RBAC = 'rbac.authorization.k8s.io';
 /** The annotation that records which options of `up` kube-proxy's ConfigMap was written with. */

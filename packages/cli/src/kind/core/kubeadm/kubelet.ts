@@ -4,8 +4,8 @@ import { splitList } from '@kubelab/component-base/ip';
 import { readKubeletConfig } from '@kubelab/kubelet/config-file';
 import { kubeletFlags } from '@kubelab/kubelet/flags';
 import type { KubeletArgs } from '@kubelab/lab/plan';
-import { usableGates } from '../kind-switches.ts';
-import { flagProblem, kubeletArgProblem, mergeKubeletArgs } from '../kubelet-args.ts';
+import { flagProblem, kubeletArgProblem, mergeKubeletArgs } from '../../../core/kubelet-args.ts';
+import { usableGates } from '../switches.ts';
 import {
   always,
   type Comparison,

@@ -1,7 +1,7 @@
 /** Finds the settings that patches have changed in a generated kubeadm document, and defines the rules that translate them. Pure. */
 import { isDeepStrictEqual } from 'node:util';
 import { UsageError } from '@kubelab/component-base';
-import { flagValue } from '../fields.ts';
+import { flagValue } from '../../../core/fields.ts';
 import { argsMap, type DocumentKind, type Documents, isArgsKey, isTree } from './documents.ts';
 
 export type Tell = (notice: string) => void;

@@ -2,9 +2,9 @@ import { manifestFile, manifestName, type MemberStatus, type OpenLab } from '@ku
 import { withoutManifests } from '@kubelab/lab/folder';
 import { findMember, lastError, type MemberPlan } from '@kubelab/lab/plan';
 import { tryRun } from '@kubelab/lab/processes';
-import { examineUnits } from '../cluster/node-units.ts';
+import { entriesSince, podFailure, repeatedExit } from '../core/node-log.ts';
 import { nameFlag } from '../core/text.ts';
-import { entriesSince, podFailure, repeatedExit } from './core/node-log.ts';
+import { examineUnits } from './node-units.ts';
 
 /** A member that exits this many times during startup is not expected to recover. */
 const EXITS_MAX = 5;

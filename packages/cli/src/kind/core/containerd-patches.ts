@@ -1,7 +1,7 @@
 /** Translates the `containerdConfigPatches` of a kind file into the registry settings of a lab. Pure. */
 import { errorMessage, UsageError } from '@kubelab/component-base';
 import type { RegistrySettings } from '@kubelab/lab/plan';
-import type { Fields } from './fields.ts';
+import type { Fields } from '../../core/fields.ts';
 import { isTree } from './kubeadm/documents.ts';
 import type { ParseYaml } from './kubeadm/patches.ts';
 import { readToml, type TomlSetting } from './toml.ts';

@@ -1,14 +1,14 @@
 import { ipFamilyOf, splitList } from '@kubelab/component-base/ip';
 import { IP_FAMILIES, type LabConfig, type LabNetwork, type NodePort } from '@kubelab/lab/plan';
+import { Fields } from '../../core/fields.ts';
+import { switchWords } from '../../core/switches.ts';
 import { containerdRegistries } from './containerd-patches.ts';
-import { Fields } from './fields.ts';
-import { apiMapping, type KindReader, nodeSettingsOf, readKindNode } from './kind-nodes.ts';
-import { usableGates, usableRuntimeConfig } from './kind-switches.ts';
 import { KIND_PROXY_MODES } from './kubeadm/kube-proxy.ts';
 import type { ReadFolder } from './kubeadm/patch-folder.ts';
 import { type ParseYaml, readPatches } from './kubeadm/patches.ts';
 import { kubeadmSettings } from './kubeadm/translate.ts';
-import { switchWords } from './switches.ts';
+import { apiMapping, type KindReader, nodeSettingsOf, readKindNode } from './nodes.ts';
+import { usableGates, usableRuntimeConfig } from './switches.ts';
 
 /**
  * Converts a kind configuration (`kind: Cluster`). Each of its nodes becomes a node of the lab. Unsupported settings produce notices. Pure.

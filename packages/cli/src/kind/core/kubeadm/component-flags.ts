@@ -7,8 +7,8 @@ import { flagSpecs as controllerManagerFlags } from '@kubelab/controller-manager
 import { etcdFlags } from '@kubelab/etcd-lite/flags';
 import { isSetByLab, MEMBER_ADDRESS, type Part, PROGRAM_NAMES } from '@kubelab/lab/plan';
 import { flags as schedulerFlags } from '@kubelab/scheduler/flags';
-import { usableGates, usableRuntimeConfig } from '../kind-switches.ts';
-import { flagProblem } from '../kubelet-args.ts';
+import { flagProblem } from '../../../core/kubelet-args.ts';
+import { usableGates, usableRuntimeConfig } from '../switches.ts';
 import { always, ignored, isLoggingFlag, NO_EFFECT, type Setting } from './settings.ts';
 
 /** The flags of kubelab's own implementation of each component. */

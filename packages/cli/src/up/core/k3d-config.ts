@@ -1,7 +1,7 @@
 import type { LabConfig, NodeSettings } from '@kubelab/lab/plan';
-import { Fields } from './fields.ts';
-import { splitKubeletArg, usableKubeletArgs } from './kubelet-args.ts';
-import { CONTROL_PLANE, readMount, readPort } from './node-settings.ts';
+import { Fields } from '../../core/fields.ts';
+import { splitKubeletArg, usableKubeletArgs } from '../../core/kubelet-args.ts';
+import { CONTROL_PLANE, readMount, readPort } from '../../core/node-settings.ts';
 
 const KUBELET_ARG = '--kubelet-arg=';
 /**

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
 import { UsageError } from '@kubelab/component-base';
-import { yamlValue, yamlValues } from '../yaml-file.ts';
+import { yamlValue, yamlValues } from '../../yaml-file.ts';
 import { expandK3dVariables } from './k3d-config.ts';
 import { readLabConfig } from './lab-config.ts';
 

@@ -12,7 +12,7 @@ import {
   type Part,
   repeated,
 } from '@kubelab/lab/plan';
-import { Fields } from '../fields.ts';
+import { Fields } from '../../../core/fields.ts';
 import type { Setting } from './settings.ts';
 
 /** The node's folders that kubeadm mounts into the component's pod by default. */

@@ -15,10 +15,10 @@ import {
   NODES_MAX,
   stoppingPatch,
 } from '@kubelab/lab/plan';
-import { storeClient } from '../cluster/clients.ts';
-import { setStopping } from '../cluster/end-pods.ts';
+import { runsControllers } from '../core/enabled-controllers.ts';
 import { registersItself } from '../core/kubelet-args.ts';
-import { runsControllers } from './core/enabled-controllers.ts';
+import { storeClient } from './clients.ts';
+import { setStopping } from './end-pods.ts';
 import type { FailingMembers } from './failing.ts';
 
 /** The polling interval is a fraction of the time waited so far, within these bounds. */

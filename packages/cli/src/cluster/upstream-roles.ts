@@ -2,7 +2,7 @@ import { ClusterRole, ClusterRoleBinding, ignoring, Role, RoleBinding } from '@k
 import { additionsToUpstream, uncovered } from '@kubelab/apiserver/lab-roles';
 import type { OpenLab } from '@kubelab/lab';
 import { readApiText } from '@kubelab/lab/api';
-import { adminClient } from '../cluster/clients.ts';
+import { adminClient } from './clients.ts';
 
 const apiGroup = 'rbac.authorization.k8s.io';
 
