@@ -1,6 +1,6 @@
 /**
- * Runs the tests: `run-tests.ts [LANE] [WORD...] [--case PATTERN] [--jobs N]`. Words select files by their paths, and `--case` selects
- * tests by their titles. Without a lane it runs what `npm test` runs: the checks, `unit` and `smoke`.
+ * Runs the tests: `run-tests.ts [LANE] [WORD...] [--case PATTERN] [--jobs N] [--coverage]`. Words select files by their paths, and `--case`
+ * selects tests by their titles. Without a lane it runs what `npm test` runs: the checks, `unit` and `smoke`.
  *
  * The lanes are `unit` (needs nothing installed), `smoke` (one real lab), `e2e` (installation, every driver and every component as a real
  * process), `long` (slow and exhaustive tests), `beside` (a lab compared with Kubernetes) and `guest` (in a virtual machine).
@@ -48,7 +48,7 @@ const JOBS: Readonly<Record<Lane, number>> = {
 };
 
 const { values: flags, positionals } = parseArgs({
-  options: { case: { type: 'string' }, jobs: { type: 'string' } },
+  options: { case: { type: 'string' }, jobs: { type: 'string' }, coverage: { type: 'boolean' } },
   allowPositionals: true,
 });
 const [wanted, ...words] = positionals;
@@ -85,8 +85,11 @@ async function runInParallel(
 async function runLane(lane: Lane, busy?: Promise<void>): Promise<void> {
   const files = filesOf(lane, words);
   const jobs = Number(flags.jobs ?? JOBS[lane]);
-  if (!(jobs > 1) || files.length < 2) return runInOrder(lane, files);
-  if (lane === 'unit') return runInParallel(lane, jobs, batchesOf(files), busy);
+  const isParallel = jobs > 1 && files.length > 1;
+  // Coverage makes each process slow to start, so those runs share processes even with `--jobs 1`.
+  if (lane === 'unit' && (isParallel || flags.coverage))
+    return runInParallel(lane, jobs, batchesOf(files), busy);
+  if (!isParallel) return runInOrder(lane, files);
   const {
     engine = [],
     core = [],
@@ -137,6 +140,10 @@ if (wanted === 'long') {
   process.env.KUBELAB_TEST_ETCD_LITE = kubelabCommand(['etcd-lite']).args.at(-1);
 }
 
+const coverage = flags.coverage ? await import('./test-runner/coverage.ts') : undefined;
+coverage?.startCoverage();
+
 await (wanted === undefined ? runDefault() : runLane(wanted));
 
-process.stdout.write(`${summary.lines().join('\n')}\n`, () => process.exit(summary.hasPassed ? 0 : 1));
+const lines = [...(coverage?.reportCoverage() ?? []), ...summary.lines()];
+process.stdout.write(`${lines.join('\n')}\n`, () => process.exit(summary.hasPassed ? 0 : 1));

@@ -66,7 +66,9 @@ async function* eventsOf(files: readonly string[], options: ProcessOptions) {
     if (type === 'test:summary' && data.file !== undefined && !stopping.signal.aborted) {
       hasReported = true;
       clearTimeout(timer);
-      timer = setTimeout(() => stopping.abort(), EXIT_MS[isBatch ? 'batch' : 'file']);
+      // A process writes its coverage while it exits.
+      const exitsQuickly = isBatch && process.env.NODE_V8_COVERAGE === undefined;
+      timer = setTimeout(() => stopping.abort(), EXIT_MS[exitsQuickly ? 'batch' : 'file']);
     }
     yield event;
   }
