@@ -25,15 +25,11 @@ function quoted(title: RegExp): string {
   return result;
 }
 
-/**
- * Finds a benchmark's result in bench/README.md. It uses the last matching row, because the benchmark is also listed in an earlier table of
- * descriptions.
- */
-function measured(name: string): { title: string; result: string } {
-  const [title = '', result] =
-    rowsOf('bench/README.md').findLast(([first = '']) => first.startsWith(`\`${name}\``)) ?? [];
-  assert.ok(result !== undefined, `bench/README.md has no result for ${name}`);
-  return { title, result };
+/** Returns the number in the result column of a row of bench/README.md. */
+function measured(measurement: string): string | undefined {
+  const [, , result] = rowsOf('bench/README.md').find(([, title]) => title === measurement) ?? [];
+  assert.ok(result !== undefined, `bench/README.md has no result for "${measurement}"`);
+  return numbersIn(result)[0];
 }
 
 function figure(text: string, pattern: RegExp): string {
@@ -43,19 +39,9 @@ function figure(text: string, pattern: RegExp): string {
 }
 
 const CHECKS: readonly (readonly [title: RegExp, expected: () => (string | undefined)[]])[] = [
-  [
-    /start a lab/,
-    () => {
-      const { title, result } = measured('ready');
-      const drivers = (text: string) => text.match(/hollow|netns|docker/g)?.map(String) ?? [];
-      return drivers(quoted(/start a lab/)).map((name) => numbersIn(result)[drivers(title).indexOf(name)]);
-    },
-  ],
-  [/killed node/, () => [figure(measured('heal').result, /median ([\d.]+) s/)]],
-  [
-    /idle lab/,
-    () => [/([\d,]+) MB/, /([\d.]+) ?% of a core/].map((each) => figure(measured('idle').result, each)),
-  ],
+  [/start a lab/, () => ['netns', 'docker'].map((name) => measured(`time to start a lab with \`${name}\``))],
+  [/killed node/, () => [measured("time to replace a killed node's pods")]],
+  [/idle lab/, () => ['memory', 'CPU use'].map((what) => measured(`${what} of kubelab's processes`))],
   [
     /end-to-end suite/,
     () =>
