@@ -1,12 +1,16 @@
 /** Checks the structure of the manual. `tests/docs` runs its commands. */
 import assert from 'node:assert/strict';
 import { existsSync, globSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 import { test } from 'node:test';
 import { documentPaths, read, ROOT } from './excerpts.ts';
 
 const TASK_WORDS_MAX = 20_000;
-const NOT_TASK_PAGES = ['docs/how-kubernetes-works.md', 'docs/ARCHITECTURE.md', 'docs/CONFORMANCE.md'];
+const INDEX = 'docs/README.md';
+const NOT_TASK_PAGES = [INDEX, 'docs/how-kubernetes-works.md', 'docs/ARCHITECTURE.md', 'docs/CONFORMANCE.md'];
+
+/** Code blocks and table borders count too, as they do for `wc -w`. */
+const wordsOf = (page: string): string[] => read(page).trim().split(/\s+/);
 
 const withoutCodeBlocks = (page: string): string => read(page).replaceAll(/^ *```[\s\S]*?^ *```$/gm, '');
 
@@ -22,17 +26,29 @@ function anchorsOf(page: string): string[] {
 
 test(`the task pages total at most ${TASK_WORDS_MAX} words`, () => {
   const pages = globSync('docs/*.md', { cwd: ROOT }).filter((page) => !NOT_TASK_PAGES.includes(page));
-  // Code blocks and table borders count too, as they do for `wc -w`.
-  const wordCount = pages.flatMap((page) => read(page).trim().split(/\s+/)).length;
+  const wordCount = pages.flatMap(wordsOf).length;
   assert.ok(wordCount <= TASK_WORDS_MAX, `they have ${wordCount} words: move edge cases to docs/reference/`);
 });
 
-test('the README links to every page of the manual', () => {
-  const readme = read('README.md');
+test('the index links to every page of the manual', () => {
+  const index = read(INDEX);
   assert.deepEqual(
-    documentPaths().filter((page) => !readme.includes(`](${page})`)),
+    documentPaths().filter((page) => page !== INDEX && !index.includes(`](${relative('docs', page)})`)),
     [],
   );
+});
+
+test('the README has fewer than 1,000 words and 40 links, and starts with npm start and npm test', () => {
+  const readme = read('README.md');
+  const [wordCount, linkCount] = [wordsOf('README.md').length, readme.split('](').length - 1];
+  assert.ok(wordCount < 1000, `it has ${wordCount} words`);
+  assert.ok(linkCount < 40, `it has ${linkCount} links`);
+  assert.match(readme.split('\n', 12).join('\n'), /^npm start .*\nnpm test /m);
+});
+
+test('the benchmark results have at most 1,500 words', () => {
+  const wordCount = wordsOf('bench/README.md').length;
+  assert.ok(wordCount <= 1500, `they have ${wordCount} words: move methods to docs/reference/benchmarks.md`);
 });
 
 test('every link to a heading points to one that exists', () => {

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { suite, test } from 'node:test';
+import { shownOutput } from '../docs/shown-output.ts';
 import { execute, ROOT } from '../support/lab.ts';
 import { awaitOutput, crashtest, create, operator, scratch, withoutKubectl } from './support.ts';
 
@@ -20,10 +21,13 @@ suite('crashtest', { concurrency: true, skip: withoutKubectl }, () => {
       ...operator('crash'),
     );
     assert.equal(code, 1, stdout + stderr);
-    assert.match(
-      stdout,
-      /^1\. Killed after creating Secret db-tls\. Secret db-tls-internal was never created\.$/m,
-    );
+    const printed = stdout.replaceAll(`${folder}/`, '').split('\n');
+    // The README leaves out the lines that depend on timing.
+    for (const line of shownOutput('README.md', './kubelab crashtest').split('\n'))
+      assert.ok(
+        line.trim() === '...' || printed.includes(line),
+        `the README's "${line}" is not in:\n${stdout}`,
+      );
     assert.match(stdout, /^1 finding in (\d+) of \1 trials/m);
     assert.deepEqual(await readdir(folder), ['report']);
     const read = (file: string) => readFile(join(report, file), 'utf8');

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { eventually } from '@kubelab/component-base/testing';
+import { shownOutput } from '../docs/shown-output.ts';
 import type { TestLab } from '../support/lab.ts';
-import { job } from './objects.ts';
+import { job, podSpec, workload } from './objects.ts';
 
 /** A quick test of `kubelab why`. It checks each possible outcome once. For a problem, it also runs the command that `why` suggests. */
 export async function checkWhy(lab: TestLab): Promise<void> {
@@ -20,6 +21,23 @@ export async function checkWhy(lab: TestLab): Promise<void> {
   assert.deepEqual([after, none], ['healthy', null]);
   await lab.kubectlOk(['delete', 'job/asked']);
   assert.match(await lab.ok(['why', 'sa/default']), /^kubelab has no rules for the kind ServiceAccount/);
+  await checkExample(lab);
+}
+
+/** Checks that the README and the manual show what `why` really prints, apart from the pod's generated name. */
+async function checkExample(lab: TestLab): Promise<void> {
+  const spec = podSpec({ envFrom: [{ secretRef: { name: 'login' } }] });
+  const shop = { ...workload('Deployment', spec), metadata: { name: 'shop' } };
+  await lab.kubectlOk(['create', '-f', '-'], { input: JSON.stringify(shop) });
+  const masked = (text: string) => text.replaceAll(/shop-\w+-\w+/g, 'POD');
+  const isShown = async () => {
+    const answer = masked(await lab.ok(['why', 'deployment/shop']));
+    for (const page of ['README.md', 'docs/troubleshooting.md'])
+      assert.equal(masked(shownOutput(page, './kubelab why deployment/shop')), answer, page);
+    return true;
+  };
+  await eventually('why prints the example', isShown, 60_000, 500);
+  await lab.kubectlOk(['delete', 'deployment/shop']);
 }
 
 /** Checks that `why` and `trace` accept the same forms of arguments as kubectl. */
