@@ -24,7 +24,7 @@ import { writeFinding, writeSummary } from '../crashtest/report-folder.ts';
 import { runCrashtest } from '../crashtest/run.ts';
 import { warn } from '../terminal.ts';
 import { partFlags, programFor } from '../up/choose-parts.ts';
-import { COMMON, defineCommand, toggle } from './command.ts';
+import { COMMON, defineCommand, toggle } from '../command.ts';
 
 const ATTEMPTS = 5;
 const COUNTS_MAX = { jobs: 32, attempts: 1000 };
