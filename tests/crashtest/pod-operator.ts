@@ -6,10 +6,11 @@ import assert from 'node:assert/strict';
 import { lookup } from 'node:dns/promises';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
-import { createServer, request } from 'node:https';
+import { request } from 'node:https';
 import { hostname } from 'node:os';
 import { json } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
+import { serveWebhooks } from './webhook-server.ts';
 
 const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port, POD_NAME, GREETING } = process.env;
 const account = (name: string) =>
@@ -57,24 +58,7 @@ while (!existsSync('/own/key')) await delay(20);
 // Exit after the Secret is first written, like cert-controller with RestartOnSecretRefresh.
 if (isFirstStart) process.exit(0);
 
-const pem = (name: string) => readFileSync(`/tmp/k8s-webhook-server/serving-certs/tls.${name}`);
-createServer({ cert: pem('crt'), key: pem('key') }, (incoming, outgoing) => {
-  void json(incoming).then((body) => {
-    const { request: asked, ...review } = body as {
-      request: { uid: string; desiredAPIVersion?: string; objects?: object[] };
-    };
-    const patch = btoa(JSON.stringify([{ op: 'add', path: '/data', value: { by: 'webhook' } }]));
-    const convertedObjects = asked.objects?.map((object) => ({
-      ...object,
-      apiVersion: asked.desiredAPIVersion,
-    }));
-    const answer = convertedObjects
-      ? { convertedObjects, result: { status: 'Success' } }
-      : { allowed: true, patchType: 'JSONPatch', patch };
-    outgoing.setHeader('content-type', 'application/json');
-    outgoing.end(JSON.stringify({ ...review, response: { uid: asked.uid, ...answer } }));
-  });
-}).listen(9443, '127.0.0.1');
+serveWebhooks(9443);
 
 for (let isDone = false; !isDone; await delay(100)) {
   const { data } = await api('GET', 'default/configmaps/db');

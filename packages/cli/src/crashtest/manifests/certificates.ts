@@ -5,49 +5,38 @@
 import type { KubeObject, Secret, Service } from '@kubelab/api';
 import { realClock } from '@kubelab/component-base';
 import { createAuthority, issueCertificate } from '@kubelab/pki';
-import { callbacksOf, hasBundle, type OperatorSpec, selects } from './operator-spec.ts';
+import { base64, issueCertificates, tlsSecret } from './cert-manager.ts';
+import { type Callback, callbacksOf, hasBundle, type OperatorSpec, selects } from './operator-spec.ts';
 
-interface Certificate extends KubeObject {
-  readonly spec?: {
-    readonly secretName?: string;
-    readonly commonName?: string;
-    readonly dnsNames?: string[];
-    readonly ipAddresses?: string[];
-  };
+type SecretRef = Pick<Secret['metadata'], 'name' | 'namespace'>;
+
+export interface Certificates {
+  /** These Secrets are created after the setup step, unless that step has already created them. */
+  readonly secrets: readonly Secret[];
+  /** For each object that asks cert-manager for its `caBundle`, the Secret whose `ca.crt` it gets. */
+  readonly caSecrets: ReadonlyMap<KubeObject, SecretRef>;
+  readonly warnings: readonly string[];
 }
 
-const INJECTS_CA = 'cert-manager.io/inject-ca-from';
+const INJECT_FROM_CERTIFICATE = 'cert-manager.io/inject-ca-from';
+const INJECT_FROM_SECRET = 'cert-manager.io/inject-ca-from-secret';
+const INJECT_FROM_API_SERVER = 'cert-manager.io/inject-apiserver-ca';
 /** Matches the usual names of Secrets and volumes that hold serving certificates. */
 export const CERTIFICATE_NAME = /cert|tls/i;
-const base64 = (text: string) => Buffer.from(text).toString('base64');
 
-export const isOfCertManager = ({ apiVersion }: KubeObject) =>
-  apiVersion?.startsWith('cert-manager.io/') === true;
-
-/** Returns the certificate Secrets that the manifests lack. Also writes the issuing CA's certificate into the objects that need it. */
+/** Returns the certificate Secrets that the manifests lack, and fills in the `caBundle` fields that kubelab's own CA is needed for. */
 export async function provideCertificates(
   objects: readonly KubeObject[],
   { workload, namespace }: OperatorSpec,
-): Promise<Secret[]> {
+): Promise<Certificates> {
   const nowMs = realClock.now();
   const authority = await createAuthority('kubelab-crashtest-webhooks', nowMs);
-  const secrets: Secret[] = [];
+  const warnings: string[] = [];
+  const warn = (line: string) => void warnings.push(line);
+  const requested = await issueCertificates(objects, { namespace, authority, nowMs, warn });
+  const secrets = [...requested.values()];
   const exists = (name: string) =>
     [...objects, ...secrets].some(({ kind, metadata }) => kind === 'Secret' && metadata.name === name);
-  const issue = async (metadata: Partial<Secret['metadata']>, names: Certificate['spec']) => {
-    const request = {
-      ...names,
-      commonName: names?.commonName ?? metadata.name ?? '',
-      usages: ['server', 'client'],
-    } as const;
-    const { cert, key } = await issueCertificate(authority, request, nowMs);
-    const data = { 'tls.crt': base64(cert), 'tls.key': base64(key), 'ca.crt': base64(authority.cert) };
-    secrets.push({ apiVersion: 'v1', kind: 'Secret', type: 'kubernetes.io/tls', metadata, data } as Secret);
-  };
-
-  for (const { kind, metadata, spec } of objects.filter(isOfCertManager) as Certificate[])
-    if (kind === 'Certificate' && spec?.secretName !== undefined)
-      await issue({ name: spec.secretName, namespace: metadata.namespace ?? namespace }, spec);
 
   const { metadata, spec } = workload.spec.template;
   const services = objects
@@ -57,7 +46,6 @@ export async function provideCertificates(
     `${name}.${namespace}.svc`,
     `${name}.${namespace}.svc.cluster.local`,
   ]);
-  const requestedCount = secrets.length;
   // Only provide required Secrets, because the pod cannot start without them. The operator may create an optional one itself.
   for (const { name: volume, secret: { secretName: name, optional } = {} } of spec?.volumes ?? [])
     if (
@@ -66,24 +54,42 @@ export async function provideCertificates(
       !exists(name) &&
       dnsNames.length > 0 &&
       CERTIFICATE_NAME.test(volume + name)
-    )
-      await issue({ name, namespace }, { dnsNames });
-
-  for (const object of objects) {
-    const isAnnotated = Object.keys(object.metadata.annotations ?? {}).some((key) =>
-      key.startsWith(INJECTS_CA),
-    );
-    for (const callback of callbacksOf(object)) {
-      const isUnclaimed =
-        secrets.length > requestedCount &&
-        !hasBundle(callback) &&
-        services.includes(callback.service?.name ?? '');
-      if (
-        ((isAnnotated && secrets.length > 0) || isUnclaimed) &&
-        !('insecureSkipTLSVerify' in callback && callback.insecureSkipTLSVerify)
-      )
-        callback.caBundle = base64(authority.cert);
+    ) {
+      const request = { commonName: name, dnsNames, usages: ['server', 'client'] } as const;
+      const issued = await issueCertificate(authority, request, nowMs);
+      secrets.push(tlsSecret({ name, namespace }, { ...issued, ca: authority.cert }));
     }
+
+  const caSecrets = new Map<KubeObject, SecretRef>();
+  for (const object of objects.filter((one) => callbacksOf(one).length > 0)) {
+    const annotations = object.metadata.annotations ?? {};
+    const [certificate, secret] = [annotations[INJECT_FROM_CERTIFICATE], annotations[INJECT_FROM_SECRET]];
+    const source =
+      requested.get(certificate ?? '')?.metadata ??
+      (secret === undefined ? undefined : parseRef(secret, namespace));
+    if (source !== undefined) caSecrets.set(object, source);
+    else if (annotations[INJECT_FROM_API_SERVER] === 'true')
+      warn(
+        `${INJECT_FROM_API_SERVER} on ${object.kind} ${object.metadata.name} is ignored. Use ${INJECT_FROM_SECRET} instead.`,
+      );
+    // An annotated object gets kubelab's CA until its Secret has been read. It keeps that CA if the annotation is only a placeholder.
+    const isUnclaimed = (callback: Callback) =>
+      ((certificate ?? secret) !== undefined && secrets.length > 0) ||
+      (secrets.length > requested.size &&
+        !hasBundle(callback) &&
+        services.includes(callback.service?.name ?? ''));
+    setBundle(callbacksOf(object).filter(isUnclaimed), base64(authority.cert));
   }
-  return secrets;
+  return { secrets, caSecrets, warnings };
+}
+
+export function setBundle(callbacks: readonly Callback[], caBundle: string): void {
+  for (const callback of callbacks)
+    if (!('insecureSkipTLSVerify' in callback && callback.insecureSkipTLSVerify))
+      callback.caBundle = caBundle;
+}
+
+function parseRef(text: string, defaultNamespace: string): SecretRef {
+  const [name = '', namespace = defaultNamespace] = text.split('/').reverse();
+  return { name, namespace };
 }

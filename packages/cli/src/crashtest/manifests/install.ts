@@ -7,18 +7,19 @@ import {
   isStatus,
   type KubeObject,
   Pod,
+  Secret,
   type Service,
 } from '@kubelab/api';
 import { discoverResources } from '@kubelab/api/discovery';
 import type { KubeClient } from '@kubelab/client';
 import { errorMessage, realClock } from '@kubelab/component-base';
-import { isOfCertManager } from './certificates.ts';
+import { isOfCertManager } from './cert-manager.ts';
+import { type Certificates, setBundle } from './certificates.ts';
 import { callbacksOf, isWorkload, type OperatorSpec, selects } from './operator-spec.ts';
 
 export interface Manifests {
   readonly objects: readonly KubeObject[];
-  /** The certificate objects. They are created after the setup step, unless that step has already created them. */
-  readonly certificates: readonly KubeObject[];
+  readonly certificates: Certificates;
   readonly operator: OperatorSpec;
 }
 
@@ -53,6 +54,7 @@ export class Installation {
   /** Webhooks are registered last, because they would reject the setup's requests and the operator's own Pod. */
   async run(setup: () => Promise<void>): Promise<Pod> {
     const { operator, certificates } = this.#manifests;
+    for (const line of certificates.warnings) this.#options.warn(line);
     const objects = this.#manifests.objects.flatMap((object) => this.#adapted(object));
     const names = new Set([
       operator.namespace,
@@ -80,10 +82,23 @@ export class Installation {
     });
     const postponed = await this.#apply(main);
     await setup();
-    await this.#apply(certificates, 'keep');
+    await this.#apply(certificates.secrets, 'keep');
+    const withBundles = await this.#injectBundles(objects);
+    // Patch only the conversion settings of a CRD, so that other changes from the setup step are kept.
+    for (const { metadata, spec } of withBundles.filter(isDefinition) as CustomResourceDefinition[])
+      await this.#options.client.patch(
+        CustomResourceDefinition,
+        metadata,
+        { spec: { conversion: spec.conversion } },
+        { type: 'merge' },
+      );
     unknown.push(...(await this.#apply(postponed)));
     const pod = await this.#readyPod();
-    unknown.push(...(await this.#apply(last)));
+    unknown.push(
+      ...(await this.#apply(
+        last.map((one) => withBundles.find((copy) => nameOf(copy) === nameOf(one)) ?? one),
+      )),
+    );
     for (const object of unknown.filter((one) => !isOfCertManager(one)))
       this.#options.warn(
         `${nameOf(object)} was skipped, because the cluster does not serve this kind in ${object.apiVersion}.`,
@@ -120,6 +135,30 @@ export class Installation {
     return isDefinition(object)
       ? [{ ...object, spec: { ...(object as Deployment).spec, conversion: undefined } } as KubeObject]
       : [];
+  }
+
+  /**
+   * Returns copies of the objects that ask cert-manager for a `caBundle`, with that field set. The Secrets are read from the cluster, because
+   * the setup step may have created them.
+   */
+  async #injectBundles(objects: readonly KubeObject[]): Promise<KubeObject[]> {
+    const { client, warn } = this.#options;
+    const copies: KubeObject[] = [];
+    for (const [object, { name, namespace }] of this.#manifests.certificates.caSecrets) {
+      if (!objects.includes(object)) continue;
+      const secret = await client.get(Secret, { name, namespace }).catch(ignoring('NotFound'));
+      const bundle = secret?.data?.['ca.crt'];
+      if (!bundle) {
+        warn(
+          `${nameOf(object)} needs the ca.crt of the Secret ${namespace}/${name} for its caBundle. Create it in --setup.`,
+        );
+        continue;
+      }
+      const copy = structuredClone(object);
+      setBundle(callbacksOf(copy), bundle);
+      copies.push(copy);
+    }
+    return copies;
   }
 
   /** Applies the objects, and returns any that were skipped because the cluster does not serve their kind. */

@@ -27,7 +27,8 @@ import { CERTIFICATE_NAME } from './certificates.ts';
 import { Installation, type InstallOptions, type Manifests } from './install.ts';
 import { type Isolation, LOOPBACK } from './isolation.ts';
 import { commandLine, isShellScript } from './operator-spec.ts';
-import { explainMissing, type Mount, neededPaths } from './root-folder.ts';
+import { Relocation, withoutLeaderElection } from './relocation.ts';
+import { type Mount, neededPaths } from './root-folder.ts';
 import { Routes } from './routes.ts';
 
 export interface LocalPodOptions extends Omit<InstallOptions, 'client'> {
@@ -43,6 +44,8 @@ interface Installed {
   readonly container: Container;
   readonly routes: Routes;
   readonly token: string;
+  /** Set if the volumes cannot be mounted. */
+  readonly relocation: Relocation | undefined;
 }
 
 const TOKEN_SECONDS = 30 * 24 * 3600;
@@ -76,7 +79,7 @@ export class LocalPod implements OperatorPod {
   }
 
   async install(observer: Observer, setup: () => Promise<void>): Promise<string> {
-    const { manifests, isolation, warn } = this.#options;
+    const { manifests, isolation, folder, warn } = this.#options;
     const { client } = observer;
     const pod = await new Installation(manifests, { ...this.#options, client }).run(setup);
     const { containers, initContainers = [], serviceAccountName: name = 'default' } = pod.spec;
@@ -97,7 +100,12 @@ export class LocalPod implements OperatorPod {
       await client.createSubresource<{ status: { token: string } }>(ServiceAccount, account, 'token', request)
     ).status;
     const routes = new Routes(pod, container, isolation);
-    this.#installed = { observer, pod, container, routes, token };
+    const targets = (container.volumeMounts ?? []).map(({ mountPath }) => resolve('/', mountPath));
+    const relocation =
+      isolation.whyNoMounts === undefined
+        ? undefined
+        : new Relocation(join(folder, 'container'), targets, warn);
+    this.#installed = { observer, pod, container, routes, token, relocation };
     await Promise.all(['services', 'secrets', 'configmaps'].map((resource) => observer.catchUp(resource)));
     await routes.update(client, observer.objects());
     return token;
@@ -112,7 +120,7 @@ export class LocalPod implements OperatorPod {
 
   async launch(local: Launch): Promise<Launch> {
     const { isolation, folder } = this.#options;
-    const { pod, container } = must(this.#installed);
+    const { pod, container, relocation } = must(this.#installed);
     const [hostname, kubeconfig] = [
       pod.spec.hostname ?? pod.metadata.name.slice(0, 63),
       must(local.env.KUBECONFIG),
@@ -123,7 +131,7 @@ export class LocalPod implements OperatorPod {
       .replace('"namespace": "default"', `"namespace": "${pod.metadata.namespace}"`);
     await writeFile(kubeconfig, config);
     const services = new Map([['HOSTNAME', hostname]]);
-    if (isolation.whyNoMounts === undefined)
+    if (relocation === undefined)
       services.set('KUBERNETES_SERVICE_HOST', LOOPBACK).set('KUBERNETES_SERVICE_PORT', port);
     let variables: Map<string, string>;
     try {
@@ -158,18 +166,24 @@ export class LocalPod implements OperatorPod {
     ];
     const words = commandLine(local.words, { command, args });
     // Keep the local PATH, because the container's PATH would not find the programs on this machine.
-    const env = {
+    const envWith = (TMPDIR: string, own: Iterable<readonly [string, string]>) => ({
       ...local.env,
-      TMPDIR: '/tmp',
-      ...Object.fromEntries(variables),
+      TMPDIR,
+      ...Object.fromEntries(own),
       PATH: local.env.PATH,
       KUBECONFIG: kubeconfig,
-    };
+    });
     this.#process = { passed: new Set(), probeMs: 0 };
     this.#syncedCount = -1;
-    if (isolation.whyNoMounts !== undefined) {
-      this.#options.warn(explainMissing(mounts, isolation.whyNoMounts));
-      return { words, env };
+    if (relocation !== undefined) {
+      relocation.start(mounts);
+      const relocated = relocation.commandLine(words, local.words);
+      const own = [...variables].map(([name, value]) => [name, relocation.text(value)] as const);
+      relocation.explain(isolation.whyNoMounts ?? '');
+      return {
+        words: withoutLeaderElection(relocated, local.words, variables.keys(), this.#options.warn),
+        env: envWith(relocation.temporaryFolder, own),
+      };
     }
     await mkdir(folder, { recursive: true });
     const hosts = join(folder, 'hosts');
@@ -184,7 +198,7 @@ export class LocalPod implements OperatorPod {
         ...(await isolation.prefix(join(folder, 'container'), hostname, mounts, neededPaths(local))),
         ...words,
       ],
-      env,
+      env: envWith('/tmp', variables),
     };
   }
 
@@ -253,7 +267,7 @@ export class LocalPod implements OperatorPod {
   }
 
   async #writeVolumes(): Promise<void> {
-    const { pod, container, token } = must(this.#installed);
+    const { pod, container, token, relocation } = must(this.#installed);
     const sources: PayloadSources = {
       objects: {
         configMap: async (_, name) => this.#configMap(name),
@@ -267,9 +281,13 @@ export class LocalPod implements OperatorPod {
       const files = await volumePayload(pod, volume, sources);
       // The process runs as the current user, regardless of the user that the Pod specifies.
       const payload = new Map(
-        [...(files ?? [])].map(([path, { content, mode }]) => [path, { content, mode: mode | 0o400 }]),
+        [...(files ?? [])].map(([path, { content, mode }]) => [
+          path,
+          { content: relocation?.file(content, pod.metadata.namespace ?? '') ?? content, mode: mode | 0o400 },
+        ]),
       );
       if (files !== undefined) writeAtomically(join(this.#options.folder, 'volumes', volume.name), payload);
     }
+    relocation?.link();
   }
 }

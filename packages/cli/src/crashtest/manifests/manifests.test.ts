@@ -16,7 +16,7 @@ import type { KubeObject } from '@kubelab/api';
 import { provideCertificates } from './certificates.ts';
 import { callbacksOf, commandLine, findOperator } from './operator-spec.ts';
 import { readManifests } from './read.ts';
-import { buildRoot, explainMissing, neededPaths } from './root-folder.ts';
+import { buildRoot, neededPaths } from './root-folder.ts';
 
 function scratch(t: TestContext): string {
   const folder = realpathSync(mkdtempSync(join(tmpdir(), 'manifests-')));
@@ -113,7 +113,7 @@ test('crashtest issues the webhook certificates itself, unless the manifests inc
     });
     const service = object('v1', 'Service', 'hooks', { spec: { selector: { app: 'op' } } });
     const objects = [deployment('op', { containers: [{ name: 'c' }], volumes }), service, hooks, ...others];
-    const secrets = await provideCertificates(objects, findOperator(objects, undefined, 'op'));
+    const { secrets } = await provideCertificates(objects, findOperator(objects, undefined, 'op'));
     const parsed = (text = '') => new X509Certificate(Buffer.from(text, 'base64'));
     return secrets.map(({ metadata, data }) => {
       assert.ok(parsed(data?.['tls.crt']).verify(parsed(callbacksOf(hooks)[0]?.caBundle).publicKey));
@@ -166,15 +166,6 @@ test("mount points for volumes are created in the sandbox's root or in an outer 
 test('if PATH includes /tmp/venv/bin, the sandbox exposes /tmp/venv but not all of /tmp', () => {
   const paths = neededPaths({ words: ['python'], env: { PATH: '/tmp/venv/bin:/usr/bin' } });
   assert.ok(paths.includes('/tmp/venv') && !paths.includes('/tmp'), paths.join(' '));
-});
-
-test('without a mount namespace, a read-only volume causes a warning, and a writable volume causes an error', () => {
-  const mount = { source: '', target: join(tmpdir(), 'kubelab-test') };
-  assert.match(
-    explainMissing([{ ...mount, isReadOnly: true }], 'denied'),
-    /\(denied\), the operator does not get \S+kubelab-test\./,
-  );
-  assert.throws(() => explainMissing([mount], 'denied'), /would write to this machine's/);
 });
 
 test("a CRD's conversion webhook is ignored unless the CRD has several versions", () => {

@@ -3,11 +3,12 @@
  * created on the host.
  */
 import {
-  accessSync,
-  constants,
+  closeSync,
   existsSync,
   mkdirSync,
+  openSync,
   readdirSync,
+  readFileSync,
   readlinkSync,
   realpathSync,
   statSync,
@@ -28,8 +29,10 @@ export interface Mount {
 /** The operator sees an empty folder at each of these paths, as it would in a container. */
 const PRIVATE = ['/tmp', '/run', '/var/run'];
 const READ_ONLY = ['/etc', '/run'];
+/** Linux's flag for opening a path without permission to read it. Node.js has no constant for it. */
+const O_PATH = 0o10000000;
 
-const isWithin = (path: string, folder: string) => path === folder || path.startsWith(`${folder}/`);
+export const isWithin = (path: string, folder: string) => path === folder || path.startsWith(`${folder}/`);
 
 /** Resolves symlinks, such as /var/run. If the path does not exist, its longest existing prefix is resolved. */
 function canonical(path: string): string {
@@ -74,17 +77,28 @@ export function buildRoot(root: string, volumes: readonly Mount[], needed: reado
   const sorted = [...mounts].sort(([a], [b]) => a.length - b.length);
   const escaped = (path: string) =>
     path.replace(/[\s\\#]/g, (one) => `\\${one.charCodeAt(0).toString(8).padStart(3, '0')}`);
+  const mountInfo = readFileSync('/proc/self/mountinfo', 'utf8').split('\n');
   const lines = sorted.map(([target, { source, isReadOnly }]) => {
     const [outer = '/', { source: folder } = { source: root }] =
       sorted.findLast(([other]) => other !== target && isWithin(target, other)) ?? [];
     const point = join(folder, relative(outer, target));
     if (!existsSync(point)) mkdirSync(isFolder(source) ? point : dirname(point), { recursive: true });
     if (!existsSync(point)) writeFileSync(point, '');
-    // Add nosuid and nodev to read-only mounts. The host's mount may have these flags, and a remount in a user namespace fails if it would
-    // drop them.
-    return `${escaped(source)} ${escaped(join(root, target))} none rbind${isReadOnly ? ',ro,nosuid,nodev' : ''} 0 0\n`;
+    // A read-only bind mount is a remount, which fails in a user namespace if it would drop a restriction of the host's mount.
+    const options = isReadOnly ? `,ro,nosuid,nodev${isNoexec(source, mountInfo) ? ',noexec' : ''}` : '';
+    return `${escaped(source)} ${escaped(join(root, target))} none rbind${options} 0 0\n`;
   });
   return lines.join('');
+}
+
+/** Reports whether the path is on a `noexec` mount. `mountInfo` has the lines of /proc/self/mountinfo. */
+function isNoexec(path: string, mountInfo: readonly string[]): boolean {
+  const file = openSync(path, O_PATH);
+  const info = attempt(() => readFileSync(`/proc/self/fdinfo/${file}`, 'utf8')) ?? '';
+  closeSync(file);
+  const id = /^mnt_id:\s*(\d+)/m.exec(info)?.[1];
+  const options = mountInfo.find((line) => line.startsWith(`${id} `))?.split(' ')[5] ?? '';
+  return options.split(',').includes('noexec');
 }
 
 /** Returns the host paths that the operator's command may depend on. */
@@ -94,21 +108,4 @@ export function neededPaths({ words, env: { HOME = '', PATH = '' } }: Launch): s
   // For a path such as /tmp/a/b/c, include all of /tmp/a. A program there may need nearby files, such as its virtual environment.
   const surroundings = paths.flatMap((path) => /^\/tmp\/[^/]+/.exec(path) ?? []);
   return [HOME, '/etc/resolv.conf', ...paths, ...surroundings];
-}
-
-/**
- * Returns a warning that lists the volumes that cannot be mounted without a mount namespace. Throws if the operator's writes to one of
- * these volumes could end up in a host folder.
- */
-export function explainMissing(mounts: readonly Mount[], why: string): string {
-  const isWritable = (path: string): boolean =>
-    existsSync(path)
-      ? attempt(() => accessSync(path, constants.W_OK) ?? true) === true
-      : isWritable(dirname(path));
-  const paths = mounts.map(({ target }) => target).join(', ');
-  const problem = `without user namespaces (${why}), the operator does not get ${paths || 'its own files'}.`;
-  const hint = 'See "Without user namespaces" in docs/reference/crashtest-manifests.md.';
-  const exposed = mounts.find(({ target, isReadOnly }) => !isReadOnly && isWritable(target))?.target;
-  if (exposed === undefined) return `${problem} If leader election fails, turn it off. ${hint}`;
-  throw new Error(`${problem} It would write to this machine's ${exposed} instead. ${hint}`);
 }
