@@ -2,7 +2,15 @@
 import { realClock } from '@kubelab/component-base';
 import type { Accepted } from './core/accepted.ts';
 import type { Fault } from './core/faults/index.ts';
-import { canHeal, except, type Finding, repeated, sameCause, significant } from './core/findings.ts';
+import {
+  canHeal,
+  except,
+  type Finding,
+  isDifference,
+  repeated,
+  sameCause,
+  significant,
+} from './core/findings.ts';
 import type { Report, TrialResult } from './core/report.ts';
 import type { Symptom } from './core/symptom.ts';
 import type { Session } from './session.ts';
@@ -53,19 +61,6 @@ interface Attempt {
 }
 
 const REPEATS_MAX = 3;
-/**
- * The symptom types that count only if they differ from the baseline (fault-free) runs. All other types are failures even if they also
- * occur without a fault.
- */
-const DIFFERENCES: readonly Symptom['type'][] = [
-  'missing',
-  'extra',
-  'terminating',
-  'recreated',
-  'repeated',
-  'field',
-  'condition',
-];
 
 export class Search {
   readonly #options: SearchOptions;
@@ -190,9 +185,9 @@ export class Search {
     const { budget, generalize } = this.#options;
     const { trial } = suspect;
     if (suspect.known.length === 0 && this.#merge(trial, suspect.symptoms)) return;
-    // Mark the trial as passed if the fault did not cause the symptoms. That is the case if every symptom is one of the `DIFFERENCES` and
+    // Mark the trial as passed if the fault did not cause the symptoms. That is the case if every symptom is a difference that
     // also appeared in a fault-free run with the long timeouts.
-    if (suspect.symptoms.every((symptom) => DIFFERENCES.includes(symptom.type) && session.isLate(symptom)))
+    if (suspect.symptoms.every((symptom) => isDifference(symptom) && session.isLate(symptom)))
       return void Object.assign(trial, { result: 'passed', detail: undefined });
     const earlier = budget.aborted ? sameCause(this.#repeated, suspect, generalize) : undefined;
     if (earlier !== undefined) {

@@ -5,7 +5,7 @@ import { realClock, realRandom, silentLogger } from '@kubelab/component-base';
 import { type Baseline, disagreements, learnBaseline } from './core/checks.ts';
 import { compareRuns } from './core/evidence.ts';
 import type { Fault } from './core/faults/index.ts';
-import { type Evidence, keyOfSymptom } from './core/findings.ts';
+import { type Evidence, isDifference, keyOfSymptom } from './core/findings.ts';
 import { signsOfFailure } from './core/health.ts';
 import { ignoring, unusedPatterns } from './core/ignore.ts';
 import { learnPace, UNKNOWN_PACE } from './core/pace.ts';
@@ -65,6 +65,8 @@ const RESTLESS_MS = { undisturbed: 30_000, trial: 10_000 };
 /** After this long without a change, the user is told which command is being waited for. */
 const SILENCE_MS = 30_000;
 const SIGNS_MAX = 3;
+/** How much of a command's output an error shows. This is enough for most stack traces. */
+const LOG_LINES = 40;
 
 export class Session implements Disposable {
   readonly #options: SessionOptions;
@@ -120,7 +122,9 @@ export class Session implements Disposable {
         );
       runs.push(run);
       operatorLogs.push(operatorLog);
-      this.#startup ??= startup;
+      // Later runs only wait for the requests that the operator makes at every start.
+      const known = this.#startup ?? startup;
+      this.#startup = { ...known, reads: known.reads.filter((read) => startup.reads.includes(read)) };
       this.#pace = learnPace(runs, this.#ignores);
       this.#tailMs = Math.max(this.#tailMs, (run.writes.at(-1)?.change.atMs ?? 0) - run.workloadMs[1]);
     }
@@ -173,11 +177,11 @@ export class Session implements Disposable {
 
   /** Collects a trial's evidence for the report. Must be called before the next run, which resets the cluster. */
   async evidenceOf(
-    { run, operatorLog, workloadLog }: Trial,
+    { run, operatorLog, workloadLog, recording: earlier }: Trial,
     symptoms: readonly Symptom[],
     withRecording: boolean,
   ): Promise<Evidence> {
-    const recording = withRecording ? await this.#options.record?.() : undefined;
+    const recording = withRecording ? (earlier ?? (await this.#options.record?.())) : undefined;
     return { ...compareRuns(this.#learned, run, symptoms), operatorLog, workloadLog, recording };
   }
 
@@ -206,18 +210,25 @@ export class Session implements Disposable {
       settleMsMax,
       signal,
     };
-    // A repeated trial waits longer than the baseline runs did, so it also sees the effects of slow timers such as readiness probes. To
-    // learn those effects, do one fault-free run with the long timeouts before the first repeated trial.
-    if (how === 'patient' && settleMs === undefined && this.#lateKeys === undefined) {
-      const { symptoms } = await this.#run({
-        ...options,
-        writesMin: Infinity,
-        patienceMs: (seen) => patienceMs({ ...seen, hasSeenError: true }),
-      });
-      const hasFailed = symptoms.some(({ type }) => type === 'workload-failed' || type === 'operator-exited');
-      this.#lateKeys = new Set(hasFailed ? [] : symptoms.map(keyOfSymptom));
-    }
-    return this.#run({ ...options, fault });
+    const trial = await this.#run({ ...options, fault });
+    const isDecided =
+      !trial.symptoms.some(isDifference) || trial.symptoms.some(({ type }) => type === 'workload-failed');
+    if (how === 'hasty' || isDecided || settleMs !== undefined || this.#lateKeys !== undefined) return trial;
+    // This trial waited longer than the baseline runs did, so it also saw the effects of slow timers such as readiness probes. To learn
+    // those effects, do one fault-free run with the long timeouts.
+    const recording = await this.#options.record?.();
+    const { symptoms } = await this.#run({
+      ...options,
+      writesMin: Infinity,
+      patienceMs: (seen) => patienceMs({ ...seen, hasSeenError: true }),
+    });
+    const hasFailed = symptoms.some(({ type }) => type === 'workload-failed' || type === 'operator-exited');
+    this.#lateKeys = new Set(hasFailed ? [] : symptoms.map(keyOfSymptom));
+    return {
+      ...trial,
+      recording,
+      symptoms: trial.symptoms.filter((one) => !(isDifference(one) && this.isLate(one))),
+    };
   }
 
   [Symbol.dispose](): void {
@@ -318,7 +329,7 @@ export class Session implements Disposable {
 }
 
 function tail(whose: string, log: string): string {
-  const lines = log.trimEnd().split('\n').slice(-15);
+  const lines = log.trimEnd().split('\n').slice(-LOG_LINES);
   return log.trim() === ''
     ? ''
     : `\nThe last output of ${whose}:\n${lines.map((line) => `  ${line.slice(0, 400)}`).join('\n')}`;

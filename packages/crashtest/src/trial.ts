@@ -56,6 +56,8 @@ export interface Trial {
   readonly startup: Startup;
   readonly operatorLog: string;
   readonly workloadLog: string;
+  /** The recording of the run, if it had to be made early because another run followed. */
+  readonly recording?: string | undefined;
 }
 
 export async function runTrial(options: TrialOptions): Promise<Trial> {

@@ -41,6 +41,14 @@ test('FIND-2 an action that was repeated before the fault is not a symptom', () 
   assert.equal(messagesOf(counting(1), twice, 3, SECRET).length, 1);
 });
 
+test('a status field that measures elapsed time may have any value', () => {
+  const timed =
+    (runSeconds: number): Story =>
+    (run) =>
+      run.put('other', 'Job/j').put('operator', 'Job/j', { status: { runSeconds } });
+  assert.deepEqual(messagesOf(timed(1), timed(4), 0, SECRET), []);
+});
+
 test('a workload has a race if it goes on to another kind while its update is hidden, and the operator acts on that', () => {
   const story: Story = (run) =>
     run

@@ -66,6 +66,18 @@ test('the diff shows a missing Secret with its values hidden, and the requests w
   assert.ok(!text.includes(btoa('very secret value')));
 });
 
+test('the diff shows requests that were repeated without effect once, with their count', () => {
+  const retry = [
+    { verb: 'get', resource: 'secrets', name: 'db-tls' },
+    { verb: 'PUT', resource: 'databases', name: 'db', code: 200 },
+  ];
+  const text = diffText(findingOf(withBoth, runOf(withTls, Array.from({ length: 20 }, () => retry).flat())));
+  assert.match(
+    text,
+    /begins \*+\n +> get Secret db-tls ×20\n +> update Database db \(no change\) ×20\n create Secret db-ca +</,
+  );
+});
+
 test("a finding's headline lists lost or extra objects before differences in fields", () => {
   const symptoms = [
     {

@@ -21,6 +21,8 @@ const MASKED = new RegExp(
     .map(({ source }) => source)
     .join('|'),
 );
+/** Status fields that measure elapsed time, such as `status.runSeconds`. Any fault changes their values. */
+const ELAPSED = /^status\..*(Seconds|Millis(econds)?|[dD]uration|[eE]lapsed|[uU]ptime)$/;
 const TIME = /\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:?\d\d)?/g;
 
 /** Merges the fields of the objects that share an id. `rename` replaces generated names and UIDs in keys and values. */
@@ -33,6 +35,7 @@ export function fieldsOf(
   const leafText = ({ metadata }: KubeObject, path: string, value: unknown) => {
     if (path === 'status.observedGeneration')
       return value === metadata.generation ? 'up to date' : 'outdated';
+    if (ELAPSED.test(path)) return '<duration>';
     return rename(JSON.stringify(value)).replace(TIME, '<time>');
   };
   for (const object of objects) {

@@ -87,6 +87,14 @@ export function canHeal({ type }: Symptom): boolean {
   return !['operator-exited', 'recreated', 'repeated', 'invariant', 'condition'].includes(type);
 }
 
+/**
+ * Reports whether the symptom counts only because it differs from the baseline (fault-free) runs. All other symptoms are failures even if
+ * they also occur without a fault.
+ */
+export function isDifference({ type }: Symptom): boolean {
+  return ['missing', 'extra', 'terminating', 'recreated', 'repeated', 'field', 'condition'].includes(type);
+}
+
 /** Returns the symptoms that occurred in both runs. */
 export function repeated(first: readonly Symptom[], second: readonly Symptom[]): Symptom[] {
   const keys = new Set(first.map(keyOfSymptom));
