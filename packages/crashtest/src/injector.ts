@@ -48,7 +48,8 @@ export class Injector implements Interceptor, Injection {
   readonly reads = new Set<Read>();
   readonly writtenResources = new Set<string>();
   hasSeenError = false;
-  userAgent = '';
+  /** An operator may use several client libraries. */
+  readonly userAgents = new Set<string>();
   onRead: (read: string) => void = () => undefined;
   onForbidden: Interceptor['onForbidden'];
 
@@ -108,7 +109,7 @@ export class Injector implements Interceptor, Injection {
     const { verb, resource } = request;
     this.#requestMs = realClock.monotonic();
     await this.hooks.beforeRequest?.(request, body);
-    this.userAgent = request.userAgent;
+    this.userAgents.add(request.userAgent);
     if (verb === 'write' || verb === 'other') return this.onRead(verb);
     const isCached = permitsStaleList(request);
     const read: Read = `${isCached ? 'cached-list' : verb} ${resource}`;

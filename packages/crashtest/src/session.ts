@@ -193,11 +193,11 @@ export class Session implements Disposable {
   async trial(fault: Fault, how: 'hasty' | 'patient', signal: AbortSignal): Promise<Trial> {
     const { settleMs } = this.#options;
     const { reactionMs } = this.#pace;
-    const patienceMs: TrialOptions['patienceMs'] = ({ hasSeenError, userAgent, isWorkloadRunning }) => {
+    const patienceMs: TrialOptions['patienceMs'] = ({ hasSeenError, userAgents, isWorkloadRunning }) => {
       if (how === 'hasty') return this.hastyMs;
       const usualMs = Math.max(
         hasSeenError ? PATIENCE_MS.afterError : PATIENCE_MS.usual,
-        userAgent.startsWith('kopf/') ? PATIENCE_MS.kopf : 0,
+        userAgents.values().some((agent) => agent.startsWith('kopf/')) ? PATIENCE_MS.kopf : 0,
         isWorkloadRunning ? PATIENCE_MS.workload : 0,
       );
       return (settleMs ?? usualMs) + 2 * reactionMs;

@@ -29,7 +29,7 @@ export interface TrialOptions extends SupervisionOptions {
    */
   patienceMs(seen: {
     readonly hasSeenError: boolean;
-    readonly userAgent: string;
+    readonly userAgents: ReadonlySet<string>;
     readonly isWorkloadRunning: boolean;
   }): number;
   /** The timeout for each of three phases: operator startup, the workload and the check. */
@@ -244,10 +244,10 @@ class TrialSteps {
 
   #patienceMs(): number {
     const { injector, workload } = this.#supervision;
-    const { hasSeenError, userAgent } = injector;
+    const { hasSeenError, userAgents } = injector;
     return this.#options.patienceMs({
       hasSeenError,
-      userAgent,
+      userAgents,
       isWorkloadRunning: workload?.end === undefined,
     });
   }
