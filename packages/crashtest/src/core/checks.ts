@@ -55,7 +55,7 @@ export function compare(baseline: Baseline, run: Run): Symptom[] {
   const rest = ids.filter((id) => !explained.has(id));
   return [
     ...ofObjects,
-    ...rest.flatMap((id) => repeatedEvents(outcomes, trial, id)),
+    ...rest.flatMap((id) => repeatedEvents(outcomes, baseline.ignores, trial, id)),
     ...rest.flatMap((id) => fieldDifferences(outcomes, trial, id)),
     ...rest.flatMap((id) => conditionSymptoms(outcomes, baseline.ignores, trial, id)),
   ];

@@ -54,7 +54,8 @@ export function unusedPatterns(
 ): string[] {
   return patterns.filter((pattern) => {
     const ignores = ignoring([pattern], () => resources);
-    let isUsed = false;
+    // Events are compared, although they are not among the observed objects.
+    let isUsed = ignores('Event', '');
     return !objects.some((object) => {
       fieldsOf([object], (kind, path) => (isUsed ||= ignores(kind, path)));
       return isUsed;

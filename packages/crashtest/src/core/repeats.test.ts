@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { baselineOf, RunBuilder, type Story } from '../testing/runs.ts';
 import { compare } from './checks.ts';
+import { unusedPatterns } from './ignore.ts';
 import type { Request } from './run.ts';
 import { normalEventOf } from './wire.ts';
 
@@ -42,6 +43,12 @@ test('Events about rejected retries, and reasons that undisturbed runs do not ha
     messagesOf(preempted(1), (run) => preempted(1)(run).event('Job/low', 'Retrying', 20)),
     [],
   );
+});
+
+test('--ignore events turns off the comparison of Events, without a warning that it matched nothing', () => {
+  const run = preempted(11)(new RunBuilder('zzzzz')).build();
+  assert.deepEqual(compare(baselineOf(preempted(1), { ignore: ['events'] }), run), []);
+  assert.deepEqual(unusedPatterns(['events'], [], run.final), []);
 });
 
 const evicted = (times: number, run: RunBuilder) => {

@@ -1,4 +1,5 @@
 /** Finds actions that a trial repeated more often than the baseline runs, even if its final state is right. */
+import type { Ignores } from './fields.ts';
 import type { Outcome } from './outcome.ts';
 import type { Symptom } from './symptom.ts';
 import { counted, timesText } from './words.ts';
@@ -37,7 +38,13 @@ export function churn(outcomes: readonly Outcome[], trial: Outcome, object: stri
  * Compares the number of Events for each object and reason. Only reasons that also occur in a baseline run are compared, because other
  * Events usually report the fault itself.
  */
-export function repeatedEvents(outcomes: readonly Outcome[], trial: Outcome, object: string): Symptom[] {
+export function repeatedEvents(
+  outcomes: readonly Outcome[],
+  ignores: Ignores,
+  trial: Outcome,
+  object: string,
+): Symptom[] {
+  if (ignores('Event', '')) return [];
   return [...trial.eventCounts(object)].flatMap(([reason, actual]) => {
     const expected = Math.max(...outcomes.map((each) => each.eventCounts(object).get(reason) ?? 0));
     // Each failed write excuses one Event, because operators often record an Event before the write, and again for each retry.
