@@ -2,8 +2,8 @@
  * Reads upstream's Go types, for the facts that the OpenAPI spec lacks: enum values, pointers, `omitempty`, defaults and feature gates.
  * Types are identified by their names in the OpenAPI spec, such as `io.k8s.api.core.v1.Pod`.
  */
-import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
+import { packageOf, type SourceFile } from './sources.ts';
 
 export interface GoField {
   /** The name in JSON. Empty for an embedded struct. */
@@ -22,12 +22,12 @@ export interface GoField {
 export interface GoTypes {
   /** Returns the fields of a struct, including those of the structs that it embeds. */
   fieldsOf(id: string): GoField[];
+  /** Returns the structs that a struct embeds, at any depth. */
+  embeddedIn(id: string): string[];
   /** Returns the sorted values of an enum type, or an empty list for any other type. */
   valuesOf(id: string): string[];
 }
 
-const TYPES_FILE =
-  /^(api|apimachinery|apiextensions-apiserver|kube-aggregator)\/.*\/(v\d\w*|version)\/(types\w*|group_version|watch)\.go$/;
 /** A type whose comment has the marker `+enum`. */
 const ENUM = /^\/\/ .*\+(?:k8s:)?enum\n(?:\/\/.*\n)*type (\w+) /gm;
 /** `Name Type = "value"`, `Name = Type("value")` or `Name = Type(v1.OtherName)`. */
@@ -39,22 +39,19 @@ const ALIAS = /^type (\w+) (?:= )?(\w+\.\w+)$/gm;
 const FIELD = /^((?:\t\/\/.*\n)*)\t(?:\w+ +)?(\*?)(?:\[\]\*?|map\[[\w.]+\])*([\w.]+) +`.*?json:"(.*?)"/gm;
 const IMPORT = /^(?:\t|import )(?:(\w+) )?"k8s\.io\/(.*)"/gm;
 
-const packageId = (folder: string) => `io.k8s.${folder.replaceAll('/', '.')}`;
-
-/** `folder` has one subfolder for each of upstream's repositories, as `staging/src/k8s.io` does in the Kubernetes repository. */
-export async function readGoTypes(folder: string): Promise<GoTypes> {
+export function readGoTypes(files: readonly SourceFile[]): GoTypes {
   const values = new Map<string, Set<string>>();
   const constants = new Map<string, string>();
   const structs = new Map<string, GoField[]>();
-  for (const file of (await readdir(folder, { recursive: true })).sort()) {
-    if (!TYPES_FILE.test(file)) continue;
-    const text = await readFile(path.join(folder, file), 'utf8');
+  for (const file of files) {
+    const { text } = file;
     const imported = new Map(
       [...text.matchAll(IMPORT)].map(([, alias, from = '']) => [alias ?? path.basename(from), from]),
     );
     const idOf = (type: string): string => {
       const [name, alias] = type.split('.').reverse();
-      return `${packageId(alias === undefined ? path.dirname(file) : (imported.get(alias) ?? ''))}.${name}`;
+      if (alias === undefined) return `${packageOf(file)}.${name}`;
+      return `io.k8s.${imported.get(alias)?.replaceAll('/', '.')}.${name}`;
     };
     for (const [, type = ''] of text.matchAll(ENUM)) values.set(idOf(type), new Set());
     for (const [, name = '', declared, converted = '', literal, other = ''] of text.matchAll(CONSTANT)) {
@@ -70,7 +67,9 @@ export async function readGoTypes(folder: string): Promise<GoTypes> {
   }
   const fieldsOf = (id: string): GoField[] =>
     (structs.get(id) ?? []).flatMap((field) => (field.name === '' ? fieldsOf(field.type) : [field]));
-  return { fieldsOf, valuesOf: (id) => [...(values.get(id) ?? [])].sort() };
+  const embeddedIn = (id: string): string[] =>
+    (structs.get(id) ?? []).flatMap(({ name, type }) => (name === '' ? [type, ...embeddedIn(type)] : []));
+  return { fieldsOf, embeddedIn, valuesOf: (id) => [...(values.get(id) ?? [])].sort() };
 }
 
 function readFields(body: string, idOf: (type: string) => string): GoField[] {

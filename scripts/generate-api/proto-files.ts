@@ -1,19 +1,15 @@
-import { readdir, readFile } from 'node:fs/promises';
-import path from 'node:path';
 import { PROTO_SCALARS, type ProtobufFields } from './protobuf.ts';
+import type { SourceFile } from './sources.ts';
 
 type Fields = Record<string, readonly (string | number)[]>;
 
 /**
- * Reads the field numbers from every `generated.proto` below a folder. Upstream generates these files from its Go types, so they use few
+ * Reads the field numbers from the `generated.proto` files. Upstream generates these files from its Go types, so they use few
  * features of the language: messages without nesting, with optional, repeated and map fields.
  */
-export async function readProtoFiles(folder: string): Promise<ProtobufFields> {
+export function readProtoFiles(files: readonly SourceFile[]): ProtobufFields {
   const messages: Record<string, Fields> = {};
-  const names = await readdir(folder, { recursive: true });
-  for (const name of names.filter((file) => path.basename(file) === 'generated.proto').sort()) {
-    readMessages(await readFile(path.join(folder, name), 'utf8'), messages);
-  }
+  for (const { text } of files) readMessages(text, messages);
   return messages;
 }
 

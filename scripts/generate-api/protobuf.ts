@@ -1,3 +1,4 @@
+import type { GoTypes } from './go-types.ts';
 import { isScalar } from './schema.ts';
 import type { Swagger } from './swagger.ts';
 
@@ -29,6 +30,7 @@ const EXTRA_MESSAGES = ['PartialObjectMetadata', 'PartialObjectMetadataList'].ma
 export function protobufTable(
   input: ProtobufFields,
   swagger: Swagger,
+  go: GoTypes,
   names: ReadonlyMap<string, string>,
 ): ProtobufTable {
   const table: ProtobufTable = {};
@@ -36,28 +38,30 @@ export function protobufTable(
   const nameOf = (message: string): string =>
     names.get(definitionOf(message)) ?? message.split('.').slice(-2).join('.');
 
-  const jsonNameIn = (
-    message: string,
-    fields: object,
-    field: string,
-    isMessage: boolean,
-  ): string | undefined => {
+  const jsonNameIn = (message: string, fields: object, field: string, type: string): string => {
     if (isScalar(definitionOf(message))) return field;
     if (/\.(ExtraValue|Verbs)$/.test(message) && Object.keys(fields).join() === 'items') return '[]';
     const properties = swagger.definitions[definitionOf(message)]?.properties;
-    return jsonName(field, properties === undefined ? undefined : Object.keys(properties), isMessage);
+    const name = jsonName(field, properties && Object.keys(properties));
+    if (name !== undefined) return name;
+    if (go.embeddedIn(definitionOf(message)).includes(definitionOf(type))) return '';
+    throw new Error(`the protobuf field ${message}.${field} matches no field in the OpenAPI specification`);
   };
 
   for (let message = queue.pop(); message !== undefined; message = queue.pop()) {
     const fields = input[message];
     const name = nameOf(message);
+    if (
+      fields === undefined &&
+      swagger.definitions[definitionOf(message)]?.['x-kubernetes-group-version-kind']?.length === 1
+    )
+      throw new Error(`no generated.proto has the message ${message}`);
     if (fields === undefined || name in table) continue;
     const row: ProtobufTable[string] = (table[name] = {});
     for (const [field, [number, type, third, fourth]] of Object.entries(fields)) {
       const valueType = String(type === 'map' ? fourth : type);
       const isMessage = !PROTO_SCALARS.has(valueType);
-      const json = jsonNameIn(message, fields, field, isMessage);
-      if (json === undefined) continue;
+      const json = jsonNameIn(message, fields, field, valueType);
       if (isMessage) queue.push(valueType);
       const label = type === 'map' ? 'map' : third === 'repeated' ? 'repeated' : undefined;
       const rowType = isMessage ? nameOf(valueType) : valueType;
@@ -67,38 +71,15 @@ export function protobufTable(
   return Object.fromEntries(Object.entries(table).sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
-/**
- * Returns the JSON name of a protobuf field. The two names usually match, but can differ in case or special characters (`uID`, `Webhooks`,
- * `$ref`). Returns an empty string for an inlined message (`volumeSource`). Returns undefined if the field was renamed or removed in the
- * OpenAPI schema.
- */
-function jsonName(
-  field: string,
-  jsonNames: readonly string[] | undefined,
-  isMessage: boolean,
-): string | undefined {
+/** Returns the JSON name of a protobuf field. The two usually match, but can differ in case or special characters (`uID`, `$ref`). */
+function jsonName(field: string, jsonNames: readonly string[] | undefined): string | undefined {
   if (jsonNames === undefined || jsonNames.includes(field)) return field;
   const folded = field.toLowerCase();
-  const match = jsonNames.find((name) => {
+  return jsonNames.find((name) => {
     const letters = name.toLowerCase().replaceAll(/[$-]/g, '');
     return letters === folded || letters === `${folded}s`;
   });
-  if (match !== undefined) return match;
-  return isMessage && INLINED.has(field) ? '' : undefined;
 }
-
-/** Protobuf fields that correspond to embedded structs in Go, and are therefore inlined in JSON. */
-const INLINED = new Set([
-  'deviceConfiguration',
-  'ephemeralContainerCommon',
-  'handler',
-  'ingressRuleValue',
-  'localObjectReference',
-  'persistentVolumeSource',
-  'rule',
-  'ruleWithOperations',
-  'volumeSource',
-]);
 
 function messageOf(definition: string): string {
   return definition.replace(/^io\.k8s\./, 'k8s.io.').replaceAll('-', '_');

@@ -1,6 +1,7 @@
 import { compareText } from '@kubelab/component-base/text';
-import { CATEGORIES, SHORT_NAMES, STORAGE_PREFIXES } from './served.ts';
-import type { GroupVersionKind, Operation, Swagger } from './swagger.ts';
+import { STORAGE_PREFIXES } from './served.ts';
+import type { SourceFile } from './sources.ts';
+import { type GroupVersionKind, kindName, type Operation, type Swagger } from './swagger.ts';
 
 /** One row of `generated/resources.json`. `schema` is filled in once definitions have their short names. */
 export interface Resource {
@@ -46,8 +47,32 @@ const VERBS: Readonly<Record<string, string>> = {
   put: 'update',
 };
 
+/** A resource in a discovery document, which has the facts that the OpenAPI specification lacks. */
+interface Discovered {
+  readonly name: string;
+  readonly kind: string;
+  readonly shortNames?: string[];
+  readonly categories?: string[];
+}
+
+/** Returns the resources in the discovery documents, keyed by names such as `apps/v1 Deployment`. */
+function readDiscovery(files: readonly SourceFile[]): Map<string, Discovered> {
+  return new Map(
+    files.flatMap(({ text }) => {
+      const { groupVersion, resources } = JSON.parse(text) as {
+        groupVersion: string;
+        resources: Discovered[];
+      };
+      return resources
+        .filter(({ name }) => !name.includes('/'))
+        .map((r) => [`${groupVersion} ${r.kind}`, r] as const);
+    }),
+  );
+}
+
 /** Collects all resources and their subresources from the paths. */
-export function readResources(swagger: Swagger): Resource[] {
+export function readResources(swagger: Swagger, discovery: readonly SourceFile[]): Resource[] {
+  const discovered = readDiscovery(discovery);
   const found = new Map<string, Resource>();
   const subresources: [owner: string, Subresource][] = [];
 
@@ -69,7 +94,7 @@ export function readResources(swagger: Swagger): Resource[] {
       subresources.push([key, subresourceOf(sub.join('/'), kind, operations)]);
       continue;
     }
-    const resource = found.get(key) ?? newResource(kind, plural);
+    const resource = found.get(key) ?? newResource(kind, plural, discovered.get(kindName(kind)));
     resource.namespaced ||= isInNamespace;
     resource.verbs = [...new Set([...resource.verbs, ...verbsOf(operations)])].sort();
     found.set(key, resource);
@@ -79,7 +104,9 @@ export function readResources(swagger: Swagger): Resource[] {
   return [...found.values()].sort(byGroupVersionPlural);
 }
 
-function newResource({ group, version, kind }: GroupVersionKind, plural: string): Resource {
+function newResource(gvk: GroupVersionKind, plural: string, discovered: Discovered | undefined): Resource {
+  if (discovered === undefined) throw new Error(`${kindName(gvk)} is in no discovery document`);
+  const { group, version, kind } = gvk;
   const key = group === '' ? plural : `${group}/${plural}`;
   return {
     group,
@@ -90,8 +117,8 @@ function newResource({ group, version, kind }: GroupVersionKind, plural: string)
     schema: '',
     namespaced: false,
     verbs: [],
-    shortNames: [...(SHORT_NAMES[key] ?? [])],
-    categories: [...(CATEGORIES[key] ?? [])],
+    shortNames: discovered.shortNames ?? [],
+    categories: discovered.categories ?? [],
     storage: STORAGE_PREFIXES[key] ?? plural,
     subresources: [],
   };

@@ -1,65 +1,6 @@
-/**
- * Resource information that the OpenAPI spec lacks: whether kubelab serves a resource, its short names, and its categories
- * (`kubectl get all`). The names match upstream.
- */
+/** Facts about the served resources that upstream's published files lack. */
 
-/** The short names of resources, keyed by `group/plural`. For the core group, the key is only the plural. */
-export const SHORT_NAMES: Readonly<Record<string, readonly string[]>> = {
-  componentstatuses: ['cs'],
-  configmaps: ['cm'],
-  endpoints: ['ep'],
-  events: ['ev'],
-  limitranges: ['limits'],
-  namespaces: ['ns'],
-  nodes: ['no'],
-  persistentvolumeclaims: ['pvc'],
-  persistentvolumes: ['pv'],
-  pods: ['po'],
-  replicationcontrollers: ['rc'],
-  resourcequotas: ['quota'],
-  serviceaccounts: ['sa'],
-  services: ['svc'],
-  'apiextensions.k8s.io/customresourcedefinitions': ['crd', 'crds'],
-  'apps/daemonsets': ['ds'],
-  'apps/deployments': ['deploy'],
-  'apps/replicasets': ['rs'],
-  'apps/statefulsets': ['sts'],
-  'autoscaling/horizontalpodautoscalers': ['hpa'],
-  'batch/cronjobs': ['cj'],
-  'certificates.k8s.io/certificatesigningrequests': ['csr'],
-  'events.k8s.io/events': ['ev'],
-  'networking.k8s.io/ingresses': ['ing'],
-  'networking.k8s.io/ipaddresses': ['ip'],
-  'networking.k8s.io/networkpolicies': ['netpol'],
-  'policy/poddisruptionbudgets': ['pdb'],
-  'scheduling.k8s.io/priorityclasses': ['pc'],
-  'storage.k8s.io/storageclasses': ['sc'],
-  'storage.k8s.io/volumeattributesclasses': ['vac'],
-};
-
-/** Categories by `group/plural`. */
-export const CATEGORIES: Readonly<Record<string, readonly string[]>> = {
-  pods: ['all'],
-  replicationcontrollers: ['all'],
-  services: ['all'],
-  'apps/daemonsets': ['all'],
-  'apps/deployments': ['all'],
-  'apps/replicasets': ['all'],
-  'apps/statefulsets': ['all'],
-  'autoscaling/horizontalpodautoscalers': ['all'],
-  'batch/cronjobs': ['all'],
-  'batch/jobs': ['all'],
-  'apiextensions.k8s.io/customresourcedefinitions': ['api-extensions'],
-  'apiregistration.k8s.io/apiservices': ['api-extensions'],
-  'admissionregistration.k8s.io/mutatingadmissionpolicies': ['api-extensions'],
-  'admissionregistration.k8s.io/mutatingadmissionpolicybindings': ['api-extensions'],
-  'admissionregistration.k8s.io/mutatingwebhookconfigurations': ['api-extensions'],
-  'admissionregistration.k8s.io/validatingadmissionpolicies': ['api-extensions'],
-  'admissionregistration.k8s.io/validatingadmissionpolicybindings': ['api-extensions'],
-  'admissionregistration.k8s.io/validatingwebhookconfigurations': ['api-extensions'],
-};
-
-/** Storage prefixes under `/registry/` that differ from the plural, as in upstream's store. */
+/** Upstream's storage prefixes under `/registry/` that differ from the plural, keyed by `group/plural` (or the plural in the core group). */
 export const STORAGE_PREFIXES: Readonly<Record<string, string>> = {
   endpoints: 'services/endpoints',
   nodes: 'minions',

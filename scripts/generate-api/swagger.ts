@@ -34,6 +34,11 @@ export interface GroupVersionKind {
   readonly kind: string;
 }
 
+/** Returns a name such as `apps/v1 Deployment`. */
+export function kindName({ group, version, kind }: GroupVersionKind): string {
+  return `${group === '' ? '' : `${group}/`}${version} ${kind}`;
+}
+
 /** Converts `#/definitions/io.k8s.api.core.v1.Pod` to `io.k8s.api.core.v1.Pod`. */
 export function refTarget(property: Property): string | undefined {
   return property.$ref?.slice('#/definitions/'.length);

@@ -1,4 +1,4 @@
-import type { FlagSpec, FlagSpecs } from '@kubelab/component-base';
+import { type FlagSpec, type FlagSpecs, KUBERNETES_MINOR } from '@kubelab/component-base';
 
 /**
  * A group of kube-apiserver flags that have no effect here. They are recognized so that existing manifests and scripts work. A value is
@@ -110,10 +110,10 @@ const GROUPS: readonly Group[] = [
     flags: { 'peer-ca-file': '', 'peer-advertise-ip': '', 'peer-advertise-port': '' },
   },
   {
-    why: 'this server implements Kubernetes 1.36 and cannot emulate another version',
+    why: `this server implements Kubernetes 1.${KUBERNETES_MINOR} and cannot emulate another version`,
     flags: {
-      'emulated-version': '1.36|kube=1.36',
-      'min-compatibility-version': '1.36|kube=1.36',
+      'emulated-version': `1.${KUBERNETES_MINOR}|kube=1.${KUBERNETES_MINOR}`,
+      'min-compatibility-version': `1.${KUBERNETES_MINOR}|kube=1.${KUBERNETES_MINOR}`,
       'emulation-forward-compatible': 'false',
       'runtime-config-emulation-forward-compatible': 'false',
     },

@@ -37,4 +37,4 @@ export { quietWorkers, stepBack } from './priorities.ts';
 export * from './tcp.ts';
 export { Traffic } from './traffic.ts';
 export { isTuned, keepHeapSmall } from './tuning.ts';
-export { KUBERNETES_VERSION } from './version.ts';
+export { KUBERNETES_MINOR, KUBERNETES_VERSION } from './version.ts';

@@ -6,7 +6,7 @@
  */
 import { createHash } from 'node:crypto';
 import table from '../generated/schema.json' with { type: 'json' };
-import { oncePer } from '@kubelab/component-base';
+import { KUBERNETES_MINOR, oncePer } from '@kubelab/component-base';
 import { hasDefinition } from '../schema/index.ts';
 import { resources, type ServedResource } from '../scheme.ts';
 import { readDescriptions } from './descriptions.ts';
@@ -23,7 +23,7 @@ export { openapiV3From } from './v3-from-v2.ts';
 export { encodeDocumentV2, V2_PROTOBUF } from './v2-protobuf.ts';
 
 /** The version of the API description from which the table was generated. */
-const API_VERSION = 'v1.36.0';
+const API_VERSION = `v1.${KUBERNETES_MINOR}.0`;
 /** Increase this whenever the generated OpenAPI documents change but the schema table does not. */
 const FORMAT = 5;
 

@@ -1,11 +1,12 @@
+import { KUBERNETES_MINOR, KUBERNETES_VERSION } from '@kubelab/component-base';
 import { jsonBody } from '../respond/body.ts';
 import type { NonResourceRoute } from './handler.ts';
 
 /** The server version in the format that clients parse. The build metadata (`+kubelab`) identifies kubelab. */
 export const VERSION = {
   major: '1',
-  minor: '36',
-  gitVersion: 'v1.36.0+kubelab',
+  minor: String(KUBERNETES_MINOR),
+  gitVersion: KUBERNETES_VERSION,
   // Clients expect a hexadecimal commit hash. In git, all zeros means no commit.
   gitCommit: '0'.repeat(40),
   gitTreeState: 'clean',

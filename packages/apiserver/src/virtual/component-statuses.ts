@@ -8,8 +8,6 @@ import type { Lookup } from '../registry/lookup.ts';
 import type { Objects } from '../registry/objects.ts';
 import { selectionOf } from '../registry/selection.ts';
 
-const DEPRECATED = 'v1 ComponentStatus is deprecated in v1.19+';
-
 /**
  * Returns the handlers for `kubectl get componentstatuses`. They check etcd with a request, and the other components through their leader
  * election Leases. Upstream probes localhost instead, but the components may run on other machines.
@@ -55,7 +53,6 @@ export function componentStatusHandlers(deps: {
   }
 
   async function get(call: Call): Promise<Outcome> {
-    call.warnings.add(DEPRECATED);
     const { name } = call.info;
     const check = Object.hasOwn(checks, name) ? checks[name] : undefined;
     if (check === undefined) throw errors.notFound(call.resource, name);
@@ -63,7 +60,6 @@ export function componentStatusHandlers(deps: {
   }
 
   async function list(call: Call): Promise<Outcome> {
-    call.warnings.add(DEPRECATED);
     const labelSelector = call.query.get('labelSelector') ?? '';
     const fieldSelector = call.query.get('fieldSelector') ?? '';
     const selection = selectionOf(call.resource, '', { labelSelector, fieldSelector });

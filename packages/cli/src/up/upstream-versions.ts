@@ -1,8 +1,6 @@
-import { UsageError } from '@kubelab/component-base';
+import { KUBERNETES_MINOR, UsageError } from '@kubelab/component-base';
 import { type Part, type PartArgs, PARTS } from '@kubelab/lab/plan';
 
-/** The minor version of Kubernetes 1.x that kubelab's own API server implements. */
-const OWN_MINOR = 36;
 /** The oldest versions that are tested. Before 1.34, kube-apiserver lacks kinds that kubelab's components use. */
 const OLDEST = { kubernetes: 34, etcd: 5 };
 /** kube-apiserver needs watch progress requests, which etcd has had since 3.4. */
@@ -25,7 +23,7 @@ export function checkVersions(
     const minor = (emulated ?? pattern.exec(programs[part]?.output ?? ''))?.[1];
     return minor === undefined ? undefined : Number(minor);
   };
-  const serverMinor = programs.apiserver === undefined ? OWN_MINOR : minorOf('apiserver');
+  const serverMinor = programs.apiserver === undefined ? KUBERNETES_MINOR : minorOf('apiserver');
   return PARTS.flatMap((part) => {
     const program = programs[part]?.program;
     if (program === undefined) return [];

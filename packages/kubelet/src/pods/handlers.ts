@@ -2,7 +2,7 @@
 import { connect } from 'node:net';
 import type { DeepReadonly, LifecycleHandler, Probe } from '@kubelab/api';
 import { hostPort } from '@kubelab/component-base/ip';
-import { errorMessage } from '@kubelab/component-base';
+import { errorMessage, KUBERNETES_MINOR } from '@kubelab/component-base';
 import { HEADER_BYTES_MAX } from '@kubelab/component-base/http';
 import type { KubeletContext } from '../context.ts';
 import type { ContainerSpec, Outcome } from '../core/types.ts';
@@ -73,7 +73,7 @@ const REDIRECT_CODES = new Set([301, 302, 303, 307, 308]);
 /** Runs an HTTP probe, following redirects to the same host. A redirect to another host is treated as a success with a warning. */
 async function probeHttp(spec: HttpGet, target: HandlerTarget, timeoutMs: number): Promise<Outcome> {
   const signal = AbortSignal.timeout(timeoutMs);
-  const headers: Record<string, string> = { 'User-Agent': 'kube-probe/1.36', Accept: '*/*' };
+  const headers: Record<string, string> = { 'User-Agent': `kube-probe/1.${KUBERNETES_MINOR}`, Accept: '*/*' };
   for (const { name, value } of spec.httpHeaders ?? []) headers[name] = value;
   const first = urlText(spec, target);
   let url = new URL(first);

@@ -1,14 +1,12 @@
+import { KUBERNETES_MINOR } from '@kubelab/component-base';
 import type { PodLike, Violation } from './check.ts';
 import { checks } from './checks/index.ts';
 import type { LevelVersion } from './policy.ts';
 
-/** The minor version of Kubernetes that this server implements, which is the meaning of `latest`. */
-const LATEST_MINOR = 36;
-
 /** Returns all of the pod's violations of the given level and version. */
 export function violationsOf(pod: PodLike, { level, minor }: LevelVersion): Violation[] {
   if (level === 'privileged') return [];
-  const asked = minor === 'latest' ? LATEST_MINOR : Math.min(minor, LATEST_MINOR);
+  const asked = minor === 'latest' ? KUBERNETES_MINOR : Math.min(minor, KUBERNETES_MINOR);
   const valid = checks.filter(
     (check) => check.since <= asked && (level === 'restricted' || check.level === 'baseline'),
   );

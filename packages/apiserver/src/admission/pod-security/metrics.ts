@@ -1,8 +1,6 @@
-import { KUBERNETES_VERSION, type MetricFamily, Tally } from '@kubelab/component-base';
+import { KUBERNETES_MINOR, type MetricFamily, Tally } from '@kubelab/component-base';
 import { type Attributes, isCore } from '../plugin.ts';
 import type { LevelVersion, Policy } from './policy.ts';
-
-const MINOR = Number(KUBERNETES_VERSION.split('.')[1]);
 
 /** Counts the decisions and exemptions of Pod Security admission, with upstream's names and labels. */
 export class PodSecurityMetrics {
@@ -21,7 +19,7 @@ export class PodSecurityMetrics {
   evaluated(attributes: Attributes, mode: keyof Policy, policy: LevelVersion, isAllowed: boolean): void {
     const { level, minor } = policy;
     const isLatest = minor === 'latest' || level === 'privileged';
-    const version = isLatest ? 'latest' : minor > MINOR ? 'future' : `v1.${minor}`;
+    const version = isLatest ? 'latest' : minor > KUBERNETES_MINOR ? 'future' : `v1.${minor}`;
     const decision = isAllowed ? 'allow' : 'deny';
     this.#evaluations.add({
       decision,
