@@ -2,22 +2,29 @@
 import assert from 'node:assert/strict';
 import { globSync } from 'node:fs';
 import { test } from 'node:test';
-import { definitionOf, everyResource } from '@kubelab/api/server';
+import { definitionNames, definitionOf, everyResource, type Field, kindFor } from '@kubelab/api/server';
+import { must } from '@kubelab/component-base';
 import { type Gap, GAPS } from '../packages/apiserver/src/unimplemented/gaps.ts';
 import { storedVersionOf } from '../packages/apiserver/src/versions/built-in.ts';
 import { read, ROOT } from './excerpts.ts';
 import { listedFields } from './generated-tables.ts';
 
 const COMPONENTS = ['controller-manager', 'scheduler', 'kubelet', 'kube-proxy', 'dns', 'ingress'];
-const NOT_PLACES = new Set(['stored-for-others', 'unused-upstream']);
-/** Top-level fields that are not settings, because they are common to all kinds or are written by components rather than users. */
-const NOT_SETTINGS = new Set(['apiVersion', 'kind', 'metadata', 'status']);
-const SHARED_TYPES = ['ObjectMeta', 'DeleteOptions'];
+const NO_WARNING = 'missing-without-warning';
+const NOT_PLACES = new Set([NO_WARNING, 'stored-for-others', 'unused-upstream']);
+/** The fields that all kinds have. */
+const COMMON_FIELDS = new Set(['apiVersion', 'kind', 'metadata']);
+/** The types of metadata, options, discovery and errors. */
+const SHARED_TYPES = definitionNames().filter((type) =>
+  definitionOf(type).id.startsWith('io.k8s.apimachinery.'),
+);
 
 /** Enum fields that are exempt from the check that each value appears in some component's code. Each entry gives the reason. */
 const UNNAMED_VALUES: Readonly<Record<string, string>> = {
   'ContainerPort.protocol': 'it is passed on to the packet filter or the runtime',
   'HTTPIngressPath.pathType': 'ImplementationSpecific means Prefix',
+  'PersistentVolumeClaimStatus.accessModes': 'they are copied from the volume',
+  'PersistentVolumeClaimStatus.allocatedResourceStatuses': "the CSI driver's resizer sets the other values",
   'ServiceSpec.type':
     'the API server allocates node ports by the type, and kube-proxy serves the ports that it finds',
 };
@@ -39,29 +46,43 @@ const gapsOf = (type: string, name: string): Gap[] =>
 const isTotal = ({ when, needsGate, isEventOnly }: Gap): boolean => !when && !needsGate && !isEventOnly;
 const valuesOf = (type: string, name: string): string[] => ENUMS[definitionOf(type).id]?.[name] ?? [];
 
-/** Returns the fields that users can set, in the storage version of each kind. Subfields of a field that has no effect are skipped. */
-function settableFields() {
-  const found: { type: string; name: string; id: string; isSpec: boolean }[] = [];
-  const types = new Set(
-    everyResource.flatMap((resource) => {
-      const { schema, subresources } = storedVersionOf(resource);
-      return [schema, ...subresources.flatMap((subresource) => subresource.schema ?? [])];
-    }),
-  );
+/** Returns the fields of a type. Tests replace it to simulate a newer API. */
+type FieldsOf = (type: string) => ReadonlyMap<string, Field>;
+const todaysFields: FieldsOf = (type) => definitionOf(type).fields;
+
+/** Returns the fields of some types and of the types below them. It does not descend into a field for which `stopsAt` is true. */
+function fieldsBelow(
+  roots: readonly string[],
+  fieldsOf: FieldsOf,
+  stopsAt = (_type: string, _name: string) => false,
+) {
+  const found: { type: string; name: string; id: string; isSection: boolean }[] = [];
+  const types = new Set(roots);
   for (const type of types) {
-    const { fields, gvk } = definitionOf(type);
-    for (const [name, field] of fields) {
-      if (gvk !== undefined && NOT_SETTINGS.has(name)) continue;
-      const id = `${type}.${name}`;
-      found.push({ type, name, id, isSpec: gvk !== undefined && name === 'spec' });
+    const isKind = definitionOf(type).gvk !== undefined;
+    for (const [name, field] of fieldsOf(type)) {
+      if (isKind && COMMON_FIELDS.has(name)) continue;
       const { ref } = field.items ?? field;
-      const isOpaque = gapsOf(type, name).some(isTotal) || NOT_PLACES.has(places.get(id) ?? '');
-      if (ref !== undefined && !isOpaque && !SHARED_TYPES.includes(ref)) types.add(ref);
+      const isSection = isKind && ref !== undefined && (name === 'spec' || name === 'status');
+      found.push({ type, name, id: `${type}.${name}`, isSection });
+      if (ref !== undefined && !stopsAt(type, name)) types.add(ref);
     }
   }
   return found;
 }
-const settable = settableFields();
+
+const STORED_TYPES = everyResource.flatMap((resource) => {
+  const { schema, subresources } = storedVersionOf(resource);
+  return [schema, ...subresources.flatMap((subresource) => subresource.schema ?? [])];
+});
+
+/** Returns the fields that must be listed: those of each kind's storage version, except the subfields of a field that has no effect. */
+function fieldsToList(fieldsOf: FieldsOf) {
+  const isOpaque = (type: string, name: string) =>
+    gapsOf(type, name).some(isTotal) || NOT_PLACES.has(places.get(`${type}.${name}`) ?? '');
+  return fieldsBelow([...STORED_TYPES, ...SHARED_TYPES], fieldsOf, isOpaque);
+}
+const toList = fieldsToList(todaysFields);
 
 const words = new Map<string, ReadonlySet<string>>();
 
@@ -80,23 +101,75 @@ function wordsOf(place: string): ReadonlySet<string> {
   return found;
 }
 
-test('every API field is listed either as unimplemented (GAPS) or under the component that implements it', () => {
-  const missing = settable.filter(({ type, name, id, isSpec }) => {
-    if (isSpec || places.has(id)) return false;
+function unlistedFields(fieldsOf: FieldsOf): string[] {
+  const missing = fieldsToList(fieldsOf).filter(({ type, name, id, isSection }) => {
+    if (isSection || places.has(id)) return false;
     // Skip a field that has only two possible values if one of them is listed in GAPS. The other value is then the default, which needs no
     // implementation.
-    const hasTwoValues =
-      definitionOf(type).fields.get(name)?.type === 'boolean' || valuesOf(type, name).length === 2;
+    const hasTwoValues = fieldsOf(type).get(name)?.type === 'boolean' || valuesOf(type, name).length === 2;
     return !gapsOf(type, name).some((gap) => isTotal(gap) || hasTwoValues);
   });
+  return missing.map(({ id }) => id);
+}
+
+/** Returns the fields of the other API versions that the storage version lacks, and that no conversion mentions. */
+function unconvertedFields(fieldsOf: FieldsOf): string[] {
+  const lost = everyResource.flatMap((resource) => {
+    const stored = storedVersionOf(resource);
+    if (stored === resource) return [];
+    const kept = new Set(fieldsBelow([stored.schema], fieldsOf).map(({ name }) => name));
+    const hasConversion = resource.rules.conversions?.[resource.apiVersion] !== undefined;
+    return fieldsBelow([resource.schema], fieldsOf).filter(
+      ({ name }) => !kept.has(name) && !(hasConversion && wordsOf('api/kinds').has(name)),
+    );
+  });
+  return [...new Set(lost.map(({ id }) => id))];
+}
+
+test('every API field is listed either as unimplemented or under the component that implements it', () => {
+  assert.deepEqual(unlistedFields(todaysFields), []);
+});
+
+test('every field of another API version exists in the storage version, or is converted', () => {
+  assert.deepEqual(unconvertedFields(todaysFields), []);
+});
+
+test('a new field fails these tests, unless the field that contains it is already listed as unimplemented', () => {
+  const failuresWithNewField = (changed: string): string[] => {
+    const field = must(definitionOf('PodSpec').fields.get('hostname'), 'a string field');
+    const fieldsOf: FieldsOf = (type) =>
+      type === changed ? new Map([...todaysFields(type), ['fromTheFuture', field]]) : todaysFields(type);
+    return [...unlistedFields(fieldsOf), ...unconvertedFields(fieldsOf)];
+  };
+  const otherVersion = must(kindFor('autoscaling/v1', 'HorizontalPodAutoscaler'), 'an older version').schema;
+  const types = [
+    'Secret',
+    'KeyToPath',
+    'ScaleSpec',
+    'ContainerStatus',
+    'ObjectMeta',
+    'DeleteOptions',
+    otherVersion,
+  ];
+  for (const type of types) assert.deepEqual(failuresWithNewField(type), [`${type}.fromTheFuture`]);
+  assert.deepEqual(failuresWithNewField('ISCSIVolumeSource'), []);
+});
+
+test('an unimplemented field of a manifest is listed in GAPS, so that users get a warning', () => {
+  const inManifests = fieldsBelow(
+    STORED_TYPES,
+    todaysFields,
+    (type, name) => name === 'status' || type === 'Eviction',
+  );
+  const silent = inManifests.filter(({ id, name }) => name !== 'status' && places.get(id) === NO_WARNING);
   assert.deepEqual(
-    missing.map(({ id }) => id),
+    silent.map(({ id }) => id),
     [],
   );
 });
 
 test('the lists of implemented and unimplemented API fields contain no unknown fields and no duplicates', () => {
-  const ids = new Set(settable.map(({ id }) => id));
+  const ids = new Set(toList.map(({ id }) => id));
   const gaps = GAPS.flatMap(({ types, fields }) =>
     types.flatMap((type) => fields.map((name) => `${type}.${name}`)),
   );
@@ -145,7 +218,7 @@ test('the code that implements an API enum mentions all of its values, or all bu
 
 test("no field is listed as unimplemented in GAPS if a component's code already reads it", () => {
   const components = COMPONENTS.map(wordsOf);
-  const fieldCount = (name: string) => settable.filter((field) => field.name === name).length;
+  const fieldCount = (name: string) => toList.filter((field) => field.name === name).length;
   const stale = GAPS.filter((gap) => isTotal(gap) && gap.event === undefined).flatMap(({ types, fields }) =>
     // To avoid false matches in the word search, only check camelCase field names that no other type uses.
     fields.filter(

@@ -1,11 +1,31 @@
-# Lists every field of the built-in kinds, except the unimplemented fields in packages/apiserver/src/unimplemented/gaps.ts.
+# Lists every field of the API, except the unimplemented fields in packages/apiserver/src/unimplemented/gaps.ts.
 # api-fields.test.ts checks this list.
 #
-# Each key names the package (or a folder in its src/) that acts on the listed fields as Kubernetes does. Validating, defaulting or printing
-# a field does not count as acting on it, unless the field has no other purpose. Two keys are special, and their entries also cover all
-# nested fields:
-#   stored-for-others  Kubernetes only stores the field, for clients or add-ons such as CSI sidecars
-#   unused-upstream    Kubernetes 1.36 ignores or rejects the field too
+# Each key names the package (or a folder in its src/) that acts on the listed fields, or sets them, as Kubernetes does. Validating,
+# defaulting or printing a field does not count as acting on it, unless the field has no other purpose. Three keys are special, and their
+# entries also cover all nested fields:
+#   missing-without-warning  kubelab lacks the field, and cannot warn because it is not part of a manifest, such as a field of a status
+#   stored-for-others        Kubernetes only stores the field, for clients or add-ons such as CSI sidecars
+#   unused-upstream          Kubernetes ignores, rejects or never sets the field too
+
+api:
+  Condition: lastTransitionTime message observedGeneration reason status type
+  Status: code details message reason status
+  StatusCause: field message reason
+  StatusDetails: causes group kind name retryAfterSeconds uid
+
+api/apply:
+  ManagedFieldsEntry: apiVersion fieldsType fieldsV1 manager operation subresource time
+  ObjectMeta: managedFields
+
+api/discovery:
+  APIGroup: name preferredVersion versions
+  APIGroupList: groups
+  APIResource: categories group kind name namespaced shortNames singularName storageVersionHash verbs version
+  APIResourceList: groupVersion resources
+  APIVersions: serverAddressByClientCIDRs versions
+  GroupVersionForDiscovery: groupVersion version
+  ServerAddressByClientCIDR: clientCIDR serverAddress
 
 api/helpers:
   DeviceClassSpec: extendedResourceName
@@ -14,6 +34,8 @@ api/helpers:
   DeviceTaintSelector: device driver pool
   DeviceToleration: effect key operator value
   EndpointConditions: ready serving terminating
+  FlowSchemaCondition: lastTransitionTime
+  NamespaceCondition: lastTransitionTime
   NodeSelector: nodeSelectorTerms
   NodeSelectorRequirement: key
   NodeSelectorTerm: matchExpressions matchFields
@@ -29,6 +51,7 @@ api/kinds:
   ConfigMap: immutable
   JobSpec: manualSelector
   ObjectFieldSelector: apiVersion
+  PersistentVolumeClaimStatus: allocatedResources
   PodSpec: serviceAccount
   ResourceQuotaSpec: scopeSelector scopes
   ScopeSelector: matchExpressions
@@ -44,10 +67,20 @@ api/selectors:
 apiserver:
   ApiextensionsV1ServiceReference: name namespace path port
   ApiextensionsV1WebhookClientConfig: caBundle service url
+  DeleteOptions: apiVersion dryRun gracePeriodSeconds kind orphanDependents preconditions propagationPolicy
+  Info: buildDate compiler gitCommit gitTreeState gitVersion goVersion major minor platform
+  ListMeta: continue remainingItemCount resourceVersion
+  ObjectMeta: annotations creationTimestamp deletionGracePeriodSeconds deletionTimestamp finalizers generateName generation labels
+    name namespace resourceVersion uid
+  Preconditions: resourceVersion uid
+  UserInfo: extra groups uid username
+  WatchEvent: object type
 
 apiserver/admission:
   ApplyConfiguration: expression
   AuditAnnotation: key valueExpression
+  CertificateSigningRequestCondition: lastTransitionTime
+  ExpressionWarning: fieldRef warning
   JSONPatch: expression
   LimitRangeItem: default defaultRequest max maxLimitRequestRatio min type
   LimitRangeSpec: limits
@@ -72,8 +105,10 @@ apiserver/admission:
   ServiceAccount: automountServiceAccountToken imagePullSecrets
   ServiceReference: name namespace path port
   StorageClass: allowVolumeExpansion
+  TypeChecking: expressionWarnings
   ValidatingAdmissionPolicyBindingSpec: matchResources paramRef policyName validationActions
   ValidatingAdmissionPolicySpec: auditAnnotations failurePolicy matchConditions matchConstraints paramKind validations variables
+  ValidatingAdmissionPolicyStatus: observedGeneration typeChecking
   ValidatingWebhook: admissionReviewVersions clientConfig failurePolicy matchConditions matchPolicy name namespaceSelector
     objectSelector rules sideEffects timeoutSeconds
   ValidatingWebhookConfiguration: webhooks
@@ -82,7 +117,9 @@ apiserver/admission:
   WebhookClientConfig: caBundle service url
 
 apiserver/aggregation:
+  APIServiceCondition: lastTransitionTime message reason status type
   APIServiceSpec: caBundle group groupPriorityMinimum insecureSkipTLSVerify service version versionPriority
+  APIServiceStatus: conditions
   ApiregistrationV1ServiceReference: name namespace port
 
 apiserver/authz:
@@ -103,8 +140,10 @@ apiserver/authz:
 apiserver/custom-resources:
   CustomResourceColumnDefinition: description format jsonPath name priority type
   CustomResourceConversion: strategy webhook
+  CustomResourceDefinitionCondition: lastTransitionTime message reason status type
   CustomResourceDefinitionNames: categories kind listKind plural shortNames singular
   CustomResourceDefinitionSpec: conversion group names scope versions
+  CustomResourceDefinitionStatus: acceptedNames conditions storedVersions
   CustomResourceDefinitionVersion: additionalPrinterColumns deprecated deprecationWarning name schema selectableFields served
     storage subresources
   CustomResourceSubresourceScale: labelSelectorPath specReplicasPath statusReplicasPath
@@ -121,7 +160,9 @@ apiserver/custom-resources:
 apiserver/flow-control:
   ExemptPriorityLevelConfiguration: lendablePercent nominalConcurrencyShares
   FlowDistinguisherMethod: type
+  FlowSchemaCondition: message reason status type
   FlowSchemaSpec: distinguisherMethod matchingPrecedence priorityLevelConfiguration rules
+  FlowSchemaStatus: conditions
   FlowcontrolV1Subject: group kind serviceAccount user
   GroupSubject: name
   LimitResponse: queuing type
@@ -147,13 +188,21 @@ apiserver/subresources:
   Eviction: deleteOptions
   PodDisruptionBudgetSpec: unhealthyPodEvictionPolicy
   ScaleSpec: replicas
+  ScaleStatus: replicas selector
   TokenRequestSpec: audiences boundObjectRef expirationSeconds
+  TokenRequestStatus: expirationTimestamp token
 
 apiserver/virtual:
+  NonResourceRule: nonResourceURLs verbs
+  ResourceRule: apiGroups resourceNames resources verbs
   SelfSubjectAccessReviewSpec: nonResourceAttributes resourceAttributes
+  SelfSubjectReviewStatus: userInfo
   SelfSubjectRulesReviewSpec: namespace
   SubjectAccessReviewSpec: extra groups nonResourceAttributes resourceAttributes uid user
+  SubjectAccessReviewStatus: allowed denied reason
+  SubjectRulesReviewStatus: evaluationError incomplete nonResourceRules resourceRules
   TokenReviewSpec: audiences token
+  TokenReviewStatus: audiences authenticated error user
 
 cel:
   DeviceAttribute: bool int string version
@@ -163,27 +212,38 @@ client:
 
 controller-manager:
   EndpointPort: protocol
+  ReplicaSetCondition: lastTransitionTime message reason status type
+  ReplicationControllerCondition: lastTransitionTime message reason status type
 
 controller-manager/certificates:
+  CertificateSigningRequestCondition: lastUpdateTime message reason status type
   CertificateSigningRequestSpec: expirationSeconds extra groups request signerName usages username
+  CertificateSigningRequestStatus: certificate conditions
 
 controller-manager/cron-job:
   CronJobSpec: concurrencyPolicy failedJobsHistoryLimit jobTemplate schedule startingDeadlineSeconds successfulJobsHistoryLimit
     suspend timeZone
+  CronJobStatus: active lastScheduleTime lastSuccessfulTime
   JobTemplateSpec: metadata spec
 
 controller-manager/daemon-set:
   DaemonSetSpec: minReadySeconds selector template updateStrategy
+  DaemonSetStatus: collisionCount currentNumberScheduled desiredNumberScheduled numberAvailable numberMisscheduled numberReady
+    numberUnavailable observedGeneration updatedNumberScheduled
   DaemonSetUpdateStrategy: rollingUpdate type
   RollingUpdateDaemonSet: maxSurge maxUnavailable
 
 controller-manager/deployment:
+  DeploymentCondition: lastTransitionTime lastUpdateTime message reason status type
   DeploymentSpec: minReadySeconds paused progressDeadlineSeconds replicas revisionHistoryLimit selector strategy template
+  DeploymentStatus: availableReplicas collisionCount conditions observedGeneration readyReplicas replicas terminatingReplicas
+    unavailableReplicas updatedReplicas
   DeploymentStrategy: rollingUpdate type
   RollingUpdateDeployment: maxSurge maxUnavailable
 
 controller-manager/disruption:
   PodDisruptionBudgetSpec: maxUnavailable minAvailable selector
+  PodDisruptionBudgetStatus: conditions currentHealthy desiredHealthy disruptedPods disruptionsAllowed expectedPods observedGeneration
 
 controller-manager/endpoint-slice:
   ServiceSpec: publishNotReadyAddresses trafficDistribution
@@ -198,34 +258,55 @@ controller-manager/ephemeral-volume:
   EphemeralVolumeSource: volumeClaimTemplate
   PersistentVolumeClaimTemplate: metadata spec
 
+controller-manager/garbage-collector:
+  ObjectMeta: ownerReferences
+  OwnerReference: apiVersion blockOwnerDeletion kind name uid
+
 controller-manager/horizontal-pod-autoscaler:
   ContainerResourceMetricSource: container name target
+  ContainerResourceMetricStatus: container current name
   ExternalMetricSource: metric target
+  ExternalMetricStatus: current metric
   HPAScalingPolicy: periodSeconds type value
   HPAScalingRules: policies selectPolicy stabilizationWindowSeconds tolerance
   HorizontalPodAutoscalerBehavior: scaleDown scaleUp
+  HorizontalPodAutoscalerCondition: lastTransitionTime message reason status type
   HorizontalPodAutoscalerSpec: behavior maxReplicas metrics minReplicas scaleTargetRef
+  HorizontalPodAutoscalerStatus: conditions currentMetrics currentReplicas desiredReplicas lastScaleTime observedGeneration
   MetricIdentifier: name selector
   MetricSpec: containerResource external object pods resource type
+  MetricStatus: containerResource external object pods resource type
   MetricTarget: averageUtilization averageValue type value
+  MetricValueStatus: averageUtilization averageValue value
   ObjectMetricSource: describedObject metric target
+  ObjectMetricStatus: current describedObject metric
   PodsMetricSource: metric target
+  PodsMetricStatus: current metric
   ResourceMetricSource: name target
+  ResourceMetricStatus: current name
 
 controller-manager/job:
+  JobCondition: lastProbeTime lastTransitionTime message reason status type
   JobSpec: activeDeadlineSeconds backoffLimit backoffLimitPerIndex completionMode completions managedBy maxFailedIndexes
     parallelism podFailurePolicy podReplacementPolicy selector successPolicy suspend template
+  JobStatus: active completedIndexes completionTime conditions failed failedIndexes ready startTime succeeded terminating
+    uncountedTerminatedPods
   PodFailurePolicy: rules
   PodFailurePolicyOnExitCodesRequirement: containerName operator values
   PodFailurePolicyOnPodConditionsPattern: status type
   PodFailurePolicyRule: action onExitCodes onPodConditions
   SuccessPolicy: rules
   SuccessPolicyRule: succeededCount succeededIndexes
+  UncountedTerminatedPods: failed succeeded
 
 controller-manager/namespace:
+  NamespaceCondition: message reason status type
   NamespaceSpec: finalizers
+  NamespaceStatus: conditions phase
 
 controller-manager/optional/csi:
+  AttachedVolume: devicePath name
+  NodeStatus: volumesAttached
   VolumeAttachmentSource: persistentVolumeName
   VolumeAttachmentSpec: nodeName source
 
@@ -233,29 +314,45 @@ controller-manager/optional/devices:
   DeviceTaint: timeAdded
   DeviceToleration: tolerationSeconds
   PodResourceClaim: name resourceClaimName resourceClaimTemplateName
+  PodResourceClaimStatus: name resourceClaimName
+  PodStatus: resourceClaimStatuses
   ResourceClaimTemplateSpec: metadata spec
   ResourceV1beta2DeviceTaint: timeAdded
 
 controller-manager/persistent-volume:
   ObjectReference: name namespace uid
   PersistentVolumeClaimSpec: volumeName
+  PersistentVolumeClaimStatus: accessModes capacity currentVolumeAttributesClassName phase
   PersistentVolumeSpec: claimRef persistentVolumeReclaimPolicy
+  PersistentVolumeStatus: lastPhaseTransitionTime message phase reason
   StorageClass: mountOptions provisioner reclaimPolicy volumeBindingMode
 
 controller-manager/replica-set:
   ReplicaSetSpec: minReadySeconds replicas selector template
+  ReplicaSetStatus: availableReplicas conditions fullyLabeledReplicas observedGeneration readyReplicas replicas terminatingReplicas
   ReplicationControllerSpec: minReadySeconds replicas selector template
+  ReplicationControllerStatus: availableReplicas conditions fullyLabeledReplicas observedGeneration readyReplicas replicas
+
+controller-manager/resource-quota:
+  ResourceQuotaStatus: hard used
 
 controller-manager/service-account-tokens:
   ServiceAccount: secrets
 
+controller-manager/service-cidrs:
+  ServiceCIDRStatus: conditions
+
 controller-manager/service-load-balancer:
+  LoadBalancerIngress: ip
+  LoadBalancerStatus: ingress
   ServiceSpec: loadBalancerClass loadBalancerIP
+  ServiceStatus: conditions loadBalancer
 
 controller-manager/shared:
   ControllerRevision: data revision
   CrossVersionObjectReference: apiVersion kind name
   DaemonSetSpec: revisionHistoryLimit
+  OwnerReference: controller
   PodTemplateSpec: metadata spec
   ServicePort: appProtocol targetPort
   ServiceSpec: selector
@@ -267,17 +364,24 @@ controller-manager/stateful-set:
   StatefulSetPersistentVolumeClaimRetentionPolicy: whenDeleted whenScaled
   StatefulSetSpec: minReadySeconds ordinals persistentVolumeClaimRetentionPolicy podManagementPolicy replicas selector serviceName
     template updateStrategy volumeClaimTemplates
+  StatefulSetStatus: availableReplicas collisionCount currentReplicas currentRevision observedGeneration readyReplicas replicas
+    updateRevision updatedReplicas
   StatefulSetUpdateStrategy: rollingUpdate type
 
 controller-manager/storage-version-migrator:
   GroupResource: group resource
   StorageVersionMigrationSpec: resource
+  StorageVersionMigrationStatus: conditions
 
 controller-manager/taint-eviction:
   Toleration: tolerationSeconds
 
 controller-manager/ttl-after-finished:
   JobSpec: ttlSecondsAfterFinished
+
+controller-manager/volume-protection:
+  ModifyVolumeStatus: targetVolumeAttributesClassName
+  PersistentVolumeClaimStatus: modifyVolumeStatus
 
 dns:
   Endpoint: hostname
@@ -288,9 +392,12 @@ ingress:
   HTTPIngressRuleValue: paths
   IngressBackend: service
   IngressClassSpec: controller
+  IngressLoadBalancerIngress: hostname ip
+  IngressLoadBalancerStatus: ingress
   IngressRule: host http
   IngressServiceBackend: name port
   IngressSpec: defaultBackend ingressClassName rules tls
+  IngressStatus: loadBalancer
   IngressTLS: hosts secretName
   ServiceBackendPort: name number
 
@@ -321,10 +428,19 @@ kubelet:
   Container: args command env envFrom image imagePullPolicy lifecycle livenessProbe name ports readinessProbe resizePolicy
     resources restartPolicy restartPolicyRules securityContext startupProbe stdin stdinOnce terminationMessagePath
     terminationMessagePolicy tty volumeDevices volumeMounts workingDir
+  ContainerImage: names sizeBytes
   ContainerPort: containerPort hostIP hostPort name protocol
   ContainerResizePolicy: resourceName restartPolicy
   ContainerRestartRule: action exitCodes
   ContainerRestartRuleOnExitCodes: operator values
+  ContainerState: running terminated waiting
+  ContainerStateRunning: startedAt
+  ContainerStateTerminated: containerID exitCode finishedAt message reason startedAt
+  ContainerStateWaiting: message reason
+  ContainerStatus: allocatedResources allocatedResourcesStatus containerID image imageID lastState name ready resources restartCount
+    started state user volumeMounts
+  ContainerUser: linux
+  DaemonEndpoint: Port
   EnvFromSource: configMapRef prefix secretRef
   EnvVar: name value valueFrom
   EnvVarSource: configMapKeyRef fieldRef fileKeyRef resourceFieldRef secretKeyRef
@@ -336,13 +452,27 @@ kubelet:
   HTTPGetAction: host httpHeaders path port scheme
   HTTPHeader: name value
   HostAlias: hostnames ip
+  HostIP: ip
   Lifecycle: postStart preStop
   LifecycleHandler: exec httpGet sleep tcpSocket
+  LinuxContainerUser: gid supplementalGroups uid
   LocalObjectReference: name
+  NodeAddress: address type
+  NodeCondition: lastHeartbeatTime lastTransitionTime message reason status type
+  NodeDaemonEndpoints: kubeletEndpoint
+  NodeFeatures: supplementalGroupsPolicy
+  NodeRuntimeHandler: features name
+  NodeRuntimeHandlerFeatures: recursiveReadOnlyMounts userNamespaces
   NodeSpec: podCIDR podCIDRs
+  NodeStatus: addresses allocatable capacity conditions daemonEndpoints declaredFeatures features images nodeInfo runtimeHandlers
+    volumesInUse
+  NodeSystemInfo: architecture bootID containerRuntimeVersion kernelVersion kubeProxyVersion kubeletVersion machineID operatingSystem
+    osImage systemUUID
   ObjectFieldSelector: fieldPath
+  PodCondition: lastTransitionTime message observedGeneration reason status type
   PodDNSConfig: nameservers options searches
   PodDNSConfigOption: name value
+  PodIP: ip
   PodOS: name
   PodReadinessGate: conditionType
   PodSecurityContext: appArmorProfile fsGroup fsGroupChangePolicy runAsGroup runAsNonRoot runAsUser seLinuxOptions seccompProfile
@@ -351,10 +481,14 @@ kubelet:
     hostNetwork hostPID hostUsers hostname hostnameOverride imagePullSecrets initContainers nodeName os readinessGates resourceClaims resources
     restartPolicy runtimeClassName securityContext serviceAccountName setHostnameAsFQDN shareProcessNamespace subdomain
     terminationGracePeriodSeconds volumes
+  PodStatus: allocatedResources conditions containerStatuses ephemeralContainerStatuses hostIP hostIPs initContainerStatuses message
+    observedGeneration phase podIP podIPs qosClass reason resources startTime
   Probe: exec failureThreshold grpc httpGet initialDelaySeconds periodSeconds successThreshold tcpSocket
     terminationGracePeriodSeconds timeoutSeconds
   ResourceFieldSelector: containerName divisor resource
+  ResourceHealth: health message resourceID
   ResourceRequirements: claims limits requests
+  ResourceStatus: name resources
   RuntimeClass: handler
   SELinuxOptions: level role type user
   SeccompProfile: localhostProfile type
@@ -366,6 +500,7 @@ kubelet:
   SleepAction: seconds
   Sysctl: name value
   TCPSocketAction: host port
+  VolumeMountStatus: mountPath name readOnly recursiveReadOnly
 
 kubelet/optional/csi:
   CSIDriverSpec: attachRequired fsGroupPolicy podInfoOnMount requiresRepublish serviceAccountTokenInSecrets tokenRequests
@@ -373,8 +508,12 @@ kubelet/optional/csi:
   CSIPersistentVolumeSource: driver fsType nodeExpandSecretRef nodePublishSecretRef nodeStageSecretRef readOnly volumeAttributes
     volumeHandle
   CSIVolumeSource: driver fsType nodePublishSecretRef readOnly volumeAttributes
+  PersistentVolumeClaimCondition: type
+  PersistentVolumeClaimStatus: allocatedResourceStatuses conditions
   SecretReference: name namespace
   StorageV1TokenRequest: audience expirationSeconds
+  VolumeAttachmentStatus: attachError attached attachmentMetadata
+  VolumeError: message
 
 kubelet/optional/devices:
   CoreV1ResourceClaim: name request
@@ -414,6 +553,7 @@ scheduler:
   PodSchedulingGate: name
   PodSchedulingGroup: podGroupName
   PodSpec: affinity preemptionPolicy priority schedulerName schedulingGates schedulingGroup tolerations topologySpreadConstraints
+  PodStatus: nominatedNodeName
   PreferredSchedulingTerm: preference weight
   TopologySpreadConstraint: labelSelector matchLabelKeys maxSkew minDomains nodeAffinityPolicy nodeTaintsPolicy topologyKey
     whenUnsatisfiable
@@ -441,14 +581,18 @@ scheduler/optional/csi:
   VolumeNodeResources: count
 
 scheduler/optional/devices:
+  AllocationResult: allocationTimestamp devices nodeSelector
   CELDeviceSelector: expression
   CapacityRequestPolicy: default validRange validValues
   CapacityRequestPolicyRange: max min step
   CapacityRequirements: requests
+  ContainerExtendedResourceRequest: containerName requestName resourceName
   Counter: value
   CounterSet: counters name
   Device: allNodes allowMultipleAllocations attributes bindingConditions bindingFailureConditions bindsToNode capacity
     consumesCounters name nodeName nodeSelector taints
+  DeviceAllocationConfiguration: opaque requests source
+  DeviceAllocationResult: config results
   DeviceCapacity: requestPolicy value
   DeviceClaim: config constraints requests
   DeviceClaimConfiguration: opaque requests
@@ -457,12 +601,36 @@ scheduler/optional/devices:
   DeviceConstraint: distinctAttribute matchAttribute requests
   DeviceCounterConsumption: counterSet counters
   DeviceRequest: exactly firstAvailable name
+  DeviceRequestAllocationResult: adminAccess bindingConditions bindingFailureConditions consumedCapacity device driver pool request
+    shareID tolerations
   DeviceSelector: cel
   DeviceSubRequest: allocationMode capacity count deviceClassName name selectors tolerations
   ExactDeviceRequest: adminAccess allocationMode capacity count deviceClassName selectors tolerations
+  PodExtendedResourceClaimStatus: requestMappings resourceClaimName
+  PodStatus: extendedResourceClaimStatus
+  ResourceClaimConsumerReference: name resource uid
   ResourceClaimSpec: devices
+  ResourceClaimStatus: allocation reservedFor
   ResourcePool: generation name resourceSliceCount
   ResourceSliceSpec: allNodes devices driver nodeName nodeSelector perDeviceNodeSelection pool sharedCounters
+
+missing-without-warning:
+  ContainerStatus: stopSignal
+  DeleteOptions: ignoreStoreReadErrorWithClusterBreakingPotential
+  DeviceTaintRule: status
+  Info: emulationMajor emulationMinor minCompatibilityMajor minCompatibilityMinor
+  ListMeta: shardInfo
+  LoadBalancerIngress: ipMode
+  NodeSystemInfo: swap
+  PodGroup: status
+  PodStatus: nodeAllocatableResourceClaimStatuses
+  ResourcePoolStatusRequest: status
+  ShardInfo: selector
+  StorageVersion: status
+  StorageVersionMigrationStatus: resourceVersion
+  SubjectAccessReviewStatus: evaluationError
+  VolumeError: errorCode
+  VolumeMountStatus: volumeStatus
 
 stored-for-others:
   CSINodeDriver: nodeID topologyKeys
@@ -476,31 +644,53 @@ stored-for-others:
   Event: action count eventTime firstTimestamp involvedObject lastTimestamp message reason related reportingComponent
     reportingInstance series source type
   IngressClassSpec: parameters
+  IngressLoadBalancerIngress: ports
   JSONSchemaProps: description example externalDocs title
+  LoadBalancerIngress: hostname ports
+  ModifyVolumeStatus: status
   NodeSpec: providerID
   ObjectReference: apiVersion fieldPath kind resourceVersion
   OpaqueDeviceConfiguration: driver parameters
+  PersistentVolumeClaimCondition: lastProbeTime lastTransitionTime message reason status
   PersistentVolumeClaimSpec: dataSource dataSourceRef
+  PodCertificateRequest: status
   PodCertificateRequestSpec: maxExpirationSeconds nodeName nodeUID pkixPublicKey podName podUID proofOfPossession
     serviceAccountName serviceAccountUID signerName stubPKCS10Request unverifiedUserAnnotations
   PodGroupSchedulingPolicy: basic
   PodGroupSpec: podGroupTemplateRef
   PodTemplate: template
   PriorityClass: description
+  ResourceClaimConsumerReference: apiGroup
+  ResourceClaimStatus: devices
   StorageClass: parameters
   Taint: timeAdded
   VolumeAttachmentSource: inlineVolumeSpec
   VolumeAttachmentSpec: attacher
+  VolumeAttachmentStatus: detachError
   VolumeAttributesClass: driverName parameters
+  VolumeError: time
   WorkloadSpec: controllerRef podGroupTemplates
 
 unused-upstream:
+  APIGroup: serverAddressByClientCIDRs
+  ContainerStateTerminated: signal
+  CustomResourceDefinitionCondition: observedGeneration
   CustomResourceDefinitionSpec: preserveUnknownFields
+  CustomResourceDefinitionStatus: observedGeneration
+  DaemonSetStatus: conditions
   Endpoint: deprecatedTopology
   EphemeralContainer: lifecycle livenessProbe ports readinessProbe resizePolicy resources restartPolicy restartPolicyRules
     startupProbe
   JSONSchemaProps: $ref $schema additionalItems definitions dependencies id patternProperties
+  ListMeta: selfLink
   NodeSpec: configSource externalID
+  NodeStatus: config phase
+  ObjectMeta: selfLink
   PersistentVolumeSpec: cephfs flocker glusterfs photonPersistentDisk quobyte rbd scaleIO storageos
+  PodCondition: lastProbeTime
+  PodStatus: resize
+  PriorityLevelConfigurationStatus: conditions
+  StatefulSetStatus: conditions
+  ValidatingAdmissionPolicyStatus: conditions
   Volume: cephfs flocker gitRepo glusterfs photonPersistentDisk quobyte rbd scaleIO storageos
   VolumeResourceRequirements: limits

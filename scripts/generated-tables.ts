@@ -67,6 +67,7 @@ const TABLES: Readonly<Record<string, () => Rows | string>> = {
   'dropped-fields': droppedFields,
   'feature-gates-with-effect': gatesWithEffect,
   'feature-gates-without-effect': gatesWithoutEffect,
+  'fields-missing-without-warning': () => listedAs('missing-without-warning'),
   'fields-stored-for-others': () => listedAs('stored-for-others'),
   'fields-unused-upstream': () => listedAs('unused-upstream'),
   'unimplemented-feature-gates': () => [
