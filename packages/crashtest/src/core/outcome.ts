@@ -120,8 +120,8 @@ export class Outcome {
   }
 
   /**
-   * Counts how often an object with this id was created, deleted or evicted. It does not count short-lived objects that even a correct operator
-   * would create.
+   * Counts how often an object with this id was created, deleted or evicted. It does not count short-lived objects that even a correct
+   * operator would create.
    */
   times(id: string, action: 'create' | 'delete' | 'evict'): number {
     const steps = this.stepsOf(id);
