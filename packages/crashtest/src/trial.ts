@@ -141,11 +141,16 @@ class TrialSteps {
   async settle(looksWrong = () => this.differences().some(canHeal) || this.#lacksWrites()): Promise<void> {
     const { quietMs, settleMsMax } = this.#options;
     const supervision = this.#supervision;
-    const startMs = realClock.monotonic();
+    let startMs = realClock.monotonic();
     const isSettled = () =>
       supervision.isQuietFor(quietMs) && (!looksWrong() || supervision.isQuietFor(this.#patienceMs()));
-    const keepsChanging = () =>
-      realClock.monotonic() - startMs > settleMsMax + this.#patienceMs() && supervision.silenceMs < quietMs;
+    const keepsChanging = () => {
+      // A restart does not count towards the limit. Like the first start, it may take until the timeout.
+      if (!supervision.operator.isReady) startMs = realClock.monotonic();
+      return (
+        realClock.monotonic() - startMs > settleMsMax + this.#patienceMs() && supervision.silenceMs < quietMs
+      );
+    };
     if ((await this.#waitUntil(() => isSettled() || keepsChanging())) && !keepsChanging()) return;
     supervision.fail('never-settles', this.#whyUnsettled());
   }
