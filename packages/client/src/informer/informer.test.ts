@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ConfigMap, DeviceClass, errors } from '@kubelab/api';
-import { seededRandom, silentLogger } from '@kubelab/component-base';
+import { type Logger, seededRandom, silentLogger } from '@kubelab/component-base';
 import { FakeClock } from '@kubelab/component-base/testing';
 import { failing, FakeKubeClient } from '../testing/index.ts';
 import { TransportError } from '../transport/transport.ts';
@@ -170,5 +170,22 @@ test('with optionalGroups, an informer for a non-core resource that is not serve
   isServed = true;
   await clock.advance(5000);
   assert.deepEqual([classes.list().length, maps.hasSynced()], [1, true]);
+  stop.abort();
+});
+
+test('a lasting error is logged again every 30 seconds', async () => {
+  const clock = new FakeClock();
+  const client = new FakeKubeClient({ clock });
+  client.list = () => Promise.reject(new TransportError('https://a', 'refused', { maybeSent: false }));
+  let warnings = 0;
+  const log: Logger = { ...silentLogger, warn: () => void warnings++, child: () => log };
+  const informers = createInformerFactory(client, { clock, random: seededRandom(1), log });
+  informers.of(ConfigMap);
+  const stop = new AbortController();
+  informers.start(stop.signal);
+  await clock.advance(25_000);
+  assert.equal(warnings, 1);
+  await clock.advance(50_000);
+  assert.equal(warnings, 3);
   stop.abort();
 });

@@ -33,6 +33,8 @@ const BACKOFF_MAX_MS = 2_000;
 const WATCH_SECONDS_MIN = 300;
 /** A watch that ends sooner than this counts as failed, even if it ended without an error. */
 const WATCH_SHORT_MS = 1_000;
+/** How often a lasting error is logged again, so that the end of the log shows it. */
+const REMINDER_MS = 30_000;
 
 export class Reflector<T extends KubeObject> {
   readonly #client: KubeClient;
@@ -43,7 +45,7 @@ export class Reflector<T extends KubeObject> {
   readonly #random: Random;
   readonly #log: Logger;
   readonly #backoff: Backoff;
-  #lastTrouble: string | undefined;
+  #lastTrouble: { readonly message: string; readonly loggedAtMs: number } | undefined;
 
   constructor(
     client: KubeClient,
@@ -120,9 +122,14 @@ export class Reflector<T extends KubeObject> {
     if (isStatus(error, 'NotFound')) this.#store.notServed?.();
     const delayMs = this.#backoff.nextMs();
     if (isStatus(error) || error instanceof TransportError) {
-      // An error that is the same as the previous one is only logged at debug level.
-      const level = error.message === this.#lastTrouble ? 'debug' : 'warn';
-      this.#lastTrouble = error.message;
+      // In between, the same error is only logged at debug level. An optional resource may never be served, so that gets no reminder.
+      const nowMs = this.#clock.monotonic();
+      const last = this.#lastTrouble;
+      const isKnown =
+        error.message === last?.message &&
+        (isStatus(error, 'NotFound') || nowMs - last.loggedAtMs < REMINDER_MS);
+      if (!isKnown) this.#lastTrouble = { message: error.message, loggedAtMs: nowMs };
+      const level = isKnown ? 'debug' : 'warn';
       this.#log[level]('list and watch interrupted', { err: error.message, retryMs: Math.round(delayMs) });
     } else reportInternalError(this.#log, 'list and watch', error);
     await this.#clock.sleep(delayMs, signal).catch(() => undefined);

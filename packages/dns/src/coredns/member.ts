@@ -26,6 +26,8 @@ const flags = {
 type Context = ComponentContext<typeof flags>;
 
 const RELOAD_MS = 2000;
+/** The period of kubeadm's readiness probe. A lab probes more often, and a line for each probe would bury the cause in the log. */
+const WAITING_LOG_MS = 10_000;
 /** Queries are answered after this long even if the caches are empty, so that external names resolve while the API is down. */
 const SYNC_MS = 5000;
 const LOOP_PROBES_MAX = 10;
@@ -49,10 +51,14 @@ export const coredns: ComponentOptions<typeof flags> = {
     let cluster: Awaited<ReturnType<typeof watchCluster>> | undefined;
     // A query for this name can only be this server's own, so it has been forwarded in a loop.
     const probeName = `${context.random.int(2 ** 30)}.${context.random.int(2 ** 30)}`;
+    let waitingLoggedAtMs = -Infinity;
     const listeners = new Listeners({
       log,
       isReady() {
-        if (cluster?.hasSynced === false) log.info('plugin/ready: Still waiting on: "kubernetes"');
+        if (cluster?.hasSynced === false && clock.monotonic() - waitingLoggedAtMs >= WAITING_LOG_MS) {
+          waitingLoggedAtMs = clock.monotonic();
+          log.info('plugin/ready: Still waiting on: "kubernetes"');
+        }
         return cluster?.hasSynced ?? true;
       },
       resolverOf: (port) => (query, message, transport, client) => {

@@ -110,3 +110,8 @@ test("only a lab with systemd has kubeadm's probes and no default StorageClass",
       .variables['KUBELAB_CONTROLLER_MANAGER_DEFAULT_STORAGE_CLASS'];
   assert.deepEqual([hasDefaultClass(plain), hasDefaultClass(systemd)], [undefined, 'false']);
 });
+
+test("with systemd, a single etcd member listens for peers only on the node's address", () => {
+  const plan = testPlan({ controlPlanePods: true, driver: 'docker', init: 'systemd', etcd: 1 });
+  assert.deepEqual(flagsOf(plan, 'etcd-1', 'listen-peer-urls'), ['https://$(HOST_IP):2380']);
+});

@@ -144,6 +144,12 @@ function addedFlags(plan: LabPlan, member: MemberPlan, kubeconfig: string | unde
   return {
     etcd: {
       'listen-client-urls': isIpv4 ? `https://127.0.0.1:${client},https://${address}:${client}` : undefined,
+      // As with kubeadm, an API server that is given the peer port on loopback gets "connection refused". Several members must listen on
+      // all addresses, because their names may resolve to another of the node's networks.
+      'listen-peer-urls':
+        isIpv4 && describeLab(plan).hasSystemd && membersOf(plan, 'etcd').length === 1
+          ? `https://${address}:${member.ports.peer}`
+          : undefined,
       'listen-metrics-urls': `http://127.0.0.1:${ETCD_METRICS_PORT}`,
     },
     apiserver: {
