@@ -283,3 +283,57 @@ test('a claim without a class gets the default class if no volume matches, and a
   const names = harness.client.objects(PersistentVolumeClaim).map(({ spec }) => spec?.storageClassName);
   assert.deepEqual(names, [undefined, 'standard', '']);
 });
+
+test('a hostPath volume is never deleted, and a volume that was not emptied is not offered to other claims', async (t) => {
+  const claimRef = { namespace: 'default', name: 'gone', uid: 'gone' };
+  const recycle = { claimRef, persistentVolumeReclaimPolicy: 'Recycle' };
+  const withoutPath = volume('no-recycler', {
+    ...recycle,
+    csi: { driver: 'disk.example.com', volumeHandle: 'h' },
+  });
+  delete withoutPath.spec?.hostPath;
+  const harness = await start((client) =>
+    client.seed(
+      PersistentVolume,
+      volume('host', { claimRef, persistentVolumeReclaimPolicy: 'Delete' }),
+      withoutPath,
+      volume('stuck', recycle),
+    ),
+  );
+  t.after(harness.stop);
+  const { client } = harness;
+  const [recycler] = client.objects(Pod);
+  assert.ok(recycler);
+  client.mutate(Pod, `default/${recycler.metadata.name}`, (pod) => {
+    pod.status = { phase: 'Failed' };
+  });
+  await harness.quiet();
+  assert.deepEqual(phases(harness).volumes, [
+    ['host', 'Failed'],
+    ['no-recycler', 'Failed'],
+    ['stuck', 'Failed'],
+  ]);
+  assert.deepEqual(
+    client.objects(PersistentVolume).map(({ spec }) => spec?.claimRef),
+    [claimRef, claimRef, claimRef],
+  );
+});
+
+test('a volume whose claim is bound to another volume is freed, and not reclaimed', async (t) => {
+  const harness = await start((client) => {
+    const bound = claim({ volumeName: 'chosen' });
+    client.seed(PersistentVolumeClaim, { ...bound, metadata: { ...bound.metadata, uid: 'data' } });
+    const claimRef = { namespace: 'default', name: 'data', uid: 'data' };
+    client.seed(
+      PersistentVolume,
+      volume('chosen', { claimRef }),
+      volume('spare', { claimRef, persistentVolumeReclaimPolicy: 'Recycle' }),
+    );
+  });
+  t.after(harness.stop);
+  assert.deepEqual(phases(harness).volumes, [
+    ['chosen', 'Bound'],
+    ['spare', 'Available'],
+  ]);
+  assert.deepEqual(harness.client.objects(Pod), []);
+});

@@ -291,12 +291,17 @@ export function persistentVolumeBinder(
         await release(volume, plan.keepsReservation);
         return done;
       case 'delete':
-        await remove(await setPhase(volume, 'Released'));
+        await remove(await markReleased(volume));
         return done;
       case 'recycle':
-        await recycle(await setPhase(volume, 'Released'));
+        await recycle(await markReleased(volume));
         return done;
     }
+  }
+
+  /** A volume stays Failed while its reclamation is retried. Otherwise, each attempt would change its phase and cause the next one. */
+  async function markReleased(volume: CachedVolume): Promise<CachedVolume> {
+    return volume.status?.phase === 'Failed' ? volume : await setPhase(volume, 'Released');
   }
 
   /** PV-2 */
