@@ -148,6 +148,22 @@ suite('ingress server', () => {
     await ingress.stop();
   });
 
+  test('a route with basic auth forwards only requests with the right password', async () => {
+    const basic = { realm: 'staff', users: new Map([['ann', '{PLAIN}secret']]) };
+    routes['guarded.test'] = {
+      targets: [await backend('guarded')],
+      options: { access: { basic, rates: [], unlimited: [] } },
+    };
+    publish();
+    const askWith = (password: string) =>
+      ask('guarded.test', '/', '', { authorization: `Basic ${btoa(`ann:${password}`)}` });
+    const [wrong, right] = [await askWith('guess'), await askWith('secret')];
+    assert.deepEqual(
+      [wrong.code, wrong.headers['www-authenticate'], right.code],
+      [401, 'Basic realm="staff"', 200],
+    );
+  });
+
   test('a request reaches its backend intact, with X-Forwarded headers', async () => {
     const web = await backend('web');
     routes['web.test'] = { targets: [web] };

@@ -101,3 +101,35 @@ suite('impersonation', () => {
     assert.equal(await constrained().of(access, { headers: {} }), undefined);
   });
 });
+
+test('impersonating a UID or an extra field needs a permission for each', async () => {
+  const headers = as('jane', { 'impersonate-uid': '7', 'impersonate-extra-team': 'a' });
+  const needed = ['impersonate users/jane', 'impersonate uids/7', 'impersonate userextras/team/a'];
+  const legacy = (allowed: string[]) =>
+    new Impersonation(allowing(...allowed), { isConstrained: false }).of(access, headers);
+  assert.deepEqual((await legacy(needed))?.user, {
+    name: 'jane',
+    uid: '7',
+    groups: ['system:authenticated'],
+    extra: { team: ['a'] },
+  });
+  for (const missing of needed)
+    await assert.rejects(legacy(needed.filter((one) => one !== missing)), /cannot impersonate/);
+  const constrained = allowing(
+    'impersonate-on:user-info:list pods/',
+    ...needed.map((one) => one.replace(' ', ':user-info ')),
+  );
+  await assert.rejects(
+    new Impersonation(constrained, { isConstrained: true }).of(access, headers),
+    /invalid key in extra/,
+  );
+});
+
+test('an impersonated anonymous user is not authenticated', async () => {
+  const impersonation = new Impersonation(allowing('impersonate users/system:anonymous'), {
+    isConstrained: false,
+  });
+  assert.deepEqual((await impersonation.of(access, as('system:anonymous')))?.user.groups, [
+    'system:unauthenticated',
+  ]);
+});

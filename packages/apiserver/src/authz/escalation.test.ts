@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Random, seededRandom } from '@kubelab/component-base';
+import { grant } from '../testing/grant.ts';
 import { Harness } from '../testing/harness.ts';
 
 const SEED = Number(process.env['ESCALATION_SEED'] ?? 1);
@@ -152,4 +153,29 @@ test('S2 labels, selectors and missing roles cannot bypass the escalation check'
     body: { metadata: { name: 'all' }, aggregationRule },
   });
   assert.match(gathering.json.message, /must have cluster-admin privileges to use the aggregationRule/);
+});
+
+test('S2 the escalate and bind verbs lift the check, and a role that does not exist cannot be bound', async (t) => {
+  const api = await Harness.start();
+  t.after(() => api.stop());
+  const apiGroup = 'rbac.authorization.k8s.io';
+  const may = (verb: string, ...resources: string[]) =>
+    grant(api, 'ann', { verbs: [verb], apiGroups: [apiGroup], resources });
+  const create = async (resource: string, body: object) =>
+    (
+      await api.ask(`POST ${GROUP}/namespaces/default/${resource}`, {
+        as: 'ann',
+        body: { metadata: { name: 'r' }, ...body },
+      })
+    ).code;
+  const writeRole = () =>
+    create('roles', { rules: [{ verbs: ['get'], apiGroups: [''], resources: ['secrets'] }] });
+  const bindRole = () => create('rolebindings', { roleRef: { apiGroup, kind: 'Role', name: 'r' } });
+
+  await may('create', 'roles', 'rolebindings');
+  assert.deepEqual([await writeRole(), await bindRole()], [403, 404]);
+  await may('escalate', 'roles');
+  assert.deepEqual([await writeRole(), await bindRole()], [201, 403]);
+  await may('bind', 'roles');
+  assert.equal(await bindRole(), 201);
 });

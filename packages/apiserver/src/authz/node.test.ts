@@ -68,3 +68,71 @@ test('a kubelet gets 404 for a missing pod, and is told which object is missing 
     /error validating audience "vault": persistentvolumeclaim "data" not found/,
   );
 });
+
+test("S4 a kubelet accesses only its own node's CSINode, ResourceSlices and PodCertificateRequests", async () => {
+  const csiNodes = { group: 'storage.k8s.io', resource: 'csinodes' };
+  const slices = { group: 'resource.k8s.io', resource: 'resourceslices' };
+  const requests = { group: 'certificates.k8s.io', resource: 'podcertificaterequests', namespace: 'ns' };
+  const on = (node: string) => ({ fieldSelector: { rawSelector: `spec.nodeName=${node}` } });
+  const pool = { name: 'a', generation: 1, resourceSliceCount: 1 };
+  await api.make('/apis/resource.k8s.io/v1/resourceslices', {
+    metadata: { name: 'gpus' },
+    spec: { driver: 'gpu.example.com', nodeName: 'a', pool },
+  });
+  await api.server.objects.upToDate();
+  const cases = [
+    [{ ...csiNodes, verb: 'update', name: 'a' }, [true, false]],
+    [{ ...csiNodes, verb: 'list' }, [false, false]],
+    [{ ...csiNodes, verb: 'update', name: 'a', subresource: 'status' }, [false, false]],
+    [{ ...slices, verb: 'delete', name: 'gpus' }, [true, false]],
+    [{ ...slices, verb: 'deletecollection', ...on('a') }, [true, false]],
+    [{ ...slices, verb: 'deletecollection' }, [false, false]],
+    [{ ...slices, verb: 'update', name: 'gpus', subresource: 'status' }, [false, false]],
+    [{ ...requests, verb: 'watch', ...on('a') }, [true, false]],
+    [{ ...requests, verb: 'list' }, [false, false]],
+    [{ ...requests, verb: 'delete', name: 'x' }, [false, false]],
+    [{ ...requests, verb: 'update', name: 'x', subresource: 'status' }, [false, false]],
+    [
+      { resource: 'serviceaccounts', namespace: 'ns', verb: 'get', name: 'default', subresource: 'x' },
+      [false, false],
+    ],
+  ] as const;
+  for (const [resourceAttributes, expected] of cases) {
+    const isAllowed = async (node: string) => {
+      const { name: user, groups } = kubelet(node);
+      const body = { spec: { user, groups, resourceAttributes } };
+      return (await api.make('/apis/authorization.k8s.io/v1/subjectaccessreviews', body)).status.allowed;
+    };
+    assert.deepEqual(
+      [await isAllowed('a'), await isAllowed('b')],
+      expected,
+      JSON.stringify(resourceAttributes),
+    );
+  }
+});
+
+test('S4 a kubelet reads the Secrets that its pods use for images, variables and volumes, and no others', async () => {
+  const ref = (name: string) => ({ name });
+  const containers = [
+    {
+      name: 'c',
+      image: 'x',
+      envFrom: [{ secretRef: ref('all') }],
+      env: [{ name: 'A', valueFrom: { secretKeyRef: { name: 'one', key: 'a' } } }],
+    },
+  ];
+  const volumes = [
+    { name: 'csi', csi: { driver: 'disk.example.com', nodePublishSecretRef: ref('csi') } },
+    { name: 'flex', flexVolume: { driver: 'example.com/disk', secretRef: ref('flex') } },
+  ];
+  await api.make(`${NS}/pods`, {
+    metadata: ref('secretive'),
+    spec: { nodeName: 'a', imagePullSecrets: [ref('pull')], containers, volumes },
+  });
+  for (const name of ['pull', 'all', 'one', 'csi', 'flex', 'unused']) {
+    await api.make(`${NS}/secrets`, { metadata: { name } });
+    const codeFor = async (node: string) =>
+      (await api.ask(`GET ${NS}/secrets/${name}`, { as: kubelet(node) })).code;
+    assert.deepEqual([await codeFor('a'), await codeFor('b')], [name === 'unused' ? 403 : 200, 403], name);
+  }
+});

@@ -3,11 +3,13 @@ import { X509Certificate } from 'node:crypto';
 import { test } from 'node:test';
 import { CertificateSigningRequest, getCondition, Node, type SubjectAccessReview } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
+import { must } from '@kubelab/component-base';
 import { createAuthority } from '@kubelab/pki';
 import { createCertificateRequest } from '@kubelab/pki/certificate-request';
 import { startHarness } from '../testing/harness.ts';
 import { approvingController } from './approving.ts';
 import { certificateCleaner } from './cleaner.ts';
+import { signers } from './signers.ts';
 import { signingController } from './signing.ts';
 
 const NODE = 'system:node:n1';
@@ -26,6 +28,21 @@ const request = async (name: string, signer: string, wanted: object, usage: stri
   };
 };
 
+/** Wraps the client, so that `isAllowed` answers its SubjectAccessReviews. */
+function reviewingWith(
+  client: KubeClient,
+  isAllowed: (spec: SubjectAccessReview['spec']) => boolean,
+): KubeClient {
+  const raw = (_verb: string, _path: string, { spec }: SubjectAccessReview) =>
+    Promise.resolve({ status: { allowed: isAllowed(spec) } });
+  return new Proxy(client, {
+    get(target, key: keyof KubeClient) {
+      const method: unknown = target[key];
+      return key === 'raw' ? raw : typeof method === 'function' ? method.bind(target) : method;
+    },
+  });
+}
+
 test('valid kubelet CSRs are approved and signed, other CSRs wait for manual approval, and old CSRs are deleted', async (t) => {
   const client = await request('client', 'kube-apiserver-client-kubelet', {}, 'client auth');
   const serving = { dnsNames: ['n1'], ipAddresses: ['10.0.0.9'] };
@@ -36,15 +53,9 @@ test('valid kubelet CSRs are approved and signed, other CSRs wait for manual app
   const authority = await createAuthority('kubernetes', Date.now());
   const harness = await startHarness(
     (deps) => {
-      const raw = (_verb: string, _path: string, body: SubjectAccessReview) => {
-        reviewed.push(body.spec.resourceAttributes?.subresource);
-        return Promise.resolve({ status: { allowed: true } });
-      };
-      const reviewing = new Proxy(deps.client, {
-        get(target, key: keyof KubeClient) {
-          const method: unknown = target[key];
-          return key === 'raw' ? raw : typeof method === 'function' ? method.bind(target) : method;
-        },
+      const reviewing = reviewingWith(deps.client, ({ resourceAttributes }) => {
+        reviewed.push(resourceAttributes?.subresource);
+        return true;
       });
       return [
         approvingController({ ...deps, client: reviewing }, { 'approve-kubelet-serving-certificates': true }),
@@ -83,4 +94,69 @@ test('valid kubelet CSRs are approved and signed, other CSRs wait for manual app
   assert.equal(failed?.message, 'DNS or IP subjectAltName is required');
   await harness.pass(25 * 3_600_000);
   assert.equal(harness.client.objects(CertificateSigningRequest).length, 0);
+});
+
+test("a kubelet's client certificate is approved only if it is well-formed and its sender has the right permission", async (t) => {
+  const from = async (name: string, username: string, wanted: object = {}, usage = 'client auth') => {
+    const { metadata, spec } = await request(name, 'kube-apiserver-client-kubelet', wanted, usage);
+    return { metadata, spec: { ...spec, username } };
+  };
+  const unreadable = await from('unreadable', 'joiner');
+  const requests = [
+    await from('joining', 'joiner'),
+    await from('renewal', NODE),
+    await from('stranger', 'stranger'),
+    await from('other-node', 'system:node:n2'),
+    await from('masters', 'joiner', { organizations: ['system:nodes', 'system:masters'] }),
+    await from('no-node', 'joiner', { commonName: 'admin' }),
+    await from('with-name', 'joiner', { dnsNames: ['n1'] }),
+    await from('with-address', 'joiner', { ipAddresses: ['10.0.0.9'] }),
+    await from('as-server', 'joiner', {}, 'server auth'),
+    { ...unreadable, spec: { ...unreadable.spec, request: '' } },
+  ];
+  const harness = await startHarness(
+    (deps) => {
+      const client = reviewingWith(deps.client, ({ user = '', resourceAttributes }) =>
+        resourceAttributes?.subresource === 'nodeclient'
+          ? user === 'joiner'
+          : user.startsWith('system:node:'),
+      );
+      return [approvingController({ ...deps, client }, { 'approve-kubelet-serving-certificates': false })];
+    },
+    { prepare: (fake) => fake.seed(CertificateSigningRequest, ...requests) },
+  );
+  t.after(harness.stop);
+  const approved = harness.client
+    .objects(CertificateSigningRequest)
+    .filter(({ status }) => getCondition(status?.conditions, 'Approved'));
+  assert.deepEqual(
+    approved.map(({ metadata }) => metadata.name),
+    ['joining', 'renewal'],
+  );
+});
+
+test('the client signer issues only client certificates, and the serving signer only certificates of nodes', () => {
+  const node = {
+    commonName: NODE,
+    organizations: ['system:nodes'],
+    dnsNames: ['n1'],
+    ipAddresses: [],
+    emailAddresses: [],
+    uris: [],
+  };
+  const serving = ['digital signature', 'server auth'];
+  const cases = [
+    ['kube-apiserver-client', {}, ['client auth'], /^signed$/],
+    ['kube-apiserver-client', {}, ['client auth', 'server auth'], /invalid usage/],
+    ['kube-apiserver-client', {}, ['digital signature'], /missing required usage/],
+    ['kubelet-serving', {}, serving, /^signed$/],
+    ['kubelet-serving', { organizations: [] }, serving, /organization is not/],
+    ['kubelet-serving', { commonName: 'web' }, serving, /common name does not/],
+    ['kubelet-serving', { uris: ['spiffe://a'] }, serving, /^URI/],
+    ['kubelet-serving', { emailAddresses: ['a@example.com'] }, serving, /^Email/],
+  ] as const;
+  for (const [signer, change, usages, expected] of cases) {
+    const rules = must(signers.find(({ name }) => name === `kubernetes.io/${signer}`));
+    assert.match(rules.refusal({ ...node, ...change }, usages) ?? 'signed', expected);
+  }
 });

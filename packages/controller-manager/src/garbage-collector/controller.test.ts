@@ -5,6 +5,7 @@ import {
   CustomResourceDefinition,
   errors,
   type OwnerReference,
+  PersistentVolume,
   Pod,
   ServiceAccount,
 } from '@kubelab/api';
@@ -300,4 +301,14 @@ test('GC-1 K3 in random owner graphs, an object is deleted exactly when all its 
     }),
     { numRuns: 150 },
   );
+});
+
+test('K3 a cluster-scoped object with a namespaced owner is never collected', async (t) => {
+  const harness = await start({ child: [ref('gone')] });
+  t.after(harness.stop);
+  const { client, pass } = harness;
+  client.served.push(PersistentVolume);
+  client.seed(PersistentVolume, { metadata: { name: 'disk', ownerReferences: [ref('gone')] }, spec: {} });
+  await pass(120_000);
+  assert.deepEqual([names(client), client.objects(PersistentVolume).length], [[], 1]);
 });

@@ -5,6 +5,7 @@ import { failing, type FakeKubeClient } from '@kubelab/client/testing';
 import { rootCaPublisher } from '../root-ca-publisher/controller.ts';
 import { serviceAccountController } from '../service-account/controller.ts';
 import { podSpec, startHarness } from '../testing/harness.ts';
+import { deleteContent } from './content.ts';
 import { namespaceController } from './controller.ts';
 
 const going = (client: FakeKubeClient, name = 'shop') =>
@@ -107,4 +108,17 @@ test('every namespace gets the default service account and the root CA, and they
   await quiet();
   assert.ok(client.find(ServiceAccount, 'default/default'));
   assert.deepEqual(rootCa(), { 'ca.crt': 'PEM' });
+});
+
+test('NS-1 objects of a kind without deletecollection are deleted one by one, and only in their namespace', async (t) => {
+  const { client, stop } = await start((fake) => {
+    for (const namespace of ['shop', 'default']) fake.seed(ConfigMap, { metadata: { name: 'a', namespace } });
+  });
+  t.after(stop);
+  const resources = [{ ...ConfigMap, verbs: new Set(['list', 'delete']) }];
+  const { remaining } = await deleteContent(client, 'shop', { resources, failures: [] });
+  assert.deepEqual(
+    [remaining, client.objects(ConfigMap).map(({ metadata }) => metadata.namespace)],
+    [[], ['default']],
+  );
 });

@@ -67,3 +67,25 @@ test('a failed pod is neither ready nor available, whatever its Ready condition 
   const { status } = statefulStatus(set, [failed, pod(1, 'o', true)], { current: 'o', update: 'o' }, 0);
   assert.deepEqual([status.replicas, status.readyReplicas, status.availableReplicas], [2, 1, 1]);
 });
+
+test('a StatefulSet deletes a failed pod, no old pod with OnDelete, and no pod while an ordered scale-down waits', () => {
+  const removed = (spec: Partial<StatefulSet['spec']>, pods: Parameters<typeof planStatefulSet>[1]) => {
+    const set = {
+      metadata: meta('db'),
+      spec: { replicas: 1, selector: {}, template: { spec: { containers: [] } }, ...spec },
+    };
+    return planStatefulSet(set, pods, { current: 'o', update: 'n' }, 0).remove.map(
+      ({ metadata }) => metadata.name,
+    );
+  };
+  assert.deepEqual(removed({}, [{ ...pod(0, 'n', false), status: { phase: 'Failed' } }]), ['db-0']);
+  assert.deepEqual(removed({ updateStrategy: { type: 'OnDelete' } }, [pod(0, 'o', true)]), []);
+  const last = pod(2, 'n', true);
+  const shrinking = [
+    pod(0, 'n', true),
+    pod(1, 'n', true),
+    { ...last, metadata: { ...last.metadata, deletionTimestamp: '2026-01-01T00:00:00Z' } },
+  ];
+  assert.deepEqual(removed({}, shrinking), []);
+  assert.deepEqual(removed({ podManagementPolicy: 'Parallel' }, shrinking), ['db-1']);
+});

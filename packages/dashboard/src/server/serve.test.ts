@@ -174,6 +174,18 @@ suite('the dashboard server', () => {
     }
   });
 
+  test('a request or WebSocket from another site is rejected, even with the cookie', async () => {
+    const cookie = await enter();
+    const origin = 'http://other.example';
+    assert.equal((await fetch(`${base}/k8s/api`, { headers: { cookie, origin } })).status, 403);
+    for (const [headers, code] of [
+      [{ cookie, origin }, /403/],
+      [{ cookie }, /403/],
+      [{ origin: base }, /401/],
+    ] as const)
+      await assert.rejects(once(new WebSocket(`${base}/channel`, { headers }), 'open'), code);
+  });
+
   test("DASH-5 only the administrator can open a lesson's terminal, and the tutor's WebSocket requires a login key", async (t) => {
     const connect = async (path: string, headers: Record<string, string>) => {
       const socket = new WebSocket(`${base}${path}`, { headers });

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { fileWith } from '../../testing/files.ts';
 import { Harness, pod } from '../../testing/harness.ts';
 import { checks } from './checks/index.ts';
 import { detailText, violationsOf } from './evaluate.ts';
@@ -185,5 +186,90 @@ test('decisions are counted in a metric', async (t) => {
   assert.match(
     text,
     /^pod_security_evaluations_total{decision="deny",mode="enforce",policy_level="restricted",.*} 1$/m,
+  );
+});
+
+test('the checks cover annotations, explicit settings and pods in a user namespace', () => {
+  const only = (securityContext: object) => ({
+    containers: [container({ ...hardened, ...securityContext })],
+  });
+  const adding = (name: string) => only({ capabilities: { drop: ['ALL'], add: [name] } });
+  assert.match(
+    violations(only({ runAsNonRoot: false }), 'restricted'),
+    /must not set securityContext.runAsNonRoot=false/,
+  );
+  assert.match(violations(only({ seLinuxOptions: { role: 'r' } }), 'baseline'), /role may not be set/);
+  assert.match(violations(adding('CHOWN'), 'restricted'), /must not include "CHOWN"/);
+  assert.equal(violations(adding('NET_BIND_SERVICE'), 'restricted'), '');
+  const appArmor = (profile: string) =>
+    violations({}, 'baseline', 'latest', { 'container.apparmor.security.beta.kubernetes.io/c': profile });
+  assert.match(appArmor('unconfined'), /^forbidden AppArmor profile/);
+  assert.equal(appArmor('localhost/own'), '');
+  assert.match(
+    violations({}, 'baseline', 18, { 'seccomp.security.alpha.kubernetes.io/pod': 'unconfined' }),
+    /forbidden annotation/,
+  );
+  const root = only({ runAsUser: 0, runAsNonRoot: false });
+  assert.equal(violations({ ...root, hostUsers: false }, 'restricted'), '');
+  const unmasked = { ...only({ procMount: 'Unmasked' }), hostUsers: false };
+  assert.equal(violations(unmasked, 'baseline'), '');
+  assert.match(violations(unmasked, 'restricted'), /^procMount/);
+});
+
+test("an existing pod that violates its namespace's version of a level can be relabelled, but gets no new image", async (t) => {
+  const api = await Harness.start();
+  t.after(() => api.stop());
+  await api.namespace('web');
+  await api.make('/api/v1/namespaces/web/pods', pod('old', { hostPID: true }));
+  const patch = (path: string, body: object) =>
+    api.ask(`PATCH /api/v1/namespaces/web${path}`, { body, type: 'application/strategic-merge-patch+json' });
+  const enforce = (version: string) =>
+    patch('', {
+      metadata: {
+        labels: {
+          'pod-security.kubernetes.io/enforce': 'baseline',
+          'pod-security.kubernetes.io/enforce-version': version,
+        },
+      },
+    });
+  assert.deepEqual([(await enforce('1.30')).code, (await enforce('v1.30')).code], [422, 200]);
+  await api.server.objects.upToDate();
+  assert.equal((await patch('/pods/old', { metadata: { labels: { a: 'b' } } })).code, 200);
+  const added = [{ name: 'debug', image: 'other' }];
+  for (const [path, spec] of [
+    ['', { containers: [{ name: 'c', image: 'other' }] }],
+    ['/ephemeralcontainers', { ephemeralContainers: added }],
+  ] as const)
+    assert.match(
+      (await patch(`/pods/old${path}`, { spec })).json.message,
+      /violates PodSecurity "baseline:v1.30"/,
+    );
+});
+
+test('an exempt user or RuntimeClass may create a pod that Pod Security rejects for others', async (t) => {
+  const configuration = {
+    apiVersion: 'pod-security.admission.config.k8s.io/v1',
+    kind: 'PodSecurityConfiguration',
+    defaults: { enforce: 'baseline' },
+    exemptions: { usernames: ['ann'], runtimeClasses: ['vm'] },
+  };
+  const plugins = [{ name: 'PodSecurity', configuration }];
+  const file = fileWith({
+    apiVersion: 'apiserver.config.k8s.io/v1',
+    kind: 'AdmissionConfiguration',
+    plugins,
+  });
+  const api = await Harness.start({
+    flags: { 'admission-control-config-file': file, 'authorization-mode': 'AlwaysAllow' },
+  });
+  t.after(() => api.stop());
+  await api.namespace('web');
+  await api.make('/apis/node.k8s.io/v1/runtimeclasses', { metadata: { name: 'vm' }, handler: 'vm' });
+  const create = async (as: string, spec = {}) =>
+    (await api.ask('POST /api/v1/namespaces/web/pods', { as, body: pod(as, { hostPID: true, ...spec }) }))
+      .code;
+  assert.deepEqual(
+    [await create('bob'), await create('ann'), await create('bob', { runtimeClassName: 'vm' })],
+    [403, 201, 201],
   );
 });
