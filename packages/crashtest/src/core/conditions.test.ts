@@ -51,3 +51,14 @@ test('a condition that appears only in a run with a fault is reported only if it
   assert.deepEqual(messages(ready(''), ready('True', 'False')), []);
   assert.deepEqual(messages(ready(''), ready('True', '')), []);
 });
+
+test('a condition that reports a failed write may stay True once a newer condition has been appended', () => {
+  const logged =
+    (...types: string[]): Story =>
+    (run) =>
+      ready()(Object.assign(run, { hasFailed: true })).put('operator', 'Database/db', {
+        status: { conditions: types.map((type) => ({ type, status: 'True' })) },
+      });
+  assert.deepEqual(messages(logged('ready'), logged('error', 'ready')), []);
+  assert.equal(messages(logged('ready'), logged('ready', 'error')).length, 1);
+});

@@ -46,8 +46,10 @@ export function conditionSymptoms(
     const stuck = histories.find((history) => {
       const last = history.at(-1);
       const uid = last?.step.change.object.metadata.uid;
-      const exists = trial.objects.get(object)?.some(({ metadata }) => metadata.uid === uid);
-      return last?.status === 'True' && last.step.write !== undefined && exists === true;
+      const final = trial.objects.get(object)?.find(({ metadata }) => metadata.uid === uid);
+      if (last?.status !== 'True' || last.step.write === undefined || final === undefined) return false;
+      // Some operators use their conditions as a log, in which a later entry supersedes the report of a failed write.
+      return !last.step.write.followsError || [...statusesOf(final).keys()].at(-1) === type;
     });
     return isUsual || stuck === undefined ? [] : symptom(stuck, 'is True, but undisturbed runs never set it');
   });
