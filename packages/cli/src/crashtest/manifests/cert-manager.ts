@@ -113,7 +113,7 @@ export async function issueCertificates(
     for (const field of Object.keys(spec))
       if (!APPLIED_FIELDS.test(field) && !HARMLESS_FIELDS.test(field))
         warn(
-          `spec.${field} of Certificate ${metadata.name} is ignored. If the operator needs it, create the Secret ${spec.secretName} in --setup.`,
+          `spec.${field} of Certificate ${metadata.name} is ignored. If you need it, create the Secret ${spec.secretName} in --setup.`,
         );
     const signer =
       (await signerOf(certificate)) ?? (spec.isCA ? undefined : { ...authority, ca: authority.cert });

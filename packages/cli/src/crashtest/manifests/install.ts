@@ -138,8 +138,8 @@ export class Installation {
   }
 
   /**
-   * Returns copies of the objects that ask cert-manager for a `caBundle`, with that field set. The Secrets are read from the cluster, because
-   * the setup step may have created them.
+   * Returns copies of the objects that ask cert-manager for a `caBundle`, with that field set. The Secrets are read from the cluster,
+   * because the setup step may have created them.
    */
   async #injectBundles(objects: readonly KubeObject[]): Promise<KubeObject[]> {
     const { client, warn } = this.#options;
