@@ -4,7 +4,7 @@ import { errorMessage } from '@kubelab/component-base';
 import type { RegistryCredentials } from '../../runtime/types.ts';
 import { HttpError } from '../../http-error.ts';
 import { isTrue } from './container-routes.ts';
-import { parseFilters } from './filters.ts';
+import { hasLabels, parseFilters } from './filters.ts';
 import {
   historyOf,
   IMAGE_FILTERS,
@@ -177,10 +177,11 @@ async function userOfImage(engine: NodeEngine, { id, names }: NodeImage) {
 
 /** Removes unused images that have no name. With the filter `dangling=false`, removes all unused images. */
 async function prune({ engine, query, reply }: Exchange): Promise<void> {
-  const filters = parseFilters(query.get('filters'), ['dangling', 'label', 'until']);
+  const filters = parseFilters(query.get('filters'), ['dangling', 'label']);
   const all = (filters['dangling'] ?? []).some((value) => /^(0|f|false)$/i.test(value));
   const removed: NodeImage[] = [];
   for (const image of await engine.images()) {
+    if (!hasLabels(image.config.config?.Labels ?? {}, filters['label'])) continue;
     if ((image.names.length > 0 && !all) || (await userOfImage(engine, image)) !== undefined) continue;
     await engine.runtime.removeImage(image.id);
     removed.push(image);
