@@ -1,5 +1,8 @@
 import assert from 'node:assert/strict';
-import { readdir } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { mkdir, mkdtemp, readdir, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { afterEach, test } from 'node:test';
 import { Event, getCondition, Lease, Node, Pod } from '@kubelab/api';
 import { FakeKubeClient } from '@kubelab/client/testing';
@@ -264,6 +267,25 @@ test('MANAGER-1 a restarted kubelet removes the containers of a pod that was del
   await first.client.delete(Pod, { namespace: 'default', name: 'web' }, { gracePeriodSeconds: 0 });
   const second = await start({ runtime: first.runtime, client: first.client });
   await eventually('nothing is left', async () => (await second.runtime.listPods()).sandboxes.length === 0);
+});
+
+test("MANAGER-1 a restarted kubelet removes the folder of a pod that no longer exists, and keeps a running pod's", async (t) => {
+  const rootDir = await mkdtemp(join(tmpdir(), 'kubelet-test-'));
+  const first = await startTestKubelet({ rootDir });
+  const { uid } = (await first.client.create(Pod, testPod('web'))).metadata;
+  await isPhase(first, 'web', 'Running');
+  await first.stop();
+  const [own, orphan] = [join(rootDir, 'pods', uid, 'volumes'), join(rootDir, 'pods/gone/volumes')];
+  for (const folder of [own, orphan]) await mkdir(folder, { recursive: true });
+  const runtime = Object.assign(first.runtime, { isHollow: false });
+  const second = await startTestKubelet({ runtime, client: first.client, rootDir });
+  t.after(async () => {
+    await second.stop();
+    runtime.close();
+    await rm(rootDir, { recursive: true });
+  });
+  await eventually('the folder is removed', () => !existsSync(orphan));
+  assert.ok(existsSync(own));
 });
 
 test('MANAGER-1 a restarted kubelet leaves containers running until it has listed its pods from the API server', async (t) => {

@@ -230,8 +230,18 @@ describe('the kubelet’s port', () => {
         assert.equal((await get(path, who, token)).code, want, `${title}: ${path}`);
     }
     assert.deepEqual(
-      ['/stats/summary', '/metrics', '/exec/a/b/c', '/pods', '/configz?x'].map(subresourcesOf),
-      [['stats'], ['metrics'], ['proxy'], ['pods', 'proxy'], ['configz', 'proxy']],
+      ['/stats/summary', '/metrics', '/exec/a/b/c', '/pods', '/configz?x', '/logs/a', '/runningpods/'].map(
+        subresourcesOf,
+      ),
+      [
+        ['stats'],
+        ['metrics'],
+        ['proxy'],
+        ['pods', 'proxy'],
+        ['configz', 'proxy'],
+        ['log'],
+        ['pods', 'proxy'],
+      ],
     );
   });
 
