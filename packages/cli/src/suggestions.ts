@@ -1,6 +1,5 @@
 /** The shell completions that a command can declare for an argument or a flag's value. */
 import { LabFolder, labNames, openCompose } from '@kubelab/lab';
-import type { Timings } from '@kubelab/lab/plan';
 
 /**
  * Returns completion candidates, such as the names of existing labs or nodes. `lab` is the value of `--name`, and `words` are the arguments
@@ -15,8 +14,6 @@ export type Source = (
 export const FILES = Symbol('files');
 
 export type Suggestions = readonly (string | Source | typeof FILES)[];
-
-export const TIMINGS = ['lab', 'light', 'repair', 'kubernetes'] as const satisfies readonly Timings[];
 
 export const labs: Source = () => labNames();
 

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { addressAt, ofFamily, parseNetwork, splitList } from '@kubelab/component-base/ip';
 import { DAEMON_CONFIG } from '@kubelab/lab/folder';
-import { flagList, type FlagValues, KUBE_PROXY_OPTIONS } from '@kubelab/lab/plan';
-import type { NodeFlags } from './flags.ts';
+import { flagList, type FlagValues } from '@kubelab/lab/plan';
+import { type NodeFlags, passedOn } from './flags.ts';
 
 /** One process of a node: either `kubelab` or another program. */
 export interface ChildCommand {
@@ -96,7 +96,7 @@ export function kubeletSettings(
     'node-status-update-frequency': `${flags['node-status-update-frequency']}ms`,
     'manage-network': flags.cni !== 'none',
     'pod-manifest-path': MANIFESTS,
-    'removed-pod-logs-max': flags['removed-pod-logs-max'],
+    ...passedOn('kubelet', flags),
   };
   const gates = flags['feature-gates'];
   if (gates.length > 0) words['feature-gates'] = gates.join(',');
@@ -147,7 +147,7 @@ export function helpersCommand(flags: NodeFlags, { nodeIp, listenIps }: NodeAddr
     'service-cluster-ip-range': flags['service-cluster-ip-range'],
     'conntrack-tcp-timeout-established': '24h',
     'conntrack-tcp-timeout-close-wait': '1h',
-    ...Object.fromEntries(KUBE_PROXY_OPTIONS.map(({ flag }) => [flag, flags[flag] || undefined])),
+    ...passedOn('kube-proxy', flags),
   });
   // If a flag is repeated, the last value wins.
   proxy.push(...flags['kube-proxy-arg'].map((text) => `--kube-proxy-arg=${text}`));

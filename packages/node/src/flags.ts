@@ -6,7 +6,15 @@ import {
   DEFAULT_SERVICE_CIDRS,
 } from '@kubelab/component-base/default-networks';
 import { featureGatesFlag } from '@kubelab/component-base/feature-gates';
-import { kubeProxyFlags } from '@kubelab/lab/plan';
+import { type FlagValues, settingsFor } from '@kubelab/lab/plan';
+
+/** The flags for the settings of `kubelab up` that the node passes on. */
+const settingFlags: object = Object.fromEntries(
+  [...settingsFor('kubelet'), ...settingsFor('kube-proxy')].map(({ flag, description }) => [
+    flag,
+    { type: 'string', description },
+  ]),
+);
 
 export const nodeFlags = {
   name: {
@@ -72,7 +80,6 @@ export const nodeFlags = {
     default: DEFAULT_CLUSTER_DOMAIN,
     description: 'the DNS domain of the cluster',
   },
-  ...kubeProxyFlags,
   'addon-pods': {
     type: 'list',
     default: [],
@@ -123,10 +130,6 @@ export const nodeFlags = {
     type: 'string',
     description: 'the pod CIDR, for a node that starts before an API server can assign one',
   },
-  'removed-pod-logs-max': {
-    type: 'string',
-    description: 'how much log data of deleted pods is kept',
-  },
   'cgroup-parent': { type: 'string', description: 'the cgroup for the containers of this node' },
   'kubelet-arg': {
     type: 'list',
@@ -140,7 +143,18 @@ export const nodeFlags = {
     default: [],
     description: 'a flag for kube-proxy as name=value, overriding the default; may be repeated',
   },
+  ...settingFlags,
   ...featureGatesFlag,
 } as const satisfies FlagSpecs;
 
 export type NodeFlags = Flags<typeof nodeFlags>;
+
+/** Returns the flags that the node passes on to one of its components unchanged. */
+export function passedOn(
+  component: 'kubelet' | 'kube-proxy',
+  flags: Readonly<Record<string, unknown>>,
+): FlagValues {
+  return Object.fromEntries(
+    settingsFor(component).map(({ flag }) => [flag, flags[flag] || undefined]),
+  ) as FlagValues;
+}

@@ -23,7 +23,8 @@ import { shellQuote } from '../core/shell-quote.ts';
 import { writeFinding, writeSummary } from '../crashtest/report-folder.ts';
 import { runCrashtest } from '../crashtest/run.ts';
 import { warn } from '../terminal.ts';
-import { partFlags, programFor } from '../up/choose-parts.ts';
+import { programFor } from '../up/choose-parts.ts';
+import { UP_FLAGS } from '../up/flags.ts';
 import { COMMON, defineCommand, toggle } from '../command.ts';
 
 const ATTEMPTS = 5;
@@ -100,10 +101,10 @@ const flags = {
   json: toggle('print the result as JSON'),
   junit: { type: 'string', description: 'write the result to this file as JUnit XML' },
   upstream: {
-    ...partFlags.upstream,
+    ...UP_FLAGS.upstream,
     description: '"all" confirms each finding on real Kubernetes (docs/upstream.md)',
   },
-  'upstream-dir': partFlags['upstream-dir'],
+  'upstream-dir': UP_FLAGS['upstream-dir'],
   driver: {
     type: 'string',
     suggest: DRIVER_NAMES,

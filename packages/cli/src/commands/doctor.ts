@@ -1,12 +1,11 @@
 import { LabFolder, openCompose } from '@kubelab/lab';
-import { DRIVER_NAMES } from '@kubelab/lab/plan';
+import { DRIVER_NAMES, SETTINGS } from '@kubelab/lab/plan';
 import { defineCommand, toggle } from '../command.ts';
 import { oneOf } from '../core/flag-values.ts';
 import { judge } from '../doctor/core/judge.ts';
 import { renderRows } from '../doctor/core/render.ts';
 import { gatherFacts } from '../doctor/gather.ts';
 import { asCalled } from '../terminal.ts';
-import { driverName } from '../up/request.ts';
 
 export const doctor = defineCommand({
   usage: 'doctor [flags]',
@@ -29,7 +28,7 @@ export const doctor = defineCommand({
   },
   async run({ flags }) {
     const output = oneOf('output', flags.output, ['text', 'json'], 'use text or json');
-    const driver = driverName(flags.driver);
+    const driver = oneOf('driver', flags.driver, DRIVER_NAMES, SETTINGS.driver.hint);
     const folder = new LabFolder(flags.name);
     // The machine is checked even if the lab is damaged.
     const state = await folder.read().catch(() => undefined);

@@ -1,7 +1,7 @@
 import { basename } from 'node:path';
 import { attempt, errorMessage, UsageError } from '@kubelab/component-base';
 import type { OpenLab } from '@kubelab/lab';
-import { describeLab, DRIVER_NAMES } from '@kubelab/lab/plan';
+import { describeLab, DRIVER_NAMES, SETTINGS } from '@kubelab/lab/plan';
 import { runHere } from '@kubelab/lab/processes';
 import { KUBELAB } from '@kubelab/lab/self';
 import {
@@ -40,7 +40,7 @@ import { baseName, currentLab, DEFAULT_LAB, labFor, makeCurrent } from '../learn
 import { hasTerminal } from '../learn/consent.ts';
 import { findLessonLab, hostOf, type LessonLabOptions, runningLab } from '../learn/lesson-lab.ts';
 import { forTerminal, isWithinLesson, learnCommand, print, showCourse, showPage } from '../learn/show.ts';
-import { FILES, labs, TIMINGS } from '../suggestions.ts';
+import { FILES, labs } from '../suggestions.ts';
 import { THIS_COMMAND } from '../this-command.ts';
 
 interface Turn {
@@ -70,7 +70,7 @@ export const learn = defineCommand({
     },
     timings: {
       type: 'string',
-      suggest: TIMINGS,
+      suggest: SETTINGS.timings.values,
       description: 'the timings of a new lab, as for "up"; on a slow machine, use light or kubernetes',
     },
     skip: toggle('with next: continue even if the step is not done'),

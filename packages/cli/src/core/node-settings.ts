@@ -5,6 +5,7 @@ import {
   type NodeMount,
   type NodePort,
   type NodeSettings,
+  SETTINGS,
 } from '@kubelab/lab/plan';
 import { Fields } from './fields.ts';
 import { kubeletArgProblem } from './kubelet-args.ts';
@@ -12,9 +13,6 @@ import { kubeletArgProblem } from './kubelet-args.ts';
 export const PORT_MAX = 65_535;
 export const CONTROL_PLANE = 'node-role.kubernetes.io/control-plane';
 export const TAINT = /^[\w./-]+(=[\w.-]*)?:(NoSchedule|PreferNoSchedule|NoExecute)$/;
-/** The minimum size of a node, which has to fit a container runtime and a few containers. */
-export const NODE_CPU_MIN = '100m';
-export const NODE_MEMORY_MIN = '128Mi';
 
 export function readNode(value: unknown, path: string): NodeSettings[] {
   const fields = new Fields(value, path);
@@ -23,8 +21,8 @@ export function readNode(value: unknown, path: string): NodeSettings[] {
   const wrong = taints?.find((taint) => !TAINT.test(taint));
   if (wrong !== undefined) fields.fail('taints', `invalid taint "${wrong}": expected key=value:Effect`);
   const node: NodeSettings = {
-    cpu: quantity(fields, 'cpu', NODE_CPU_MIN),
-    memory: quantity(fields, 'memory', NODE_MEMORY_MIN),
+    cpu: quantity(fields, 'cpu', SETTINGS.nodeCpu.minimum),
+    memory: quantity(fields, 'memory', SETTINGS.nodeMemory.minimum),
     labels: fields.pairs('labels'),
     taints,
     mounts: fields.list('mounts', readMount),
@@ -39,15 +37,16 @@ export function readNode(value: unknown, path: string): NodeSettings[] {
 
 /** Reads and validates `kubeletExtraArgs`, for one node or for all nodes. */
 export function kubeletExtraArgs(fields: Fields): KubeletArgs | undefined {
-  const args = fields.flagPairs('kubeletExtraArgs');
+  const { key } = SETTINGS.kubeletExtraArgs;
+  const args = fields.flagPairs(key);
   for (const [name, value] of Object.entries(args ?? {})) {
     const problem = kubeletArgProblem(name, value);
-    if (problem !== undefined) fields.fail('kubeletExtraArgs', problem.message, problem.hint);
+    if (problem !== undefined) fields.fail(key, problem.message, problem.hint);
   }
   return args;
 }
 
-function quantity(fields: Fields, name: string, least: string): string | undefined {
+export function quantity(fields: Fields, name: string, least: string): string | undefined {
   const text = fields.text(name);
   if (text === undefined || (quantityValue(text) ?? 0) >= (quantityValue(least) ?? 0)) return text;
   return fields.fail(name, `expected a quantity such as 2, 500m or 4Gi (minimum: ${least})`);

@@ -15,7 +15,8 @@ import {
   relocatePlan,
 } from '@kubelab/lab/plan';
 import { SMALL_LAB } from '@kubelab/lab/testing';
-import { chooseParts, partFlags } from './choose-parts.ts';
+import { chooseParts } from './choose-parts.ts';
+import { UP_FLAGS } from './flags.ts';
 import { readConfigFile } from './request.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'kubelab-parts-'));
@@ -44,7 +45,7 @@ async function up(argv: readonly string[], { current, file, ...given }: Given = 
   if (file !== undefined) writeFileSync(path, file);
   const config = await readConfigFile(file && path);
   const request = { ...SMALL_LAB, ...given };
-  const parts = await chooseParts(parseFlags(partFlags, { argv }), config, request, current, () => undefined);
+  const parts = await chooseParts(parseFlags(UP_FLAGS, { argv }), config, request, current, () => undefined);
   return current === undefined
     ? planLab({ ...request, parts }, allocate)
     : extendPlan(current, { ...request, parts }, allocate);

@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
-import { errorMessage, type Flags, UsageError } from '@kubelab/component-base';
+import { errorMessage, UsageError } from '@kubelab/component-base';
 import {
   AUDIT_LOG,
   componentFiles,
@@ -24,48 +24,11 @@ import {
 } from '@kubelab/lab/plan';
 import { findProgram, isProgram } from '@kubelab/lab/processes';
 import { clientOfStore } from '../cluster/clients.ts';
-import type { CommandFlags } from '../command.ts';
 import { flagProblem, splitKubeletArg } from '../core/kubelet-args.ts';
 import { unchangeable } from '../core/up-errors.ts';
+import type { UpFlags } from './flags.ts';
 import { checkVersions, type ProgramVersion } from './upstream-versions.ts';
 
-/** Defines a flag that passes flags on to a component. */
-export const argFlag = (whose: string, example: string) =>
-  ({
-    type: 'list',
-    keepsCommas: true,
-    default: [],
-    description: `a flag for the ${whose}, such as ${example}; may be repeated`,
-  }) as const;
-
-/** The flags of `up` that choose the programs of the control plane. */
-export const partFlags = {
-  upstream: {
-    type: 'list',
-    suggest: [...PARTS, 'all', 'none'],
-    default: [],
-    description:
-      'the components to run from upstream binaries: any of etcd,apiserver,scheduler,controller-manager, or all or none (docs/upstream.md)',
-  },
-  'upstream-dir': {
-    type: 'string',
-    description: 'the folder with the binaries for --upstream; default: PATH',
-  },
-  store: {
-    type: 'list',
-    default: [],
-    description: 'the URLs of an existing etcd cluster for a new lab to use',
-  },
-  'store-ca-file': { type: 'string', description: 'the CA that signed the certificates of --store' },
-  'store-cert-file': { type: 'string', description: 'the client certificate for --store' },
-  'store-key-file': { type: 'string', description: 'the key of the client certificate for --store' },
-  'etcd-arg': argFlag('etcd members', 'snapshot-count=1000'),
-  'apiserver-arg': argFlag('API servers', 'event-ttl=10m'),
-  'scheduler-arg': argFlag('schedulers', 'config=/path/to/profiles.yaml'),
-  'controller-manager-arg': argFlag('controller managers', 'terminated-pod-gc-threshold=100'),
-} as const satisfies CommandFlags;
-
-type PartFlags = Partial<Flags<typeof partFlags>> & { readonly etcd?: number | undefined };
 type Wanted = Pick<LabRequest, 'driver' | 'light' | 'controlPlanePods' | 'ipFamily' | 'network'>;
 
 const ANSWER_MS = 60_000;
@@ -75,7 +38,7 @@ const ANSWER_MS = 60_000;
  * existing lab's settings. Throws a usage error for every problem that can be detected before the lab is changed.
  */
 export async function chooseParts(
-  flags: PartFlags,
+  flags: UpFlags,
   config: LabConfig,
   wanted: Wanted,
   current: LabPlan | undefined,
@@ -223,7 +186,7 @@ export async function programFor(
   );
 }
 
-function storeOf(flags: PartFlags, config: LabConfig): OutsideStore | undefined {
+function storeOf(flags: UpFlags, config: LabConfig): OutsideStore | undefined {
   const file = (name: 'ca' | 'cert' | 'key') => {
     const path = flags[`store-${name}-file`];
     return path === undefined ? config.store?.[`${name}File`] : resolve(path);
@@ -257,7 +220,7 @@ function storeOf(flags: PartFlags, config: LabConfig): OutsideStore | undefined 
 }
 
 /** Returns each component's extra flags. New flags replace all of the component's old flags, and the value `none` clears them. */
-function argsOf(flags: PartFlags, config: LabConfig, had: PartArgs = {}): PartArgs {
+function argsOf(flags: UpFlags, config: LabConfig, had: PartArgs = {}): PartArgs {
   return Object.fromEntries(
     PARTS.flatMap((part) => {
       const words = flags[`${part}-arg`] ?? [];

@@ -1,21 +1,7 @@
 /** `up --cni none`: a lab whose pod network comes from a CNI plugin that the user installs. */
 import { UsageError } from '@kubelab/component-base';
-import { describeDriver, type LabCni, type LabPlan, type LabRequest } from '@kubelab/lab/plan';
-import { oneOf } from '../core/flag-values.ts';
-import { unchangeable, WrongDriverError } from '../core/up-errors.ts';
-
-/**
- * Returns the CNI plugin for a new or existing lab. Throws a usage error if the value is invalid or would change an existing lab's plugin.
- */
-export function cniChoice(text: string | undefined, current: LabPlan | undefined): LabCni {
-  const hint = 'use kubelab, or none to install a plugin such as Flannel or Calico yourself';
-  const wanted = oneOf('cni', text, ['kubelab', 'none'], hint);
-  if (current === undefined) return wanted ?? 'kubelab';
-  const { name, cni = 'kubelab' } = current;
-  if (wanted !== undefined && wanted !== cni)
-    throw unchangeable(`lab "${name}" was created with "--cni ${cni}"`);
-  return cni;
-}
+import { describeDriver, type LabRequest } from '@kubelab/lab/plan';
+import { WrongDriverError } from '../core/up-errors.ts';
 
 /** Throws a usage error if the user wants to install their own CNI plugin but the nodes cannot run one. */
 export function requireCniSupport({

@@ -3,31 +3,27 @@ import { test } from 'node:test';
 import { clocksOfLab, type LabPlan, planLab } from '@kubelab/lab/plan';
 import { testAllocator } from '@kubelab/lab/testing';
 import type { UpFlags } from './flags.ts';
-import { initChoice } from './init.ts';
 import { requestOf } from './request.ts';
 
+const ask = (flags: UpFlags, current?: LabPlan) => requestOf('a', flags, { notices: [] }, current);
+
 test('--init systemd implies the docker driver and containerd, and other drivers and runtimes are rejected', () => {
-  assert.deepEqual(initChoice(undefined, { driver: 'netns' }, undefined), { init: 'kubelab' });
-  assert.deepEqual(initChoice('systemd', {}, undefined), {
-    init: 'systemd',
-    driver: 'docker',
-    runtime: 'containerd',
-  });
-  for (const driver of ['netns', 'hollow'] as const)
+  assert.equal(ask({ driver: 'netns' }).init, 'kubelab');
+  const { init, driver, runtime } = ask({ init: 'systemd' });
+  assert.deepEqual([init, driver, runtime], ['systemd', 'docker', 'containerd']);
+  for (const other of ['netns', 'hollow'])
     assert.throws(
-      () => initChoice('systemd', { driver }, undefined),
-      new RegExp(`not supported by the ${driver} driver`),
+      () => ask({ init: 'systemd', driver: other }),
+      new RegExp(`not supported by the ${other} driver`),
     );
-  assert.throws(() => initChoice('systemd', { runtime: 'docker' }, undefined), /requires containerd/);
-  assert.throws(() => initChoice('runit', {}, undefined), /--init/);
+  assert.throws(() => ask({ init: 'systemd', runtime: 'docker' }), /requires containerd/);
+  assert.throws(() => ask({ init: 'runit' }), /--init/);
 });
 
 test('an existing lab keeps its --init setting, and a different value is rejected', () => {
-  assert.equal(initChoice(undefined, {}, { name: 'a', init: 'systemd' } as LabPlan).init, 'systemd');
-  assert.throws(
-    () => initChoice('systemd', {}, { name: 'a' } as LabPlan),
-    /was created with "--init kubelab"/,
-  );
+  const labOf = (flags: UpFlags) => planLab({ ...ask(flags), driver: 'docker' }, testAllocator());
+  assert.equal(ask({}, labOf({ init: 'systemd' })).init, 'systemd');
+  assert.throws(() => ask({ init: 'systemd' }, labOf({})), /was created with "--init kubelab"/);
 });
 
 test('only in a lab with systemd do pods stay on an unreachable node, unless --timings is set', () => {

@@ -4,28 +4,23 @@ import { UsageError } from '@kubelab/component-base';
 import { findEngine } from '@kubelab/lab/docker';
 import {
   describeDriver,
-  KUBE_PROXY_OPTIONS,
-  type KubeProxyOptions,
   kubeProxyOptionsOf,
   type LabConfig,
   type LabPlan,
+  type PassedSettings,
 } from '@kubelab/lab/plan';
 import { missingTools } from '@kubelab/lab/processes';
-import { oneOf } from '../core/flag-values.ts';
 import { missingModules } from '../doctor/kernel.ts';
 import { offerPackages } from './apt.ts';
 import type { Choice } from './choose-driver.ts';
 import type { UpFlags } from './flags.ts';
+import { requireValid, settingsOfFlags } from './setting-values.ts';
 
 /** Merges the kube-proxy flags of `up` with the lab's current options. Flags take precedence. Throws usage errors. */
-export function proxyChoice(flags: UpFlags, current: KubeProxyOptions | undefined): KubeProxyOptions {
-  const given: KubeProxyOptions = Object.fromEntries(
-    KUBE_PROXY_OPTIONS.map(({ field, flag, values }) => [
-      field,
-      values === undefined ? flags[flag] : oneOf(flag, flags[flag], values),
-    ]),
-  );
-  const options = { ...kubeProxyOptionsOf(current ?? {}), ...kubeProxyOptionsOf(given) };
+export function proxyChoice(flags: UpFlags, current: PassedSettings | undefined): PassedSettings {
+  const given = kubeProxyOptionsOf(settingsOfFlags(flags));
+  for (const name of Object.keys(given)) requireValid(name as keyof PassedSettings, given);
+  const options = { ...kubeProxyOptionsOf(current ?? {}), ...given };
   if (given.ipvsScheduler !== undefined && options.proxyMode !== 'ipvs')
     throw new UsageError('"--ipvs-scheduler" only has an effect in ipvs mode', 'add "--proxy-mode ipvs"');
   return options;
@@ -37,9 +32,9 @@ export function proxyChoice(flags: UpFlags, current: KubeProxyOptions | undefine
  */
 export function proxyOfFile(
   config: LabConfig,
-  current: KubeProxyOptions | undefined,
+  current: PassedSettings | undefined,
   tell: (notice: string) => void,
-): KubeProxyOptions {
+): PassedSettings {
   const isKept = config.pathsFrom !== undefined && current !== undefined && current.proxyMode === undefined;
   if (!isKept || config.proxyMode === undefined) return kubeProxyOptionsOf(config);
   tell(`the file's mode of kube-proxy is ignored for an existing lab: use "--proxy-mode" to change it`);

@@ -1,41 +1,43 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { homedir, networkInterfaces } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
-import { quantityValue } from '@kubelab/api/quantity';
 import { UsageError } from '@kubelab/component-base';
 import { decodeText, readText } from '@kubelab/component-base/text';
 import {
   type ApiListener,
-  CONTROL_PLANE_MAX,
   controlPlaneNodes,
-  DRIVER_NAMES,
+  type Defined,
   type DriverName,
   HOLLOW_NODES_MAX,
-  IP_FAMILIES,
+  isChangeable,
   type LabConfig,
   type LabPlan,
   type LabRequest,
-  type MemberKind,
   membersOf,
   type NodeMount,
   NODES_MAX,
+  pickSettings,
+  type Setting,
+  SETTING_LIST,
+  type SettingValues,
   workerCount,
 } from '@kubelab/lab/plan';
-import { invalidValue, oneOf } from '../core/flag-values.ts';
 import { readKubeletArgs, requireValidMarks } from '../core/kubelet-args.ts';
-import { NODE_CPU_MIN, NODE_MEMORY_MIN, PORT_MAX } from '../core/node-settings.ts';
-import { unchangeable, WrongDriverError } from '../core/up-errors.ts';
-import { TIMINGS } from '../suggestions.ts';
-import { cniChoice } from './cni.ts';
+import { WrongDriverError } from '../core/up-errors.ts';
 import { expandK3dVariables } from './core/k3d-config.ts';
 import type { UpFlags } from './flags.ts';
-import { initChoice } from './init.ts';
+import { requireUnchanged, requireValid, settingsOfFlags } from './setting-values.ts';
 
 export const FILE_BYTES_MAX = 1 << 20;
 const NO_CONFIG: LabConfig = { notices: [] };
-/** The defaults for a new lab. */
-const USUAL = { driver: undefined, timings: 'lab', nodes: 3, etcd: 3, apiservers: 2 } as const;
+/** The defaults for a new lab. Those of changeable settings are applied when a component starts. */
+const DEFAULTS = Object.fromEntries(
+  SETTING_LIST.filter((setting) => !isChangeable(setting)).map((setting) => [setting.name, setting.default]),
+) as Pick<LabRequest, 'timings' | 'nodes' | 'etcd' | 'apiservers' | 'nodeCpu' | 'nodeMemory'>;
+/** The different defaults with `--light`, `--cni none` and `--init systemd`. */
 const LIGHT = { driver: 'hollow', timings: 'light', nodes: 1, etcd: 1, apiservers: 1 } as const;
+const OWN_CNI = { runtime: 'containerd' } as const;
+const SYSTEMD = { driver: 'docker', runtime: 'containerd', timings: 'repair' } as const;
 
 /** Reads a lab's configuration file. Relative paths are resolved against the file's folder, or, for a kind file, the working directory. */
 export async function readConfigFile(path: string | undefined): Promise<LabConfig> {
@@ -114,62 +116,44 @@ export function requestOf(
   config: LabConfig,
   current: LabPlan | undefined,
 ): Omit<LabRequest, 'driver'> & { readonly driver: DriverName | undefined } {
-  const driver = driverName(flags.driver) ?? config.driver;
-  const light = isLight(name, flags, config, current);
-  const usual = light ? LIGHT : USUAL;
-  const have = (kind: MemberKind) => (current === undefined ? undefined : membersOf(current, kind).length);
-  const etcd = count('etcd', flags.etcd ?? config.etcd, CONTROL_PLANE_MAX);
-  if (current !== undefined) {
-    if (driver !== undefined && driver !== current.driver)
-      throw new UsageError(
-        `lab "${name}" runs on the ${current.driver} driver`,
-        `use another --name, or run "kubelab down --name ${name}" to delete the lab and all its data`,
-      );
-    if (etcd !== undefined && etcd !== have('etcd'))
-      throw new UsageError(
-        `lab "${name}" has ${have('etcd')} etcd members`,
-        '"up" cannot change the number of etcd members',
-      );
-  }
-  const runtime =
-    oneOf('runtime', flags.runtime, ['docker', 'containerd', 'crio'], 'use docker, containerd or crio') ??
-    config.runtime;
-  if (current !== undefined && runtime !== undefined && runtime !== (current.runtime ?? 'docker'))
-    throw unchangeable(`the nodes of lab "${name}" run ${current.runtime ?? 'docker'}`);
-  const ipFamily = oneOf('ip-family', flags['ip-family'], IP_FAMILIES) ?? config.ipFamily;
-  if (current !== undefined && ipFamily !== undefined && ipFamily !== (current.ipFamily ?? 'ipv4'))
-    throw unchangeable(`lab "${name}" has the IP family ${current.ipFamily ?? 'ipv4'}`);
+  const given = givenSettings(flags, config);
+  const existing = current && existingSettings(current);
+  const { light, cni, init } = { ...existing, ...given };
+  const settings = {
+    ...DEFAULTS,
+    ...(light === true && LIGHT),
+    ...(cni === 'none' && OWN_CNI),
+    ...(init === 'systemd' && SYSTEMD),
+    ...existing,
+    ...given,
+  };
+  const check = (...names: (keyof SettingValues)[]) => {
+    for (const each of names) {
+      requireValid(each, given);
+      // A plan without a runtime uses Docker.
+      if (existing !== undefined) requireUnchanged(each, name, given, { runtime: 'docker', ...existing });
+    }
+  };
+  // Of several mistakes, the most basic one is reported. The last line checks all settings.
+  requireValid('driver', given);
+  if (light === true) requireLightSupport(given);
+  check('light');
+  if (light === true && settings.apiservers > (existing?.apiservers ?? Infinity))
+    throw new UsageError(
+      'API servers cannot be added to a light lab',
+      'set --apiservers when you create the lab',
+    );
+  requireValid('etcd', given);
+  check('driver', 'etcd', 'runtime', 'ipFamily');
   requireValidMarks(config.nodes ?? []);
-  const cni = cniChoice(flags.cni ?? config.cni, current);
-  const init = initChoice(flags.init ?? config.init, { driver, runtime }, current);
+  check('cni', 'init');
+  if (init === 'systemd') requireSystemdSupport(settings);
+  check('timings', 'nodes', ...(Object.keys(given) as (keyof SettingValues)[]));
   return {
+    ...settings,
     name,
-    ipFamily,
-    runtime: runtime ?? current?.runtime ?? (cni === 'none' ? 'containerd' : undefined),
-    cni,
-    light,
-    driver: current?.driver ?? driver ?? usual.driver,
-    ...init,
-    timings:
-      oneOf('timings', flags.timings, TIMINGS, 'use lab, light, repair or kubernetes') ??
-      config.timings ??
-      (init.init === 'systemd' ? 'repair' : usual.timings),
-    nodes:
-      count('nodes', flags.nodes ?? config.nodes?.length, HOLLOW_NODES_MAX) ??
-      (current === undefined ? usual.nodes : workerCount(current)),
-    controlPlanePods: controlPlanePods(name, flags['control-plane'], current),
-    etcd: etcd ?? have('etcd') ?? usual.etcd,
-    apiservers:
-      count('apiservers', flags.apiservers ?? config.apiservers, CONTROL_PLANE_MAX) ??
-      have('apiserver') ??
-      usual.apiservers,
-    nodeCpu: quantity('node-cpu', flags['node-cpu'], NODE_CPU_MIN) ?? current?.nodeCpu ?? '4',
-    nodeMemory:
-      quantity('node-memory', flags['node-memory'], NODE_MEMORY_MIN) ?? current?.nodeMemory ?? '4Gi',
-    historyMs: history(flags.history),
-    keptLogs: quantity('kept-logs', flags['kept-logs'], '0'),
-    insecurePort: count('insecure-port', flags['insecure-port'] ?? config.insecurePort, PORT_MAX),
-    apiPort: config.apiPort,
+    driver: settings.driver,
+    controlPlanePods: settings.controlPlane === 'pods',
     listen: apiListener(flags.listen ?? config.apiAddress),
     certSans: config.certSans,
     nodeSettings: config.nodes,
@@ -179,6 +163,23 @@ export function requestOf(
     registries: config.registries,
     featureGates: switches(config.featureGates, flags['feature-gates']),
     runtimeConfig: switches(config.runtimeConfig, flags['runtime-config']),
+  };
+}
+
+/** Returns the single values from the flags and the file. kube-proxy's options depend on the driver, so `proxy-mode.ts` adds them later. */
+function givenSettings(flags: UpFlags, config: LabConfig): Defined<SettingValues> {
+  const isWanted = ({ isCompound, passTo }: Setting) => !isCompound && passTo?.component !== 'kube-proxy';
+  return pickSettings({ ...config, nodes: config.nodes?.length, ...settingsOfFlags(flags) }, isWanted);
+}
+
+/** Returns the settings that a lab was created with, and its size. The changeable settings stay in the plan unless they are given. */
+function existingSettings(plan: LabPlan): Defined<SettingValues> {
+  return {
+    ...pickSettings(plan, (setting) => !isChangeable(setting)),
+    nodes: workerCount(plan),
+    etcd: membersOf(plan, 'etcd').length,
+    apiservers: membersOf(plan, 'apiserver').length,
+    controlPlane: controlPlaneNodes(plan).size > 0 ? 'pods' : 'processes',
   };
 }
 
@@ -194,40 +195,29 @@ function switches(
   return all.length === 0 ? undefined : all;
 }
 
-/** Reports whether the lab is light, meaning that its members share one process. This cannot be changed for an existing lab. */
-function isLight(name: string, flags: UpFlags, config: LabConfig, current: LabPlan | undefined): boolean {
-  const light = flags.light ?? config.light ?? current?.light === true;
-  if (light && flags['control-plane'] === 'pods')
+/** Throws a usage error for the settings that a light lab, whose members share one process, cannot have. */
+function requireLightSupport({ controlPlane, driver, etcd = 1, apiservers = 1 }: SettingValues): void {
+  if (controlPlane === 'pods')
     throw new UsageError(
       'the control plane of a light lab is one process, so it cannot run as pods',
       'use either a light lab or "--control-plane pods"',
     );
-  const copies = Math.max(flags.etcd ?? config.etcd ?? 1, flags.apiservers ?? config.apiservers ?? 1);
-  if (light && copies > 1 && (flags.driver ?? config.driver) === 'docker')
+  if (Math.max(etcd, apiservers) > 1 && driver === 'docker')
     throw new UsageError(
       'a light lab with the docker driver can have only one etcd member and one API server',
       'use "--driver netns" or "--driver hollow" for more',
     );
-  if (current === undefined) return light;
-  if (light !== (current.light === true))
-    throw unchangeable(`lab "${name}" is ${light ? 'not ' : ''}a light lab`);
-  const have = membersOf(current, 'apiserver').length;
-  if (light && (flags.apiservers ?? config.apiservers ?? have) > have)
-    throw new UsageError(
-      'API servers cannot be added to a light lab',
-      'set --apiservers when you create the lab',
-    );
-  return light;
 }
 
-/** Reports whether the control plane runs as pods. This cannot be changed for an existing lab. */
-function controlPlanePods(name: string, text: string | undefined, current: LabPlan | undefined): boolean {
-  oneOf('control-plane', text, ['processes', 'pods'], 'use processes or pods');
-  if (current === undefined) return text === 'pods';
-  const hasPods = controlPlaneNodes(current).size > 0;
-  if (text !== undefined && (text === 'pods') !== hasPods)
-    throw unchangeable(`the control plane of lab "${name}" runs as ${hasPods ? 'pods' : 'processes'}`);
-  return hasPods;
+function requireSystemdSupport({ driver, runtime }: SettingValues): void {
+  if (driver !== SYSTEMD.driver)
+    throw new WrongDriverError(
+      `"--init systemd" is not supported by the ${driver} driver, because each node has to be a container`,
+      'use "--driver docker"',
+      ['docker'],
+    );
+  if (runtime !== SYSTEMD.runtime)
+    throw new UsageError('"--init systemd" requires containerd', 'use "--runtime containerd"');
 }
 
 /**
@@ -241,20 +231,6 @@ export function requireRoom({ driver, nodes }: ReturnType<typeof requestOf>): vo
     `use "--driver hollow" for up to ${HOLLOW_NODES_MAX} nodes`,
     ['hollow'],
   );
-}
-
-export function driverName(text: string | undefined): DriverName | undefined {
-  return oneOf('driver', text, DRIVER_NAMES, 'use docker, netns or hollow');
-}
-
-function count(flag: string, value: number | undefined, most: number): number | undefined {
-  if (value === undefined || (Number.isInteger(value) && value >= 1 && value <= most)) return value;
-  throw invalidValue(flag, value, `use an integer from 1 to ${most}`);
-}
-
-function quantity(flag: string, text: string | undefined, least: string): string | undefined {
-  if (text === undefined || (quantityValue(text) ?? 0) >= (quantityValue(least) ?? 0)) return text;
-  throw invalidValue(flag, text, `use a quantity such as 2, 500m or 4Gi; the minimum is ${least}`);
 }
 
 /** Throws a usage error if the control plane should run as pods, but this driver's nodes cannot run it. */
@@ -275,14 +251,6 @@ export function requireHosts(
       `the control-plane nodes of lab "${current.name}" are containers, so API servers cannot be added`,
       'set --apiservers when you create the lab',
     );
-}
-
-const HISTORY_MIN_MS = 60_000;
-const HISTORY_MAX_MS = 24 * 3_600_000;
-
-function history(ms: number | undefined): number | undefined {
-  if (ms === undefined || (ms >= HISTORY_MIN_MS && ms <= HISTORY_MAX_MS)) return ms;
-  throw new UsageError('invalid argument for "--history" flag', 'use a duration from 1m to 24h');
 }
 
 const ANY = '0.0.0.0';

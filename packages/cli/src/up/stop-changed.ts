@@ -5,11 +5,11 @@ import {
   clocksOfLab,
   describeLab,
   findMember,
-  kubeProxyOptionsOf,
   type LabPlan,
   memberCommand,
   type MemberPlan,
   membersOf,
+  pickSettings,
 } from '@kubelab/lab/plan';
 
 /** Stops the running members that have to restart because `up` has changed the plan. */
@@ -23,11 +23,11 @@ export async function stopChanged(lab: OpenLab, before: LabPlan): Promise<void> 
 async function stopChangedParts(lab: OpenLab, before: LabPlan): Promise<void> {
   const choices = (plan: LabPlan) =>
     JSON.stringify([
+      pickSettings(plan, ({ onChange, isCompound }) => onChange === 'restarts' && !isCompound),
       plan.upstream,
       plan.store,
       plan.extraArgs,
       plan.componentMounts,
-      kubeProxyOptionsOf(plan),
       plan.clusterCidr,
       clocksOfLab(plan),
     ]);

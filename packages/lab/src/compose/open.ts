@@ -1,7 +1,7 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { IP_FAMILIES } from '../core/ip-family.ts';
 import type { LabPlan } from '../core/plan.ts';
+import { IP_FAMILIES } from '../core/up-settings.ts';
 import { docker, inspectContainers } from '../drivers/docker/engine.ts';
 import { COMPOSE_LABELS } from '../drivers/docker/objects.ts';
 import type { OpenLab } from '../drivers/driver.ts';

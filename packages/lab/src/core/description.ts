@@ -83,8 +83,6 @@ const DRIVERS: Readonly<Record<DriverName, DriverCapabilities>> = {
   },
 };
 
-export const DRIVER_NAMES = Object.keys(DRIVERS) as readonly DriverName[];
-
 /** Returns a driver's capabilities. Used by code that runs before a plan exists, such as the checks in `up` and `doctor`. */
 export function describeDriver(driver: DriverName): DriverCapabilities {
   return DRIVERS[driver];

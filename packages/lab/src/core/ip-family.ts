@@ -6,8 +6,6 @@ import { describeDriver } from './description.ts';
 import { type LabPlan, type MemberPlan, NODES_MAX } from './plan.ts';
 import type { LabIpFamily, LabNetwork } from './settings.ts';
 
-export const IP_FAMILIES = ['ipv4', 'ipv6', 'dual'] as const satisfies readonly LabIpFamily[];
-
 const FAMILIES: Readonly<Record<LabIpFamily, readonly IpFamily[]>> = {
   ipv4: ['IPv4'],
   ipv6: ['IPv6'],

@@ -2,7 +2,6 @@ import { attempt } from '@kubelab/component-base';
 import { parseIp } from '@kubelab/component-base/ip';
 import { definedFields } from './defined-fields.ts';
 import { describeDriver } from './description.ts';
-import { kubeProxyOptionsOf } from './kube-proxy-options.ts';
 import {
   type DriverName,
   hostAddress,
@@ -12,9 +11,12 @@ import {
   NODE_ENVIRONMENT_FIELDS,
   type NodeEnvironment,
 } from './plan.ts';
+import { pickSettings, type Setting } from './up-settings.ts';
 
 export function nodeEnvironmentOf(plan: NodeEnvironment): NodeEnvironment {
-  return { ...definedFields(plan, NODE_ENVIRONMENT_FIELDS), ...kubeProxyOptionsOf(plan) };
+  const isForNodes = ({ passTo, skipsJoinedNodes }: Setting) =>
+    !skipsJoinedNodes && (passTo?.component === 'kubelet' || passTo?.component === 'kube-proxy');
+  return { ...definedFields(plan, NODE_ENVIRONMENT_FIELDS), ...pickSettings(plan, isForNodes) };
 }
 
 /** A VXLAN link from the lab to a node on another machine. */

@@ -5,7 +5,6 @@ import { fixedPodCidr, hostedBy } from './control-plane-pods.ts';
 import { describeLab, describeMember } from './description.ts';
 import { hasIpv6, memberAddresses, memberIpv6, nodeIps } from './ip-family.ts';
 import { hasExtra, hasKindObjects } from './kind-addons.ts';
-import { KUBE_PROXY_OPTIONS } from './kube-proxy-options.ts';
 import {
   fromHost,
   hostAddress,
@@ -16,6 +15,7 @@ import {
   NODES_MAX,
 } from './plan.ts';
 import { clocksOf, clocksOfLab } from './timings.ts';
+import { type Component, type PassedSettings, settingsFor } from './up-settings.ts';
 import { upstreamFlags } from './upstream-flags.ts';
 import { isPart, withArgs } from './upstream.ts';
 
@@ -27,7 +27,6 @@ export interface MemberPaths {
   readonly data: string;
 }
 
-const HISTORY_MS = 30 * 60_000;
 /**
  * The value of etcd's `--max-txn-ops`. A Service claims and releases one key per node port in a single transaction, so the default of 128
  * would limit its number of ports.
@@ -66,7 +65,7 @@ function ownCommand(plan: LabPlan, member: MemberPlan, paths: MemberPaths): stri
     case 'lb':
       return ['lb', ...lbFlags(plan, member, paths)];
     case 'scheduler':
-      return ['scheduler', ...leaderFlags(plan, member, paths, { master: masters(plan), ...gates(plan) })];
+      return ['scheduler', ...schedulerFlags(plan, member, paths)];
     case 'controller-manager':
       return ['controller-manager', ...controllerManagerFlags(plan, member, paths)];
     case 'addons':
@@ -111,6 +110,7 @@ function etcdFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): strin
     'peer-key-file': `${pki}/peer.key`,
     'peer-trusted-ca-file': `${pki}/ca.crt`,
     'peer-client-cert-auth': true,
+    ...passedTo('etcd', plan),
   });
 }
 
@@ -134,7 +134,7 @@ function apiserverFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): 
     'etcd-cafile': store.caFile,
     'etcd-certfile': store.certFile,
     'etcd-keyfile': store.keyFile,
-    'etcd-compaction-interval': `${(plan.historyMs ?? HISTORY_MS) / 1000}s`,
+    ...passedTo('apiserver', plan),
     'client-ca-file': `${pki}/ca.crt`,
     'tls-cert-file': `${pki}/apiserver.crt`,
     'tls-private-key-file': `${pki}/apiserver.key`,
@@ -259,6 +259,14 @@ function servingPort(member: MemberPlan) {
   return { 'bind-address': listenHost(member), 'secure-port': member.ports.https ?? 0 };
 }
 
+function schedulerFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): string[] {
+  return leaderFlags(plan, member, paths, {
+    master: masters(plan),
+    ...passedTo('scheduler', plan),
+    ...gates(plan),
+  });
+}
+
 function controllerManagerFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): string[] {
   const clocks = clocksOfLab(plan);
   const pki = `${paths.config}/pki`;
@@ -278,6 +286,7 @@ function controllerManagerFlags(plan: LabPlan, member: MemberPlan, paths: Member
     'node-eviction-rate': clocks.nodeEvictionRate,
     'secondary-node-eviction-rate': clocks.secondaryNodeEvictionRate,
     'large-cluster-size-threshold': clocks.largeClusterSizeThreshold,
+    ...passedTo('controller-manager', plan),
     ...gates(plan),
   });
 }
@@ -395,7 +404,7 @@ function nodeFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): strin
     'kubelet-port': member.ports.kubelet,
     'cluster-cidr': plan.clusterCidr,
     'service-cluster-ip-range': plan.serviceCidr,
-    ...Object.fromEntries(KUBE_PROXY_OPTIONS.map(({ field, flag }) => [flag, plan[field]])),
+    ...passedTo('kube-proxy', plan),
     'addon-pods': plan.addonPods?.join(','),
     'pod-bound-helpers': hasKindObjects(plan) || undefined,
     ingress: hasExtra(plan, 'ingress') ? undefined : false,
@@ -406,7 +415,7 @@ function nodeFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): strin
     'node-lease-duration-seconds': clocks.nodeLease,
     'node-status-update-frequency': `${clocks.nodeStatusUpdate}s`,
     'images-endpoint': images === undefined ? remote?.images : `https://${inside(images, 'https')}`,
-    'removed-pod-logs-max': plan.keptLogs,
+    ...passedTo('kubelet', plan),
     'pod-cidr':
       member.hasFixedPodCidr !== true && hostedBy(plan, member.name).length === 0
         ? undefined
@@ -418,6 +427,15 @@ function nodeFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): strin
   });
   const proxyArgs = flagList(member.node?.kubeProxyArgs ?? {}, '--kube-proxy-arg=');
   return [...flags, ...args.map(([name, value]) => `--kubelet-arg=${name}=${value}`), ...proxyArgs];
+}
+
+/** Returns the flags that carry the settings of `up` to a component. */
+function passedTo(component: Component, plan: LabPlan): FlagValues {
+  const flags = settingsFor(component).map(({ name, flag, type, default: usual }) => {
+    const value = plan[name as keyof PassedSettings] ?? usual;
+    return [flag, type === 'duration' && typeof value === 'number' ? `${value / 1000}s` : value] as const;
+  });
+  return Object.fromEntries(flags);
 }
 
 const gates = ({ featureGates }: LabPlan) => ({ 'feature-gates': featureGates?.join(',') });

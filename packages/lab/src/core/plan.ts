@@ -3,15 +3,8 @@ import { addressAt, parseNetwork, splitList } from '@kubelab/component-base/ip';
 import type { AddonPods } from './addon-pods.ts';
 import type { Gap } from './gaps.ts';
 import type { KindAddons } from './kind-addons.ts';
-import type { KubeProxyOptions } from './kube-proxy-options.ts';
-import type {
-  DriverName,
-  KeptSettings,
-  LabIpFamily,
-  NodeRuntime,
-  NodeSettings,
-  Timings,
-} from './settings.ts';
+import type { DriverName, KeptSettings, NodeSettings, Timings } from './settings.ts';
+import type { PassedSettings } from './up-settings.ts';
 import type { PartChoices } from './upstream.ts';
 
 export type { DriverName, NodeRuntime, Timings } from './settings.ts';
@@ -42,32 +35,20 @@ export const MEMBER_KINDS: readonly MemberKind[] = [
   'dashboard',
 ];
 
-/** Options that are copied unchanged from a request into the plan. If a later `up` does not set an option, the lab keeps its value. */
-export interface LabOptions extends KeptSettings {
+/** The fields that a plan has in common with the request that created it. */
+export interface LabBasics extends KeptSettings, KindAddons {
+  readonly name: string;
   /** An address other than loopback on which the API is served. */
   readonly listen?: ApiListener | undefined;
-  /** How much log data of deleted pods each node keeps. The default is 100Mi. */
-  readonly keptLogs?: string | undefined;
-  /** How long etcd keeps past revisions for the dashboard's time bar. The default is 30 minutes. */
-  readonly historyMs?: number | undefined;
-}
-
-/** The fields that a plan has in common with the request that created it. */
-export interface LabBasics extends LabOptions, KindAddons {
-  readonly name: string;
   /** The cluster's name, if the lab was created by `kubelab kind`. That command only sees such labs. */
   readonly kindCluster?: string | undefined;
   /** True if the nodes and API servers are also on the Docker network `kind`, and the nodes' containers have kind's names. */
   readonly isOnKindNetwork?: boolean | undefined;
   readonly driver: DriverName;
-  /** True if the lab's components share one process. Nodes that run real containers are not part of that process. */
-  readonly light?: boolean | undefined;
   readonly timings: Timings;
   /** The size of each node, as Kubernetes quantities. */
   readonly nodeCpu: string;
   readonly nodeMemory: string;
-  /** The default is docker, which is what the labs of earlier versions use. */
-  readonly runtime?: NodeRuntime | undefined;
 }
 
 export interface LabPlan extends LabBasics, PartChoices, AddonPods {
@@ -79,8 +60,7 @@ export interface LabPlan extends LabBasics, PartChoices, AddonPods {
   readonly gaps?: readonly Gap[] | undefined;
   /** The members' network, `10.89.N.0/24`. Not used by `hollow`. */
   readonly memberCidr: string;
-  /** The default is ipv4. In a dual-stack lab, `clusterCidr`, `serviceCidr` and `dnsIp` each hold two comma-separated values. */
-  readonly ipFamily?: LabIpFamily | undefined;
+  /** In a dual-stack lab, `clusterCidr`, `serviceCidr` and `dnsIp` each hold two comma-separated values. */
   readonly clusterCidr: string;
   readonly serviceCidr: string;
   readonly dnsIp: string;
@@ -154,7 +134,7 @@ export const NODE_ENVIRONMENT_FIELDS = [
 ] as const;
 
 /** The part of a lab's plan that applies to each of its nodes, including nodes on other machines. */
-export type NodeEnvironment = Pick<LabPlan, (typeof NODE_ENVIRONMENT_FIELDS)[number]> & KubeProxyOptions;
+export type NodeEnvironment = Pick<LabPlan, (typeof NODE_ENVIRONMENT_FIELDS)[number]> & PassedSettings;
 
 /** The information that a node needs to join the lab. It is stored in the cluster, readable with a bootstrap token. */
 export interface JoinInfo extends NodeEnvironment {
@@ -187,9 +167,6 @@ export const KUBELET_KUBECONFIG = '/etc/kubernetes/kubelet.conf';
  * its pods.
  */
 export const NODES_MAX = 100;
-/** The maximum number of hollow nodes. It is higher than `NODES_MAX`, because hollow nodes share processes and need no addresses. */
-export const HOLLOW_NODES_MAX = 1000;
-export const CONTROL_PLANE_MAX = 9;
 
 /** Returns the n-th address of a network: `10.96.0.0/16`, 10 → `10.96.0.10`. */
 export function nthAddress(cidrs: string, n: number): string {

@@ -7,11 +7,9 @@ import { definedFields } from './defined-fields.ts';
 import { describeLab } from './description.ts';
 import { labNetworks, withRoomFor } from './ip-family.ts';
 import { hasExtra } from './kind-addons.ts';
-import { kubeProxyOptionsOf } from './kube-proxy-options.ts';
 import {
   hostAddress,
   type LabBasics,
-  type LabOptions,
   type LabPlan,
   MEMBER_KINDS,
   type MemberKind,
@@ -22,9 +20,10 @@ import {
 } from './plan.ts';
 import type { KubeletArgs, NodeSettings, RequestSettings } from './settings.ts';
 import { sharedProcessOf } from './shared-processes.ts';
+import { isChangeable, pickSettings, type Setting } from './up-settings.ts';
 import { isUpstream, type PartChoices } from './upstream.ts';
 
-export interface LabRequest extends LabBasics, RequestSettings {
+export interface LabRequest extends LabBasics, Omit<RequestSettings, keyof LabBasics> {
   readonly nodes: number;
   readonly etcd: number;
   readonly apiservers: number;
@@ -83,16 +82,17 @@ const ADDRESS_BASE: Readonly<Record<MemberKind, number>> = {
 
 export function planLab(request: LabRequest, allocate: Allocator): LabPlan {
   const { clusterCidr, serviceCidr } = labNetworks(request.ipFamily ?? 'ipv4', request.network);
+  const isFixed = (setting: Setting, value: unknown) =>
+    !isChangeable(setting) && !setting.isCompound && !setting.hasNoField && value !== setting.default;
   const empty: LabPlan = {
+    ...(pickSettings(request, isFixed) as Partial<LabPlan>),
     name: request.name,
     ...(request.kindCluster === undefined ? {} : { kindCluster: request.kindCluster }),
     ...(request.isOnKindNetwork === true ? { isOnKindNetwork: true } : {}),
     ...(request.kindAddons === undefined ? {} : { kindAddons: request.kindAddons }),
     driver: request.driver,
-    ...(request.light === true ? { light: true } : {}),
     timings: request.timings,
     memberCidr: `10.89.${request.driver === 'hollow' ? 0 : allocate.subnet()}.0/24`,
-    ...(request.ipFamily === undefined || request.ipFamily === 'ipv4' ? {} : { ipFamily: request.ipFamily }),
     clusterCidr,
     serviceCidr,
     dnsIp: splitList(serviceCidr)
@@ -101,10 +101,7 @@ export function planLab(request: LabRequest, allocate: Allocator): LabPlan {
     clusterDomain: request.network?.dnsDomain ?? DEFAULT_CLUSTER_DOMAIN,
     nodeCpu: request.nodeCpu,
     nodeMemory: request.nodeMemory,
-    ...(request.runtime === undefined ? {} : { runtime: request.runtime }),
-    ...(request.cni === 'none' ? { cni: request.cni } : {}),
     ...(request.controlPlanePods === true ? { layout: 'kubeadm' } : {}),
-    ...(request.init === 'systemd' ? { init: request.init } : {}),
     ...chooseAddonPods(request),
     members: [],
   };
@@ -163,19 +160,10 @@ export function extendPlan(plan: LabPlan, request: LabRequest, allocate: Allocat
   return {
     ...plan,
     clusterCidr: withRoomFor(wanted.node, plan.clusterCidr),
-    ...optionsOf(request),
+    ...(pickSettings(request, isChangeable) as Partial<LabPlan>),
     ...request.parts,
     members: [...plan.members.filter(({ kind }) => kind !== 'addons' || wanted.addons > 0), ...added],
   };
-}
-
-function optionsOf(request: LabRequest): LabOptions {
-  const { insecurePort, listen, registries, featureGates, runtimeConfig, keptLogs, historyMs } = request;
-  const options = { insecurePort, listen, registries, featureGates, runtimeConfig, keptLogs, historyMs };
-  const given = Object.entries({ ...options, certSans: request.certSans }).filter(
-    ([, value]) => value !== undefined,
-  );
-  return { ...Object.fromEntries(given), ...kubeProxyOptionsOf(request) };
 }
 
 /** Returns the `count` lowest unused indexes for this kind of member. The index of a removed member is reused. */

@@ -1,20 +1,14 @@
 import type { KindAddons } from './kind-addons.ts';
-import type { KubeProxyOptions } from './kube-proxy-options.ts';
 import type { NodeMount } from './mounts.ts';
+import type { PlanSettings, SettingValues } from './up-settings.ts';
 import type { Part, PartChoices } from './upstream.ts';
 
 export type { NodeMount };
 
-export type DriverName = 'docker' | 'netns' | 'hollow';
-export type Timings = 'lab' | 'light' | 'repair' | 'kubernetes';
-/** The container runtimes of real nodes. */
-export type NodeRuntime = 'docker' | 'containerd' | 'crio';
-/** The CNI plugin of real nodes: the built-in one, or none until the user installs one. */
-export type LabCni = 'kubelab' | 'none';
-/** The init process (PID 1) of real nodes. */
-export type NodeInit = 'kubelab' | 'systemd';
-/** The IP families of a lab, named as in kind. */
-export type LabIpFamily = 'ipv4' | 'ipv6' | 'dual';
+export type DriverName = NonNullable<SettingValues['driver']>;
+export type Timings = NonNullable<SettingValues['timings']>;
+export type NodeRuntime = NonNullable<SettingValues['runtime']>;
+export type LabIpFamily = NonNullable<SettingValues['ipFamily']>;
 
 /** The settings of one node. They are stored in the plan. */
 export interface NodeSettings {
@@ -76,9 +70,7 @@ export interface RegistrySettings extends Proxies {
 }
 
 /** The settings that have the same form in a configuration file, a request and the plan. */
-export interface KeptSettings extends KubeProxyOptions {
-  /** The loopback port of the optional proxy that forwards requests with the administrator's credentials. */
-  readonly insecurePort?: number | undefined;
+export interface KeptSettings extends PlanSettings {
   /** More DNS names and IP addresses for the API servers' certificates. */
   readonly certSans?: readonly string[] | undefined;
   readonly registries?: RegistrySettings | undefined;
@@ -89,26 +81,15 @@ export interface KeptSettings extends KubeProxyOptions {
 }
 
 /** The settings that have the same form in a configuration file and a request. */
-export interface RequestSettings {
-  readonly cni?: LabCni | undefined;
-  readonly init?: NodeInit | undefined;
-  /** The loopback port of the API. */
-  readonly apiPort?: number | undefined;
+export interface RequestSettings extends Omit<SettingValues, 'nodes'> {
   /** Extra kubelet flags for every node that is added. A node's own flags take precedence. */
   readonly kubeletExtraArgs?: KubeletArgs | undefined;
   readonly network?: LabNetwork | undefined;
-  readonly ipFamily?: LabIpFamily | undefined;
 }
 
 /** The settings of a configuration file. Flags take precedence. */
 export interface LabConfig extends KeptSettings, RequestSettings, KindAddons, Omit<PartChoices, 'upstream'> {
   readonly name?: string | undefined;
-  readonly driver?: DriverName | undefined;
-  readonly light?: boolean | undefined;
-  readonly timings?: Timings | undefined;
-  readonly runtime?: NodeRuntime | undefined;
-  readonly etcd?: number | undefined;
-  readonly apiservers?: number | undefined;
   readonly nodes?: readonly NodeSettings[] | undefined;
   /** The components that run upstream's programs, and the folder that contains those programs. */
   readonly upstream?: readonly Part[] | undefined;

@@ -9,7 +9,6 @@ export {
 } from '../core/component-files.ts';
 export { controlPlaneNodes, hostedBy, workerCount } from '../core/control-plane-pods.ts';
 export {
-  DRIVER_NAMES,
   type DriverCapabilities,
   describeDriver,
   describeLab,
@@ -27,11 +26,10 @@ export {
   gapsNotice,
   withGaps,
 } from '../core/gaps.ts';
-export { IP_FAMILIES, labNetworks, ownNodeAddresses } from '../core/ip-family.ts';
+export { labNetworks, ownNodeAddresses } from '../core/ip-family.ts';
 export { kubeadmServer } from '../core/kubeadm-layout.ts';
 export * from '../core/joining.ts';
 export * from '../core/kind-addons.ts';
-export * from '../core/kube-proxy-options.ts';
 export { lastError, readableLine } from '../core/last-error.ts';
 export {
   type FlagValues,
@@ -48,10 +46,8 @@ export {
   type ApiListener,
   apiAddress,
   balancerOf,
-  CONTROL_PLANE_MAX,
   findMember,
   fromHost,
-  HOLLOW_NODES_MAX,
   inside,
   type JoinedLab,
   type JoinInfo,
@@ -78,6 +74,7 @@ export type * from '../core/settings.ts';
 export { SUPERVISOR } from '../core/shared-processes.ts';
 export { firstToStart, withoutStandby } from '../core/standby.ts';
 export { clocksOfLab } from '../core/timings.ts';
+export * from '../core/up-settings.ts';
 export {
   isSetByLab,
   isUpstream,

@@ -1,5 +1,5 @@
 /** The kubelet's unit and configuration, in the places where kubeadm and Kubernetes' packages put them. Pure. */
-import { type FlagValues, KUBELET_KUBECONFIG } from '@kubelab/lab/plan';
+import { type FlagValues, KUBELET_KUBECONFIG, settingsFor } from '@kubelab/lab/plan';
 import type { ProcessWords } from '@kubelab/lab/self';
 import type { Files } from '../files.ts';
 
@@ -73,7 +73,7 @@ const OWN_FLAGS = new Set([
   'manage-network',
   'image-mounts-file',
   'dns-forwarder',
-  'removed-pod-logs-max',
+  ...settingsFor('kubelet').map(({ flag }) => flag),
   'missing-cgroup-controllers',
 ]);
 

@@ -1,17 +1,20 @@
+import { parseDuration } from '@kubelab/component-base/duration';
 import { parseNetwork, splitList } from '@kubelab/component-base/ip';
 import {
-  CONTROL_PLANE_MAX,
-  DRIVER_NAMES,
   HOLLOW_NODES_MAX,
-  IP_FAMILIES,
   type LabConfig,
   type LabNetwork,
   type NodeSettings,
+  PARTS,
   readParts,
   type RegistrySettings,
+  type Setting,
+  SETTING_LIST,
+  type SettingName,
+  SETTINGS,
 } from '@kubelab/lab/plan';
 import { Fields } from '../../core/fields.ts';
-import { kubeletExtraArgs, PORT_MAX, readNode } from '../../core/node-settings.ts';
+import { kubeletExtraArgs, quantity, readNode } from '../../core/node-settings.ts';
 import { readSwitches } from '../../core/switches.ts';
 import { readKindConfig } from '../../kind/core/config.ts';
 import type { ReadFolder } from '../../kind/core/kubeadm/patch-folder.ts';
@@ -36,42 +39,56 @@ export function readLabConfig(
   if (kind === 'Simple' || apiVersion?.startsWith('k3d.io/') === true) return readK3dConfig(value, file);
   if (kind !== undefined && kind !== 'Lab')
     fields.fail('kind', 'expected Lab, Cluster (kind.x-k8s.io) or Simple (k3d.io)');
-  const config: LabConfig = {
-    name: fields.text('name'),
-    driver: fields.choice('driver', DRIVER_NAMES),
-    light: fields.flag('light'),
-    timings: fields.choice('timings', ['lab', 'light', 'repair', 'kubernetes']),
-    runtime: fields.choice('runtime', ['docker', 'containerd', 'crio']),
-    cni: fields.choice('cni', ['kubelab', 'none']),
-    init: fields.choice('init', ['kubelab', 'systemd']),
-    etcd: fields.number('etcd', 1, CONTROL_PLANE_MAX),
-    apiservers: fields.number('apiservers', 1, CONTROL_PLANE_MAX),
-    nodes: readNodes(fields),
-    kubeletExtraArgs: kubeletExtraArgs(fields),
-    ...readPartChoices(fields, file),
-    insecurePort: fields.number('insecurePort', 1, PORT_MAX),
-    apiPort: fields.number('apiPort', 1, PORT_MAX),
-    apiAddress: fields.text('apiAddress'),
-    ...readNetwork(fields.fields('network')),
-    registries: readRegistries(fields.fields('registries')),
-    ...readSwitches(fields),
-    notices: [],
+  const readers: Partial<Record<SettingName, () => Partial<LabConfig>>> = {
+    nodes: () => ({ nodes: readNodes(fields) }),
+    kubeletExtraArgs: () => ({ kubeletExtraArgs: kubeletExtraArgs(fields) }),
+    upstream: () => readPartChoices(fields, file),
+    listen: () => ({ apiAddress: fields.text(keyOf('listen')) }),
+    network: () => readNetwork(fields.fields(keyOf('network'))),
+    registries: () => ({ registries: readRegistries(fields.fields(keyOf('registries'))) }),
+    featureGates: () => readSwitches(fields),
   };
+  const config: LabConfig = { name: fields.text('name'), notices: [] };
+  for (const { name } of SETTING_LIST) Object.assign(config, readers[name]?.() ?? readSetting(fields, name));
   fields.end();
   return config;
 }
 
+/** Returns a setting's key within its section. */
+function keyOf(name: SettingName): string {
+  const { key = '' }: Setting = SETTINGS[name];
+  return key.slice(key.indexOf('.') + 1);
+}
+
+/** Reads a setting that has a single value, if its key is in this section of the file. */
+function readSetting(fields: Fields, name: SettingName, section = ''): Partial<LabConfig> {
+  const setting: Setting = SETTINGS[name];
+  if (setting.isCompound || setting.key !== section + keyOf(name)) return {};
+  return { [name]: readValue(fields, keyOf(name), setting) };
+}
+
+function readValue(
+  fields: Fields,
+  key: string,
+  { type, values, range = [0, Number.MAX_SAFE_INTEGER], minimum }: Setting,
+) {
+  if (values !== undefined) return fields.choice(key, values);
+  if (minimum !== undefined) return quantity(fields, key, minimum);
+  if (type === 'number') return fields.number(key, ...range);
+  if (type === 'boolean') return fields.flag(key);
+  const text = fields.text(key);
+  if (type !== 'duration' || text === undefined) return text;
+  return parseDuration(text) ?? fields.fail(key, 'expected a duration such as 30s or 5m');
+}
+
 /** Returns only the settings that the file specifies, so that an existing lab keeps its current values for the rest. */
 function readPartChoices(fields: Fields, file: string): Partial<LabConfig> {
-  const words = fields.texts('upstream')?.flatMap(splitList);
-  const upstreamDir = fields.text('upstreamDir');
+  const words = fields.texts(keyOf('upstream'))?.flatMap(splitList);
+  const upstreamDir = fields.text(keyOf('upstreamDir'));
   const store = fields.fields('store');
-  const extraArgs = Object.entries({
-    etcd: fields.flagPairs('etcdExtraArgs'),
-    apiserver: fields.flagPairs('apiserverExtraArgs'),
-    scheduler: fields.flagPairs('schedulerExtraArgs'),
-    'controller-manager': fields.flagPairs('controllerManagerExtraArgs'),
-  }).filter(([, args]) => args !== undefined);
+  const extraArgs = PARTS.map((part) => [part, fields.flagPairs(keyOf(`${part}-args`))] as const).filter(
+    ([, args]) => args !== undefined,
+  );
   return {
     ...(words === undefined ? {} : { upstream: readParts(words, `${file}: upstream`) }),
     ...(upstreamDir === undefined ? {} : { upstreamDir }),
@@ -82,10 +99,10 @@ function readPartChoices(fields: Fields, file: string): Partial<LabConfig> {
 
 function readStore(fields: Fields): LabConfig['store'] {
   const store = {
-    urls: fields.texts('urls')?.flatMap(splitList) ?? [],
-    caFile: fields.text('caFile'),
-    certFile: fields.text('certFile'),
-    keyFile: fields.text('keyFile'),
+    urls: fields.texts(keyOf('store'))?.flatMap(splitList) ?? [],
+    caFile: fields.text(keyOf('storeCa')),
+    certFile: fields.text(keyOf('storeCert')),
+    keyFile: fields.text(keyOf('storeKey')),
   };
   fields.end();
   return store.urls.length === 0 ? fields.fail('urls', 'the URLs of the etcd members are required') : store;
@@ -102,9 +119,10 @@ function readNodes(fields: Fields): NodeSettings[] | undefined {
 }
 
 /** Reads the network settings. The keys have the same names as in kind's `networking` section. */
-function readNetwork(fields: Fields | undefined): Pick<LabConfig, 'network' | 'ipFamily'> {
+function readNetwork(fields: Fields | undefined): Partial<LabConfig> {
   if (fields === undefined) return {};
-  const ipFamily = fields.choice('ipFamily', IP_FAMILIES);
+  const config: Partial<LabConfig> = {};
+  for (const { name } of SETTING_LIST) Object.assign(config, readSetting(fields, name, 'network.'));
   const network: LabNetwork = {
     podSubnet: fields.text('podSubnet'),
     serviceSubnet: fields.text('serviceSubnet'),
@@ -119,7 +137,7 @@ function readNetwork(fields: Fields | undefined): Pick<LabConfig, 'network' | 'i
       );
   }
   fields.end();
-  return { network, ...(ipFamily === undefined ? {} : { ipFamily }) };
+  return { ...config, network };
 }
 
 function readRegistries(fields: Fields | undefined): RegistrySettings | undefined {
