@@ -65,8 +65,7 @@ const flags = {
   },
   budget: {
     type: 'duration',
-    description:
-      'stop after this time, such as 10m; the first trials cover every fault type and workload step',
+    description: 'stop after this time, such as 10m; the likeliest trials run first',
   },
   shard: { type: 'string', description: 'run one part of the plan, such as 2/4, to split it across CI jobs' },
   jobs: { type: 'number', default: 1, description: 'how many labs run trials in parallel' },
