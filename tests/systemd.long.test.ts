@@ -168,6 +168,7 @@ suite('nodes with systemd', { skip: await reserveEngine(), timeout: 1_500_000 },
     const { stderr } = await lab.kubelab(['start']);
     assert.match(stderr, /Last log lines of scheduler-1.*\n {2}Error: unknown flag: --fast/);
     assert.match(stderr, /scheduler-1 keeps exiting/);
+    assert.equal(await ssh('node-1', 'find /var/log/containers -xtype l'), '', 'dangling links');
     assert.match(
       await ssh('node-1', 'journalctl -u kubelet'),
       /"kube-scheduler\\" with CrashLoopBackOff.*Error syncing pod/,

@@ -69,14 +69,17 @@ export class LogFiles {
     );
     // A link's name contains the container id, so an existing link is already correct.
     const present = new Set(await readdir(containerDir));
-    for (const [name, target] of wanted)
-      if (!present.has(name)) await this.#attempt(name, () => symlink(target, join(containerDir, name)));
+    // `records` is cached, so it can lack a new container or have a removed one. If the runtime writes the files, they decide instead.
+    const followsFiles = runtime.writesLogFiles === true;
+    for (const [name, target] of wanted) {
+      if (!present.has(name) && (!followsFiles || existsSync(target)))
+        await this.#attempt(name, () => symlink(target, join(containerDir, name)));
+    }
     await this.#removeOldFolders();
     for (const name of present) {
       const link = join(containerDir, name);
-      // `records` lacks the containers of a pod that is being read again, so keep a link for as long as the runtime keeps its file.
-      const isInUse = wanted.has(name) || (runtime.writesLogFiles === true && existsSync(link));
-      if (!isInUse && knowsAllPods) await this.#attempt(name, () => rm(link, { force: true }));
+      const isStale = followsFiles ? !existsSync(link) : knowsAllPods && !wanted.has(name);
+      if (isStale) await this.#attempt(name, () => rm(link, { force: true }));
     }
     if (runtime.writesLogFiles)
       for (const record of records) await this.#attempt(record.name, () => this.#rotate(record));

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { silentLogger } from '@kubelab/component-base';
 import { eventually, FakeClock } from '@kubelab/component-base/testing';
+import { containerLogPath } from '../core/names.ts';
 import { CONFIG_SOURCE } from '../core/static-pod.ts';
 import type { PodObject } from '../core/types.ts';
 import { HollowRuntime } from '../runtime/hollow/hollow-runtime.ts';
@@ -169,6 +170,18 @@ test("a container's symlink is created when it starts, and removed with it", asy
   assert.deepEqual(await readdir(containerDir), []);
 });
 
+test('a removed container has no symlink, even if it is still cached', async () => {
+  const { files, containerDir, logFolder, fill } = criFiles('stale', { containers: () => [record] });
+  await fill();
+  await files.sync();
+  assert.deepEqual(await readdir(containerDir), ['web_shop_app-c1.log']);
+  await rm(join(logFolder, '0.log'));
+  for (const pass of ['removes the link', 'does not recreate it']) {
+    await files.sync();
+    assert.deepEqual(await readdir(containerDir), [], pass);
+  }
+});
+
 test('log symlink names are truncated to 255 characters, and a failed symlink does not stop log rotation', async () => {
   const long = {
     ...record,
@@ -176,10 +189,11 @@ test('log symlink names are truncated to 255 characters, and a failed symlink do
     name: 'n'.repeat(63),
     pod: { ...identity, name: 'p'.repeat(150), uid: 'u2' },
   };
-  const { files, containerDir, logFolder, fill } = criFiles('long', {
+  const { files, podDir, containerDir, logFolder, fill } = criFiles('long', {
     containers: () => [long, { ...record, state: 'running' }],
   });
   await fill();
+  await mkdir(containerLogPath(podDir, long), { recursive: true });
   await mkdir(join(containerDir, 'web_shop_app-c1.log'), { recursive: true });
   await files.sync();
   const [cut = ''] = (await readdir(containerDir)).toSorted();
