@@ -109,7 +109,7 @@ export class Session implements Disposable {
       const [symptom] = symptoms;
       if (symptom !== undefined) {
         const hint = symptom.message.includes('keeps changing')
-          ? ' If that is intended, mask it with --ignore.'
+          ? ' If it needs more time, make the workload wait for it. If it never stops, mask it with --ignore.'
           : '';
         const logs = tail('the workload', workloadLog) + tail('the operator', operatorLog);
         throw new Error(
