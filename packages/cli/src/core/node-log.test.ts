@@ -17,6 +17,14 @@ test('a static pod fails after its third exit, unless it has started again or it
   assert.equal(failureOf(...CRASH_LOOP, event('Failed', 'b')), undefined);
 });
 
+test('sync errors and failed probes do not hide a crash loop', () => {
+  const syncError = line('warn', { pod: 'etcd-node-1', podUID: 'a', msg: 'Error syncing pod, skipping' });
+  assert.deepEqual(failureOf(...CRASH_LOOP, syncError, event('Unhealthy')), {
+    isCrashing: true,
+    why: 'why BackOff',
+  });
+});
+
 test('a static pod that cannot start is explained by its event or by the error in its manifest', () => {
   assert.equal(failureOf(failed, failed), undefined);
   assert.deepEqual(failureOf(failed, failed, failed), { isCrashing: false, why: 'why Failed' });

@@ -52,9 +52,13 @@ export function podFailure(
 ): { readonly isCrashing: boolean; readonly why: string } | undefined {
   const isInvalid = ({ msg, path }: LogEntry) =>
     msg === 'Could not process manifest file' && path?.endsWith(`/${file}`) === true;
-  const about = entries.filter(
-    (entry) => (entry.pod === pod && entry.podUID !== undefined) || isInvalid(entry),
-  );
+  // Only events count, and not those of probes, which also fail while a container is starting or has just exited.
+  const isEvent = (entry: LogEntry) =>
+    entry.pod === pod &&
+    entry.podUID !== undefined &&
+    entry.reason !== undefined &&
+    entry.reason !== 'Unhealthy';
+  const about = entries.filter((entry) => isEvent(entry) || isInvalid(entry));
   const last = about.at(-1);
   if (last === undefined) return undefined;
   if (isInvalid(last)) return { isCrashing: false, why: readableLine(last.line) };
