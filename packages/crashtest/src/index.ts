@@ -13,6 +13,7 @@ export {
   reportText,
   type TrialResult,
 } from './core/report.ts';
+export { retargeted } from './core/retarget.ts';
 export { durationText } from './core/words.ts';
 export type { ApiRequest } from './core/wire.ts';
 export type { Observer } from './observer.ts';

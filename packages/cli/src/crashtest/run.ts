@@ -5,6 +5,7 @@ import { errorMessage, must, realClock } from '@kubelab/component-base';
 import {
   Accepted,
   createSandbox,
+  faultText,
   type Finding,
   type OperatorPod,
   planTrials,
@@ -13,6 +14,7 @@ import {
   type Replay,
   Replayer,
   type Report,
+  retargeted,
   Search,
   Session,
   type Shard,
@@ -170,10 +172,15 @@ export async function runCrashtest(test: Crashtest): Promise<Report> {
       },
     };
     const { recorded, attempts } = test;
+    const replayed = fault && retargeted(fault, baseline);
+    if (replayed && faultText(replayed) !== faultText(fault))
+      addWarning(
+        `the recorded change no longer occurs, so the fault was moved to a similar one: ${faultText(replayed)}`,
+      );
     const search =
-      fault === undefined
+      replayed === undefined
         ? new Search({ ...options, sessions, faults, deadlineMs })
-        : new Replayer({ ...options, session: must(sessions[0]), fault, recorded, attempts });
+        : new Replayer({ ...options, session: must(sessions[0]), fault: replayed, recorded, attempts });
     const stopped = await search.run().then(() => undefined, whyStopped);
     return { ...search.result(), plan, shard, stopped };
   }
