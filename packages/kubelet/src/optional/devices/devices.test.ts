@@ -55,7 +55,8 @@ suite('device manager', () => {
   afterEach(async () => {
     stop.abort();
     await plugin.stop();
-    await rm(folder, { recursive: true, force: true });
+    // The manager may still be writing to the folder.
+    await rm(folder, { recursive: true, force: true, maxRetries: 5 });
   });
 
   test('DEV-1 a device is not reassigned until its pod has terminated', async () => {

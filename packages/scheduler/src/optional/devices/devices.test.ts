@@ -271,6 +271,29 @@ test('a pod that requests devices as an extended resource gets a generated claim
   );
 });
 
+test("the generated claim of an interrupted attempt is deleted, but not another pod's", async (t) => {
+  const { client, placed, stop } = await start();
+  t.after(stop);
+  client.mutate(DeviceClass, 'gpu', ({ spec }) => {
+    spec.extendedResourceName = 'example.com/gpu';
+  });
+  for (const name of ['p', 'other']) {
+    const left = claim(`of-${name}`, one());
+    const annotations = { 'resource.kubernetes.io/extended-resource-claim': 'true' };
+    const ownerReferences = [{ apiVersion: 'v1', kind: 'Pod', name, uid: name, controller: true }];
+    client.seed(ResourceClaim, { ...left, metadata: { ...left.metadata, annotations, ownerReferences } });
+  }
+  const resources = { requests: { 'example.com/gpu': '2' }, limits: { 'example.com/gpu': '2' } };
+  const pod = newPod('p', { spec: { containers: [{ name: 'c', image: 'x', resources }] } });
+  client.seed(Pod, { ...pod, metadata: { ...pod.metadata, uid: 'p' } });
+  assert.equal(await placed('p'), 'b');
+  const names = client.objects(ResourceClaim).map(({ metadata }) => metadata.name);
+  assert.deepEqual(
+    names.filter((name) => name.startsWith('of-')),
+    ['of-other'],
+  );
+});
+
 test('an unused claim whose devices are on a deleted node is reallocated', async (t) => {
   const { client, placed, devices, stop } = await start();
   t.after(stop);
