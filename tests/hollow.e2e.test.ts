@@ -244,6 +244,9 @@ suite(isThorough ? 'a light lab with several nodes' : 'a hollow lab', { timeout:
       assert.match((await lab.bare(forged)).stderr, /the CA of the cluster .* does not match/);
       assert.match(await lab.ok(['remove', guest]), new RegExp(`${guest} removed`));
       assert.equal((await lab.bare(['down', '--name', guest])).code, 0);
+      const [id = ''] = /\b[a-z0-9]{6}(?=\.[a-z0-9]{16}\b)/.exec(command.join(' ')) ?? [];
+      await lab.ok(['token', 'delete', id]);
+      assert.doesNotMatch(await lab.ok(['token', 'list']), new RegExp(id));
     },
   );
 
