@@ -24,6 +24,7 @@ const RELEASES: Readonly<Record<string, readonly Format[]>> = {
   '34f4005c': ['lab', 'backup', 'save', 'recording', 'progress', 'replay'],
 };
 
+const MAIN = 'packages/cli/src/main.ts';
 const SLOW = { timeoutMs: 600_000 };
 
 /** Runs in a release's `packages/learn/src`. It passes every step of the course, and prints the number of steps in each lesson. */
@@ -88,6 +89,7 @@ for (const [commit, formats] of Object.entries(RELEASES)) {
       KUBELAB_SOURCES: '1',
       NODE_COMPILE_CACHE: join(lab.home, '.compiled'),
     };
+    const node = (...words: string[]) => execute(process.execPath, words, { env, ...SLOW });
     const fileOf = (name: string) => join(lab.home, name);
     const formatTest = (format: Format, title: string, body: (t: TestContext) => Promise<void>) => {
       if (formats.includes(format)) test(title, body);
@@ -137,8 +139,7 @@ for (const [commit, formats] of Object.entries(RELEASES)) {
     before(async () => {
       const folder = fileOf('.release');
       const checkout = await checkOut(commit, folder);
-      const node = (...words: string[]) => execute(process.execPath, words, { env, ...SLOW });
-      const main = join(checkout, 'packages/cli/src/main.ts');
+      const main = join(checkout, MAIN);
       if (formats.includes('lab'))
         await fillLab(
           async (...words) => void must(words.join(' '), await node(main, ...words, '--name', lab.name)),
@@ -147,28 +148,6 @@ for (const [commit, formats] of Object.entries(RELEASES)) {
         const script = join(checkout, 'packages/learn/src/pass-course.js');
         await writeFile(script, PASS_COURSE);
         stepCounts = JSON.parse(must('pass the course', await node(script))) as typeof stepCounts;
-      }
-      if (formats.includes('replay')) {
-        // A whole crash test takes minutes, so start the release at the fault that reveals the bug. It then writes its own replay file.
-        const at = { action: 'create', resource: 'secrets', object: 'Secret db-tls', fields: '', nth: 1 };
-        const start = {
-          kind: 'CrashtestReplay',
-          format: 1,
-          operator: operator('crash'),
-          workload: create(),
-          fault: { type: 'crash', at },
-        };
-        await writeFile(fileOf('start.json'), JSON.stringify(start));
-        const found = await node(
-          main,
-          'crashtest',
-          '--replay',
-          fileOf('start.json'),
-          '--settle=2s',
-          '--report',
-          fileOf('report'),
-        );
-        assert.equal(found.code, 1, found.stdout + found.stderr);
       }
       // Nothing that was stored may depend on the release's code.
       await rm(folder, { recursive: true });
@@ -214,6 +193,26 @@ for (const [commit, formats] of Object.entries(RELEASES)) {
     });
 
     formatTest('replay', 'its replay file reproduces the finding', async () => {
+      // A whole crash test takes minutes, so start the release at the fault that reveals the bug. It then writes its own replay file.
+      const at = { action: 'create', resource: 'secrets', object: 'Secret db-tls', fields: '', nth: 1 };
+      const start = {
+        kind: 'CrashtestReplay',
+        format: 1,
+        operator: operator('crash'),
+        workload: create(),
+        fault: { type: 'crash', at },
+      };
+      await writeFile(fileOf('start.json'), JSON.stringify(start));
+      const found = await node(
+        join(await checkOut(commit, fileOf('.crashtest')), MAIN),
+        'crashtest',
+        '--replay',
+        fileOf('start.json'),
+        '--settle=2s',
+        '--report',
+        fileOf('report'),
+      );
+      assert.equal(found.code, 1, found.stdout + found.stderr);
       const replay = fileOf('report/finding-1/replay.json');
       const { code, stdout, stderr } = await crashtest(lab.home, '--replay', replay, '--attempts=1');
       assert.equal(code, 1, stdout + stderr);
