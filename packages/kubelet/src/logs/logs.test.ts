@@ -152,7 +152,7 @@ test("a container's symlink is created when it starts, and removed with it", asy
   const { files, podDir, containerDir, fill } = criFiles('links', { pods: () => [pod('web')] });
   const inner = Object.assign(new HollowRuntime({ clock: new FakeClock(), podCidr: () => undefined }), {
     writesLogFiles: true,
-    startContainer: async () => void (await fill()),
+    startContainer: fill,
     containerStatus: async () => record,
     removeContainer: async () => undefined,
   });

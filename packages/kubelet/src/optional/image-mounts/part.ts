@@ -6,7 +6,7 @@ import { readFile } from 'node:fs/promises';
 import type { OptionalPart, PartContext } from '../part.ts';
 
 interface ImageMounts {
-  /** If set, only pods in this namespace get the mounts. Others may be forbidden to use hostPath volumes, and must not see the host's files. */
+  /** If set, only pods in this namespace get the mounts, because other namespaces may be forbidden to use hostPath volumes. */
   readonly namespace?: string;
   /** For each image name without its tag, maps a path in the container to a path on the node. */
   readonly mounts: Readonly<Record<string, Readonly<Record<string, string>>>>;
