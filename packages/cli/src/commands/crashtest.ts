@@ -65,7 +65,7 @@ const flags = {
   },
   budget: {
     type: 'duration',
-    description: 'stop after this time, such as 10m; the likeliest trials run first',
+    description: 'stop after this time, such as 10m; the trials most likely to find a bug run first',
   },
   shard: { type: 'string', description: 'run one part of the plan, such as 2/4, to split it across CI jobs' },
   jobs: { type: 'number', default: 1, description: 'how many labs run trials in parallel' },
@@ -96,7 +96,10 @@ const flags = {
     type: 'string',
     description: 'run one finding again from its replay.json; other arguments override those in the file',
   },
-  attempts: { type: 'number', description: `how often --replay runs the finding (default ${ATTEMPTS})` },
+  attempts: {
+    type: 'number',
+    description: `how many times --replay injects the fault (default ${ATTEMPTS})`,
+  },
   json: toggle('print the result as JSON'),
   junit: { type: 'string', description: 'write the result to this file as JUnit XML' },
   upstream: {
