@@ -200,3 +200,14 @@ test('baseline runs (without faults) that end with different objects are reporte
     ['Secret db-tls-internal: the runs ended with 1, 0, 1 of these'],
   );
 });
+
+test("the images in a Node's status are not compared", () => {
+  const node = (run: RunBuilder, images: string[]) => run.put('operator', 'Node/a', { status: { images } });
+  assert.deepEqual(
+    compare(
+      baselineOf((run) => node(run, [])),
+      node(new RunBuilder('z'), ['web']).build(),
+    ),
+    [],
+  );
+});

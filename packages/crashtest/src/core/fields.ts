@@ -42,6 +42,8 @@ export function fieldsOf(
     const visit = (value: unknown, path: string): void => {
       if (value === null || value === undefined || MASKED.test(path) || ignores(object.kind ?? '', path))
         return;
+      // A node keeps the images of earlier runs.
+      if (object.kind === 'Node' && path === 'status.images') return;
       if (Array.isArray(value)) for (const item of value) visit(item, `${path}[${rename(labelOf(item))}]`);
       else if (typeof value === 'object')
         for (const [key, inner] of Object.entries(value))
