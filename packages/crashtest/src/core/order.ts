@@ -12,7 +12,7 @@ export interface PlannedTrial extends Candidate<Fault> {
   readonly isDeferred: boolean;
 }
 
-const TURNS = ['lag', 'crash', 'slow-list', 'other', 'lag', 'crash', 'other'] as const;
+const TURNS = ['lag', 'crash', 'slow-list', 'other'] as const;
 
 export function ordered(trials: readonly PlannedTrial[]): Fault[] {
   const order = trials.filter(({ fault }) => fault.type === 'restart');
