@@ -109,7 +109,7 @@ export class Fields {
     this.fail(
       unknown,
       'unknown key',
-      near === undefined ? `valid keys: ${this.#asked.join(', ')}` : `did you mean ${near}?`,
+      near === undefined ? `valid keys: ${[...new Set(this.#asked)].join(', ')}` : `did you mean ${near}?`,
     );
   }
 }
