@@ -190,8 +190,8 @@ export function reportText(report: Report): string {
       `${index + 1}. ${findingText(finding)}\n`,
     ]),
     verdictLine(report),
-    ...timingLines(report),
     ...(stopped === undefined ? [] : [`The test stopped early: ${stopped}`]),
+    ...timingLines(report),
     ...warnings.map((warning) => `Warning: ${warning}`),
     ...intermittent.map(
       (one, index) => `Intermittent ${index + 1}, not confirmed by a repeat: ${findingText(one)}`,
