@@ -24,7 +24,7 @@ import { requireCniSupport } from '../up/cni.ts';
 import { needsContainerd, withinDriverLimits } from '../up/driver-limits.ts';
 import type { UpFlags } from '../up/flags.ts';
 import { proxyChoice, proxyOfFile, requireProxyMode } from '../up/proxy-mode.ts';
-import { requestOf, requireHosts, requireRoom } from '../up/request.ts';
+import { ignoredSettings, requestOf, requireHosts, requireRoom } from '../up/request.ts';
 import { stopChanged } from '../up/stop-changed.ts';
 import { bringUp, type StartedLab } from './start.ts';
 
@@ -111,8 +111,11 @@ async function resolveRequest(
   const tell = notify ?? report.info;
   if (current !== undefined) requireCapability(current, 'hasControlPlane', 'choose another --name');
   for (const notice of given.notices) tell(notice);
-  for (const warning of featureGatesFlag['feature-gates'].warnings(wanted.featureGates ?? []))
-    tell(notify === undefined ? `warning: ${warning}` : warning);
+  const warnings = [
+    ...featureGatesFlag['feature-gates'].warnings(wanted.featureGates ?? []),
+    ...(current === undefined ? [] : ignoredSettings(settings, given, current)),
+  ];
+  for (const warning of warnings) tell(notify === undefined ? `warning: ${warning}` : warning);
   const choice = { mayInstall: settings.yes === true, report, insteadOfHollow, notify };
   const known = current && describeLab(current);
   // If host features were missing last time, check the machine again, because the user may have installed them in the meantime.

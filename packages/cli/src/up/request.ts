@@ -166,6 +166,27 @@ export function requestOf(
   };
 }
 
+/** Returns a notice for each given setting that an existing lab ignores, unless the lab already has that value. */
+export function ignoredSettings(flags: UpFlags, config: LabConfig, plan: LabPlan): string[] {
+  const given = givenSettings(flags, config);
+  const existing = { ...existingSettings(plan), apiPort: membersOf(plan, 'lb')[0]?.published.rest };
+  const single = SETTING_LIST.filter(({ onChange, isCompound }) => onChange === 'ignored' && !isCompound);
+  return [
+    ...single.map(({ name, flag, key }) => {
+      const field = name as keyof SettingValues;
+      return [key ?? `--${flag}`, given[field], existing[field]];
+    }),
+    ['podSubnet', config.network?.podSubnet, plan.clusterCidr],
+    ['serviceSubnet', config.network?.serviceSubnet, plan.serviceCidr],
+    ['dnsDomain', config.network?.dnsDomain, plan.clusterDomain],
+  ]
+    .filter(([, wanted, kept]) => wanted !== undefined && String(wanted).replaceAll(' ', '') !== String(kept))
+    .map(
+      ([name, wanted, kept]) =>
+        `${name} "${wanted}" is ignored, because it applies only to new labs; lab "${plan.name}" keeps "${kept}"`,
+    );
+}
+
 /** Returns the single values from the flags and the file. kube-proxy's options depend on the driver, so `proxy-mode.ts` adds them later. */
 function givenSettings(flags: UpFlags, config: LabConfig): Defined<SettingValues> {
   const isWanted = ({ isCompound, passTo }: Setting) => !isCompound && passTo?.component !== 'kube-proxy';

@@ -5,7 +5,7 @@ import { extendPlan, memberCommand, membersOf, planLab, SETTING_LIST } from '@ku
 import { testAllocator } from '@kubelab/lab/testing';
 import { hollowKubeletArguments } from '@kubelab/node/hollow';
 import { UP_FLAGS } from './flags.ts';
-import { configOfText, requestOf } from './request.ts';
+import { configOfText, ignoredSettings, requestOf } from './request.ts';
 
 function up(argv: readonly string[], current?: ReturnType<typeof planLab>) {
   const asked = requestOf('lab', parseFlags(UP_FLAGS, { argv }), { notices: [] }, current);
@@ -34,7 +34,25 @@ test('an existing lab rejects, ignores or stores a new value, as the setting dec
   assert.deepEqual(up(['--kept-logs=1Mi'], lab), { ...lab, keptLogs: '1Mi' });
 });
 
+test('each new value that an existing lab ignores gets a notice', async () => {
+  const ignored = async (flags: object, file: string) =>
+    ignoredSettings(flags, await configOfText(file, 'lab.yaml'), up([]));
+  const same = '{apiPort: 6443, network: {podSubnet: 10.244.0.0/16, dnsDomain: cluster.local}}';
+  assert.deepEqual(await ignored({ timings: 'lab', 'node-cpu': '4', nodes: 5 }, same), []);
+  assert.deepEqual(await ignored({ 'node-cpu': '8' }, same), [
+    '--node-cpu "8" is ignored, because it applies only to new labs; lab "lab" keeps "4"',
+  ]);
+  const other =
+    '{timings: repair, apiPort: 7443, network: {podSubnet: 10.1.0.0/16, serviceSubnet: 10.2.0.0/16, dnsDomain: a.test}}';
+  assert.deepEqual(
+    (await ignored({ 'node-memory': '1Gi' }, other)).map((notice) => notice.split(' ')[0]),
+    ['timings', '--node-memory', 'apiPort', 'podSubnet', 'serviceSubnet', 'dnsDomain'],
+  );
+});
+
 test('a value outside its declared range is rejected', () => {
+  assert.throws(() => up(['--kept-logs=500MB']), { hint: /use a quantity such as 500Mi/ });
+  assert.equal(up(['--kept-logs=0']).keptLogs, '0');
   assert.throws(() => up(['--nodes=1.5']), { hint: 'use an integer from 1 to 1000' });
   assert.throws(() => up(['--history=25h']), { hint: 'use a duration from 1m to 24h' });
   assert.throws(() => up(['--node-memory=1Mi']), { hint: /the minimum is 128Mi/ });

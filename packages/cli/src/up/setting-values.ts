@@ -19,7 +19,7 @@ export function requireValid(name: keyof SettingValues, { [name]: value }: Setti
   const { flag = name, type, values, range, minimum, hint }: Setting = SETTINGS[name];
   if (typeof value === 'string') {
     if (values !== undefined) oneOf(flag, value, values, hint);
-    if (minimum !== undefined && (quantityValue(value) ?? 0) < (quantityValue(minimum) ?? 0))
+    if (minimum !== undefined && (quantityValue(value) ?? -1) < (quantityValue(minimum) ?? 0))
       throw invalidValue(
         flag,
         value,

@@ -19,8 +19,8 @@ export interface Setting {
   /** If there is none, the driver or the component chooses. A plan stores no default, so changing one also affects existing labs. */
   readonly default?: string | number | boolean;
   /**
-   * What `up` does with a new value for an existing lab. It is `rejected`, `ignored`, used for members that `up` `adds`, `stored` for the
-   * next start of a component, or stored and applied at once, which `restarts` the affected members.
+   * What `up` does with a new value for an existing lab. It is `rejected`, `ignored` with a warning, used for members that `up` `adds`,
+   * `stored` for the next start of a component, or stored and applied at once, which `restarts` the affected members.
    */
   readonly onChange: 'rejected' | 'ignored' | 'adds' | 'stored' | 'restarts';
   /** Replaces the standard error for a rejected change. `value` is the lab's current value. */
@@ -193,6 +193,7 @@ export const SETTINGS = {
   keptLogs: {
     flag: 'kept-logs',
     minimum: '0',
+    hint: 'use a quantity such as 500Mi, or 0 to keep no logs',
     onChange: 'stored',
     passTo: {
       component: 'kubelet',
