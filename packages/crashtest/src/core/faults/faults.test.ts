@@ -33,6 +33,23 @@ test('a slow-list fault is planned for each watched kind that has objects, both 
   assert.deepEqual(planned('slow-list', ['watch databases']), []);
 });
 
+test('the first slow list is that of the custom resource that changes least, apart from its finalizers', () => {
+  const firstAfter = (update: Record<string, object>) => {
+    const configured: Story = (run) =>
+      run
+        .put('other', 'CustomResourceDefinition/flavors')
+        .put('other', 'CustomResourceDefinition/racks')
+        .put('other', 'Flavor/small')
+        .put('other', 'Rack/one')
+        .put('operator', 'Rack/one', update);
+    const { faults } = planTrials(baselineOf(configured, { reads: ['watch flavors', 'watch racks'] }));
+    return faults.find((fault) => fault.type === 'slow-list')?.resource;
+  };
+  assert.equal(firstAfter({ status: { used: 1 } }), 'flavors');
+  // In a tie, the resource that the operator lists last comes first.
+  assert.equal(firstAfter({ metadata: { finalizers: ['example.com/in-use'] } }), 'racks');
+});
+
 test('a late-write fault is planned only for a write that the workload or another client could overtake', () => {
   assert.deepEqual(planned('late-write', []), ['Was delayed while creating Secret db-tls.']);
 });

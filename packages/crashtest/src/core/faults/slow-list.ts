@@ -81,11 +81,15 @@ async function untilIdle(injection: Injection): Promise<void> {
  * Custom resources that rarely change rank first, because they usually hold configuration. Ties go to the resource that the operator lists
  * last, because operators often wait only for their first few list responses.
  */
-function listedResources({ run }: Outcome): { resource: string; rank: number; isLikely: boolean }[] {
+function listedResources({ run, steps }: Outcome): { resource: string; rank: number; isLikely: boolean }[] {
   const watched = [...run.reads].flatMap((read) => /^watch (.*)/.exec(read)?.[1] ?? []);
   if (watched.length < 2) return [];
+  // Operators also add finalizers to configuration objects, so those updates do not count.
+  const finalizerUpdates = new Set(
+    steps.filter(({ moment }) => moment.fields === 'metadata.finalizers').map(({ change }) => change),
+  );
   const changeCount = (resource: string) =>
-    run.changes.filter((change) => change.resource === resource).length;
+    run.changes.filter((change) => change.resource === resource && !finalizerUpdates.has(change)).length;
   const isCustom = (resource: string) =>
     run.final.some(({ kind, metadata }) => kind === 'CustomResourceDefinition' && metadata.name === resource);
   const used = watched
