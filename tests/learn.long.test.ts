@@ -26,10 +26,10 @@ suite('the course', { skip: await lessonsUnavailable() }, () => {
     const broken = await inside(`${leave}; kubelab kill apiserver-1; kubelab status | grep apiserver`);
     assert.match(must('the faults', broken), /^hi\nnode01\napiserver-1 killed\n +apiserver-1 +down/);
     assert.ok(!existsSync(`/${lab.name}`));
+    const findSleep = "grep -la 'sleep.98[7]' /proc/*/cmdline";
+    assert.match((await inside(findSleep)).stdout, /cmdline/);
     must('learn again', await learn('again'));
-    const left = await inside(
-      `ls -d /${lab.name} /tmp/left; grep -l '98[7]' /proc/*/cmdline; k get cm -o name; cat colour`,
-    );
+    const left = await inside(`ls -d /${lab.name} /tmp/left; ${findSleep}; k get cm -o name; cat colour`);
     assert.equal(left.stdout, 'configmap/kube-root-ca.crt\nblue');
   });
 });
