@@ -127,7 +127,7 @@ suite('the etcd-lite process', { concurrency: false }, () => {
       'a missing certificate file',
       ['--cert-file=none.pem', '--key-file=none.pem'],
       1,
-      /no such file .*'none\.pem' \(check --cert-file/,
+      /open none\.pem: no such file or directory \(check --cert-file/,
     ],
     [
       'a data directory that is not a directory',
