@@ -107,8 +107,10 @@ export type PodEvent = (
 export interface Outcome {
   readonly ok: boolean;
   readonly output: string;
-  /** True if the probe succeeded, but a warning event should be recorded. */
+  /** True if the action succeeded, but a warning event should be recorded. */
   readonly isWarning?: boolean;
+  /** True if the probe could not run, which says nothing about the container's health. `ok` is false. */
+  readonly isError?: true;
 }
 
 export function sidecarNames({ spec }: PodObject): ReadonlySet<string> {

@@ -1,8 +1,11 @@
+import { KUBERNETES_MINOR } from '@kubelab/component-base';
 import { hostPort } from '@kubelab/component-base/ip';
 import { connect } from 'node:http2';
 import { percentDecoded } from '@kubelab/component-base/text';
+import { goDuration } from '../core/backoff.ts';
 import type { Outcome } from '../core/types.ts';
 
+const STATUSES = ['UNKNOWN', 'SERVING', 'NOT_SERVING', 'SERVICE_UNKNOWN'];
 const SERVING = 1;
 const FRAME_HEADER_BYTES = 5;
 
@@ -18,7 +21,7 @@ export function probeGrpc(host: string, port: number, service: string, timeoutMs
       resolve(outcome);
     };
     const fail = (output: string) => finish({ ok: false, output });
-    const within = `within ${timeoutMs / 1000}s`;
+    const within = `within ${goDuration(timeoutMs)}`;
     const deadline = 'context deadline exceeded';
     // Report every connection error as a timeout, because upstream's client keeps trying to connect until the timeout.
     const noConnection = () =>
@@ -26,15 +29,14 @@ export function probeGrpc(host: string, port: number, service: string, timeoutMs
     let isConnected = false;
     session.on('remoteSettings', () => (isConnected = true));
     session.setTimeout(timeoutMs, () =>
-      isConnected
-        ? fail(`timeout: health rpc did not complete ${within}: ${rpcError('4', deadline)}`)
-        : noConnection(),
+      isConnected ? fail(`timeout: health rpc did not complete ${within}`) : noConnection(),
     );
     session.on('error', noConnection);
     const stream = session.request({
       ':method': 'POST',
       ':path': '/grpc.health.v1.Health/Check',
       'content-type': 'application/grpc',
+      'user-agent': `kube-probe/1.${KUBERNETES_MINOR}`,
       te: 'trailers',
     });
     let reply = Buffer.alloc(0);
@@ -55,12 +57,15 @@ export function probeGrpc(host: string, port: number, service: string, timeoutMs
     stream.on('end', () => {
       if (code === UNIMPLEMENTED)
         fail(
-          `error: this server does not implement the grpc health protocol (grpc.health.v1.Health): ${rpcError(code, message)}`,
+          `error: this server does not implement the grpc health protocol (grpc.health.v1.Health): ${message}`,
         );
       else if (code !== undefined && code !== '0')
         fail(`error: health rpc probe failed: ${rpcError(code, message)}`);
       else if (servingStatus(reply) === SERVING) finish({ ok: true, output: 'service healthy' });
-      else finish({ ok: false, output: 'service unhealthy (responded with "NOT_SERVING")' });
+      else
+        fail(
+          `service unhealthy (responded with "${STATUSES[servingStatus(reply)] ?? servingStatus(reply)}")`,
+        );
     });
     stream.end(frame(service));
   });

@@ -2,12 +2,20 @@
 import { connect } from 'node:net';
 import type { DeepReadonly, LifecycleHandler, Probe } from '@kubelab/api';
 import { hostPort } from '@kubelab/component-base/ip';
-import { errorMessage, KUBERNETES_MINOR } from '@kubelab/component-base';
-import { HEADER_BYTES_MAX } from '@kubelab/component-base/http';
+import { errorMessage, KUBERNETES_MINOR, TIMER_MS_MAX } from '@kubelab/component-base';
 import type { KubeletContext } from '../context.ts';
+import { goDuration } from '../core/backoff.ts';
+import { expandAll } from '../core/expand.ts';
+import { OUTPUT_BYTES_MAX } from '../core/http-response.ts';
 import type { ContainerSpec, Outcome } from '../core/types.ts';
-
-export type HandlerSpec = DeepReadonly<LifecycleHandler & Pick<Probe, 'grpc'>>;
+import {
+  httpGet,
+  type HttpReply,
+  type HttpRequest,
+  NOT_TLS,
+  socketError,
+  withoutHeader,
+} from './http-get.ts';
 
 export interface HandlerTarget extends Pick<KubeletContext, 'runtime' | 'clock'> {
   readonly containerId: string;
@@ -16,138 +24,140 @@ export interface HandlerTarget extends Pick<KubeletContext, 'runtime' | 'clock'>
   readonly podIp: string;
 }
 
-const BODY_BYTES_MAX = 10 * 1024;
+const SUCCESS: Outcome = { ok: true, output: '' };
 
-export async function runHandler(
-  handler: HandlerSpec,
+/** Runs a probe once. It succeeds, fails, or cannot run (`isError`). Never throws. */
+export async function runProbe(
+  probe: DeepReadonly<Probe>,
   target: HandlerTarget,
   timeoutMs: number,
 ): Promise<Outcome> {
-  if (target.runtime.isHollow) return { ok: true, output: '' };
+  const { runtime, container, podIp } = target;
+  if (runtime.isHollow) return SUCCESS;
   try {
-    if (handler.exec !== undefined) return await runCommand(handler.exec.command ?? [], target, timeoutMs);
-    if (handler.httpGet !== undefined) return await probeHttp(handler.httpGet, target, timeoutMs);
-    if (handler.tcpSocket !== undefined) {
-      const { host, port } = handler.tcpSocket;
-      return await connectTcp(host ?? target.podIp, portNumber(port, target.container), timeoutMs);
+    if (probe.exec !== undefined) {
+      // Only literal values are used, so a variable with `valueFrom` expands to nothing, as in upstream.
+      const env = new Map(container.env?.map(({ name, value = '' }) => [name, value]));
+      return await runCommand(expandAll(probe.exec.command, env) ?? [], target, timeoutMs);
     }
-    if (handler.grpc !== undefined) {
-      const { probeGrpc } = await import('./grpc-health.ts');
-      return await probeGrpc(target.podIp, handler.grpc.port, handler.grpc.service ?? '', timeoutMs);
+    if (probe.httpGet !== undefined) {
+      const reply = httpGet(httpRequest(probe.httpGet, target, 'probe'), deadline(timeoutMs));
+      return await reply.then(httpProbeOutcome, failure);
     }
-    if (handler.sleep !== undefined) await target.clock.sleep(handler.sleep.seconds * 1000);
-    return { ok: true, output: '' };
+    if (probe.tcpSocket !== undefined) {
+      const { host, port } = probe.tcpSocket;
+      return await connectTcp(host || podIp, portNumber(port, container), timeoutMs);
+    }
+    if (probe.grpc === undefined) throw new Error('missing probe handler');
+    const { probeGrpc } = await import('./grpc-health.ts');
+    return await probeGrpc(podIp, probe.grpc.port, probe.grpc.service ?? '', timeoutMs);
   } catch (error) {
-    return { ok: false, output: errorMessage(error) };
+    return { ...failure(error), isError: true };
   }
+}
+
+/** Runs a postStart or preStop hook. A warning means that it fell back from HTTPS to HTTP. Never throws. */
+export async function runHook(
+  hook: DeepReadonly<LifecycleHandler>,
+  target: HandlerTarget,
+  timeoutMs: number,
+): Promise<Outcome> {
+  const { runtime, clock, containerId } = target;
+  if (runtime.isHollow) return SUCCESS;
+  try {
+    if (hook.exec !== undefined) {
+      const { command = [] } = hook.exec;
+      const { exitCode, output } = await runtime.execSync(containerId, command, timeoutMs);
+      if (exitCode === 0) return SUCCESS;
+      const message = JSON.stringify(output.slice(0, OUTPUT_BYTES_MAX));
+      throw new Error(`command '${command.join(' ')}' exited with ${exitCode}: , message: ${message}`);
+    }
+    if (hook.httpGet !== undefined)
+      return await runHttpHook(httpRequest(hook.httpGet, target, 'lifecycle'), deadline(timeoutMs));
+    // The API accepts `tcpSocket` in a hook, but Kubernetes has never implemented it.
+    if (hook.sleep === undefined) throw new Error('Cannot run handler: invalid handler: tcpSocket');
+    await clock.sleep(hook.sleep.seconds * 1000);
+    return SUCCESS;
+  } catch (error) {
+    return failure(error);
+  }
+}
+
+function failure(error: unknown): Outcome {
+  return { ok: false, output: errorMessage(error) };
+}
+
+function deadline(timeoutMs: number): AbortSignal {
+  return AbortSignal.timeout(Math.min(Math.ceil(timeoutMs), TIMER_MS_MAX));
 }
 
 async function runCommand(
   command: readonly string[],
-  target: HandlerTarget,
+  { runtime, containerId }: HandlerTarget,
   timeoutMs: number,
 ): Promise<Outcome> {
-  const { exitCode, output, timedOut } = await target.runtime.execSync(
-    target.containerId,
-    command,
-    timeoutMs,
-  );
-  if (timedOut) return { ok: false, output: `command timed out: ${JSON.stringify(command.join(' '))}` };
-  return { ok: exitCode === 0, output };
+  const { exitCode, output, timedOut } = await runtime.execSync(containerId, command, timeoutMs);
+  if (!timedOut) return { ok: exitCode === 0, output: output.slice(0, OUTPUT_BYTES_MAX) };
+  const quoted = JSON.stringify(command.join(' '));
+  return { ok: false, output: `command timed out: ${quoted} timed out after ${goDuration(timeoutMs)}` };
 }
 
 /** Resolves a port, given as a number or as the name of a container port, to its number. */
-export function portNumber(port: number | string, container: ContainerSpec): number {
-  const number = Number(port);
-  if (Number.isInteger(number)) return number;
-  const named = container.ports?.find(({ name }) => name === port);
-  if (named === undefined) throw new Error(`couldn't find port: ${JSON.stringify(port)} in container`);
-  return named.containerPort;
+function portNumber(port: number | string, container: ContainerSpec): number {
+  const number =
+    typeof port === 'number' ? port : container.ports?.find(({ name }) => name === port)?.containerPort;
+  // This is upstream's message for an unknown name, and the one that users search for.
+  if (number === undefined) throw new Error(`strconv.Atoi: parsing "${port}": invalid syntax`);
+  return number;
 }
 
-type HttpGet = NonNullable<HandlerSpec['httpGet']>;
-
-const REDIRECTS_MAX = 10;
-const REDIRECT_CODES = new Set([301, 302, 303, 307, 308]);
-
-/** Runs an HTTP probe, following redirects to the same host. A redirect to another host is treated as a success with a warning. */
-async function probeHttp(spec: HttpGet, target: HandlerTarget, timeoutMs: number): Promise<Outcome> {
-  const signal = AbortSignal.timeout(timeoutMs);
-  const headers: Record<string, string> = { 'User-Agent': `kube-probe/1.${KUBERNETES_MINOR}`, Accept: '*/*' };
-  for (const { name, value } of spec.httpHeaders ?? []) headers[name] = value;
-  const first = urlText(spec, target);
-  let url = new URL(first);
-  for (let count = 0; count <= REDIRECTS_MAX; count++) {
-    let reply: HttpReply;
-    try {
-      reply = await getOnce(url, headers, signal);
-    } catch (error) {
-      const isTimeout = signal.aborted;
-      const dialed = `dial tcp ${url.hostname}:${url.port === '' ? (url.protocol === 'https:' ? 443 : 80) : url.port}`;
-      const why = isTimeout ? 'context deadline exceeded' : connectError(error as Error, dialed);
-      return { ok: false, output: `Get "${first}": ${why}` };
-    }
-    const { code, body, location } = reply;
-    if (!REDIRECT_CODES.has(code) || location === undefined) {
-      const ok = code >= 200 && code < 400;
-      return { ok, output: ok ? body : `HTTP probe failed with statuscode: ${code}` };
-    }
-    const next = new URL(location, url);
-    if (next.hostname !== url.hostname) {
-      return { ok: true, isWarning: true, output: `Probe terminated redirects, Response body: ${body}` };
-    }
-    url = next;
-  }
-  return { ok: false, output: `Get "${first}": stopped after ${REDIRECTS_MAX} redirects` };
+function httpProbeOutcome({ code, body }: HttpReply): Outcome {
+  if (body instanceof Error) throw body;
+  if (code < 200 || code >= 400) return { ok: false, output: `HTTP probe failed with statuscode: ${code}` };
+  if (code < 300) return { ok: true, output: body };
+  return { ok: true, isWarning: true, output: `Probe terminated redirects, Response body: ${body}` };
 }
 
-interface HttpReply {
-  readonly code: number;
-  readonly body: string;
-  readonly location: string | undefined;
+/** A hook only has to be delivered, so any response is a success, whatever its status code. */
+async function runHttpHook(request: HttpRequest, signal: AbortSignal): Promise<Outcome> {
+  const outcome = await httpGet(request, signal).then(() => SUCCESS, failure);
+  if (!outcome.output.endsWith(NOT_TLS)) return outcome;
+  await httpGet({ ...withoutHeader(request, 'authorization'), scheme: 'http' }, signal);
+  const address = hostPort(request.host, request.port);
+  const output = `request to HTTPS lifecycle hook ${address} got HTTP response, retry with HTTP succeeded`;
+  return { ok: true, isWarning: true, output };
 }
 
-async function getOnce(
-  url: URL,
-  headers: Readonly<Record<string, string>>,
-  signal: AbortSignal,
-): Promise<HttpReply> {
-  const isTls = url.protocol === 'https:';
-  const { request } = isTls ? await import('node:https') : await import('node:http');
-  // The certificates of pods are not verified, as in upstream.
-  const options = { headers, agent: false, signal, ...(isTls ? { rejectUnauthorized: false } : {}) };
-  return new Promise((resolve, reject) => {
-    const req = request(url, { ...options, maxHeaderSize: HEADER_BYTES_MAX }, (response) => {
-      let body = '';
-      response.on('data', (chunk: Buffer) => {
-        if (body.length < BODY_BYTES_MAX) body += chunk.toString('utf8');
-      });
-      response.on('error', reject);
-      response.on('end', () =>
-        resolve({ code: response.statusCode ?? 0, body, location: response.headers.location }),
-      );
-    });
-    req.on('error', reject);
-    req.end();
-  });
+function httpRequest(
+  { scheme = 'HTTP', host, port, path = '/', httpHeaders = [] }: DeepReadonly<NonNullable<Probe['httpGet']>>,
+  { podIp, container }: HandlerTarget,
+  purpose: 'probe' | 'lifecycle',
+): HttpRequest {
+  const own = httpHeaders.map(({ name, value = '' }) => ({
+    name: name.toLowerCase().replace(/\b[a-z]/g, (letter) => letter.toUpperCase()),
+    value,
+  }));
+  const defaults = { 'User-Agent': `kube-${purpose}/1.${KUBERNETES_MINOR}`, Accept: '*/*' };
+  for (const [name, value] of Object.entries(defaults))
+    if (!own.some((header) => header.name === name)) own.push({ name, value });
+  return {
+    scheme: scheme.toLowerCase(),
+    host: host || podIp,
+    port: portNumber(port, container),
+    path: requestPath(path),
+    // An empty value removes a default header.
+    headers: own.filter(({ name, value }) => value !== '' || !(name in defaults)),
+  };
 }
 
-/** Upstream's messages for connection errors. */
-const REFUSALS: Readonly<Record<string, string>> = {
-  ECONNREFUSED: 'connection refused',
-  EHOSTUNREACH: 'no route to host',
-  ENETUNREACH: 'network is unreachable',
-};
-
-function connectError(error: NodeJS.ErrnoException, dialed: string): string {
-  const refusal = REFUSALS[error.code ?? ''];
-  return refusal === undefined ? error.message : `${dialed}: connect: ${refusal}`;
-}
-
-function urlText({ scheme = 'HTTP', host, port, path = '/' }: HttpGet, target: HandlerTarget): string {
-  const name = host === undefined || host === '' ? target.podIp : host;
-  const rest = path.startsWith('/') ? path : `/${path}`;
-  return `${scheme.toLowerCase()}://${hostPort(name, portNumber(port, target.container))}${rest}`;
+/** Escapes a path, but does not resolve `.` and `..`. If it is a full URL, keeps only the path and query. */
+function requestPath(text: string): string {
+  const isUrl = !/^[^?#]*%(?![\da-f]{2})|\p{Cc}/iu.test(text);
+  const [, path = text, query = ''] = (isUrl && /^(?:(?:\w+:)?\/\/[^/?#]+)?([^?#]*)([^#]*)/.exec(text)) || [];
+  const escaped = path.replace(/[^\w!$&'()*+,./:;=@[\]~-]/gu, (character) =>
+    isUrl && character === '%' ? character : encodeURIComponent(character),
+  );
+  return escaped.replace(/^\/?/, '/') + query;
 }
 
 function connectTcp(host: string, port: number, timeoutMs: number): Promise<Outcome> {
@@ -159,7 +169,7 @@ function connectTcp(host: string, port: number, timeoutMs: number): Promise<Outc
       resolve(outcome);
     };
     socket.setTimeout(timeoutMs, () => finish({ ok: false, output: `dial tcp ${place}: i/o timeout` }));
-    socket.once('connect', () => finish({ ok: true, output: '' }));
-    socket.once('error', (error) => finish({ ok: false, output: connectError(error, `dial tcp ${place}`) }));
+    socket.once('connect', () => finish(SUCCESS));
+    socket.once('error', (error) => finish({ ok: false, output: socketError(error, host, port) }));
   });
 }

@@ -40,7 +40,7 @@ test('a postStart hook has no timeout', async () => {
 
 test('a failed postStart hook kills its container and is reported as the reason', async () => {
   const { calls, run } = hookThatEnds(1);
-  await assert.rejects(run(), { waiting: { reason: 'PostStartHookError', message: 'no disk' } });
+  await assert.rejects(run(), { name: 'StartError', message: /no disk/ });
   assert.deepEqual(calls.slice(1), [
     ['event', 'FailedPostStartHook'],
     ['stop', 'c1', 7],

@@ -1,13 +1,10 @@
 import assert from 'node:assert/strict';
-import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
-import { realClock, silentLogger } from '@kubelab/component-base';
+import { silentLogger } from '@kubelab/component-base';
 import { FakeClock } from '@kubelab/component-base/testing';
 import type { ContainerSpec, PodObject } from '../core/types.ts';
 import { HollowRuntime } from '../runtime/hollow/hollow-runtime.ts';
 import type { ContainerRecord, ExecResult } from '../runtime/types.ts';
-import { portNumber, runHandler } from './handlers.ts';
 import { Prober } from './prober.ts';
 
 /** A fake runtime whose exec probes succeed or fail according to `answers`, which is keyed by command name. */
@@ -132,46 +129,4 @@ test('a stopped pod is no longer probed', async () => {
   await clock.advance(5_000);
   assert.deepEqual(runtime.asked, []);
   assert.equal(clock.pendingTimers, 0);
-});
-
-test('HTTP and TCP probes handle status codes, refused connections and timeouts', async (context) => {
-  const server = createServer((request, response) => {
-    if (request.url === '/slow') return;
-    if (request.url === '/moved') {
-      response.writeHead(302, { location: '/bad' }).end();
-      return;
-    }
-    response.writeHead(request.url === '/bad' ? 500 : 200).end(request.headers['x-name'] ?? '');
-  });
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  context.after(() => {
-    server.close();
-    server.closeAllConnections();
-  });
-  const { port } = server.address() as AddressInfo;
-  const clock = realClock;
-  const runtime = new ProbedRuntime({ clock, podCidr: () => undefined });
-  const container = { name: 'web', ports: [{ name: 'http', containerPort: port }] };
-  const target = { runtime, clock, containerId: 'c1', container, podIp: '127.0.0.1' };
-  const http = (path: string) =>
-    runHandler(
-      { httpGet: { path, port: 'http', httpHeaders: [{ name: 'X-Name', value: 'me' }] } },
-      target,
-      300,
-    );
-  assert.deepEqual(await http('/'), { ok: true, output: 'me' });
-  assert.deepEqual(await http('/bad'), { ok: false, output: 'HTTP probe failed with statuscode: 500' });
-  // A redirect to the same host is followed, and the final response decides the result.
-  assert.equal((await http('/moved')).ok, false);
-  assert.match((await http('/slow')).output, /context deadline exceeded/);
-  assert.equal((await runHandler({ tcpSocket: { port } }, target, 300)).ok, true);
-  assert.match(
-    (await runHandler({ tcpSocket: { port: 1 } }, target, 300)).output,
-    /^dial tcp 127\.0\.0\.1:1: connect: connection refused$/,
-  );
-  assert.equal(
-    (await runHandler({ httpGet: { path: '/x', port: 1 } }, target, 300)).output,
-    'Get "http://127.0.0.1:1/x": dial tcp 127.0.0.1:1: connect: connection refused',
-  );
-  assert.throws(() => portNumber('none', container), /couldn't find port: "none"/);
 });

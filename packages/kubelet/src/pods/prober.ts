@@ -4,7 +4,7 @@ import type { KubeletContext } from '../context.ts';
 import type { ProbeResults } from '../core/plan-pod.ts';
 import { type ContainerSpec, podContainers, type PodObject, type PodRuntime } from '../core/types.ts';
 import type { ContainerRecord } from '../runtime/types.ts';
-import { runHandler } from './handlers.ts';
+import { runProbe } from './handlers.ts';
 import type { PodWorkers } from './pod-workers.ts';
 
 type ProbeKind = 'startup' | 'liveness' | 'readiness';
@@ -152,7 +152,7 @@ export class Prober implements ProbeResults {
     const { runtime, clock, event, log } = this.#options;
     const target = { runtime, clock, containerId: id, container, podIp };
     const startMs = clock.now();
-    const outcome = await runHandler(spec, target, (spec.timeoutSeconds ?? 1) * 1000);
+    const outcome = await runProbe(spec, target, (spec.timeoutSeconds ?? 1) * 1000);
     if (probed.isStopped) return false;
     const warn = (reason: string, what: string) =>
       event(pod, 'Warning', reason, `${WORDS[kind]} probe ${what}: ${outcome.output}`, container.name);

@@ -44,7 +44,7 @@ import type {
 import { readInVolume } from '../volumes/read-in-volume.ts';
 import type { VolumePaths } from '../volumes/volume-manager.ts';
 import { type PodDeps, runtimeFeatures } from './deps.ts';
-import { runHandler } from './handlers.ts';
+import { runHook } from './handlers.ts';
 import { podNamespaces } from './run-sandbox.ts';
 
 /** Thrown if a container cannot be started. The error becomes the container's waiting reason until the next attempt. */
@@ -291,7 +291,7 @@ export async function postStart(deps: PodDeps, input: StartInput, record: Contai
   if (hook === undefined) return;
   const target = { ...deps, containerId: record.id, container, podIp: sandboxOf(input).ip };
   // Hooks have no timeout.
-  const { ok, output } = await runHandler(hook, target, TIMER_MS_MAX);
+  const { ok, output } = await runHook(hook, target, TIMER_MS_MAX);
   if (ok) return;
   // Omit the hook's output from the event, because it may contain secrets, and more users can read events than the pod's status.
   deps.event(pod, 'Warning', 'FailedPostStartHook', 'PostStartHook failed', container.name);

@@ -2,7 +2,7 @@ import { traced } from '@kubelab/client';
 import { containerNamed, type PodObject, podContainers, type PodRuntime } from '../core/types.ts';
 import type { ContainerRecord } from '../runtime/types.ts';
 import type { PodDeps } from './deps.ts';
-import { runHandler } from './handlers.ts';
+import { runHook } from './handlers.ts';
 
 /** The minimum grace period of a container, even if hooks or other containers have used up the pod's grace period, as in upstream. */
 const GRACE_SECONDS_MIN = 2;
@@ -119,7 +119,7 @@ export async function stopContainer(
       () => ({ ok: false, output: 'grace period is over' }),
       () => ({ ok: true, output: '' }), // the hook has completed in time
     );
-    const { ok, output } = await Promise.race([runHandler(hook, target, timeoutMs), timeout]);
+    const { ok, output } = await Promise.race([runHook(hook, target, timeoutMs), timeout]);
     answered.abort();
     if (!ok) {
       // As for postStart, the event leaves out the hook's output, which may contain secrets.
