@@ -290,7 +290,7 @@ export class PodWorker implements WorkerHandle {
     this.#shownFields = fields;
     this.#waker.after(REFRESH_MS);
     const worker = { deps: this.#deps, view: this.#view, waker: this.#waker };
-    await volumes.setUp(this.pod).catch((error: unknown) => volumesFailed(worker, error));
+    await volumes.refresh(this.pod).catch((error: unknown) => volumesFailed(worker, error));
   }
 
   async #forgetOldRuns(): Promise<void> {

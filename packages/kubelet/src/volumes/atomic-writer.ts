@@ -13,6 +13,7 @@ import {
 } from 'node:fs';
 import { dirname, join, normalize, relative } from 'node:path';
 import { attempt } from '@kubelab/component-base';
+import { setFolderMode } from './ownership.ts';
 
 export interface ProjectedFile {
   readonly content: Uint8Array;
@@ -55,6 +56,10 @@ export function writeAtomically(folder: string, payload: Payload, groupId?: numb
   return true;
 }
 
+export function hasPayload(folder: string): boolean {
+  return existsSync(join(folder, DATA));
+}
+
 function checkPath(path: string): void {
   const isInside = path !== '' && normalize(path) === path && !path.startsWith('/') && !path.startsWith('..');
   if (!isInside || path.split('/').includes('..')) throw new Error(`invalid path "${path}" in a volume`); // VOL-1
@@ -78,7 +83,7 @@ function isSame(folder: string, payload: Payload): boolean {
 
 function writePayload(folder: string, payload: Payload, groupId: number | undefined): void {
   mkdirSync(folder, { mode: 0o755 });
-  chmodSync(folder, 0o755); // set the mode regardless of the umask
+  setFolderMode(folder, 0o755, groupId);
   for (const [path, { content, mode, userId }] of payload) {
     const file = join(folder, path);
     if (path.includes('/')) mkdirSync(dirname(file), { recursive: true, mode: 0o755 });

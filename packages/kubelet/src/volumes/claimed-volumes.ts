@@ -9,6 +9,7 @@ import type { LabVolumes } from './lab-volumes.ts';
 import { LocalDevices } from './local-devices.ts';
 import type { NfsVolumes } from './nfs-volumes.ts';
 import { takeOwnership } from './ownership.ts';
+import type { PreparedVolume } from './pod-volumes.ts';
 import { VolumeError } from './volume-error.ts';
 
 export interface ClaimedVolumesOptions {
@@ -29,30 +30,29 @@ export async function setUpClaimedVolume(
   options: ClaimedVolumesOptions,
   pod: PodObject,
   wanted: VolumeSpec,
-  claimName: string,
-): Promise<string> {
+  { claimName, wasMounted }: { readonly claimName: string; readonly wasMounted: boolean },
+): Promise<PreparedVolume> {
   const { client, labVolumes, devices } = options;
   const bound = await boundClaim(client, pod, claimName);
   const { csi, local, hostPath, nfs, mountOptions = [] } = bound.volume.spec;
   const isBlock = bound.volume.spec.volumeMode === 'Block';
   checkUse(pod, wanted.name, isBlock);
   const isReadOnly = wanted.persistentVolumeClaim?.readOnly === true;
-  const { fsGroup: groupId, fsGroupChangePolicy } = pod.spec.securityContext ?? {};
+  const { fsGroup, fsGroupChangePolicy } = pod.spec.securityContext ?? {};
+  const groupId = wasMounted || isReadOnly ? undefined : fsGroup; // VOL-4
   const asDevice = (path: string) =>
     isBlock && devices !== undefined ? devices.open(pod.metadata.uid, wanted.name, path) : path;
   if (csi !== undefined) {
     const deviceBytes = isBlock && devices !== undefined ? storageCapacity(bound.volume) : undefined;
     const own = await labVolumes?.setUp(csi, { groupId, deviceBytes });
-    if (own !== undefined) return asDevice(own);
-    return asDevice((await options.csi?.()?.setUp(pod, wanted, bound)) ?? missingDriver(csi.driver));
+    const path =
+      own ?? (await options.csi?.()?.setUp(pod, wanted, bound, wasMounted)) ?? missingDriver(csi.driver);
+    return { path: await asDevice(path), needsRefresh: own === undefined || deviceBytes !== undefined };
   }
-  if (nfs !== undefined)
-    return options.nfs.setUp(
-      pod.metadata.uid,
-      wanted.name,
-      { ...nfs, readOnly: nfs.readOnly === true || isReadOnly },
-      mountOptions,
-    );
+  if (nfs !== undefined) {
+    const share = { ...nfs, readOnly: nfs.readOnly === true || isReadOnly };
+    return { path: await options.nfs.setUp(pod.metadata.uid, wanted.name, share, mountOptions) };
+  }
   if (local === undefined && hostPath === undefined)
     throw unservedSource(bound.volume.spec, bound.volume.metadata.name);
   const isMountable = !isBlock && local !== undefined && (await LocalDevices.isDevice(local.path));
@@ -65,9 +65,9 @@ export async function setUpClaimedVolume(
       })
     : await pathOf(bound.volume, options.guard);
   // Apply the pod's fsGroup to local volumes only. The ownership of a hostPath volume is never changed.
-  if (groupId !== undefined && local !== undefined && !isReadOnly && !isBlock)
+  if (groupId !== undefined && local !== undefined && !isBlock)
     await takeOwnership(path, groupId, fsGroupChangePolicy);
-  return asDevice(path);
+  return { path: await asDevice(path) };
 }
 
 /**

@@ -7,9 +7,14 @@ import type { UsageFigures } from './volume-usage.ts';
 export interface DriverVolumes {
   /**
    * Sets up a CSI volume and returns its path. The volume is either inline, or belongs to the claim that is passed as `bound`. Returns
-   * undefined if it is not a CSI volume.
+   * undefined if it is not a CSI volume. `wasMounted` is true if a container of the pod has already had it.
    */
-  setUp(pod: PodObject, volume: VolumeSpec, bound?: BoundClaim): Promise<string | undefined>;
+  setUp(
+    pod: PodObject,
+    volume: VolumeSpec,
+    bound?: BoundClaim,
+    wasMounted?: boolean,
+  ): Promise<string | undefined>;
   /** Returns the volume's usage, or undefined if no driver reports it. */
   usage(podUid: string, volume: string): Promise<UsageFigures | undefined>;
   podUids(): Promise<readonly string[]>;

@@ -1,9 +1,10 @@
-import { chmod, chown, mkdir, rm } from 'node:fs/promises';
+import { mkdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type DeepReadonly, Node } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import { growFile } from './block-devices.ts';
 import { detachLoop, detachLoops } from './loop-devices.ts';
+import { setFolderMode } from './ownership.ts';
 import { VolumeError } from './volume-error.ts';
 
 /**
@@ -77,11 +78,10 @@ export class LabVolumes {
       await growFile(join(folder, DEVICE_FILE), deviceBytes);
       return join(folder, DEVICE_FILE);
     }
-    if (groupId !== undefined) await chown(folder, 0, groupId);
-    // Set the mode only if the folder is new or the pod has an fsGroup. Otherwise keep it, because an earlier pod may have changed it on
-    // purpose.
-    if (made !== undefined || groupId !== undefined)
-      await chmod(folder, groupId === undefined ? 0o777 : 0o2777);
+    if (made !== undefined) setFolderMode(folder, 0o777, groupId);
+    // An fsGroup only adds permissions, and keeps the owner that an earlier pod has set.
+    else if (groupId !== undefined)
+      setFolderMode(folder, ((await stat(folder)).mode & 0o7777) | 0o770, groupId);
     return folder;
   }
 

@@ -37,6 +37,8 @@ export function nodeVolumes(deps: VolumeDeps): VolumeManager {
     skipsFiles: runtime.isHollow && !flags['hollow-pod-files'],
     rootDir,
     client,
+    clock: deps.clock,
+    forgetObjects: () => objects.clear(),
     hasOwnMounts,
     guard: hostPathGuard(facts.ownPaths),
     sources: { objects, tokens, fields },

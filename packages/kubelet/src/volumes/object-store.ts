@@ -38,6 +38,10 @@ export class ObjectStore {
     return this.#get(RuntimeClass, '', name);
   }
 
+  clear(): void {
+    this.#entries.clear();
+  }
+
   #get<T extends Stored>(type: ResourceType<T>, namespace: string, name: string): Promise<T | undefined> {
     const key = `${type.kind}/${namespace}/${name}`;
     const now = this.#clock.monotonic();

@@ -1,3 +1,4 @@
+import { chmodSync, chownSync } from 'node:fs';
 import { chmod, lchown, lstat, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { podContainers, type PodObject } from '../core/types.ts';
@@ -20,6 +21,12 @@ export function ownersOf(pod: PodObject): {
     ({ spec }) => spec.securityContext?.runAsUser ?? runAsUser,
   );
   return { userId: others.every((user) => user === first) ? first : undefined, groupId: fsGroup };
+}
+
+/** Sets a folder's mode regardless of the umask. With an fsGroup, new files in it inherit that group. */
+export function setFolderMode(folder: string, mode: number, groupId: number | undefined): void {
+  if (groupId !== undefined) chownSync(folder, -1, groupId);
+  chmodSync(folder, groupId === undefined ? mode : mode | SET_GROUP_ID);
 }
 
 /**

@@ -50,12 +50,13 @@ export async function isMounted(folder: string, type = ''): Promise<boolean> {
 
 const run = promisify(execFile);
 
-/** Mounts a tmpfs, whose files are never written to disk. */
-export async function mountMemory(folder: string, sizeBytes?: number): Promise<void> {
+/** Mounts a tmpfs, whose files are never written to disk. Returns false if it was already mounted. */
+export async function mountMemory(folder: string, sizeBytes?: number): Promise<boolean> {
   await mkdir(folder, { recursive: true, mode: 0o700 });
-  if (await isMounted(folder, 'tmpfs')) return;
+  if (await isMounted(folder, 'tmpfs')) return false;
   const size = sizeBytes === undefined ? [] : ['-o', `size=${sizeBytes}`];
   await run('mount', ['-t', 'tmpfs', ...size, 'tmpfs', folder]);
+  return true;
 }
 
 export async function unmount(folder: string): Promise<void> {

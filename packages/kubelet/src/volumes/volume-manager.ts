@@ -1,26 +1,15 @@
-import { chmodSync, constants, mkdirSync, writeFileSync } from 'node:fs';
-import {
-  chmod,
-  chown,
-  mkdir,
-  open,
-  readdir,
-  readFile,
-  realpath,
-  rm,
-  stat,
-  writeFile,
-} from 'node:fs/promises';
+import { chmodSync, constants, existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { mkdir, open, readdir, readFile, realpath, rm, stat, writeFile } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
 import type { Readable } from 'node:stream';
-import { bytesOf, claimNameOf, podLimits } from '@kubelab/api';
-import { errorMessage } from '@kubelab/component-base';
+import { bytesOf, claimNameOf, isPodTerminal, podLimits } from '@kubelab/api';
+import { type Clock, errorMessage } from '@kubelab/component-base';
 import type { ContainerSpec, NodeObject, PodObject, VolumeSpec } from '../core/types.ts';
-import { usedVolumes } from '../core/used-volumes.ts';
+import { containersUsing, usedVolumes } from '../core/used-volumes.ts';
 import { onceWithRetry } from '../loops.ts';
 import type { DeviceMapping, Mount } from '../runtime/types.ts';
 import { unmappedIdProblem } from '../user-namespace.ts';
-import { writeAtomically } from './atomic-writer.ts';
+import { hasPayload, type Payload, writeAtomically } from './atomic-writer.ts';
 import { type ClaimedVolumesOptions, setUpClaimedVolume } from './claimed-volumes.ts';
 import { unservedSource } from './claims.ts';
 import { contains, setUpHostPath } from './host-path.ts';
@@ -29,17 +18,21 @@ import { missingDriver } from './driver-volumes.ts';
 import { unpackImage } from './image-volume.ts';
 import { LocalDevices } from './local-devices.ts';
 import { mountShare, NfsVolumes } from './nfs-volumes.ts';
-import { ownersOf } from './ownership.ts';
+import { ownersOf, setFolderMode } from './ownership.ts';
 import { type PayloadSources, volumePayload } from './payloads.ts';
 import { cleanFolders } from './lab-volumes.ts';
 import { mountMemory, unmount } from './pod-mounts.ts';
+import { PodVolumes, type PreparedVolume } from './pod-volumes.ts';
 import { VolumeError } from './volume-error.ts';
 import { diskFigures, type VolumeUsage } from './volume-usage.ts';
 
 export interface VolumeManagerOptions extends Omit<ClaimedVolumesOptions, 'nfs' | 'localDevices'> {
   /** `--root-dir`: all files of a pod are below `pods/<uid>`. */
   readonly rootDir: string;
+  readonly clock: Clock;
   readonly sources: PayloadSources;
+  /** Discards cached ConfigMaps and Secrets. */
+  forgetObjects(): void;
   /**
    * Whether the node has its own mount namespace. If not, the kubelet mounts nothing, so secret, tmpfs and NFS volumes are plain folders.
    * The folder for secrets is then accessible only to its owner.
@@ -60,16 +53,19 @@ export interface VolumeManagerOptions extends Omit<ClaimedVolumesOptions, 'nfs' 
 export type VolumePaths = ReadonlyMap<string, string>;
 
 const IMAGE_MARK = 'image:';
+/** How long a container's start waits for a refresh, which can hang if the API server is unreachable. */
+const REFRESH_WAIT_MS = 1_000;
 
 /**
- * Provides the volumes of pods as folders on the node. The setup is idempotent, and repeating it refreshes data that comes from the API.
+ * Provides the volumes of pods as folders on the node. `setUp` prepares each volume once, and `refresh` keeps
+ * data from the API up to date.
  * Invariants
  *   VOL-2  a sub-path never resolves to a path outside its volume, even through symlinks
+ *   VOL-4  the owner and mode that a container gives a volume survive restarts of containers and the kubelet
  */
 export class VolumeManager {
   readonly #options: VolumeManagerOptions & ClaimedVolumesOptions;
-  /** The volume paths of running pods, by pod uid. */
-  readonly #paths = new Map<string, VolumePaths>();
+  readonly #pods = new Map<string, PodVolumes>();
 
   constructor(options: VolumeManagerOptions) {
     const nfs = new NfsVolumes(options.rootDir, options.hasOwnMounts === true ? mountShare : undefined);
@@ -80,66 +76,125 @@ export class VolumeManager {
     return this.#options.skipsFiles === true;
   }
 
+  /** Prepares the volumes that are not prepared yet, and returns the paths of all of them. */
   async setUp(pod: PodObject): Promise<VolumePaths> {
-    const entries = await Promise.all(
-      usedVolumes(pod).map(async (volume) => {
-        try {
-          return [volume.name, await this.#setUpOne(pod, volume)] as const;
-        } catch (error) {
-          const isInvalid = (error as NodeJS.ErrnoException).code === 'EINVAL';
-          const problem = isInvalid ? await unmappedIdProblem(pod) : undefined;
-          const message = `MountVolume.SetUp failed for volume "${volume.name}" : ${problem ?? errorMessage(error)}`;
-          throw new VolumeError(message, { cause: error });
-        }
-      }),
-    );
-    const paths = new Map(entries);
-    this.#paths.set(pod.metadata.uid, paths);
-    return paths;
+    const state = this.#stateOf(pod.metadata.uid);
+    const entries = usedVolumes(pod).map(async (volume) => {
+      const { path } = await state.once(volume.name, () => this.#prepare(pod, volume));
+      return [volume.name, path] as const;
+    });
+    return new Map(await Promise.all(entries));
   }
 
-  async #setUpOne(pod: PodObject, volume: VolumeSpec): Promise<string> {
-    const { guard, sources } = this.#options;
-    const { groupId } = ownersOf(pod);
-    if (volume.hostPath !== undefined) return setUpHostPath(volume.hostPath, guard);
-    const claim = claimNameOf(pod, volume);
-    if (claim !== undefined) return setUpClaimedVolume(this.#options, pod, volume, claim);
+  /** Updates the prepared volumes that depend on API data. A volume that fails keeps its old content. */
+  async refresh(pod: PodObject): Promise<void> {
+    const { uid, labels, annotations } = pod.metadata;
+    // After a restart of the kubelet, a running pod has volumes that this process has not seen yet.
+    if (!this.#pods.has(uid) && (this.skipsFiles || !existsSync(this.podFolder(uid)))) return;
+    const state = this.#stateOf(uid);
+    if (state.isReleased || isPodTerminal(pod)) return;
+    // Users annotate a pod to make it see a ConfigMap that they have just changed.
+    const metadata = JSON.stringify([labels, annotations]);
+    if (!this.skipsFiles && (state.metadata ?? metadata) !== metadata) this.#options.forgetObjects();
+    state.metadata = metadata;
+    const updates = usedVolumes(pod).map(async (volume) => {
+      const known = state.prepared.get(volume.name);
+      if (known?.needsRefresh === true) await this.#prepare(pod, volume);
+      else if (known === undefined && volume.image === undefined && this.#wasMounted(pod, volume))
+        await state.once(volume.name, () => this.#prepare(pod, volume));
+    });
+    state.refreshing = Promise.allSettled(updates);
+    await state.refreshing;
+    state.refreshing = undefined;
+    await Promise.all(updates);
+  }
+
+  #stateOf(uid: string): PodVolumes {
+    const state = this.#pods.get(uid) ?? new PodVolumes();
+    this.#pods.set(uid, state);
+    return state;
+  }
+
+  /** VOL-4: whether a container has had the volume. Its termination log's folder records that on disk. */
+  #wasMounted(pod: PodObject, volume: VolumeSpec): boolean {
+    return containersUsing(pod, volume.name).some(({ name }) =>
+      existsSync(this.#containerFolder(pod.metadata.uid, name)),
+    );
+  }
+
+  async #prepare(pod: PodObject, volume: VolumeSpec): Promise<PreparedVolume> {
+    try {
+      return await this.#setUpOne(pod, volume);
+    } catch (error) {
+      const isInvalid = (error as NodeJS.ErrnoException).code === 'EINVAL';
+      const problem = isInvalid ? await unmappedIdProblem(pod) : undefined;
+      const message = `MountVolume.SetUp failed for volume "${volume.name}" : ${problem ?? errorMessage(error)}`;
+      throw new VolumeError(message, { cause: error });
+    }
+  }
+
+  async #setUpOne(pod: PodObject, volume: VolumeSpec): Promise<PreparedVolume> {
+    const { csi, guard, nfs } = this.#options;
+    if (volume.hostPath !== undefined) return { path: await setUpHostPath(volume.hostPath, guard) };
+    const claimName = claimNameOf(pod, volume);
+    if (claimName !== undefined) {
+      const wasMounted = this.#wasMounted(pod, volume);
+      return setUpClaimedVolume(this.#options, pod, volume, { claimName, wasMounted });
+    }
     if (volume.nfs !== undefined)
-      return this.#options.nfs.setUp(pod.metadata.uid, volume.name, volume.nfs, []);
-    if (volume.csi !== undefined)
-      return (await this.#options.csi?.()?.setUp(pod, volume)) ?? missingDriver(volume.csi.driver);
+      return { path: await nfs.setUp(pod.metadata.uid, volume.name, volume.nfs, []) };
+    if (volume.csi !== undefined) {
+      const path = (await csi?.()?.setUp(pod, volume)) ?? missingDriver(volume.csi.driver);
+      return { path, needsRefresh: true };
+    }
+    const path = this.#folderOf(pod, volume);
+    if (volume.emptyDir !== undefined) await this.#setUpEmptyDir(pod, volume, path);
+    else if (volume.image !== undefined) {
+      const name = await this.#options.imageToMount?.(pod, volume);
+      if (name !== undefined) return { path: IMAGE_MARK + name };
+      await unpackImage(path, () => this.#options.openImage(pod, volume));
+    } else {
+      await this.#writeFiles(pod, volume, path);
+      return { path, needsRefresh: !this.skipsFiles };
+    }
+    return { path };
+  }
+
+  async #setUpEmptyDir(pod: PodObject, volume: VolumeSpec, folder: string): Promise<void> {
+    let isNew = (await mkdir(folder, { recursive: true })) !== undefined;
+    // A tmpfs is lost when the node restarts, so it is then prepared again.
+    if (isInMemory(volume) && this.#options.hasOwnMounts === true)
+      isNew = await mountMemory(folder, memorySize(pod, volume.emptyDir?.sizeLimit));
+    if (isNew || !this.#wasMounted(pod, volume)) setFolderMode(folder, modeOf(volume), ownersOf(pod).groupId);
+  }
+
+  /** Writes the files of a configMap, secret, downwardAPI or projected volume, if they have changed. */
+  async #writeFiles(pod: PodObject, volume: VolumeSpec, folder: string): Promise<void> {
     // If the node writes no volume files, skip the token volume, which would cost two API requests per pod.
     const hasToken = volume.projected?.sources?.some((source) => source.serviceAccountToken !== undefined);
-    if (this.skipsFiles && hasToken === true) return this.#folderOf(pod, volume);
-    const payload = await volumePayload(pod, volume, sources);
-    if (payload !== undefined) {
-      const folder = this.#folderOf(pod, volume);
-      if (this.skipsFiles) return folder;
-      await this.#prepareSecrets();
-      writeAtomically(folder, payload, groupId);
-      return folder;
+    if (this.skipsFiles && hasToken === true) return;
+    const state = this.#stateOf(pod.metadata.uid);
+    const isFirst = !state.prepared.has(volume.name);
+    let payload: Payload | undefined;
+    try {
+      payload = await volumePayload(pod, volume, this.#options.sources);
+    } catch (error) {
+      // Files from before the kubelet's restart are good enough. The next refresh reports the error.
+      if (isFirst && hasPayload(folder)) return;
+      throw error;
     }
-    const folder = this.#folderOf(pod, volume);
-    if (volume.image !== undefined) {
-      const known = this.#paths.get(pod.metadata.uid)?.get(volume.name);
-      if (known?.startsWith(IMAGE_MARK) === true) return known;
-      const name = await this.#options.imageToMount?.(pod, volume);
-      if (name !== undefined) return IMAGE_MARK + name;
-      await mkdir(join(folder, '..'), { recursive: true });
-      await unpackImage(folder, () => this.#options.openImage(pod, volume));
-      return folder;
+    if (payload === undefined) throw unservedSource(volume, volume.name);
+    if (this.skipsFiles) return;
+    await this.#prepareSecrets();
+    if (state.isReleased) return;
+    const { groupId } = ownersOf(pod);
+    if (isFirst && !hasPayload(folder)) {
+      // The volume is world-writable, so its parent keeps the host's other users out.
+      mkdirSync(join(folder, '../..'), { recursive: true });
+      mkdirSync(folder, { recursive: true, mode: 0o750 });
+      setFolderMode(folder, modeOf(volume), groupId);
     }
-    if (volume.emptyDir === undefined) throw unservedSource(volume, volume.name);
-    await mkdir(folder, { recursive: true });
-    if (volume.emptyDir.medium === 'Memory' && this.#options.hasOwnMounts === true) {
-      await mountMemory(folder, memorySize(pod, volume.emptyDir.sizeLimit));
-    }
-    if (groupId !== undefined) await chown(folder, 0, groupId);
-    // Make the folder writable by any user in the pod. With an fsGroup, set the setgid bit so that new files inherit the group. A tmpfs
-    // keeps its sticky bit.
-    const sticky = volume.emptyDir.medium === 'Memory' ? 0o1000 : 0;
-    await chmod(folder, sticky | (groupId === undefined ? 0o777 : 0o2777));
-    return folder;
+    writeAtomically(folder, payload, groupId);
   }
 
   /** Removes the folders of deleted volumes of the lab's built-in storage classes. An annotation on the Node lists these folders. */
@@ -160,9 +215,11 @@ export class VolumeManager {
 
   #folderOf(pod: PodObject, volume: VolumeSpec): string {
     const { uid } = pod.metadata;
-    const isSecret = volume.secret !== undefined || volume.projected !== undefined;
-    const top = isSecret ? this.#secretFolder(uid) : this.podFolder(uid);
-    return join(top, 'volumes', pluginOf(volume), volume.name);
+    const path = join('volumes', pluginOf(volume), volume.name);
+    const onDisk = join(this.podFolder(uid), path);
+    // Earlier releases kept downwardAPI volumes on disk, and running containers may still have them mounted.
+    if (volume.downwardAPI !== undefined && existsSync(onDisk)) return onDisk;
+    return isInMemory(volume) && volume.emptyDir === undefined ? join(this.#secretFolder(uid), path) : onDisk;
   }
 
   podFolder(uid: string): string {
@@ -177,6 +234,10 @@ export class VolumeManager {
     expandPath: (text: string) => string,
   ): Promise<Mount[]> {
     if (this.skipsFiles) return [];
+    // A refresh replaces the files that sub-paths resolve to, and the container should start with the new ones.
+    const refreshing = this.#pods.get(pod.metadata.uid)?.refreshing;
+    if (refreshing !== undefined)
+      await Promise.race([refreshing, this.#options.clock.sleep(REFRESH_WAIT_MS)]);
     const mounts: Mount[] = [];
     for (const mount of container.volumeMounts ?? []) {
       const base = paths.get(mount.name);
@@ -266,7 +327,11 @@ export class VolumeManager {
   }
 
   #terminationLogPath(uid: string, container: string, attempt: number): string {
-    return join(this.podFolder(uid), 'containers', container, String(attempt), 'termination-log');
+    return join(this.#containerFolder(uid, container), String(attempt), 'termination-log');
+  }
+
+  #containerFolder(uid: string, container: string): string {
+    return join(this.podFolder(uid), 'containers', container);
   }
 
   /** Returns the usage of a pod's volumes, except for volumes that only contain API data. */
@@ -277,7 +342,7 @@ export class VolumeManager {
       (pod.spec.volumes ?? []).map(async (volume): Promise<VolumeUsage[]> => {
         const { name, csi, emptyDir, nfs } = volume;
         const claim = claimNameOf(pod, volume);
-        const path = this.#paths.get(uid)?.get(name);
+        const path = this.#pods.get(uid)?.prepared.get(name)?.path;
         if (path === undefined || [claim, csi, emptyDir, nfs].every((one) => one === undefined)) return [];
         const fromDriver = await this.#options
           .csi?.()
@@ -316,15 +381,25 @@ export class VolumeManager {
     return [...new Set(found)];
   }
 
-  /** Deletes all files of the pod. A hostPath is not touched, because only the pod's own folder is deleted. */
+  /** Releases the pod's volumes, and deletes its other files too. */
   async tearDown(uid: string): Promise<void> {
-    this.#paths.delete(uid);
+    await this.release(uid);
+    await rm(this.podFolder(uid), { recursive: true, force: true });
+    this.#pods.delete(uid);
+  }
+
+  /** Unmounts and deletes the volumes of a pod that will not run again. Claims and hostPaths keep their data. */
+  async release(uid: string): Promise<void> {
+    const state = this.#stateOf(uid);
+    state.isReleased = true;
+    await state.refreshing;
+    state.prepared.clear();
     await this.#options.devices?.close(uid);
     await this.#options.csi?.()?.tearDown(uid);
     await this.#options.nfs.tearDown(uid);
     await this.#options.localDevices.tearDown(uid);
-    const folder = this.podFolder(uid);
-    const memory = join(folder, 'volumes', MEMORY_PLUGIN);
+    const folder = join(this.podFolder(uid), 'volumes');
+    const memory = join(folder, MEMORY_PLUGIN);
     for (const name of await readdir(memory).catch(() => [])) {
       await unmount(join(memory, name));
     }
@@ -347,6 +422,15 @@ function pluginOf(volume: VolumeSpec): string {
   if (volume.projected !== undefined) return 'kubernetes.io~projected';
   if (volume.image !== undefined) return 'kubernetes.io~image';
   return volume.emptyDir?.medium === 'Memory' ? MEMORY_PLUGIN : 'kubernetes.io~empty-dir';
+}
+
+function isInMemory({ secret, projected, downwardAPI, emptyDir }: VolumeSpec): boolean {
+  return (secret ?? projected ?? downwardAPI) !== undefined || emptyDir?.medium === 'Memory';
+}
+
+/** A new volume is open to every user in the pod. A tmpfs also has the sticky bit. */
+function modeOf(volume: VolumeSpec): number {
+  return isInMemory(volume) ? 0o1777 : 0o777;
 }
 
 function recursionOf(mode: string | undefined): Mount['recursiveReadOnly'] {

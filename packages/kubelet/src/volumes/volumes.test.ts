@@ -134,6 +134,8 @@ describe('a pod’s volumes', () => {
       client,
       guard: hostPathGuard([rootDir]),
       sources,
+      clock,
+      forgetObjects: () => objects.clear(),
       openImage,
     });
   });
@@ -201,10 +203,10 @@ describe('a pod’s volumes', () => {
       ) as Record<string, string>;
     assert.deepEqual(await read(), { token: 'token-1', 'ca.crt': 'CA', namespace: 'default' });
     await clock.advance(10 * 60_000);
-    await volumes.setUp(wanted);
+    await volumes.refresh(wanted);
     assert.equal((await read())['token'], 'token-1');
     await clock.advance(45 * 60_000); // past 80% of the token's lifetime
-    await volumes.setUp(wanted);
+    await volumes.refresh(wanted);
     assert.equal((await read())['token'], 'token-2');
   });
 
@@ -231,7 +233,7 @@ describe('a pod’s volumes', () => {
       object.data = { a: 'two' };
     });
     await clock.advance(2_000);
-    await volumes.setUp(wanted);
+    await volumes.refresh(wanted);
     assert.equal(await readFile(join(paths.get('c') ?? '', 'a'), 'utf8'), 'two');
   });
 

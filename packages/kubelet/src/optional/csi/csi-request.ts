@@ -6,6 +6,8 @@ import type { CsiDriver } from './driver.ts';
 
 /** A pod's request for a CSI volume. */
 export interface CsiRequest {
+  /** True if a container of the pod has already had this persistent volume. */
+  readonly wasMounted?: boolean;
   /** The volume's name in the pod spec, or the name of the PersistentVolume. */
   readonly name: string;
   readonly driver: string;

@@ -92,7 +92,7 @@ export class CsiVolumes {
     this.#options = options;
   }
 
-  /** Mounts the volume and returns its path, which is a folder or a device. Called again every minute while the pod runs. */
+  /** Mounts the volume and returns its path, which is a folder or a device. Called again at every sync of the pod. */
   async setUp(pod: PodObject, request: CsiRequest): Promise<string> {
     const driver = this.#driver(request.driver);
     const folder = join(this.#podFolder(pod.metadata.uid), request.name);
@@ -158,6 +158,8 @@ export class CsiVolumes {
         ...(isSecret ? {} : tokens),
       },
     });
+    // VOL-4, except that a driver that republishes may have written new files.
+    if (request.wasMounted === true && rules.requiresRepublish !== true) return;
     const { fsGroup, fsGroupChangePolicy } = pod.spec.securityContext ?? {};
     if (fsGroup !== undefined && request.isBlock !== true && takesGroup(rules.fsGroupPolicy, request))
       await takeOwnership(place.targetPath, fsGroup, fsGroupChangePolicy);

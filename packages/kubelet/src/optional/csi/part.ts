@@ -44,13 +44,18 @@ export function createPart(context: PartContext): OptionalPart {
     }
   }
 
-  async function setUp(pod: PodObject, volume: VolumeSpec, bound?: BoundClaim): Promise<string | undefined> {
+  async function setUp(
+    pod: PodObject,
+    volume: VolumeSpec,
+    bound?: BoundClaim,
+    wasMounted = false,
+  ): Promise<string | undefined> {
     const isReadOnly = volume.persistentVolumeClaim?.readOnly === true;
     const request = bound === undefined ? ephemeralRequest(pod, volume) : requestOf(bound.volume, isReadOnly);
     if (request === undefined) return undefined;
     if (bound === undefined) return csi.setUp(pod, request);
     const { status } = bound.claim;
-    const path = await csi.setUp(pod, { ...request, podVolume: volume.name });
+    const path = await csi.setUp(pod, { ...request, podVolume: volume.name, wasMounted });
     if (!request.isReadOnly && storageCapacity(bound.volume) > bytesOf(status?.capacity?.['storage'] ?? 0))
       await growVolume({ client, csi, event }, pod, bound, request);
     return path;

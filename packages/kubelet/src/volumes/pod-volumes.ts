@@ -1,0 +1,31 @@
+export interface PreparedVolume {
+  readonly path: string;
+  /** Whether the volume depends on API data that can change: its files, its size, or its driver's tokens. */
+  readonly needsRefresh?: boolean;
+}
+
+/** Remembers which volumes of one pod are prepared, and which operations on them are in progress. */
+export class PodVolumes {
+  readonly prepared = new Map<string, PreparedVolume>();
+  readonly #preparing = new Map<string, Promise<PreparedVolume>>();
+  /** The refresh in progress. It never rejects. */
+  refreshing: Promise<unknown> | undefined;
+  /** The pod's labels and annotations at the last refresh. */
+  metadata: string | undefined;
+  isReleased = false;
+
+  /** Calls `prepare` unless the volume is prepared or being prepared. A failure is not remembered. */
+  async once(name: string, prepare: () => Promise<PreparedVolume>): Promise<PreparedVolume> {
+    const known = this.prepared.get(name) ?? this.#preparing.get(name);
+    if (known !== undefined) return known;
+    const preparing = prepare();
+    this.#preparing.set(name, preparing);
+    try {
+      const volume = await preparing;
+      this.prepared.set(name, volume);
+      return volume;
+    } finally {
+      this.#preparing.delete(name);
+    }
+  }
+}
