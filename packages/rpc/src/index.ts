@@ -12,6 +12,7 @@ export {
   type KubeWatchStream,
 } from './serve-kube-api.ts';
 export {
+  goStatusText,
   isRpcError,
   RpcError,
   rpcErrorFrom,

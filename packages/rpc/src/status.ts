@@ -64,3 +64,12 @@ export function rpcErrorFrom(error: unknown): RpcError {
   }
   return new RpcError(StatusCode.UNKNOWN, errorMessage(error), { cause: error });
 }
+
+/** Formats a status as Go's gRPC library does: `rpc error: code = NotFound desc = no such image`. */
+export function goStatusText({ code, details }: RpcError): string {
+  const name = statusName(code).replaceAll(
+    /(\w)([A-Z]*)_?/g,
+    (_, first: string, rest: string) => first + rest.toLowerCase(),
+  );
+  return `rpc error: code = ${name.replace('Cancelled', 'Canceled')} desc = ${details}`;
+}

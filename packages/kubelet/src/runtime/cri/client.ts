@@ -1,5 +1,5 @@
 import { errorMessage, must } from '@kubelab/component-base';
-import { loadProto, RpcError, StatusCode } from '@kubelab/rpc';
+import { goStatusText, loadProto, RpcError, StatusCode } from '@kubelab/rpc';
 import { Channel } from '@kubelab/rpc/client';
 import { ignoreNotFound, RuntimeError } from '../types.ts';
 import type { ContainerStatus, PodSandboxStatus } from './messages.ts';
@@ -19,7 +19,7 @@ export class CriClient {
   }
 
   call<T>(rpc: string, request: object): Promise<T> {
-    return withReason(this.channel.unary<T>(this.#runtime, rpc, request));
+    return withReason(this.channel.unary<T>(this.#runtime, rpc, request), rpc);
   }
 
   /** `containerd://1.7.24` */
@@ -43,7 +43,7 @@ export class CriClient {
   }
 
   callImages<T>(rpc: string, request: object): Promise<T> {
-    return withReason(this.channel.unary<T>(this.#images, rpc, request));
+    return withReason(this.channel.unary<T>(this.#images, rpc, request), rpc);
   }
 
   async sandboxStatus(podSandboxId: string): Promise<PodSandboxStatus> {
@@ -71,19 +71,27 @@ export class CriClient {
 }
 
 /** Converts a call's error to a `RuntimeError`, whose reason tells the kubelet how to react. */
-export async function withReason<T>(answer: Promise<T>): Promise<T> {
+export async function withReason<T>(answer: Promise<T>, rpc = ''): Promise<T> {
   try {
     return await answer;
   } catch (error) {
-    throw runtimeError(error);
+    throw runtimeError(error, rpc);
   }
 }
 
-function runtimeError(error: unknown): RuntimeError {
+/** The calls whose errors appear in events with their gRPC status. Others show only the description. */
+const SHOWS_STATUS = new Set(['RunPodSandbox', 'StopPodSandbox', 'UpdateContainerResources', 'ExecSync']);
+
+function runtimeError(error: unknown, rpc: string): RuntimeError {
   if (error instanceof RuntimeError) return error;
   const code = error instanceof RpcError ? error.code : undefined;
   const reason =
     code === StatusCode.NOT_FOUND ? 'not-found' : code === StatusCode.UNAVAILABLE ? 'down' : 'refused';
+  if (
+    error instanceof RpcError &&
+    (rpc === 'PullImage' ? code !== StatusCode.UNKNOWN : SHOWS_STATUS.has(rpc))
+  )
+    return new RuntimeError(reason, goStatusText(error), { cause: error });
   return new RuntimeError(reason, errorMessage(error).replace(/^\d+ [A-Z_]+: /, ''), { cause: error });
 }
 
