@@ -37,13 +37,10 @@ export function credentialsFor(
     .filter(({ pattern }) => matches(pattern, image))
     .toSorted((a, b) => (a.pattern < b.pattern ? 1 : a.pattern > b.pattern ? -1 : 0))
     .map(({ uid, entry }) => {
-      const [username = '', ...rest] = Buffer.from(entry.auth ?? '', 'base64')
-        .toString('utf8')
-        .split(':');
-      return {
-        uid,
-        credentials: { username: entry.username ?? username, password: entry.password ?? rest.join(':') },
-      };
+      const { auth, username = '', password = '' } = entry;
+      if (!auth) return { uid, credentials: { username, password } };
+      const [name = '', ...rest] = Buffer.from(auth, 'base64').toString('utf8').split(':');
+      return { uid, credentials: { username: name, password: rest.join(':') } };
     });
 }
 

@@ -26,23 +26,33 @@ export function withTag(image: string): string {
 const NAME_PART = '[a-z0-9]+(?:(?:[._]|__|-+)[a-z0-9]+)*';
 const HOST_PART = '[a-zA-Z0-9](?:[a-zA-Z0-9-]*[a-zA-Z0-9])?';
 const REFERENCE = new RegExp(
-  `^(?:${HOST_PART}(?:\\.${HOST_PART})*(?::\\d+)?/)?${NAME_PART}(?:/${NAME_PART})*` +
+  `^(?:(?:${HOST_PART}(?:\\.${HOST_PART})*|\\[[a-fA-F0-9:]+\\])(?::\\d+)?/)?${NAME_PART}(?:/${NAME_PART})*` +
     '(?::\\w[\\w.-]{0,127})?(?:@[A-Za-z][A-Za-z0-9]*(?:[-_+.][A-Za-z][A-Za-z0-9]*)*:[0-9a-fA-F]{32,})?$',
 );
+const PATH_CHARS_MAX = 255;
 
 /**
  * Returns the reason why the image name is invalid, or undefined if it is valid. The messages match those of the `distribution` project's
  * parser.
  */
 export function imageNameProblem(image: string): string | undefined {
-  if (REFERENCE.test(image)) return undefined;
-  const format = 'invalid reference format';
-  if (!REFERENCE.test(image.toLowerCase())) return format;
-  const repository = withTag(image)
-    .replace(/@.*$/, '')
-    .replace(/:[^/]*$/, '');
-  const path = repository.includes('/') ? repository : `library/${repository}`;
-  return `${format}: repository name (${path}) must be lowercase`;
+  if (/^[a-f0-9]{64}$/.test(image))
+    return `invalid repository name (${image}), cannot specify 64-byte hexadecimal strings`;
+  // A first part with a capital letter cannot be a repository, so it counts as a host.
+  const [, host = DEFAULT_REGISTRY, rest = image] = /^(localhost|[^/]*[.:A-Z][^/]*)\/(.*)$/.exec(image) ?? [];
+  const [path = ''] = (host === DEFAULT_REGISTRY && !rest.includes('/') ? `library/${rest}` : rest).split(
+    ':',
+  );
+  if (path !== path.toLowerCase())
+    return `invalid reference format: repository name (${path}) must be lowercase`;
+  if (!REFERENCE.test(image)) return 'invalid reference format';
+  if (path.replace(/@.*/, '').length > PATH_CHARS_MAX)
+    return `repository name must not be more than ${PATH_CHARS_MAX} characters`;
+  if (!image.includes('@')) return undefined;
+  const [, bits, hex = ''] = /@sha(256|384|512):(.*)$/.exec(image) ?? [];
+  if (bits === undefined) return 'unsupported digest algorithm';
+  if (hex.length * 4 !== Number(bits)) return 'invalid checksum digest length';
+  return hex === hex.toLowerCase() ? undefined : 'invalid checksum digest format';
 }
 
 /** Returns the file names that an archive of the image may have, without the folder. */

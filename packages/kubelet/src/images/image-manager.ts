@@ -1,3 +1,4 @@
+import { aggregateMessages } from '@kubelab/api';
 import { errorMessage } from '@kubelab/component-base';
 import { Semaphore } from '@kubelab/component-base/semaphore';
 import type { KubeletContext } from '../context.ts';
@@ -37,6 +38,12 @@ const PARALLEL_PULLS = 3;
  * ImagePullBackOff.
  */
 const BACK_OFF_SHOWS_AFTER_MS = 1_000;
+
+/** The key that holds the credentials, by Secret type. Secrets of other types are ignored. */
+const CREDENTIAL_KEYS = new Map([
+  ['kubernetes.io/dockerconfigjson', '.dockerconfigjson'],
+  ['kubernetes.io/dockercfg', '.dockercfg'],
+]);
 
 /** Matches the rate limit errors of registries. */
 const RATE_LIMIT = /toomanyrequests|too many requests|rate limit/i;
@@ -78,7 +85,10 @@ export class ImageManager {
       throw new ImageError('InvalidImageName', message);
     }
     const policy = pullPolicyOf(container);
-    const request = { pod, image, event, key: `${pod.metadata.uid}/${image}` };
+    // The Secrets are read even if the image is present, to warn about missing ones. Only a pull reports an error.
+    const secrets = this.#secrets(pod, image);
+    secrets.catch(() => undefined);
+    const request = { pod, image, event, secrets, key: `${pod.metadata.uid}/${image}` };
     // Pods that start together share one request to the runtime.
     const known = await this.#once(`status ${image}`, () => runtime.imageStatus(image));
     // An image that the pod may not use is treated as missing, so the pod has to pull it with its own credentials.
@@ -102,7 +112,7 @@ export class ImageManager {
 
   async #mayUse(request: ImageRequest, { id }: ImageInfo): Promise<boolean> {
     // If a Secret is malformed, the pull that follows reports it.
-    const secrets = () => this.#secrets(request).catch(() => []);
+    const secrets = () => request.secrets.catch(() => []);
     return (await this.#options.records?.allows(request.image, id, secrets)) ?? true;
   }
 
@@ -151,26 +161,30 @@ export class ImageManager {
     const secrets = (pod.spec.imagePullSecrets ?? []).map(({ name }) => `${pod.metadata.namespace}/${name}`);
     const { clock, runtime } = this.#options;
     event('Normal', 'Pulling', `Pulling image "${image}"`);
-    const startMs = clock.monotonic();
+    const queuedMs = clock.monotonic();
+    let startMs = queuedMs;
     try {
       await this.#once(`pull ${image} ${secrets.join()}`, () =>
-        this.#slots.run(() => this.#fetchFromAnywhere(request)),
+        this.#slots.run(() => {
+          startMs = clock.monotonic();
+          return this.#fetchFromAnywhere(request);
+        }),
       );
       const info = await runtime.imageStatus(image);
       if (info === undefined) throw new Error('the loaded archive does not contain the image');
       this.#lastFailures.delete(key);
       this.#backoff.forget(key);
-      const took = `${((clock.monotonic() - startMs) / 1000).toFixed(3)}s`;
+      const [took, total] = [startMs, queuedMs].map((ms) => pullDuration(clock.monotonic() - ms));
       const size = `Image size: ${info.sizeBytes} bytes.`;
-      const message = `Successfully pulled image "${image}" in ${took} (${took} including waiting). ${size}`;
+      const message = `Successfully pulled image "${image}" in ${took} (${total} including waiting). ${size}`;
       event('Normal', 'Pulled', message);
       return info;
     } catch (error) {
       const now = clock.now();
       this.#backoff.next(key, this.#lastFailures.get(key)?.atMs ?? now, now);
-      const message = `failed to pull image "${image}": ${errorMessage(error)}`;
+      const message = errorMessage(error);
       this.#lastFailures.set(key, { atMs: now, message });
-      event('Warning', 'Failed', `Failed to pull image "${image}": ${errorMessage(error)}`);
+      event('Warning', 'Failed', `Failed to pull image "${image}": ${message}`);
       throw new ImageError('ErrImagePull', message, BACK_OFF_SHOWS_AFTER_MS);
     }
   }
@@ -226,8 +240,8 @@ export class ImageManager {
   /** Pulls the image, trying each matching image pull secret until one works. If none matches, pulls anonymously. */
   async #pull(request: ImageRequest): Promise<void> {
     const { runtime } = this.#options;
-    const [first, ...others] = await this.#secrets(request);
-    let problem: unknown;
+    const [first, ...others] = await request.secrets;
+    const problems: string[] = [];
     for (const secret of [first, ...others]) {
       try {
         await this.#record(request.image, secret, () =>
@@ -235,10 +249,10 @@ export class ImageManager {
         );
         return;
       } catch (error) {
-        problem = error;
+        problems.push(errorMessage(error));
       }
     }
-    throw problem;
+    throw new Error(aggregateMessages(problems));
   }
 
   #record(image: string, secret: PullSecret | undefined, fetch: () => Promise<void>): Promise<void> {
@@ -246,17 +260,18 @@ export class ImageManager {
   }
 
   /** Returns the pod's credentials for the image. */
-  async #secrets({ pod, image, event }: ImageRequest): Promise<PullSecret[]> {
-    const names = (pod.spec.imagePullSecrets ?? []).flatMap(({ name }) => name ?? []);
+  async #secrets(pod: PodObject, image: string): Promise<PullSecret[]> {
+    const names = (pod.spec.imagePullSecrets ?? []).flatMap(({ name }) => name || []);
     const namespace = pod.metadata.namespace ?? '';
     const secrets = await Promise.all(names.map((name) => this.#options.objects.secret(namespace, name)));
-    const configs = secrets.flatMap((secret, index) => {
-      const text = secret?.data?.['.dockerconfigjson'] ?? secret?.data?.['.dockercfg'];
-      if (secret === undefined || text === undefined) {
-        const message = `Unable to retrieve some image pull secrets (${names[index]}); attempting to pull the image may not succeed.`;
-        event('Warning', 'FailedToRetrieveImagePullSecret', message);
-        return [];
-      }
+    const missing = names.filter((_, index) => secrets[index] === undefined);
+    if (missing.length > 0) {
+      const message = `Unable to retrieve some image pull secrets (${missing.join(', ')}); attempting to pull the image may not succeed.`;
+      this.#options.event(pod, 'Warning', 'FailedToRetrieveImagePullSecret', message);
+    }
+    const configs = secrets.flatMap((secret) => {
+      const text = secret?.data?.[CREDENTIAL_KEYS.get(secret.type ?? '') ?? ''];
+      if (secret === undefined || text === undefined) return [];
       return [
         { uid: secret.metadata.uid, auths: parseDockerConfig(Buffer.from(text, 'base64').toString('utf8')) },
       ];
@@ -270,10 +285,18 @@ export class ImageManager {
   }
 }
 
+/** Formats a duration like Go, to the millisecond: `523ms`, `1.5s`, `2m3.04s`. */
+function pullDuration(exactMs: number): string {
+  const ms = Math.floor(exactMs);
+  if (ms > 0 && ms < 1000) return `${ms}ms`;
+  return `${ms < 60_000 ? '' : `${Math.floor(ms / 60_000)}m`}${(ms % 60_000) / 1000}s`;
+}
+
 /** One container's request for an image. */
 interface ImageRequest {
   readonly pod: PodObject;
   readonly image: string;
+  readonly secrets: Promise<PullSecret[]>;
   /** The key under which the image pull back-off is tracked. */
   readonly key: string;
   /** Records an event about the container. */

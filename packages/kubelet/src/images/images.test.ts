@@ -6,13 +6,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { test } from 'node:test';
+import { Secret } from '@kubelab/api';
 import { FakeKubeClient } from '@kubelab/client/testing';
 import { silentLogger } from '@kubelab/component-base';
 import { FakeClock } from '@kubelab/component-base/testing';
 import { createAuthority, issueCertificate } from '@kubelab/pki';
 import type { PodObject } from '../core/types.ts';
 import { HollowRuntime } from '../runtime/hollow/hollow-runtime.ts';
-import type { ImageInfo } from '../runtime/types.ts';
+import type { ImageInfo, RegistryCredentials } from '../runtime/types.ts';
 import { ObjectStore } from '../volumes/object-store.ts';
 import { ImageError, ImageManager } from './image-manager.ts';
 import { folderSource, type ImageSource, serverSource } from './image-sources.ts';
@@ -55,18 +56,23 @@ function setUp(sources: ImageSource[] = []) {
   const clock = new FakeClock();
   const runtime = new ImageStore({ clock, podCidr: () => undefined });
   const events: string[] = [];
+  const messages: string[] = [];
+  const client = new FakeKubeClient({ clock });
   const manager = new ImageManager({
     runtime,
     sources,
-    objects: new ObjectStore(new FakeKubeClient({ clock }), clock),
+    objects: new ObjectStore(client, clock),
     clock,
     log: silentLogger,
     flags: { 'serialize-image-pulls': true },
-    event: (_pod, type, reason) => void events.push(`${type} ${reason}`),
+    event: (_pod, type, reason, message) => {
+      events.push(`${type} ${reason}`);
+      messages.push(message);
+    },
   });
   const ensure = (image: string, imagePullPolicy: string) =>
     manager.ensure(pod, { name: 'web', image, imagePullPolicy });
-  return { clock, runtime, events, ensure };
+  return { clock, runtime, events, ensure, client, manager, messages };
 }
 
 test("IfNotPresent and Never use the runtime's local image without contacting any source", async () => {
@@ -225,4 +231,46 @@ test('the image server is contacted over mutual TLS', async (context) => {
   // The image source must add `:latest`, because a name without a tag would mean all tags of the repository.
   await from.lookUp('web');
   assert.equal(asked.at(-1), 'web:latest');
+});
+
+const withSecrets = (...names: string[]): PodObject => ({
+  ...pod,
+  spec: { containers: [], imagePullSecrets: names.map((name) => ({ name })) },
+});
+
+test('one warning names all missing pull secrets, even if the image is present', async () => {
+  const { clock, manager, messages, runtime } = setUp();
+  runtime.held.set('a:1', 'id');
+  await manager.ensure(withSecrets('x', '', 'y'), { name: 'web', image: 'a:1' });
+  await clock.advance(10);
+  assert.deepEqual(
+    messages.flatMap((text) => /pull secrets (.*);/.exec(text)?.[1] ?? []),
+    ['(x, y)'],
+  );
+});
+
+test('a failed pull reports the error for each Secret of a registry type', async () => {
+  const { client, manager, runtime } = setUp();
+  for (const name of ['first', 'opaque', 'second']) {
+    const auths = { 'example.com': { username: 'overridden', auth: btoa(`${name}:password`) } };
+    client.seed(Secret, {
+      metadata: { name, namespace: 'default' },
+      type: name === 'opaque' ? 'Opaque' : 'kubernetes.io/dockerconfigjson',
+      data: { '.dockerconfigjson': btoa(JSON.stringify({ auths })) },
+    });
+  }
+  runtime.pullImage = (_, auth?: RegistryCredentials) =>
+    Promise.reject(new Error(`denied ${auth?.username}`));
+  const pull = manager.ensure(withSecrets('first', 'opaque', 'second'), {
+    name: 'web',
+    image: 'example.com/a:1',
+  });
+  await assert.rejects(pull, { reason: 'ErrImagePull', message: '[denied first, denied second]' });
+});
+
+test('the Pulled event separates the pull from the wait for other pulls', async () => {
+  const { clock, ensure, messages, runtime } = setUp();
+  runtime.pullImage = (image) => clock.sleep(750).then(() => void runtime.held.set(image, image));
+  await Promise.all([ensure('a', 'IfNotPresent'), ensure('b', 'IfNotPresent'), clock.advance(2_000)]);
+  assert.match(messages.at(-1) ?? '', /"b" in 750ms \(1\.5s including waiting\)/);
 });

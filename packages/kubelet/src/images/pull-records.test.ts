@@ -46,7 +46,11 @@ async function setUp(t: TestContext) {
     '.dockercfg': btoa(JSON.stringify({ 'r.test': { username: 'ada', password } })),
   });
   for (const [name, password] of Object.entries({ login: 'right', copy: 'right', wrong: 'wrong' }))
-    await client.create(Secret, { metadata: { name, namespace: 'default' }, data: data(password) });
+    await client.create(Secret, {
+      metadata: { name, namespace: 'default' },
+      type: 'kubernetes.io/dockercfg',
+      data: data(password),
+    });
   const rotate = (name: string) =>
     client.patch(Secret, { name, namespace: 'default' }, { data: data('new') }, { type: 'merge' });
   let podCount = 0;
