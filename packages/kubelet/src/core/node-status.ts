@@ -1,6 +1,7 @@
 /** Creates the status of the Node object. Upstream: `nodestatus/setters.go`. */
 import { rfc3339 } from '@kubelab/component-base';
 import {
+  aggregateMessages,
   amountOf,
   canonicalQuantity,
   getCondition,
@@ -32,7 +33,11 @@ export interface NodeStatusInput {
   readonly usesCniPlugin?: boolean;
   /** Why the runtime cannot connect pods to the network, for example because it has no CNI configuration. */
   readonly networkProblem?: string | undefined;
-  readonly images: readonly { readonly names: readonly string[]; readonly sizeBytes: number }[];
+  readonly images: readonly {
+    readonly names: readonly string[];
+    readonly digests?: readonly string[];
+    readonly sizeBytes: number;
+  }[];
   readonly volumesInUse?: readonly string[];
   readonly previous: DeepReadonly<NodeStatus> | undefined;
   readonly nowMs: number;
@@ -53,6 +58,7 @@ export interface SystemInfo {
 }
 
 const IMAGES_MAX = 50;
+const IMAGE_NAMES_MAX = 5;
 
 /** The scheduler and the API server look for these names in `status.declaredFeatures` before they let a pod use the feature. */
 export const DECLARED_FEATURES: readonly string[] = [
@@ -93,14 +99,20 @@ export function nodeStatus(input: NodeStatusInput): NodeStatus {
     declaredFeatures: [...DECLARED_FEATURES],
     ...(input.runtimeFeatures && featureStatus(input.runtimeFeatures)),
     images: input.images
+      .map(({ names, digests = [], sizeBytes }) => ({
+        names: [...digests, ...names].slice(0, IMAGE_NAMES_MAX),
+        sizeBytes,
+      }))
       .filter(({ names }) => names.length > 0)
       .toSorted((a, b) => b.sizeBytes - a.sizeBytes)
-      .slice(0, IMAGES_MAX)
-      .map(({ names, sizeBytes }) => ({ names: [...names], sizeBytes })),
+      .slice(0, IMAGES_MAX),
     nodeInfo: {
       architecture: system.arch,
       bootID: system.bootId,
-      containerRuntimeVersion: input.runtimeVersion ?? previous?.nodeInfo?.containerRuntimeVersion ?? '',
+      containerRuntimeVersion:
+        input.runtimeVersion ??
+        previous?.nodeInfo?.containerRuntimeVersion.replace(/\/\/.*/, '//Unknown') ??
+        '',
       kernelVersion: system.kernelVersion,
       kubeProxyVersion: '',
       kubeletVersion: input.kubeletVersion,
@@ -190,7 +202,7 @@ function conditions({
     ),
     problems.length === 0
       ? condition('Ready', 'True', 'KubeletReady', 'kubelet is posting ready status')
-      : condition('Ready', 'False', 'KubeletNotReady', problems.join(', ')),
+      : condition('Ready', 'False', 'KubeletNotReady', aggregateMessages(problems)),
   ];
 }
 

@@ -464,7 +464,7 @@ test('the registry, tag, archive name, pull policy and credentials are derived f
       `Reg.io/a:1@${digest}`,
     ];
     for (const image of good) assert.equal(imageNameProblem(image), undefined, image);
-    for (const image of ['', 'In Valid', 'a:', 'http://a/b', 'a//b', 'a/b:c:d', '-a'])
+    for (const image of ['', 'in valid', 'a:', 'http://a/b', 'a//b', 'a/b:c:d', '-a'])
       assert.equal(imageNameProblem(image), 'invalid reference format', image);
     assert.equal(
       imageNameProblem('Nginx:1'),
@@ -510,7 +510,7 @@ describe('the node', () => {
     const first = nodeStatus(base);
     const ready = first.conditions?.find(({ type }) => type === 'Ready');
     assert.equal(ready?.reason, 'KubeletNotReady');
-    assert.match(ready?.message ?? '', /^container runtime is down, container runtime network not ready/);
+    assert.match(ready?.message ?? '', /^\[container runtime is down, container runtime network not ready/);
     const second = nodeStatus({
       ...base,
       previous: first,

@@ -24,7 +24,7 @@ import {
 } from '../core/node-status.ts';
 import type { NodeObject } from '../core/types.ts';
 import { Pause } from '../loops.ts';
-import type { EngineFeatures } from '../runtime/types.ts';
+import type { EngineFeatures, ImageInfo } from '../runtime/types.ts';
 
 /** What other parts of the kubelet know about the node. */
 export interface NodeState {
@@ -45,6 +45,10 @@ const HEARTBEAT_MS = 5 * 60_000;
  * are not moved.
  */
 const RUNTIME_WAIT_MS = 5_000;
+/** How long a status update waits for the runtime before it uses the runtime's previous response. */
+const RUNTIME_RESPONSE_MS = 2_000;
+/** The first response is worth a longer wait, because a node without a pod network would look Ready. */
+const FIRST_RESPONSE_MS = 30_000;
 const PLUGIN_POLL_MS = 1_000;
 const RETRY_MS_MIN = 200;
 const RETRY_MS_MAX = 7_000;
@@ -65,6 +69,9 @@ export class NodeReporter {
   /** The initial value forces a status write at startup, so that a fresh heartbeat shows that the node is back. */
   #writtenAtMs = Number.NEGATIVE_INFINITY;
   readonly #pause = new Pause();
+  #images: readonly ImageInfo[] | undefined;
+  #networkProblem: string | undefined;
+  #runtimeQuery: Promise<void> | undefined;
 
   constructor(context: KubeletContext) {
     this.#context = context;
@@ -128,11 +135,15 @@ export class NodeReporter {
   }
 
   async register(signal: AbortSignal): Promise<void> {
+    await this.#register(signal);
+    this.recordEvent('Normal', 'Starting', 'Starting kubelet.');
+  }
+
+  async #register(signal: AbortSignal): Promise<void> {
     const { clock, log, nodeName } = this.#context;
     for (let retryMs = RETRY_MS_MIN; ; retryMs = Math.min(retryMs * 2, RETRY_MS_MAX)) {
       try {
         this.#node = await this.#createOrUpdate();
-        this.recordEvent('Normal', 'Starting', 'Starting kubelet.');
         log.info('node registered', { node: nodeName });
         return;
       } catch (err) {
@@ -152,6 +163,7 @@ export class NodeReporter {
     while (!signal.aborted) {
       try {
         await this.#reportOnce();
+        await this.#restoreLabels();
       } catch (err) {
         logFailure(log, 'failed to update the node status', err);
         // NotFound means that someone deleted the Node on purpose. Do not register it again until the kubelet restarts or someone else
@@ -162,7 +174,7 @@ export class NodeReporter {
         }
         this.#node = undefined;
         await clock.sleep(RETRY_MS_MIN, signal).catch(() => undefined);
-        if (!signal.aborted) await this.register(signal).catch(() => undefined);
+        if (!signal.aborted) await this.#register(signal).catch(() => undefined);
         continue;
       }
       // Installing a CNI plugin triggers no event, so poll for it.
@@ -171,12 +183,15 @@ export class NodeReporter {
     }
   }
 
+  #labels(): Record<string, string> {
+    const { facts, flags, nodeName } = this.#context;
+    const given = flags['node-labels'].map((pair) => pair.split('=', 2) as [string, string]);
+    return { ...nodeLabels(nodeName, facts.system.os, facts.system.arch), ...Object.fromEntries(given) };
+  }
+
   async #createOrUpdate(): Promise<Node> {
     const { client, facts, flags, nodeName } = this.#context;
-    const labels = Object.fromEntries(
-      flags['node-labels'].map((pair) => pair.split('=', 2) as [string, string]),
-    );
-    const wanted = { ...nodeLabels(nodeName, facts.system.os, facts.system.arch), ...labels };
+    const wanted = this.#labels();
     const provided = this.#hasCloudProvider ? { [PROVIDED_IP]: facts.hostIps.join(',') } : undefined;
     const metadata = {
       name: nodeName,
@@ -200,8 +215,7 @@ export class NodeReporter {
       if (!isStatus(error, 'AlreadyExists')) throw error;
     }
     const node = await client.get(Node, { name: nodeName });
-    const hasLabels = Object.entries(wanted).every(([name, value]) => node.metadata.labels?.[name] === value);
-    if (hasLabels && provided === undefined) return node;
+    if (hasLabels(node, wanted) && provided === undefined) return node;
     const patch = { metadata: { labels: wanted, ...(provided && { annotations: provided }) } };
     return client.patch(Node, { name: nodeName }, patch, { type: 'merge' });
   }
@@ -234,6 +248,19 @@ export class NodeReporter {
     this.#recordChanges(before, this.#node);
   }
 
+  /** Restores the two labels by which most system pods select their nodes. */
+  async #restoreLabels(): Promise<void> {
+    const { client, log, nodeName, runtime } = this.#context;
+    const labels = Object.fromEntries(
+      Object.entries(this.#labels()).filter(([name]) => /^kubernetes\.io\/(os|arch)$/.test(name)),
+    );
+    // A hollow node may be relabeled to simulate another platform.
+    if (runtime.isHollow || hasLabels(this.#node, labels)) return;
+    await client
+      .patch(Node, { name: nodeName }, { metadata: { labels } }, { type: 'merge' })
+      .catch((err: unknown) => logFailure(log, 'failed to restore the node labels', err));
+  }
+
   #recordChanges(before: NodeObject | undefined, after: NodeObject): void {
     for (const event of nodeEvents(before, after)) this.#event(after, event);
   }
@@ -242,13 +269,35 @@ export class NodeReporter {
     this.#context.events.event({ apiVersion: 'v1', kind: Node.kind, metadata }, type, reason, message);
   }
 
-  async #networkProblem(): Promise<string | undefined> {
-    if (this.#state.runtimeVersion === undefined) return undefined;
-    return this.#context.runtime.networkProblem?.().catch(errorMessage);
+  /**
+   * Refreshes the parts of the status that come from the runtime. A hung runtime must not block the update that
+   * reports it, so the wait is limited. Only `pods/pleg.ts` decides that a slow runtime is down.
+   */
+  async #refreshFromRuntime(): Promise<void> {
+    if (this.#state.runtimeVersion === undefined) {
+      this.#runtimeQuery = undefined;
+      return;
+    }
+    this.#runtimeQuery ??= this.#queryRuntime().finally(() => {
+      this.#runtimeQuery = undefined;
+    });
+    const late = Promise.withResolvers<void>();
+    const waitMs = this.#images === undefined ? FIRST_RESPONSE_MS : RUNTIME_RESPONSE_MS;
+    const timer = this.#context.clock.setTimer(waitMs, late.resolve);
+    await Promise.race([this.#runtimeQuery, late.promise]);
+    timer.cancel();
+  }
+
+  async #queryRuntime(): Promise<void> {
+    const { runtime } = this.#context;
+    this.#networkProblem = await runtime.networkProblem?.().catch(errorMessage);
+    // The Ready condition reports an unavailable runtime, so the last list is kept after an error.
+    this.#images = await runtime.listImages().catch(() => this.#images);
   }
 
   async #status(node: NodeObject | undefined) {
-    const { clock, facts, flags, podCidr, runtime } = this.#context;
+    const { clock, facts, flags, podCidr } = this.#context;
+    await this.#refreshFromRuntime();
     let input: NodeStatusInput = {
       ...this.#state,
       ...facts.quantities,
@@ -259,15 +308,18 @@ export class NodeReporter {
       kubeletVersion: this.#context.kubeletVersion ?? KUBERNETES_VERSION,
       hasPodCidr: podCidr.cidr !== undefined,
       usesCniPlugin: this.#context.usesCniPlugin,
-      networkProblem: await this.#networkProblem(),
-      // Ignore an error from `listImages`. It means that the container engine is unavailable, and the Ready condition already reports that.
-      images: this.#state.runtimeVersion === undefined ? [] : await runtime.listImages().catch(() => []),
+      networkProblem: this.#state.runtimeVersion === undefined ? undefined : this.#networkProblem,
+      images: this.#images ?? [],
       previous: node?.status,
       nowMs: clock.now(),
     };
     for (const addition of this.#additions) input = { ...input, ...(await addition()) };
     return nodeStatus(input);
   }
+}
+
+function hasLabels(node: NodeObject | undefined, labels: Readonly<Record<string, string>>): boolean {
+  return Object.entries(labels).every(([name, value]) => node?.metadata.labels?.[name] === value);
 }
 
 const EFFECTS = new Set(['NoSchedule', 'PreferNoSchedule', 'NoExecute']);
