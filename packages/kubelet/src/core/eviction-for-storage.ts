@@ -1,5 +1,5 @@
 /** Checks whether a pod writes more to the node's disk than its limits allow. Upstream: `localStorageEviction`. */
-import { bytesOf } from '@kubelab/api';
+import { bytesOf, podLimits, quantityOf } from '@kubelab/api';
 import { type PodObject } from './types.ts';
 
 export interface LocalUsage {
@@ -13,7 +13,7 @@ export interface LocalUsage {
 export function hasStorageLimit(pod: PodObject): boolean {
   return (
     (pod.spec.volumes ?? []).some(({ emptyDir }) => emptyDir?.sizeLimit !== undefined) ||
-    pod.spec.containers.some(({ resources }) => resources?.limits?.['ephemeral-storage'] !== undefined)
+    podLimits(pod)['ephemeral-storage'] !== undefined
   );
 }
 
@@ -26,18 +26,16 @@ export function storageProblem(pod: PodObject, usage: LocalUsage): string | unde
       return `Usage of EmptyDir volume "${name}" exceeds the limit "${limit}". `;
     }
   }
-  const limits = pod.spec.containers.map(({ resources }) => resources?.limits?.['ephemeral-storage']);
-  if (limits.length > 0 && limits.every((limit) => limit !== undefined)) {
-    const total = limits.reduce<number>((sum, limit) => sum + bytesOf(limit ?? 0), 0);
-    const used = [...usage.volumeBytes.values(), ...usage.containerBytes.values()];
-    if (used.reduce((sum, bytes) => sum + bytes, 0) > total) {
-      const text = limits.length === 1 ? limits[0] : total;
-      return `Pod ephemeral local storage usage exceeds the total limit of containers ${text}. `;
-    }
+  // The total applies to the whole pod, even if only some of its containers have a limit.
+  const total = podLimits(pod)['ephemeral-storage'];
+  const used = [...usage.volumeBytes.values(), ...usage.containerBytes.values()];
+  if (total !== undefined && used.reduce((sum, bytes) => sum + bytes, 0) > total) {
+    const text = quantityOf('ephemeral-storage', total);
+    return `Pod ephemeral local storage usage exceeds the total limit of containers ${text}. `;
   }
   for (const { name, resources } of pod.spec.containers) {
-    const limit = resources?.limits?.['ephemeral-storage'];
-    if (limit !== undefined && (usage.containerBytes.get(name) ?? 0) > bytesOf(limit)) {
+    const limit = resources?.limits?.['ephemeral-storage'] ?? 0;
+    if (bytesOf(limit) > 0 && (usage.containerBytes.get(name) ?? 0) > bytesOf(limit)) {
       return `Container ${name} exceeded its local ephemeral storage limit "${limit}". `;
     }
   }

@@ -38,7 +38,7 @@ export const EVICTION_HARD_DEFAULT = [
   'imagefs.inodesFree<5%',
 ];
 
-/** Parses eviction thresholds. A value of 0 or 0% disables the threshold. */
+/** Parses eviction thresholds. A value of 0, 0% or 100% disables the threshold. */
 export function parseThresholds(flag: string, texts: readonly string[], graceMs = 0): Threshold[] {
   return texts.flatMap((text) => {
     const [signal = '', value = ''] = text.split('<').map((part) => part.trim());
@@ -46,6 +46,7 @@ export function parseThresholds(flag: string, texts: readonly string[], graceMs 
       const known = SIGNALS.join(', ');
       throw new Error(`--${flag}: "${text}" is not of the form SIGNAL<VALUE; signals are ${known}`);
     }
+    if (value === '100%') return [];
     const isShare = value.endsWith('%');
     const number = isShare ? Number(value.slice(0, -1)) / 100 : amountOf(flag, text, value);
     if (!Number.isFinite(number) || number < 0 || (isShare && number >= 1)) {

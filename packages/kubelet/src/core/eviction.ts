@@ -3,7 +3,7 @@
  * Invariants
  *   EVICT-1  critical pods are never chosen
  */
-import { bytesOf, podRequests } from '@kubelab/api';
+import { bytesOf, podRequests, tolerates } from '@kubelab/api';
 import {
   type Measurement,
   type Measurements,
@@ -11,7 +11,7 @@ import {
   type Threshold,
   thresholdAmount,
 } from './eviction-thresholds.ts';
-import { type PodObject } from './types.ts';
+import { podContainers, type PodObject } from './types.ts';
 
 export type Pressure = 'MemoryPressure' | 'DiskPressure' | 'PIDPressure';
 
@@ -63,7 +63,7 @@ export function mostUrgent(met: readonly MetThreshold[]): MetThreshold | undefin
   return met.find(({ threshold }) => threshold.signal === 'memory.available') ?? met[0];
 }
 
-function podPriority(pod: PodObject): number {
+export function podPriority(pod: PodObject): number {
   return pod.spec.priority ?? 0;
 }
 
@@ -115,7 +115,7 @@ export function evictionMessage(
 ): string {
   const { resource, usage } = RULES[threshold.signal];
   const wanted = quantity(thresholdAmount(threshold, measured.capacity));
-  const greedy = pod.spec.containers.flatMap(({ name, resources }) => {
+  const greedy = podContainers(pod).flatMap(({ spec: { name, resources } }) => {
     const used = usage === 'processCount' ? undefined : containers.get(name)?.[usage];
     const request = resources?.requests?.[resource] ?? 0;
     return used === undefined || resource === 'inodes' || used <= bytesOf(request)
@@ -153,6 +153,8 @@ export function pressureRefusal(
 ): string | undefined {
   if (pressures.size === 0 || isCritical(pod)) return undefined;
   const isMemoryOnly = pressures.size === 1 && pressures.has('MemoryPressure');
-  if (isMemoryOnly && !isBestEffort) return undefined;
-  return `The node had condition: [${[...pressures].join(', ')}]. `;
+  const taint = { key: 'node.kubernetes.io/memory-pressure', effect: 'NoSchedule' };
+  const isTolerated = (pod.spec.tolerations ?? []).some((toleration) => tolerates(toleration, taint));
+  if (isMemoryOnly && (!isBestEffort || isTolerated)) return undefined;
+  return `The node had condition: [${[...pressures].join(' ')}]. `;
 }

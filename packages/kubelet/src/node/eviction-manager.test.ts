@@ -60,3 +60,23 @@ test('a pod that is stopped for the sake of its node gets DisruptionTarget with 
     message: 'low on memory',
   });
 });
+
+test('disk pressure removes the containers of finished pods and every unused image', async (t) => {
+  const removed = new Set<string>();
+  const runtime = Object.assign(new HollowRuntime({ clock, podCidr: () => '10.244.1.0/24' }), {
+    isHollow: false,
+    listImages: async () =>
+      ['a', 'b'].map((id) => ({ id, names: [id], digests: [], sizeBytes: 9, user: '' })),
+    removeImage: async (id: string) => void removed.add(id),
+  });
+  const flags = { 'eviction-hard': ['nodefs.available<1Pi'], 'minimum-image-ttl-duration': 0 };
+  const { client, stop } = await startTestKubelet({ clock, runtime, flags });
+  t.after(() => stop().then(() => runtime.close()));
+  await client.create(Pod, testPod('job', { restartPolicy: 'Never', priority: 2_000_000_000 }));
+  await eventually('it has finished', () => client.find(Pod, 'default/job')?.status?.phase === 'Succeeded');
+  await eventually(
+    'its container is removed',
+    async () => (await runtime.listPods()).containers.length === 0,
+  );
+  assert.deepEqual([...removed], ['a', 'b']);
+});

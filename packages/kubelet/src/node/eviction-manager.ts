@@ -65,15 +65,18 @@ export class EvictionManager {
   async #pass(): Promise<void> {
     await this.#evictByStorage();
     if (this.#options.facts.thresholds.length === 0) return;
-    let met = await this.#metThresholds();
+    const { garbage, log, reporter } = this.#options;
+    const met = await this.#metThresholds();
     this.#updatePressures(met);
-    if (met.some(({ threshold }) => pressureOf(threshold) === 'DiskPressure')) {
-      await this.#options.garbage.reclaim();
-      met = await this.#metThresholds();
+    const urgent = mostUrgent(met.filter(({ threshold }) => this.#isDue(threshold)));
+    if (urgent === undefined || this.#isCleaningUp()) return;
+    const { threshold } = urgent;
+    reporter.recordEvent('Warning', 'EvictionThresholdMet', `Attempting to reclaim ${resourceOf(threshold)}`);
+    if (pressureOf(threshold) === 'DiskPressure') {
+      await garbage.reclaim().catch((err: unknown) => logFailure(log, 'failed to reclaim disk space', err));
+      if (!(await this.#metThresholds()).some((still) => still.threshold === threshold)) return;
     }
-    const due = met.filter(({ threshold }) => this.#isDue(threshold));
-    const urgent = mostUrgent(due);
-    if (urgent !== undefined && !this.#isCleaningUp()) await this.#evictOne(urgent);
+    await this.#evictOne(urgent);
   }
 
   async #metThresholds(): Promise<readonly MetThreshold[]> {
@@ -118,7 +121,7 @@ export class EvictionManager {
   }
 
   async #evictOne(met: MetThreshold): Promise<void> {
-    const { clock, flags, log, reporter } = this.#options;
+    const { clock, flags, log } = this.#options;
     const softGraceSeconds = flags['eviction-max-pod-grace-period'];
     const { signal, graceMs } = met.threshold;
     const pods = this.#options.workers.admitted();
@@ -129,11 +132,6 @@ export class EvictionManager {
     );
     const usageOf = (pod: PodObject) => usages.get(pod.metadata.uid) ?? NO_USAGE;
     const [victim] = rankForEviction(pods, signal, usageOf);
-    reporter.recordEvent(
-      'Warning',
-      'EvictionThresholdMet',
-      `Attempting to reclaim ${resourceOf(met.threshold)}`,
-    );
     if (victim === undefined) {
       log.warn('the node is under resource pressure, but no pod can be evicted', { signal });
       return;

@@ -1,3 +1,4 @@
+import { isPodTerminal } from '@kubelab/api';
 import { errorMessage, logFailure } from '@kubelab/component-base';
 import type { KubeletContext } from '../context.ts';
 import type { Measurement } from '../core/eviction-thresholds.ts';
@@ -53,12 +54,15 @@ export class GarbageCollector {
     });
   }
 
-  /** Removes all unused images, regardless of their age. Called when the disk is nearly full. */
+  /** Removes the containers of finished pods, and then all unused images. Called when the disk is nearly full. */
   async reclaim(): Promise<void> {
-    await this.#removeImages(
-      { available: 0, capacity: 1 },
-      { highShare: 0, lowShare: 0, minAgeMs: 0, maxAgeMs: 0 },
-    );
+    const { runtime, workers } = this.#options;
+    for (const { id, pod, state } of (await runtime.listPods()).containers) {
+      const status = workers.byUid.get(pod.uid)?.status;
+      if (state === 'exited' && isPodTerminal({ status })) await runtime.removeContainer(id);
+    }
+    const full = { available: 0, capacity: Number.MAX_SAFE_INTEGER };
+    await this.#removeImages(full, { ...this.#policy, highShare: 0, lowShare: 0 });
   }
 
   async #removeImages(disk: Measurement, policy = this.#policy): Promise<void> {
@@ -77,7 +81,11 @@ export class GarbageCollector {
       }
     }
     if (isShort && policy === this.#policy) {
-      const message = `Failed to garbage collect required amount of images. Freed ${freed} bytes`;
+      const percent = Math.ceil(100 - (100 * disk.available) / disk.capacity);
+      const used = `${percent}% of ${(disk.capacity / 2 ** 30).toFixed(1)} GiB used`;
+      const message =
+        `Insufficient free disk space on the node's image filesystem (${used}). ` +
+        `Failed to free sufficient space by deleting unused images (freed ${freed} bytes).`;
       this.#options.reporter.recordEvent('Warning', 'FreeDiskSpaceFailed', message);
     }
   }

@@ -14,7 +14,7 @@ import {
 import { type KubeletFlags, kubeletFlags } from '../flags.ts';
 import type { ImageSource } from '../images/image-sources.ts';
 import { createKubelet, type Kubelet } from '../kubelet.ts';
-import { nodeFacts } from '../node/node-facts.ts';
+import { evictionThresholds, nodeFacts } from '../node/node-facts.ts';
 import { PodCidrFile } from '../node/pod-cidr.ts';
 import { HollowRuntime } from '../runtime/hollow/hollow-runtime.ts';
 import type { Runtime } from '../runtime/types.ts';
@@ -82,6 +82,7 @@ export async function startTestKubelet(options: TestKubeletOptions = {}): Promis
   // Like a hollow kubelet, a test kubelet never changes the machine, whichever runtime it uses.
   const facts = {
     ...nodeFacts(flags, machine, { isHollow: true }),
+    thresholds: options.flags?.['eviction-hard'] === undefined ? [] : evictionThresholds(flags),
     ownPaths: [rootDir],
     pluginDir: options.pluginDir,
   };
