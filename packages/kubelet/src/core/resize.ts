@@ -208,3 +208,15 @@ export function resourceChange(
 export function isLower(limit: number, before: number): boolean {
   return limit > 0 && (before === 0 || limit < before);
 }
+
+/** Returns the message of a resize event, which ends with the containers' resources as JSON. */
+export function resizeMessage(stage: string, { metadata, spec }: PodObject, error?: string): string {
+  const summary = ({ name, resources = {} }: ContainerSpec) => ({ name, resources });
+  const details = {
+    initContainers: spec.initContainers?.map(summary),
+    containers: spec.containers.map(summary),
+    generation: metadata.generation ?? 0,
+    error,
+  };
+  return `Pod resize ${stage}: ${JSON.stringify(details)}`;
+}

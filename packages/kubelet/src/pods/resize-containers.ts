@@ -5,6 +5,7 @@ import {
   isLower,
   isResized,
   requestedAllocation,
+  resizeMessage,
   resizeProblem,
   type ResourceChange,
   resourceChange,
@@ -39,7 +40,7 @@ export function decideResize({ deps, view, waker }: Worker): void {
       wanted,
       'Warning',
       `Resize${problem.reason}`,
-      `Pod resize ${problem.reason}: ${problem.message}`,
+      resizeMessage(problem.reason, wanted, problem.message),
     );
   }
   view.resizeProblem = problem;
@@ -50,7 +51,7 @@ export function decideResize({ deps, view, waker }: Worker): void {
     return;
   }
   view.allocate();
-  deps.event(wanted, 'Normal', 'ResizeStarted', 'Pod resize started');
+  deps.event(wanted, 'Normal', 'ResizeStarted', resizeMessage('started', wanted));
   // Clear the error and retry delay of any earlier resize.
   view.resizing = undefined;
   waker.succeeded(RESIZE);
@@ -116,14 +117,14 @@ async function resizeInPlace(worker: Worker, changes: readonly Change[]): Promis
     await (deps.cgroups === undefined ? update() : deps.cgroups.resize(view.appliedPod, pod, update));
   } catch (error) {
     view.resizing = { error: errorMessage(error) };
-    deps.event(pod, 'Warning', 'ResizeError', `Pod resize failed: ${errorMessage(error)}`);
+    deps.event(pod, 'Warning', 'ResizeError', resizeMessage('error', pod, errorMessage(error)));
     waker.failed(RESIZE);
     return false;
   }
   view.appliedPod = pod;
   view.resizing = undefined;
   waker.succeeded(RESIZE);
-  deps.event(pod, 'Normal', 'ResizeCompleted', 'Pod resize completed');
+  deps.event(pod, 'Normal', 'ResizeCompleted', resizeMessage('completed', pod));
   return true;
 }
 
