@@ -131,7 +131,10 @@ export class LogFiles {
   async #rotate(record: ContainerRecord): Promise<void> {
     const { runtime, fileBytesMax, filesMax, clock } = this.#options;
     const path = containerLogPath(this.#podDir, record);
-    if ((await sizeOf(path)) < fileBytesMax || record.state !== 'running') return;
+    if (record.state !== 'running') return;
+    // If someone has deleted the file, the runtime keeps writing to it until it is told to open a new one.
+    if (!existsSync(path)) return runtime.reopenLog?.(record.id);
+    if ((await sizeOf(path)) < fileBytesMax) return;
     const rotated = await rotate(path, filesMax, clock.now());
     try {
       await runtime.reopenLog?.(record.id);

@@ -210,3 +210,17 @@ test('a full log is rotated, and only the configured number of files is kept', a
   const kept = (await readdir(folder)).filter((name) => name.startsWith('0.log')).toSorted();
   assert.deepEqual(kept, ['0.log.20260101-000002', '0.log.20260101-000003']);
 });
+
+test('the runtime is told to reopen the deleted log file of a running container', async () => {
+  const clock = new FakeClock();
+  const reopened: string[] = [];
+  const runtime = Object.assign(new HollowRuntime({ clock, podCidr: () => undefined }), {
+    writesLogFiles: true,
+    reopenLog: async (id: string) => void reopened.push(id),
+  });
+  const running: ContainerRecord = { ...record, id: 'c2', attempt: 1, state: 'running' };
+  const workers = { knowsAllPods: true, pods: () => [pod('web')], containers: () => [record, running] };
+  const flags = { 'pod-logs-dir': join(folder, 'deleted/pods') };
+  await new LogFiles({ runtime, clock, log: silentLogger, flags, workers }).sync();
+  assert.deepEqual(reopened, ['c2']);
+});

@@ -1,6 +1,6 @@
 import type { ServerResponse } from 'node:http';
 import { Writable } from 'node:stream';
-import { queryBoolean } from '@kubelab/api';
+import { isPodTerminal, queryBoolean } from '@kubelab/api';
 import { containerNamed, containerStatusesOf, type PodObject } from '../core/types.ts';
 import { runsOf } from '../core/pod-status.ts';
 import type { ContainerRecord, LogOptions, Runtime } from '../runtime/types.ts';
@@ -82,17 +82,14 @@ export async function runForLog(
     (newest?.state === 'running' || isCurrent ? older : (older ?? previousOf(newest)));
   const run = previous ? before : newest;
   if (run !== undefined) return run;
-  if (previous) {
-    throw new HttpError(
-      400,
-      `previous terminated container "${name}" in pod "${pod.metadata.name}" not found`,
-    );
-  }
+  const subject = `container "${name}" in pod "${pod.metadata.name}"`;
+  const removedId = previous ? lastId : (status?.state?.terminated?.containerID ?? lastId);
+  if (removedId) throw new HttpError(400, `unable to retrieve container logs for ${removedId}`);
+  if (previous) throw new HttpError(400, `previous terminated ${subject} not found`);
+  if (status === undefined && isPodTerminal(pod)) throw new HttpError(400, `${subject} is not available`);
+  if (status?.state?.terminated !== undefined) throw new HttpError(400, `${subject} is terminated`);
   const reason = status?.state?.waiting?.reason ?? 'ContainerCreating';
-  throw new HttpError(
-    400,
-    `container "${name}" in pod "${pod.metadata.name}" is waiting to start: ${WAITING_TEXTS[reason] ?? reason}`,
-  );
+  throw new HttpError(400, `${subject} is waiting to start: ${WAITING_TEXTS[reason] ?? reason}`);
 }
 
 /**

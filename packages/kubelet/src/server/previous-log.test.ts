@@ -90,3 +90,21 @@ test('a container that failed to start has a log, and one without an image expla
   runtime.listPods = async () => ({ sandboxes: [], containers: [failed] });
   assert.equal((await runForLog(runtime, pod, 'app', false)).id, 'run-0');
 });
+
+test('a finished pod without a log does not claim to be starting', async () => {
+  const runtime = new HollowRuntime({ clock: new FakeClock(), podCidr: () => undefined });
+  const app = { name: 'app', ready: false, restartCount: 0, image: 'i', imageID: '' };
+  for (const [containerStatuses, message] of [
+    [[], /is not available$/],
+    [[{ ...app, state: { terminated: { exitCode: 137 } } }], /is terminated$/],
+    [[{ ...app, state: { terminated: { exitCode: 1, containerID: 'hollow://1' } } }], /logs for hollow:..1$/],
+  ] as const) {
+    const metadata = { ...identity, resourceVersion: '1', creationTimestamp: '' };
+    const pod = {
+      metadata,
+      spec: { containers: [{ name: 'app' }] },
+      status: { phase: 'Failed', containerStatuses },
+    };
+    await assert.rejects(runForLog(runtime, pod, 'app', false), message);
+  }
+});

@@ -87,7 +87,8 @@ export async function readLog(
       if (entry === undefined || (hasRange && !isWithin(Date.parse(entry.time), options))) continue;
       if (entry.stream !== stream) await flush();
       stream = entry.stream;
-      if (options.timestamps && startsLine[stream]) texts.push(Buffer.from(`${entry.time} `));
+      if (options.timestamps && startsLine[stream])
+        texts.push(Buffer.from(`${withNanoseconds(entry.time)} `));
       startsLine[stream] = entry.text.at(-1) === NEWLINE;
       texts.push(entry.text);
     }
@@ -123,12 +124,17 @@ export async function readLog(
   }
 }
 
+/** Pads a timestamp's fraction to nine digits, because runtimes omit trailing zeros. */
+export function withNanoseconds(time: string): string {
+  return time.replace(/(?<=T\d\d:\d\d:\d\d)\.?(\d*)/, (_, digits: string) => `.${digits.padEnd(9, '0')}`);
+}
+
 function isWithin(time: number, { sinceMs = -Infinity, untilMs = Infinity }: LogOptions): boolean {
   return time >= sinceMs && time <= untilMs;
 }
 
 /** Lists the log's files, oldest first: uncompressed rotated files such as `0.log.20260101-120000`, and then the current file. */
-async function logFiles(path: string, { isOldestFirst }: LogFormat): Promise<string[]> {
+export async function logFiles(path: string, { isOldestFirst }: LogFormat): Promise<string[]> {
   const names = await readdir(dirname(path)).catch((): string[] => []);
   const own = `${basename(path)}.`;
   const rotated = names.filter(
