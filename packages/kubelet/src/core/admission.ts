@@ -1,6 +1,8 @@
 /** Kubelet admission, as in upstream: the node checks whether it can run a pod that was scheduled to it. */
-import { hostPortsClash, hostPortsOf, nodeAffinityMatches, podRequests, resourceAmounts } from '@kubelab/api';
-import { extendedResources } from './node-status.ts';
+import { hostPortsClash, hostPortsOf, nodeAffinityMatches, resourceAmounts, untolerated } from '@kubelab/api';
+import { isCritical } from './eviction.ts';
+import { extendedResources, isExtendedResource } from './node-status.ts';
+import { missing, preemptibleBy, requestsOf, type Shortage, without } from './preemption.ts';
 import type { NodeObject, PodObject } from './types.ts';
 
 export interface Refusal {
@@ -12,9 +14,7 @@ export interface Refusal {
 
 /**
  * Returns the reason to reject the pod, or undefined to admit it. `others` are the node's admitted pods that have not terminated.
- *
- * Device plugin resources are not counted, because devices are assigned individually. If a static pod starts before the Node object exists,
- * the checks of node labels and extended resources are skipped.
+ * A critical pod is also admitted if preempting some of them would make room for it.
  */
 export function admit(
   pod: PodObject,
@@ -25,31 +25,61 @@ export function admit(
 ): Refusal | undefined {
   const os = osRefusal(pod);
   if (os !== undefined) return os;
+  const lacking = shortages(pod, node, others, allocatable, served);
+  const [first] = lacking;
+  if (first !== undefined && !isCritical(pod)) {
+    const { name, requested, used, capacity } = first;
+    const numbers = `requested: ${requested}, used: ${used}, capacity: ${capacity}`;
+    return { reason: `OutOf${name}`, message: `Node didn't have enough resource: ${name}, ${numbers}` };
+  }
   if (node !== undefined && !nodeAffinityMatches(pod, node))
     return predicateRefusal('NodeAffinity', "node(s) didn't match Pod's node affinity/selector");
-  const used = others.map(podRequests);
-  const asked: Record<string, number> = { ...podRequests(pod), pods: 1 };
-  const extended = resourceAmounts(extendedResources(node?.status));
-  const claimed = pod.status?.extendedResourceClaimStatus?.requestMappings ?? [];
-  const hasClaim = (name: string) => claimed.some(({ resourceName }) => resourceName === name);
-  for (const [name, amount] of Object.entries(asked)) {
-    if (served.has(name) || hasClaim(name) || (node === undefined && allocatable[name] === undefined))
-      continue;
-    const capacity = allocatable[name] ?? extended[name] ?? (name === 'pods' ? Number.POSITIVE_INFINITY : 0);
-    const before = name === 'pods' ? others.length : used.reduce((sum, each) => sum + (each[name] ?? 0), 0);
-    if (amount > 0 && before + amount > capacity) {
-      return {
-        reason: `OutOf${name}`,
-        message:
-          `Node didn't have enough resource: ${name}, ` +
-          `requested: ${amount}, used: ${before}, capacity: ${capacity}`,
-      };
-    }
-  }
-  if (hostPortsClash(hostPortsOf(pod), others.flatMap(hostPortsOf))) {
+  if (hostPortsClash(hostPortsOf(pod), others.flatMap(hostPortsOf)))
     return predicateRefusal('NodePorts', "node(s) didn't have free ports for the requested pod ports");
-  }
-  return undefined;
+  // A toleration counts however short it is, and static pods tolerate every NoExecute taint.
+  if (untolerated(node?.spec?.taints, pod.spec.tolerations, ['NoExecute']) !== undefined)
+    return predicateRefusal('TaintToleration', "node(s) had taints that the pod didn't tolerate");
+  return first === undefined ? undefined : preemptionRefusal(pod, others, lacking);
+}
+
+/**
+ * Returns the resources of which the node has too little for the pod. It skips devices, which are assigned
+ * individually, and extended resources that the node does not advertise.
+ */
+export function shortages(
+  pod: PodObject,
+  node: NodeObject | undefined,
+  others: readonly PodObject[],
+  allocatable: Readonly<Record<string, number>>,
+  served: ReadonlySet<string>,
+): Shortage[] {
+  const taken = others.map(requestsOf);
+  const offered = { ...resourceAmounts(extendedResources(node?.status)), ...allocatable };
+  const claimed = pod.status?.extendedResourceClaimStatus?.requestMappings ?? [];
+  return Object.entries(requestsOf(pod)).flatMap(([name, requested]) => {
+    if (served.has(name) || claimed.some(({ resourceName }) => resourceName === name)) return [];
+    // A static pod can start before the Node exists.
+    const isOptional = node === undefined || name === 'pods' || isExtendedResource(name);
+    const capacity = offered[name] ?? (isOptional ? Number.POSITIVE_INFINITY : 0);
+    const used = taken.reduce((sum, each) => sum + (each[name] ?? 0), 0);
+    return requested > 0 && used + requested > capacity ? [{ name, requested, used, capacity }] : [];
+  });
+}
+
+function preemptionRefusal(
+  pod: PodObject,
+  others: readonly PodObject[],
+  lacking: readonly Shortage[],
+): Refusal | undefined {
+  const left = without(lacking, preemptibleBy(pod, others));
+  if (left.length === 0) return undefined;
+  const amounts = left.map((shortage) => `(res: ${shortage.name}, q: ${missing(shortage)}), `).join('');
+  return {
+    reason: 'UnexpectedAdmissionError',
+    message:
+      'Unexpected error while attempting to recover from admission failure: preemption: error finding a set ' +
+      `of pods to preempt: no set of running pods found to reclaim resources: [${amounts}]`,
+  };
 }
 
 function predicateRefusal(reason: string, why: string): Refusal {
@@ -57,8 +87,8 @@ function predicateRefusal(reason: string, why: string): Refusal {
 }
 
 /** Rejects pods that require another operating system. */
-function osRefusal({ spec }: PodObject): Refusal | undefined {
-  const label = spec.nodeSelector?.['kubernetes.io/os'];
+function osRefusal({ metadata, spec }: PodObject): Refusal | undefined {
+  const label = metadata.labels?.['kubernetes.io/os'];
   if (label !== undefined && label !== 'linux')
     return {
       reason: 'PodOSSelectorNodeLabelDoesNotMatch',

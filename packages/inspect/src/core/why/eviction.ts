@@ -62,7 +62,7 @@ const ENDINGS: readonly (readonly [sign: RegExp, cause: string, what: string, ne
     'Start the node with `kubelab start`, and recreate the pod unless a workload manages it.',
   ],
   [
-    /^(PreemptionByScheduler|Preempted)/,
+    /^(PreemptionByScheduler|Preempted|Preempting)/,
     'preemption',
     'was evicted to make room for a pod of higher priority',
     'Give it a higher `priorityClassName`, or add a node.',
@@ -109,6 +109,7 @@ export function whyEvicted(facts: Facts<Pod>): Explanation | undefined {
     'Evicted',
     'DeadlineExceeded',
     'Preempted',
+    'Preempting',
     'TaintManagerEviction',
     'DeviceTaintManagerEviction',
   ];
