@@ -163,6 +163,8 @@ test('an HTTP hook succeeds with any response, and a TCP hook always fails', asy
   assert.equal(await hook({ httpGet: { port } }), 'success: ');
   assert.match(requests[0] ?? '', /User-Agent: kube-lifecycle\//);
   assert.match(await hook({ httpGet: { port: 1 } }), /^failure: .*connection refused$/);
+  const onHost = await runHook({ httpGet: { port } }, { ...target, podIp: '' }, TIMEOUT_MS);
+  assert.match(summary(onHost), /^failure: failed to find networking container/);
   assert.match(await hook({ tcpSocket: { port } }), /^failure: Cannot run handler/);
 });
 

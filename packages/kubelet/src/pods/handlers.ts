@@ -20,7 +20,7 @@ import {
 export interface HandlerTarget extends Pick<KubeletContext, 'runtime' | 'clock'> {
   readonly containerId: string;
   readonly container: ContainerSpec;
-  /** The pod's IP address, which is the node's for a host-network pod. */
+  /** The pod's IP address, which for a host-network pod is the node's in a probe, and empty in a hook. */
   readonly podIp: string;
 }
 
@@ -120,6 +120,8 @@ function httpProbeOutcome({ code, body }: HttpReply): Outcome {
 
 /** A hook only has to be delivered, so any response is a success, whatever its status code. */
 async function runHttpHook(request: HttpRequest, signal: AbortSignal): Promise<Outcome> {
+  if (request.host === '')
+    throw new Error('failed to find networking container: the hook of a hostNetwork pod needs a host');
   const outcome = await httpGet(request, signal).then(() => SUCCESS, failure);
   if (!outcome.output.endsWith(NOT_TLS)) return outcome;
   await httpGet({ ...withoutHeader(request, 'authorization'), scheme: 'http' }, signal);

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { silentLogger } from '@kubelab/component-base';
+import { FakeClock } from '@kubelab/component-base/testing';
 import type { ContainerRecord } from '../runtime/types.ts';
 import type { PodDeps } from './deps.ts';
 import { postStart } from './start-container.ts';
@@ -19,16 +21,27 @@ function hookThatEnds(exitCode: number) {
     stopContainer: async (id: string, graceSeconds: number) => void calls.push(['stop', id, graceSeconds]),
   };
   const event = (_pod: unknown, _type: string, reason: string) => void calls.push(['event', reason]);
+  const lifecycle = {
+    postStart: { exec: { command: ['prepare'] } },
+    preStop: { exec: { command: ['drain'] } },
+  };
+  const spec = { name: 'web', lifecycle };
   const input = {
-    pod: { metadata: {}, spec: { terminationGracePeriodSeconds: 7 } },
-    action: {
-      container: { spec: { name: 'web', lifecycle: { postStart: { exec: { command: ['prepare'] } } } } },
+    pod: {
+      metadata: { name: 'p', namespace: 'n', uid: 'u' },
+      spec: { terminationGracePeriodSeconds: 7, containers: [spec] },
     },
+    action: { container: { spec } },
     runtime: { sandboxes: [{ ip: '10.0.0.1' }] },
   };
   return {
     calls,
-    run: () => postStart({ runtime, event } as unknown as PodDeps, input as never, record),
+    run: () =>
+      postStart(
+        { runtime, event, clock: new FakeClock(), log: silentLogger } as unknown as PodDeps,
+        input as never,
+        record,
+      ),
   };
 }
 
@@ -40,9 +53,15 @@ test('a postStart hook has no timeout', async () => {
 
 test('a failed postStart hook kills its container and is reported as the reason', async () => {
   const { calls, run } = hookThatEnds(1);
-  await assert.rejects(run(), { name: 'StartError', message: /no disk/ });
+  const message =
+    'Exec lifecycle hook ([prepare]) for Container "web" in Pod "p_n(u)" failed - ' +
+    `error: command 'prepare' exited with 1: , message: "no disk"`;
+  await assert.rejects(run(), { waiting: { reason: 'PostStartHookError', message } });
   assert.deepEqual(calls.slice(1), [
     ['event', 'FailedPostStartHook'],
+    ['event', 'Killing'],
+    ['exec', 'drain', false],
+    ['event', 'FailedPreStopHook'],
     ['stop', 'c1', 7],
   ]);
 });

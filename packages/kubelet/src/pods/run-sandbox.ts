@@ -68,6 +68,9 @@ async function endLeftOver({ runtime }: PodDeps, { id, state }: ContainerRecord)
 /** The grace period for containers in an old sandbox. It is short, because they have already lost their network. */
 const LEFT_OVER_GRACE_SECONDS = 2;
 
+/** The kernel's limit. */
+const HOSTNAME_LENGTH_MAX = 64;
+
 function sandboxConfig(
   { facts, flags, usesCniPlugin }: PodDeps,
   pod: PodObject,
@@ -83,6 +86,18 @@ function sandboxConfig(
     : pod;
   const hostname = podHostname(named);
   const domainname = podDomain(named, clusterDomain);
+  const hasFullHostname = pod.spec.setHostnameAsFQDN === true;
+  const fqdn = `${hostname}.${domainname}`;
+  if (
+    hasFullHostname &&
+    domainname !== undefined &&
+    !pod.spec.hostNetwork &&
+    fqdn.length > HOSTNAME_LENGTH_MAX
+  )
+    throw new Error(
+      `failed to construct FQDN from pod hostname and cluster domain, FQDN ${fqdn} is too long ` +
+        `(${HOSTNAME_LENGTH_MAX} characters is the max, ${fqdn.length} characters requested)`,
+    );
   return {
     pod: podIdentity(pod),
     labels: pod.metadata.labels,
@@ -91,7 +106,7 @@ function sandboxConfig(
     runtimeHandler,
     hostname,
     domainname,
-    hasFullHostname: pod.spec.setHostnameAsFQDN === true,
+    hasFullHostname,
     dns: podDns({ pod, clusterDns, clusterDomain, nodeDns: facts.nodeDns }),
     hostAliases: (pod.spec.hostAliases ?? []).map(({ ip, hostnames = [] }) => ({ ip, hostnames })),
     ...(usesCniPlugin ? { portMappings: portMappingsOf(pod) } : {}),

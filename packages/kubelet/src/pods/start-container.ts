@@ -43,9 +43,10 @@ import type {
 } from '../runtime/types.ts';
 import { readInVolume } from '../volumes/read-in-volume.ts';
 import type { VolumePaths } from '../volumes/volume-manager.ts';
-import { type PodDeps, runtimeFeatures } from './deps.ts';
+import { type PodDeps, podText, runtimeFeatures } from './deps.ts';
 import { runHook } from './handlers.ts';
 import { podNamespaces } from './run-sandbox.ts';
+import { stopContainer } from './stop-pod.ts';
 
 /** Thrown if a container cannot be started. The error becomes the container's waiting reason until the next attempt. */
 export class StartError extends Error {
@@ -140,8 +141,6 @@ async function containerConfig(deps: PodDeps, input: StartInput): Promise<Contai
   try {
     const features = runtimeFeatures(deps);
     const handler = handlerFeatures(features, input.runtimeHandler);
-    const problem = nonRootProblem(pod, spec, image.user ?? '') ?? recursiveReadOnlyProblem(spec, handler);
-    if (problem !== undefined) throw new ConfigError(problem);
     checkSecurityModules(deps, pod, spec, features);
     const security = containerSecurity(pod, spec, image.user, flags['seccomp-default']);
     const podIps = pod.spec.hostNetwork === true ? facts.hostIps : addressesOf(sandbox);
@@ -152,6 +151,8 @@ async function containerConfig(deps: PodDeps, input: StartInput): Promise<Contai
       fields: fieldContext(facts, pod, podIps),
       readFile: deps.runtime.isHollow ? undefined : (name, path) => readEnvFile(volumes, name, path),
     });
+    const problem = nonRootProblem(pod, spec, image.user ?? '') ?? recursiveReadOnlyProblem(spec, handler);
+    if (problem !== undefined) throw new ConfigError(problem);
     const mounts = await deps.volumes.mounts(pod, spec, volumes, (text) => expandPath(text, env));
     const granted = await grantsOf(deps, pod, spec);
     return {
@@ -291,13 +292,19 @@ export async function postStart(deps: PodDeps, input: StartInput, record: Contai
   if (hook === undefined) return;
   const target = { ...deps, containerId: record.id, container, podIp: sandboxOf(input).ip };
   // Hooks have no timeout.
-  const { ok, output } = await runHook(hook, target, TIMER_MS_MAX);
+  const { ok, output, isWarning } = await runHook(hook, target, TIMER_MS_MAX);
+  if (isWarning === true) deps.event(pod, 'Warning', 'LifecycleHTTPFallback', output);
   if (ok) return;
   // Omit the hook's output from the event, because it may contain secrets, and more users can read events than the pod's status.
   deps.event(pod, 'Warning', 'FailedPostStartHook', 'PostStartHook failed', container.name);
   const graceSeconds = pod.spec.terminationGracePeriodSeconds ?? GRACE_SECONDS_DEFAULT;
-  await deps.runtime.stopContainer(record.id, graceSeconds);
-  throw new StartError('PostStartHookError', output);
+  await stopContainer(deps, pod, record, graceSeconds, target.podIp, { message: 'FailedPostStartHook' });
+  const { exec, httpGet } = hook;
+  const what = exec
+    ? `Exec lifecycle hook ([${exec.command?.join(' ')}])`
+    : httpGet && `HTTP lifecycle hook (${httpGet.path})`;
+  const where = `for Container "${container.name}" in Pod "${podText(pod)}"`;
+  throw new StartError('PostStartHookError', what ? `${what} ${where} failed - error: ${output}` : output);
 }
 
 /**
