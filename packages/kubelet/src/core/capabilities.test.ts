@@ -41,3 +41,7 @@ test('a container that adds ALL or is privileged gets only the capabilities that
   assert.deepEqual(fit(['ALL', 'KILL'], ['ALL']).add, ['KILL']);
   assert.deepEqual(fit([], [], true), { add: [], drop: [], withheld: MISSING, isNamed: false });
 });
+
+test('a capability that is both added and dropped is not added, because Docker would grant it', () => {
+  assert.deepEqual(fit(['CHOWN', 'KILL'], ['CHOWN']).add, ['KILL']);
+});

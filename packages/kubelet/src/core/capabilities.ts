@@ -37,7 +37,7 @@ export interface FittedCapabilities {
 }
 
 /**
- * Limits the requested capabilities to the `available` ones. Unknown names are passed on to the runtime. If `ALL` is both added and
+ * Limits the requested capabilities to the `available` ones. Unknown names are passed on to the runtime. If a name is both added and
  * dropped, the drop wins, as in containerd.
  */
 export function fitCapabilities(request: Request, available: readonly string[]): FittedCapabilities {
@@ -55,7 +55,7 @@ export function fitCapabilities(request: Request, available: readonly string[]):
     lists: {
       capabilitiesAdd: addsAll
         ? notDropped(available)
-        : without(request.capabilitiesAdd, ['ALL', ...missing]),
+        : without(request.capabilitiesAdd, ['ALL', ...missing, ...dropped]),
       capabilitiesDrop: without(request.capabilitiesDrop, needNoDrop),
     },
     withheld: request.privileged ? missing : addsAll ? notDropped(missing) : named,

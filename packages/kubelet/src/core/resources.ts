@@ -159,7 +159,7 @@ export function nonRootProblem(
     return userId === 0 ? `container's runAsUser breaks non-root policy ${where}` : undefined;
   }
   const user = imageUser.split(':')[0] ?? '';
-  if (user === '' || user === '0' || user === 'root') {
+  if (user === '' || user === '0') {
     return `container has runAsNonRoot and image will run as root ${where}`;
   }
   if (/^\d+$/.test(user)) return undefined;

@@ -382,7 +382,7 @@ describe('resources and security', () => {
       check(undefined, '') ?? '',
       /image will run as root \(pod: "\S+_\S+\(\S+\)", container: web\)/,
     );
-    assert.match(check(undefined, 'app') ?? '', /non-numeric user/);
+    for (const name of ['app', 'root']) assert.match(check(undefined, name) ?? '', /non-numeric user/);
     assert.equal(check(undefined, '1000:1000'), undefined);
   });
 });

@@ -315,6 +315,8 @@ export interface ContainerRecord {
   readonly finishedAtMs?: number;
   readonly exitCode?: number;
   readonly oomKilled?: boolean;
+  /** True if the runtime did not see the container exit, as after a power failure. Docker does not report this. */
+  readonly isLost?: boolean;
   /** The engine's error, if the container could not start. */
   readonly error?: string;
   /** The current resources; undefined if the runtime does not return them. */

@@ -1,6 +1,7 @@
 /** Converts the kubelet's configs to CRI's messages. Upstream: `kuberuntime_container_linux.go`. */
 import { kernelHostname } from '../../core/hosts-file.ts';
 import { LABEL, labelsOf, podLogFolder, SANDBOX_CONTAINER } from '../../core/names.ts';
+import { protectedPaths } from '../protected-paths.ts';
 import {
   type AppliedResources,
   type ContainerConfig,
@@ -11,21 +12,6 @@ import {
   type PodSandboxConfig,
 } from '../types.ts';
 import { GROUPS_POLICY, NAMESPACE_MODE, PROFILE_TYPE, PROPAGATION, PROTOCOL } from './messages.ts';
-
-/** Upstream's lists of paths in /proc and /sys that would let a container see or change too much of the machine. */
-const MASKED_PATHS = [
-  '/proc/asound',
-  '/proc/acpi',
-  '/proc/kcore',
-  '/proc/keys',
-  '/proc/latency_stats',
-  '/proc/timer_list',
-  '/proc/timer_stats',
-  '/proc/sched_debug',
-  '/proc/scsi',
-  '/sys/firmware',
-];
-const READONLY_PATHS = ['/proc/bus', '/proc/fs', '/proc/irq', '/proc/sys', '/proc/sysrq-trigger'];
 
 export interface SandboxPlaces {
   readonly logRoot: string;
@@ -82,7 +68,6 @@ function imageSpec(name: string) {
 
 export function containerMessage(config: ContainerConfig, nodeName: string) {
   const { pod, name, attempt, security } = config;
-  const hidesNothing = security.privileged || security.unmaskedProc === true;
   const ids = idMappings(config.namespaces.userIds);
   return {
     metadata: { name, attempt },
@@ -139,8 +124,7 @@ export function containerMessage(config: ContainerConfig, nodeName: string) {
         supplementalGroups: security.groups.map(Number),
         supplementalGroupsPolicy: GROUPS_POLICY[security.strictGroups === true ? 'strict' : 'merge'],
         noNewPrivs: security.noNewPrivileges,
-        maskedPaths: hidesNothing ? [] : MASKED_PATHS,
-        readonlyPaths: hidesNothing ? [] : READONLY_PATHS,
+        ...protectedPaths(security),
         seccomp: {
           profileType: PROFILE_TYPE[security.seccomp.type],
           ...(security.seccomp.type === 'localhost' ? { localhostRef: security.seccomp.path } : {}),

@@ -12,7 +12,7 @@ import { CriClient } from './client.ts';
 import { containerMessage, resourcesMessage, sandboxMessage } from './configs.ts';
 import { containerd, type Dialect, type DialectContext, plainCri } from './dialects.ts';
 import { Inventory } from './inventory.ts';
-import { readLog } from './log-file.ts';
+import { CRI_LOGS, logFiles, readLog } from './log-file.ts';
 import { CONTAINER_STATE, CONTAINERD, type Int64, type StatusResponse } from './messages.ts';
 import { engineFeatures, hasTerminal, sandboxRecord } from './records.ts';
 import { pipeSession, streamsOf } from './streams.ts';
@@ -163,7 +163,7 @@ function containerCalls({ options, client, inventory }: Context) {
       const path = await inventory.logPathOf(id).catch(() => '');
       await client.callIfExists('RemoveContainer', { containerId: id });
       inventory.forget(id);
-      if (path !== '') await rm(path, { force: true });
+      if (path !== '') for (const file of await logFiles(path, CRI_LOGS)) await rm(file, { force: true });
     },
     async updateContainerResources(id, resources) {
       await client.call('UpdateContainerResources', { containerId: id, linux: resourcesMessage(resources) });

@@ -63,6 +63,7 @@ export function containerRecord(status: ContainerStatus, sandboxId: string): Con
           finishedAtMs: timeMs(status.finishedAt) ?? createdAtMs,
           exitCode: status.exitCode,
           oomKilled: status.reason === 'OOMKilled',
+          ...(status.reason === 'Unknown' ? { isLost: true } : {}),
           ...(cannotStart && status.message !== '' ? { error: status.message } : {}),
         }
       : {}),

@@ -71,3 +71,12 @@ test('mounts below a read-only volume stay writable, unless the pod requests oth
     ],
   );
 });
+
+test('/proc/interrupts is masked, unless the container is privileged or asks for an unmasked /proc', () => {
+  const plain = config({ type: 'unconfined' });
+  const masked = (more: object) =>
+    containerOptions('s', { ...plain, security: { ...plain.security, ...more } }, 'n').HostConfig
+      ?.MaskedPaths;
+  assert.ok(masked({})?.includes('/proc/interrupts'));
+  assert.deepEqual([masked({ privileged: true }), masked({ unmaskedProc: true })], [[], []]);
+});

@@ -3,6 +3,7 @@ import { kernelHostname } from '../../core/hosts-file.ts';
 import type { ContainerCreateOptions, HostConfig } from 'dockerode';
 import { containerName, LABEL, labelsOf, SANDBOX_CONTAINER } from '../../core/names.ts';
 import type { LogLimits } from '../../logs/rotate.ts';
+import { protectedPaths } from '../protected-paths.ts';
 import { type ContainerConfig, CPU_PERIOD_US, type Mount, type PodSandboxConfig } from '../types.ts';
 
 /**
@@ -18,7 +19,7 @@ export function sandboxOptions(
   /** The lowest OOM score that the node may set. On a rootless node, it may be above the engine's default of 0. */
   oomScoreMin = 0,
 ): ContainerCreateOptions {
-  const { pod, namespaces, dns, domainname } = config;
+  const { pod, namespaces, dns } = config;
   const onHostNetwork = namespaces.hostNetwork;
   return {
     name: containerName(pod, SANDBOX_CONTAINER, config.attempt),
@@ -26,9 +27,6 @@ export function sandboxOptions(
     Labels: { ...config.labels, ...labelsOf(pod, SANDBOX_CONTAINER, 'podsandbox', node) },
     // With the host's network, the engine does not allow a separate host name.
     ...(onHostNetwork ? {} : { Hostname: kernelHostname(config) }),
-    ...(onHostNetwork || domainname === undefined || config.hasFullHostname === true
-      ? {}
-      : { Domainname: domainname }),
     HostConfig: {
       NetworkMode: onHostNetwork ? 'host' : 'default',
       IpcMode: namespaces.hostIpc ? 'host' : 'shareable',
@@ -91,8 +89,10 @@ function hostConfig(
   const { resources, security, namespaces } = config;
   const sandbox = `container:${sandboxId}`;
   const { securityModules = [] } = security;
+  const { maskedPaths, readonlyPaths } = protectedPaths(security);
   return {
-    ...(security.unmaskedProc === true ? { MaskedPaths: [], ReadonlyPaths: [] } : {}),
+    MaskedPaths: maskedPaths,
+    ReadonlyPaths: readonlyPaths,
     NetworkMode: sandbox,
     IpcMode: namespaces.hostIpc ? 'host' : sandbox,
     ...(namespaces.hostPid

@@ -91,6 +91,7 @@ describe('the Docker runtime on a real engine', { skip: skip ?? false }, () => {
     assert.match(text, new RegExp(`${sandbox.ip}\\s+web-0`));
     assert.match(text, /nameserver 10\.96\.0\.10/);
     assert.match(text, /search default\.svc\.cluster\.local/);
+    await assert.rejects(runtime.execSync(id, ['/absent'], 30_000), /OCI runtime exec failed/);
 
     await runtime.stopContainer(id, 0);
     await eventually('the death is told', () =>

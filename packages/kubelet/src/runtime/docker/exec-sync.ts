@@ -1,7 +1,7 @@
 import { pipeline } from 'node:stream/promises';
 import { TIMER_MS_MAX } from '@kubelab/component-base';
 import { sinkOf } from '../sinks.ts';
-import type { ExecResult } from '../types.ts';
+import { type ExecResult, RuntimeError } from '../types.ts';
 import { killProcessTree } from '../processes.ts';
 import { demuxer } from './demux.ts';
 import { call, type Engine } from './engine.ts';
@@ -35,5 +35,8 @@ export async function execSync(
     return { exitCode: -1, output, timedOut: true };
   }
   const { ExitCode } = await call(exec.inspect());
+  // Docker reports a command that could not start as if it had run and failed. CRI runtimes return an error.
+  if (ExitCode !== 0 && output.startsWith('OCI runtime exec failed'))
+    throw new RuntimeError('refused', output.trim());
   return { exitCode: ExitCode ?? 0, output, timedOut: false };
 }

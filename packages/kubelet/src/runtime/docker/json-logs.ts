@@ -1,4 +1,4 @@
-import type { LogEntry, LogFormat } from '../cri/log-file.ts';
+import { type LogEntry, type LogFormat, withNanoseconds } from '../cri/log-file.ts';
 
 /** The file format of Docker's `json-file` log driver. Among the rotated files, the one that ends in `.log.1` is the newest. */
 export const JSON_LOGS: LogFormat = { parse: parseJsonLine, isOldestFirst: false };
@@ -16,10 +16,4 @@ function parseJsonLine(line: Buffer): LogEntry | undefined {
   } catch {
     return undefined; // a partial line from when Docker was killed
   }
-}
-
-/** Pads a timestamp's fraction to nine digits. Docker's log files omit trailing zeros, but its API includes them. */
-function withNanoseconds(time: string): string {
-  const [, seconds = '', fraction = ''] = /^([^.Z]+)(?:\.(\d+))?Z$/.exec(time) ?? [];
-  return seconds === '' ? time : `${seconds}.${fraction.padEnd(9, '0')}Z`;
 }
