@@ -3,8 +3,8 @@ const SLOWEST_FILES_SHOWN = 10;
 /** Matches expected skip reasons, which apply even on a machine that has every tool installed. */
 const EXPECTED_SKIP =
   /^(newer than etcd 3\.5|etcd 3\.4 |the engine refuses to remove|this version of Kubernetes does not serve)/;
-/** These variables name programs that CI does not install. */
-const WITHOUT_PROGRAM = /^KUBELAB_TEST_(CRIO|CRICTL|HELM) is not set/;
+/** These variables name programs and clusters that CI does not provide. */
+const WITHOUT_PROGRAM = /^KUBELAB_TEST_(CRIO|CRICTL|HELM|KUBECONFIG) is not set/;
 
 /** Collects the results of a test run, and prints a summary when the run ends. */
 export class Summary {
