@@ -34,7 +34,9 @@ export function parseResolvConf(text: string): DnsConfig {
     lines.filter(([word]) => word === wanted).map((words) => words.slice(1));
   return {
     servers: valuesOf('nameserver').flatMap((values) => values.slice(0, 1)),
-    searches: (valuesOf('search').at(-1) ?? []).filter((domain) => domain !== '.'),
+    searches: (valuesOf('search').at(-1) ?? [])
+      .map((domain) => domain.replace(/\.$/, ''))
+      .filter((domain) => domain !== ''),
     options: valuesOf('options').flat(),
   };
 }
@@ -69,7 +71,7 @@ export function podDns({
   else if (dnsConfig === undefined && !isChanged) return undefined;
   if (dnsConfig === undefined) return base;
   const options = (dnsConfig.options ?? []).map(({ name = '', value }) =>
-    value === undefined ? name : `${name}:${value}`,
+    value === undefined || value === '' ? name : `${name}:${value}`,
   );
   return {
     servers: unique([...base.servers, ...(dnsConfig.nameservers ?? [])]).slice(0, SERVERS_MAX),
@@ -79,13 +81,12 @@ export function podDns({
 }
 
 function clusterSearches(namespace: string, domain: string): string[] {
-  return [`${namespace}.svc.${domain}`, `svc.${domain}`, domain];
+  return domain === '' ? [] : [`${namespace}.svc.${domain}`, `svc.${domain}`, domain];
 }
 
 /** Merges DNS options. An option in the pod's `dnsConfig` replaces the option with the same name from its DNS policy. */
 function mergeOptions(base: readonly string[], own: readonly string[]): string[] {
-  const named = (option: string) => option.split(':')[0];
-  return [...base.filter((option) => !own.some((other) => named(other) === named(option))), ...own];
+  return [...new Map([...base, ...own].map((option) => [option.split(':')[0], option])).values()];
 }
 
 function unique(items: readonly string[]): string[] {
@@ -94,7 +95,7 @@ function unique(items: readonly string[]): string[] {
 
 /** Returns the pod's host name: `spec.hostname` or else the pod's name, truncated to 63 characters. */
 export function podHostname(pod: PodObject): string {
-  const name = pod.spec.hostname ?? pod.metadata.name;
+  const name = pod.spec.hostname || pod.metadata.name;
   return name.slice(0, 63).replace(/[-.]+$/, '');
 }
 

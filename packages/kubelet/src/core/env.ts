@@ -64,7 +64,7 @@ function valueOf(from: ValueFrom, { container, objects, fields, readFile }: EnvI
   if (ref?.name === undefined) return undefined;
   const kind = from.configMapKeyRef === undefined ? 'Secret' : 'ConfigMap';
   const data = objects(kind, ref.name);
-  const value = data?.[ref.key];
+  const value = data !== undefined && Object.hasOwn(data, ref.key) ? data[ref.key] : undefined;
   if (value !== undefined || ref.optional === true) return value;
   if (data === undefined) throw missing(kind, ref.name);
   throw new ConfigError(
@@ -122,7 +122,7 @@ export function envReferences(container: ContainerSpec): { kind: 'ConfigMap' | '
   return refs;
 }
 
-/** Decodes a Secret's values to text, because environment variables cannot contain binary data. */
+/** Decodes a Secret's values to text, because runtimes pass the environment on as JSON. */
 export function secretTexts(data: Readonly<Record<string, string>> | undefined): Record<string, string> {
   return Object.fromEntries(
     Object.entries(data ?? {}).map(([key, value]) => [key, Buffer.from(value, 'base64').toString('utf8')]),

@@ -23,7 +23,7 @@ export function fieldValue(path: string, { pod, podIps, hostIps }: FieldContext)
   const keyed = KEYED_FIELD.exec(path);
   if (keyed !== null) {
     const map = keyed[1] === 'labels' ? pod.metadata.labels : pod.metadata.annotations;
-    return map?.[keyed[2] ?? ''] ?? '';
+    return new Map(Object.entries(map ?? {})).get(keyed[2] ?? '') ?? '';
   }
   switch (path) {
     case 'metadata.name':
@@ -36,6 +36,7 @@ export function fieldValue(path: string, { pod, podIps, hostIps }: FieldContext)
       return formatMap(pod.metadata.labels);
     case 'metadata.annotations':
       return formatMap(pod.metadata.annotations);
+    case 'spec.host': // the field's former name
     case 'spec.nodeName':
       return pod.spec.nodeName ?? '';
     case 'spec.serviceAccountName':
@@ -81,7 +82,7 @@ export function resourceFieldValue(
     'ephemeral-storage': allocatable.ephemeralStorageBytes,
   };
   const fallback = limitOf(pod, container, name) || (fallbacks[name] ?? 0);
-  const amount = set === undefined ? (side === 'limits' ? fallback : 0) : amountOf(name, set);
+  const amount = amountOf(name, set ?? '0') || (side === 'limits' ? fallback : 0);
   const unit = divisor === undefined || divisor === '0' ? amountOf(name, '1') : amountOf(name, divisor);
   return String(Math.ceil(amount / unit));
 }

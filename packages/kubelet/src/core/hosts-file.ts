@@ -16,7 +16,6 @@ export function kernelHostname({ hostname, domainname, hasFullHostname }: PodSan
 /** Returns the contents of the pod's /etc/hosts. Upstream: `kubelet_pods.go`. */
 export function hostsFile({ ips, hostname, domainname, hostAliases }: HostsInput): string {
   const own = domainname === undefined ? hostname : `${hostname}.${domainname}\t${hostname}`;
-  const aliases = hostAliases.map(({ ip: address, hostnames }) => `${address}\t${hostnames.join('\t')}`);
   return [
     '# Kubernetes-managed hosts file.',
     '127.0.0.1\tlocalhost',
@@ -26,7 +25,16 @@ export function hostsFile({ ips, hostname, domainname, hostAliases }: HostsInput
     'fe00::1\tip6-allnodes',
     'fe00::2\tip6-allrouters',
     ...ips.map((ip) => `${ip}\t${own}`),
-    ...(aliases.length === 0 ? [] : ['', '# Entries added by HostAliases.', ...aliases]),
-    '',
+    aliasLines(hostAliases),
   ].join('\n');
+}
+
+/** Returns the /etc/hosts of a `hostNetwork` pod, which is based on the node's file. */
+export function hostNetworkHostsFile(ofNode: string, hostAliases: HostsInput['hostAliases']): string {
+  return `# Kubernetes-managed hosts file (host network).\n${ofNode}${aliasLines(hostAliases)}`;
+}
+
+function aliasLines(hostAliases: HostsInput['hostAliases']): string {
+  const lines = hostAliases.map(({ ip, hostnames }) => `${ip}\t${hostnames.join('\t')}\n`);
+  return lines.length === 0 ? '' : `\n# Entries added by HostAliases.\n${lines.join('')}`;
 }

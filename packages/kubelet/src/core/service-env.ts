@@ -17,14 +17,18 @@ export function serviceEnv(
   namespace: string,
   enableServiceLinks: boolean,
 ): Map<string, string> {
-  const env = new Map<string, string>();
+  const byName = new Map<string, readonly [ServiceObject, string]>();
   for (const service of services) {
     const { clusterIP } = service.spec;
     if (clusterIP === undefined || clusterIP === '' || clusterIP === 'None') continue;
     const isMaster = service.metadata.namespace === 'default' && service.metadata.name === 'kubernetes';
-    if (!isMaster && !(enableServiceLinks && service.metadata.namespace === namespace)) continue;
-    addService(env, service, clusterIP);
+    const isLinked = enableServiceLinks && service.metadata.namespace === namespace;
+    // A Service named `kubernetes` in the pod's own namespace takes precedence.
+    if (isLinked || (isMaster && !byName.has('kubernetes')))
+      byName.set(service.metadata.name, [service, clusterIP]);
   }
+  const env = new Map<string, string>();
+  for (const [service, ip] of byName.values()) addService(env, service, ip);
   return env;
 }
 
