@@ -53,7 +53,8 @@ export async function prepareNode(flags: NodeFlags, log: Logger): Promise<NodeCg
   });
   // Volume drivers expect the kubelet's folder at its usual path.
   const plugins = join(flags['data-dir'], 'plugins');
-  await mkdir(plugins, { recursive: true });
+  // Their manifests mount these folders with `type: Directory`, before any volume exists.
+  for (const name of ['pods', 'plugins']) await mkdir(join(plugins, name), { recursive: true });
   await bind(plugins, PLUGIN_DIR).catch((error: unknown) => {
     log.error('could not mount /var/lib/kubelet, which volume drivers need', { err: errorMessage(error) });
   });

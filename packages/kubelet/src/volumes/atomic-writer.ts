@@ -2,6 +2,7 @@ import {
   chmodSync,
   chownSync,
   existsSync,
+  lchownSync,
   mkdirSync,
   readdirSync,
   readFileSync,
@@ -9,6 +10,7 @@ import {
   renameSync,
   rmSync,
   symlinkSync,
+  unlinkSync,
   writeFileSync,
 } from 'node:fs';
 import { dirname, join, normalize, relative } from 'node:path';
@@ -39,7 +41,10 @@ const DATA = '..data';
 export function writeAtomically(folder: string, payload: Payload, groupId?: number): boolean {
   for (const path of payload.keys()) checkPath(path);
   const current = currentFolder(folder);
-  if (current !== undefined && isSame(join(folder, current), payload)) return false;
+  if (current !== undefined && isSame(join(folder, current), payload)) {
+    linkNames(folder, payload); // a crash may have interrupted the last write
+    return false;
+  }
   mkdirSync(folder, { recursive: true, mode: 0o755 });
   // Use the next number, and delete any folder with that name that a crash has left behind.
   const next = `..data-${Number(current?.split('-')[1] ?? 0) + 1}`;
@@ -96,12 +101,16 @@ function writePayload(folder: string, payload: Payload, groupId: number | undefi
 
 /** Creates a symlink for the first segment of each path in the payload, and removes the symlinks that are no longer needed. */
 function linkNames(folder: string, payload: Payload): void {
-  const wanted = new Set([...payload.keys()].map((path) => path.split('/')[0] ?? path));
-  const present = new Set(readdirSync(folder));
-  for (const name of wanted) {
-    if (!present.has(name)) symlinkSync(join(DATA, name), join(folder, name));
+  const wanted = new Map([...payload].map(([path, { userId }]) => [path.split('/')[0] ?? path, userId]));
+  const entries = readdirSync(folder, { withFileTypes: true });
+  const present = new Set(entries.map(({ name }) => name));
+  for (const [name, userId] of wanted) {
+    if (present.has(name)) continue;
+    symlinkSync(join(DATA, name), join(folder, name));
+    if (userId !== undefined) lchownSync(join(folder, name), userId, -1);
   }
-  for (const name of present) {
-    if (!name.startsWith('..') && !wanted.has(name)) rmSync(join(folder, name), { force: true });
+  // Entries other than symlinks are mount points and sub-paths, which containers still use.
+  for (const { name } of entries.filter((entry) => entry.isSymbolicLink())) {
+    if (!name.startsWith('..') && !wanted.has(name)) unlinkSync(join(folder, name));
   }
 }

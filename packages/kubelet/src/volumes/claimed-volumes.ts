@@ -1,8 +1,9 @@
-import { type PersistentVolume, storageCapacity } from '@kubelab/api';
+import { existsSync } from 'node:fs';
+import { nodeSelectorMatcher, type PersistentVolume, storageCapacity } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
-import { podContainers, type PodObject, type VolumeSpec } from '../core/types.ts';
+import { type NodeObject, podContainers, type PodObject, type VolumeSpec } from '../core/types.ts';
 import type { BlockDevices } from './block-devices.ts';
-import { boundClaim, unservedSource } from './claims.ts';
+import { type BoundClaim, boundClaim, unservedSource, unusableClaim } from './claims.ts';
 import { type DriverVolumes, missingDriver } from './driver-volumes.ts';
 import { type HostPathGuard, setUpHostPath } from './host-path.ts';
 import type { LabVolumes } from './lab-volumes.ts';
@@ -10,10 +11,12 @@ import { LocalDevices } from './local-devices.ts';
 import type { NfsVolumes } from './nfs-volumes.ts';
 import { takeOwnership } from './ownership.ts';
 import type { PreparedVolume } from './pod-volumes.ts';
-import { VolumeError } from './volume-error.ts';
+import { MountError } from './volume-error.ts';
 
 export interface ClaimedVolumesOptions {
   readonly client: KubeClient;
+  /** Returns this node, or undefined if it is not registered. */
+  readonly node?: () => NodeObject | undefined;
   readonly guard: HostPathGuard;
   readonly nfs: NfsVolumes;
   readonly localDevices: LocalDevices;
@@ -25,6 +28,8 @@ export interface ClaimedVolumesOptions {
   readonly devices?: BlockDevices | undefined;
 }
 
+const GROUP_ANNOTATION = 'pv.beta.kubernetes.io/gid';
+
 /** Sets up a volume that a pod uses through a PersistentVolumeClaim. Returns its path on the node: a folder, or a device. */
 export async function setUpClaimedVolume(
   options: ClaimedVolumesOptions,
@@ -32,12 +37,32 @@ export async function setUpClaimedVolume(
   wanted: VolumeSpec,
   { claimName, wasMounted }: { readonly claimName: string; readonly wasMounted: boolean },
 ): Promise<PreparedVolume> {
-  const { client, labVolumes, devices } = options;
-  const bound = await boundClaim(client, pod, claimName);
+  const bound = await boundClaim(options.client, pod, wanted, claimName);
+  if (!wasMounted) checkAffinity(bound.volume, options.node?.());
+  const group = bound.volume.metadata.annotations?.[GROUP_ANNOTATION]?.match(/^\d+$/)?.[0];
+  return { ...(await setUpSource(options, pod, wanted, { bound, wasMounted })), group };
+}
+
+/** The scheduler checks this too, but a pod with `nodeName` bypasses it. */
+function checkAffinity({ metadata, spec }: PersistentVolume, node: NodeObject | undefined): void {
+  const required = spec.nodeAffinity?.required;
+  if (required === undefined || node === undefined || nodeSelectorMatcher(required)(node)) return;
+  throw new MountError(
+    `MountVolume.NodeAffinity check failed for volume "${metadata.name}" : no matching NodeSelectorTerms`,
+  );
+}
+
+async function setUpSource(
+  options: ClaimedVolumesOptions,
+  pod: PodObject,
+  wanted: VolumeSpec,
+  { bound, wasMounted }: { readonly bound: BoundClaim; readonly wasMounted: boolean },
+): Promise<PreparedVolume> {
+  const { labVolumes, devices } = options;
   const { csi, local, hostPath, nfs, mountOptions = [] } = bound.volume.spec;
   const isBlock = bound.volume.spec.volumeMode === 'Block';
   checkUse(pod, wanted.name, isBlock);
-  const isReadOnly = wanted.persistentVolumeClaim?.readOnly === true;
+  const isReadOnly = wanted.persistentVolumeClaim?.readOnly === true || mountOptions.includes('ro');
   const { fsGroup, fsGroupChangePolicy } = pod.spec.securityContext ?? {};
   const groupId = wasMounted || isReadOnly ? undefined : fsGroup; // VOL-4
   const asDevice = (path: string) =>
@@ -67,17 +92,21 @@ export async function setUpClaimedVolume(
   // Apply the pod's fsGroup to local volumes only. The ownership of a hostPath volume is never changed.
   if (groupId !== undefined && local !== undefined && !isBlock)
     await takeOwnership(path, groupId, fsGroupChangePolicy);
-  return { path: await asDevice(path) };
+  return { path: await asDevice(path), isHostPath: !isMountable, isReadOnly };
 }
 
 /**
  * Returns the path on the node of a local or hostPath volume. A missing hostPath may be created, but a local volume's path must already
  * exist.
  */
-function pathOf({ spec }: PersistentVolume, guard: HostPathGuard): Promise<string> {
+function pathOf({ metadata, spec }: PersistentVolume, guard: HostPathGuard): Promise<string> {
   const { local, hostPath, volumeMode } = spec;
   if (local === undefined) return setUpHostPath(hostPath ?? { path: '' }, guard);
   if (volumeMode === 'Block') return guard.resolve(local.path);
+  if (!existsSync(local.path))
+    throw new MountError(
+      `MountVolume.NewMounter initialization failed for volume "${metadata.name}" : path "${local.path}" does not exist`,
+    );
   return setUpHostPath({ path: local.path, type: 'Directory' }, guard);
 }
 
@@ -87,7 +116,10 @@ function checkUse(pod: PodObject, volume: string, isBlock: boolean): void {
   const isNamed = (list: readonly { readonly name: string }[] | undefined) =>
     list?.some(({ name }) => name === volume) === true;
   if (isBlock && containers.some(({ volumeMounts }) => isNamed(volumeMounts)))
-    throw new VolumeError(`volume ${volume} has volumeMode Block, but is specified in volumeMounts`);
+    throw unusableClaim(volume, `volume ${volume} has volumeMode Block, but is specified in volumeMounts`);
   if (!isBlock && containers.some(({ volumeDevices }) => isNamed(volumeDevices)))
-    throw new VolumeError(`volume ${volume} has volumeMode Filesystem, but is specified in volumeDevices`);
+    throw unusableClaim(
+      volume,
+      `volume ${volume} has volumeMode Filesystem, but is specified in volumeDevices`,
+    );
 }

@@ -1,7 +1,7 @@
-import { ignoring, PersistentVolume, PersistentVolumeClaim } from '@kubelab/api';
+import { ignoring, isControlledBy, PersistentVolume, PersistentVolumeClaim } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
-import type { PodObject } from '../core/types.ts';
-import { VolumeError } from './volume-error.ts';
+import type { PodObject, VolumeSpec } from '../core/types.ts';
+import { MountError, VolumeError } from './volume-error.ts';
 
 /** A claim and the volume that it is bound to. */
 export interface BoundClaim {
@@ -9,17 +9,33 @@ export interface BoundClaim {
   readonly volume: PersistentVolume;
 }
 
-export async function boundClaim(client: KubeClient, pod: PodObject, name: string): Promise<BoundClaim> {
+export async function boundClaim(
+  client: KubeClient,
+  pod: PodObject,
+  wanted: VolumeSpec,
+  name: string,
+): Promise<BoundClaim> {
   const { namespace } = pod.metadata;
+  const label = `PVC ${namespace}/${name}`;
+  const failed = (problem: string) => unusableClaim(wanted.name, `error processing ${label}: ${problem}`);
   const claim = await client.get(PersistentVolumeClaim, { namespace, name }).catch(ignoring('NotFound'));
-  if (claim === undefined) throw new VolumeError(`persistentvolumeclaim "${name}" not found`);
+  if (claim === undefined)
+    throw failed(`failed to fetch PVC from API server: persistentvolumeclaims "${name}" not found`);
   const volumeName = claim.spec?.volumeName;
-  if (volumeName === undefined || claim.status?.phase !== 'Bound') {
-    throw new VolumeError(`persistentvolumeclaim "${name}" is not bound`);
-  }
+  if (volumeName === undefined || claim.status?.phase !== 'Bound') throw failed('PVC is not bound');
+  if (wanted.ephemeral !== undefined && !isControlledBy(claim, pod))
+    throw unusableClaim(
+      wanted.name,
+      `${label} was not created for pod ${namespace}/${pod.metadata.name} (pod is not owner)`,
+    );
   const volume = await client.get(PersistentVolume, { name: volumeName }).catch(ignoring('NotFound'));
-  if (volume === undefined) throw new VolumeError(`persistentvolume "${volumeName}" not found`);
+  if (volume === undefined) throw failed(`persistentvolumes "${volumeName}" not found`);
   return { claim, volume };
+}
+
+export function unusableClaim(volume: string, problem: string): MountError {
+  const lists = `unmounted volumes=[${volume}], unattached volumes=[], failed to process volumes=[${volume}]`;
+  return new MountError(`Unable to attach or mount volumes: ${lists}: ${problem}`);
 }
 
 /** Maps upstream's former in-tree volume plugins to the CSI drivers that replace them. */

@@ -77,11 +77,9 @@ export async function setUpHostPath(
   guard: HostPathGuard,
 ): Promise<string> {
   const real = await guard.resolve(path);
-  if (type === '') {
-    if ((await kindOf(real)) === undefined) await mkdir(real, { recursive: true, mode: 0o755 });
-    return real;
-  }
-  if (type === 'DirectoryOrCreate') await mkdir(real, { recursive: true, mode: 0o755 });
+  if ((type === '' || type === 'DirectoryOrCreate') && (await kindOf(real)) === undefined)
+    await mkdir(real, { recursive: true, mode: 0o755 });
+  if (type === '') return real;
   if (type === 'FileOrCreate' && (await kindOf(real)) === undefined)
     await (await open(real, 'a', 0o644)).close();
   const wanted = type.replace(/OrCreate$/, '');

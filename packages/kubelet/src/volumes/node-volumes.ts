@@ -39,6 +39,7 @@ export function nodeVolumes(deps: VolumeDeps): VolumeManager {
     client,
     clock: deps.clock,
     forgetObjects: () => objects.clear(),
+    node: () => deps.nodes.get(deps.nodeName),
     hasOwnMounts,
     guard: hostPathGuard(facts.ownPaths),
     sources: { objects, tokens, fields },

@@ -3,8 +3,8 @@ import { chmod, lchown, lstat, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { podContainers, type PodObject } from '../core/types.ts';
 
-const GROUP_READ_WRITE = 0o060;
-const GROUP_EXECUTE = 0o010;
+const READ_WRITE = 0o660;
+const EXECUTE = 0o110;
 const SET_GROUP_ID = 0o2000;
 
 /**
@@ -30,7 +30,7 @@ export function setFolderMode(folder: string, mode: number, groupId: number | un
 }
 
 /**
- * Applies the pod's fsGroup to a volume: the group may read and write all files, and new files inherit the group. With `OnRootMismatch`,
+ * Applies the pod's fsGroup to a volume: the owner and the group may read and write all files, and new files inherit the group. With `OnRootMismatch`,
  * nothing is done if the volume's root already has the right group and permissions. Upstream: `volume/volume_linux.go`.
  */
 export async function takeOwnership(
@@ -44,7 +44,7 @@ export async function takeOwnership(
 
 async function isOwned(folder: string, groupId: number): Promise<boolean> {
   const { gid, mode } = await lstat(folder);
-  const wanted = GROUP_READ_WRITE | GROUP_EXECUTE | SET_GROUP_ID;
+  const wanted = READ_WRITE | EXECUTE | SET_GROUP_ID;
   return gid === groupId && (mode & wanted) === wanted;
 }
 
@@ -52,10 +52,15 @@ async function isOwned(folder: string, groupId: number): Promise<boolean> {
 async function takeOne(path: string, groupId: number): Promise<void> {
   const info = await lstat(path);
   if (info.isDirectory()) {
-    for (const name of await readdir(path)) await takeOne(join(path, name), groupId);
+    for (const name of await readdir(path)) await takeOne(join(path, name), groupId).catch(skipDeleted);
   }
   await lchown(path, info.uid, groupId);
   if (info.isSymbolicLink()) return; // chmod would follow the link out of the volume
-  const extra = info.isDirectory() ? GROUP_EXECUTE | SET_GROUP_ID : 0;
-  await chmod(path, (info.mode & 0o7777) | GROUP_READ_WRITE | extra);
+  const extra = info.isDirectory() ? EXECUTE | SET_GROUP_ID : 0;
+  await chmod(path, (info.mode & 0o7777) | READ_WRITE | extra);
+}
+
+/** Another pod may be using the volume, and delete a file at any time. */
+function skipDeleted(error: NodeJS.ErrnoException): void {
+  if (error.code !== 'ENOENT') throw error;
 }

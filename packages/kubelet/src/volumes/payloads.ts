@@ -1,4 +1,5 @@
 /** Builds the files of volumes that contain API data, such as ConfigMaps and Secrets. */
+import { normalize } from 'node:path';
 import type { DownwardAPIVolumeFile, KeyToPath } from '@kubelab/api';
 import { fieldValue, type FieldContext, resourceFieldValue } from '../core/field-ref.ts';
 import { containerNamed, type PodObject, type VolumeSpec } from '../core/types.ts';
@@ -55,13 +56,19 @@ async function projectOne(
     const found = await sources.objects.configMap(namespace, name);
     if (found === undefined && optional !== true) throw new VolumeError(`configmap "${name}" not found`);
     const data = new Map([...decoded(found?.data, 'utf8'), ...decoded(found?.binaryData, 'base64')]);
-    return pick(data, items, defaultMode, optional === true, `configmap ${name}`);
+    return pick(data, items, defaultMode, optional === true, 'configmap references non-existent config key');
   }
   if (secret !== undefined) {
     const { name = '', items, optional } = secret;
     const found = await sources.objects.secret(namespace, name);
     if (found === undefined && optional !== true) throw new VolumeError(`secret "${name}" not found`);
-    return pick(decoded(found?.data, 'base64'), items, defaultMode, optional === true, `secret ${name}`);
+    return pick(
+      decoded(found?.data, 'base64'),
+      items,
+      defaultMode,
+      optional === true,
+      'references non-existent secret key',
+    );
   }
   if (serviceAccountToken !== undefined) {
     const { audience, expirationSeconds, path } = serviceAccountToken;
@@ -69,9 +76,14 @@ async function projectOne(
       audience,
       expirationSeconds: expirationSeconds ?? 3600,
     });
-    return new Map([[path, credentialFile(pod, token, defaultMode)]]);
+    return new Map([[cleanPath(path), credentialFile(pod, token, defaultMode)]]);
   }
   return downwardFiles(pod, downwardAPI?.items ?? [], defaultMode, sources.fields(pod));
+}
+
+/** The API accepts paths such as `./app.conf`. */
+function cleanPath(path: string): string {
+  return normalize(path).replace(/\/$/, '');
 }
 
 function decoded(data: Readonly<Record<string, string>> | undefined, encoding: BufferEncoding) {
@@ -96,7 +108,7 @@ function pick(
   items: readonly KeyToPath[] | undefined,
   defaultMode: number,
   isOptional: boolean,
-  what: string,
+  missingKey: string,
 ): Files {
   if (items === undefined || items.length === 0) {
     return new Map([...data].map(([key, content]) => [key, { content, mode: defaultMode }]));
@@ -104,8 +116,8 @@ function pick(
   const files: Files = new Map();
   for (const { key, path, mode = defaultMode } of items) {
     const content = data.get(key);
-    if (content !== undefined) files.set(path, { content, mode });
-    else if (!isOptional) throw new VolumeError(`${what} references non-existent key: ${key}`);
+    if (content !== undefined) files.set(cleanPath(path), { content, mode });
+    else if (!isOptional) throw new VolumeError(`${missingKey}: ${key}`);
   }
   return files;
 }
@@ -126,7 +138,7 @@ function downwardFiles(
           ? resourceFieldValue(resourceFieldRef, container, fields)
           : undefined;
     if (text === undefined) throw new VolumeError(`downward API item ${path} does not specify a field`);
-    files.set(path, { content: Buffer.from(text), mode });
+    files.set(cleanPath(path), { content: Buffer.from(text), mode });
   }
   return files;
 }

@@ -2,6 +2,14 @@ export interface PreparedVolume {
   readonly path: string;
   /** Whether the volume depends on API data that can change: its files, its size, or its driver's tokens. */
   readonly needsRefresh?: boolean;
+  /** True for configMap, secret, downwardAPI and projected volumes. */
+  readonly hasApiFiles?: boolean;
+  /** True if a user chose the path. */
+  readonly isHostPath?: boolean;
+  /** True if the PersistentVolume's mount options include `ro`. */
+  readonly isReadOnly?: boolean;
+  /** A supplemental group for the pod's containers. */
+  readonly group?: string | undefined;
 }
 
 /** Remembers which volumes of one pod are prepared, and which operations on them are in progress. */

@@ -67,7 +67,14 @@ export class TokenManager {
           },
         },
       );
-    const reply = await retryForbidden(this.#clock, ask);
+    let reply: TokenReply;
+    try {
+      reply = await retryForbidden(this.#clock, ask);
+    } catch (error) {
+      // The old token serves until it expires, and the next call tries again.
+      if (held !== undefined && askedMs < Date.parse(held.status.expirationTimestamp)) return held.status;
+      throw error;
+    }
     const lifeMs = Date.parse(reply.status.expirationTimestamp) - askedMs;
     const refreshAtMs = askedMs + Math.min(lifeMs * REFRESH_AFTER_SHARE, TOKEN_AGE_MS_MAX);
     this.#held.set(key, { status: reply.status, refreshAtMs });

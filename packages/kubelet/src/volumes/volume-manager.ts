@@ -1,9 +1,10 @@
-import { chmodSync, constants, existsSync, mkdirSync, writeFileSync } from 'node:fs';
-import { mkdir, open, readdir, readFile, realpath, rm, stat, writeFile } from 'node:fs/promises';
-import { dirname, join, relative } from 'node:path';
+import { existsSync, mkdirSync } from 'node:fs';
+import { mkdir, readdir, rm, stat, writeFile } from 'node:fs/promises';
+import { dirname, join, relative, resolve } from 'node:path';
 import type { Readable } from 'node:stream';
 import { bytesOf, claimNameOf, isPodTerminal, podLimits } from '@kubelab/api';
 import { type Clock, errorMessage } from '@kubelab/component-base';
+import type { FieldContext } from '../core/field-ref.ts';
 import type { ContainerSpec, NodeObject, PodObject, VolumeSpec } from '../core/types.ts';
 import { containersUsing, usedVolumes } from '../core/used-volumes.ts';
 import { onceWithRetry } from '../loops.ts';
@@ -23,7 +24,9 @@ import { type PayloadSources, volumePayload } from './payloads.ts';
 import { cleanFolders } from './lab-volumes.ts';
 import { mountMemory, unmount } from './pod-mounts.ts';
 import { PodVolumes, type PreparedVolume } from './pod-volumes.ts';
-import { VolumeError } from './volume-error.ts';
+import { createMountPoints, subPathIn } from './sub-path.ts';
+import { createTerminationLog, readTerminationLog } from './termination-log.ts';
+import { MountError, VolumeError } from './volume-error.ts';
 import { diskFigures, type VolumeUsage } from './volume-usage.ts';
 
 export interface VolumeManagerOptions extends Omit<ClaimedVolumesOptions, 'nfs' | 'localDevices'> {
@@ -126,6 +129,7 @@ export class VolumeManager {
     try {
       return await this.#setUpOne(pod, volume);
     } catch (error) {
+      if (error instanceof MountError) throw error;
       const isInvalid = (error as NodeJS.ErrnoException).code === 'EINVAL';
       const problem = isInvalid ? await unmappedIdProblem(pod) : undefined;
       const message = `MountVolume.SetUp failed for volume "${volume.name}" : ${problem ?? errorMessage(error)}`;
@@ -135,7 +139,8 @@ export class VolumeManager {
 
   async #setUpOne(pod: PodObject, volume: VolumeSpec): Promise<PreparedVolume> {
     const { csi, guard, nfs } = this.#options;
-    if (volume.hostPath !== undefined) return { path: await setUpHostPath(volume.hostPath, guard) };
+    if (volume.hostPath !== undefined)
+      return { path: await setUpHostPath(volume.hostPath, guard), isHostPath: true };
     const claimName = claimNameOf(pod, volume);
     if (claimName !== undefined) {
       const wasMounted = this.#wasMounted(pod, volume);
@@ -155,16 +160,19 @@ export class VolumeManager {
       await unpackImage(path, () => this.#options.openImage(pod, volume));
     } else {
       await this.#writeFiles(pod, volume, path);
-      return { path, needsRefresh: !this.skipsFiles };
+      return { path, needsRefresh: !this.skipsFiles, hasApiFiles: true };
     }
     return { path };
   }
 
   async #setUpEmptyDir(pod: PodObject, volume: VolumeSpec, folder: string): Promise<void> {
+    const { medium = '', sizeLimit } = volume.emptyDir ?? {};
+    if (!/^(|Memory|HugePages(-.*)?)$/.test(medium))
+      throw new VolumeError(`unknown storage medium "${medium}"`);
     let isNew = (await mkdir(folder, { recursive: true })) !== undefined;
     // A tmpfs is lost when the node restarts, so it is then prepared again.
     if (isInMemory(volume) && this.#options.hasOwnMounts === true)
-      isNew = await mountMemory(folder, memorySize(pod, volume.emptyDir?.sizeLimit));
+      isNew = await mountMemory(folder, memorySize(this.#options.sources.fields(pod), sizeLimit));
     if (isNew || !this.#wasMounted(pod, volume)) setFolderMode(folder, modeOf(volume), ownersOf(pod).groupId);
   }
 
@@ -235,34 +243,34 @@ export class VolumeManager {
   ): Promise<Mount[]> {
     if (this.skipsFiles) return [];
     // A refresh replaces the files that sub-paths resolve to, and the container should start with the new ones.
-    const refreshing = this.#pods.get(pod.metadata.uid)?.refreshing;
+    const { prepared, refreshing } = this.#pods.get(pod.metadata.uid) ?? {};
     if (refreshing !== undefined)
       await Promise.race([refreshing, this.#options.clock.sleep(REFRESH_WAIT_MS)]);
     const mounts: Mount[] = [];
+    const withApiFiles = new Set<string>();
     for (const mount of container.volumeMounts ?? []) {
       const base = paths.get(mount.name);
       if (base === undefined)
         throw new VolumeError(`volumeMount "${mount.name}" does not match any volume of the pod`);
-      const subPath = mount.subPathExpr === undefined ? mount.subPath : expandPath(mount.subPathExpr);
+      const subPath = mount.subPathExpr ? expandPath(mount.subPathExpr) : mount.subPath;
+      const containerPath = resolve('/', mount.mountPath);
       if (base.startsWith(IMAGE_MARK)) {
         const image = { name: base.slice(IMAGE_MARK.length), subPath: subPath ?? '' };
-        mounts.push({
-          hostPath: '',
-          image,
-          containerPath: mount.mountPath,
-          readOnly: true,
-          propagation: 'private',
-        });
+        mounts.push({ hostPath: '', image, containerPath, readOnly: true, propagation: 'private' });
         continue;
       }
-      const hostPath = await subPathIn(base, subPath ?? '');
+      const { hasApiFiles, isHostPath, isReadOnly } = prepared?.get(mount.name) ?? {};
+      if (hasApiFiles === true) withApiFiles.add(base);
+      // HOSTPATH-1: a host path may have been deleted or replaced since the volume was prepared.
+      const root = isHostPath === true ? await setUpHostPath({ path: base }, this.#options.guard) : base;
+      const hostPath = await subPathIn(root, subPath ?? '');
       const isOwn = contains(this.#options.rootDir, hostPath);
-      const covers = isOwn ? [] : await this.#covers(hostPath, mount.mountPath);
+      const covers = isOwn ? [] : await this.#covers(hostPath, containerPath);
       const propagation = PROPAGATION[mount.mountPropagation ?? 'None'] ?? 'private';
       mounts.push({
         hostPath,
-        containerPath: mount.mountPath,
-        readOnly: mount.readOnly === true || isAlwaysReadOnly(pod, mount.name),
+        containerPath,
+        readOnly: mount.readOnly === true || isReadOnly === true || isAlwaysReadOnly(pod, mount.name),
         recursiveReadOnly: recursionOf(mount.recursiveReadOnly),
         // If the hostPath contains protected paths, use `rslave` so that unmounts on the node propagate into the container. Otherwise the
         // container would keep the container engine's own mounts busy, and the engine could not remove them.
@@ -270,7 +278,14 @@ export class VolumeManager {
       });
       mounts.push(...covers);
     }
+    for (const mount of mounts) if (withApiFiles.has(mount.hostPath)) createMountPoints(mount, mounts);
     return mounts;
+  }
+
+  /** Returns the supplemental groups that the pod's PersistentVolumes give its containers. */
+  groups(pod: PodObject): string[] {
+    const volumes = this.#pods.get(pod.metadata.uid)?.prepared.values() ?? [];
+    return [...volumes].flatMap(({ group }) => group ?? []);
   }
 
   /** Returns the device mappings for a container's raw block volumes. */
@@ -307,23 +322,17 @@ export class VolumeManager {
   /** Creates an empty file for the container's termination message, and returns its mount. */
   terminationLog(pod: PodObject, container: ContainerSpec, attempt: number): Mount {
     const hostPath = this.#terminationLogPath(pod.metadata.uid, container.name, attempt);
-    if (!this.skipsFiles) {
-      mkdirSync(dirname(hostPath), { recursive: true });
-      writeFileSync(hostPath, '');
-      chmodSync(hostPath, 0o666); // the container may run as any user
-    }
+    if (!this.skipsFiles) createTerminationLog(hostPath);
     return {
       hostPath,
-      containerPath: container.terminationMessagePath ?? '/dev/termination-log',
+      containerPath: resolve('/', container.terminationMessagePath || '/dev/termination-log'),
       readOnly: false,
       propagation: 'private',
     };
   }
 
-  /** Reads a container's termination message, truncated to 4 KiB as in upstream. */
-  async terminationMessage(uid: string, container: string, attempt: number): Promise<string> {
-    const text = await readFile(this.#terminationLogPath(uid, container, attempt)).catch(() => undefined);
-    return text?.subarray(0, 4096).toString('utf8') ?? '';
+  terminationMessage(uid: string, container: string, attempt: number): Promise<string> {
+    return readTerminationLog(this.#terminationLogPath(uid, container, attempt));
   }
 
   #terminationLogPath(uid: string, container: string, attempt: number): string {
@@ -447,40 +456,13 @@ function isAlwaysReadOnly(pod: PodObject, name: string): boolean {
   return emptyDir === undefined && hostPath === undefined && ephemeral === undefined;
 }
 
-/** Returns the size of a memory-backed volume: the smaller of `sizeLimit` and the pod's memory limit, which the volume counts towards. */
-function memorySize(pod: PodObject, sizeLimit: string | number | undefined): number | undefined {
-  const limits = [bytesOf(sizeLimit ?? 0), podLimits(pod)['memory'] ?? 0].filter((bytes) => bytes > 0);
+/** Returns the size of a memory-backed volume: the smallest of `sizeLimit`, the pod's limit and the node's memory. */
+function memorySize(
+  { pod, allocatable }: FieldContext,
+  sizeLimit: string | number | undefined,
+): number | undefined {
+  const limits = [bytesOf(sizeLimit ?? 0), podLimits(pod)['memory'] ?? 0, allocatable.memoryBytes].filter(
+    (bytes) => bytes > 0,
+  );
   return limits.length === 0 ? undefined : Math.min(...limits);
-}
-
-/** VOL-2 */
-async function subPathIn(volume: string, subPath: string): Promise<string> {
-  if (subPath === '') return volume;
-  if (subPath.startsWith('/') || subPath.split('/').includes('..')) {
-    throw new VolumeError(`subPath "${subPath}" must stay within its volume`);
-  }
-  const path = join(volume, subPath);
-  const root = await realpath(volume);
-  // Resolve symlinks in the longest existing prefix of the path first, so that no folder is created outside the volume.
-  let existing = path;
-  let real = await realpath(existing).catch(() => undefined);
-  while (real === undefined) {
-    existing = join(existing, '..');
-    real = await realpath(existing).catch(() => undefined);
-  }
-  if (!contains(root, real)) throw new VolumeError(`subPath "${subPath}" must stay within its volume`);
-  if (existing === path) return real;
-  // New folders get the mode of the volume's root, regardless of the umask.
-  const mode = (await stat(root)).mode & 0o7777;
-  for (const name of relative(existing, path).split('/')) {
-    real = join(real, name);
-    await mkdir(real, { recursive: true });
-    const folder = await open(real, constants.O_DIRECTORY | constants.O_NOFOLLOW);
-    try {
-      await folder.chmod(mode);
-    } finally {
-      await folder.close();
-    }
-  }
-  return path;
 }

@@ -1,0 +1,267 @@
+import assert from 'node:assert/strict';
+import * as fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test, type TestContext } from 'node:test';
+import { PersistentVolume, PersistentVolumeClaim, type Pod, Secret } from '@kubelab/api';
+import { FakeKubeClient } from '@kubelab/client/testing';
+import { FakeClock } from '@kubelab/component-base/testing';
+import type { ContainerSpec } from '../core/types.ts';
+import { fieldContext } from '../node/node-facts.ts';
+import { hostPathGuard } from './host-path.ts';
+import { LabVolumes } from './lab-volumes.ts';
+import { ObjectStore } from './object-store.ts';
+import { TokenManager } from './token-manager.ts';
+import { VolumeManager } from './volume-manager.ts';
+
+type Source = Omit<NonNullable<Pod['spec']['volumes']>[number], 'name'>;
+
+const isRoot = process.getuid?.() === 0;
+const asRoot = { skip: !isRoot && 'only root can change the owner of files' };
+const [USER, GROUP] = isRoot ? [999, 7] : [process.getuid?.() ?? 0, process.getgid?.() ?? 0];
+const META = { uid: 'u1', resourceVersion: '1', creationTimestamp: '' };
+const SECRET = { secret: { secretName: 's' } };
+const LABELS = { downwardAPI: { items: [{ path: 'a', fieldRef: { fieldPath: 'metadata.labels' } }] } };
+const TOKEN = { projected: { sources: [{ serviceAccountToken: { path: 'a' } }] } };
+const LAB_VOLUME = { csi: { driver: 'node.storage.kubelab.dev', volumeHandle: 'pvc-1' } };
+
+function testNode(t: TestContext) {
+  const rootDir = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), 'volume-manager-')));
+  t.after(() => fs.rmSync(rootDir, { recursive: true }));
+  const clock = new FakeClock();
+  const client = new FakeKubeClient({ clock });
+  client.seed(Secret, { metadata: { name: 's', namespace: 'ns' }, data: { a: btoa('old'), b: '' } });
+  const expirationTimestamp = new Date(clock.now() + 3_600_000).toISOString();
+  client.createSubresource = async <R>() => ({ status: { token: 'token', expirationTimestamp } }) as R;
+  const newKubelet = (skipsFiles = false) => {
+    const objects = new ObjectStore(client, clock);
+    return new VolumeManager({
+      rootDir,
+      client,
+      clock,
+      skipsFiles,
+      node: () => ({ metadata: { ...META, name: 'n' }, spec: {} }),
+      guard: hostPathGuard([]),
+      labVolumes: new LabVolumes({ nodeDir: join(rootDir, 'volumes') }),
+      sources: {
+        objects,
+        tokens: new TokenManager(client, clock),
+        fields: (pod) => fieldContext({ hostIps: [], allocatable: {} }, pod, []),
+      },
+      forgetObjects: () => objects.clear(),
+      openImage: () => assert.fail('no image volume'),
+    });
+  };
+  const claim = (name: string, spec: PersistentVolume['spec'], annotations = {}): Source => {
+    client.seed(PersistentVolume, { metadata: { name, annotations }, spec });
+    client.seed(PersistentVolumeClaim, {
+      metadata: { name, namespace: 'ns' },
+      spec: { volumeName: name },
+      status: { phase: 'Bound' },
+    });
+    return { persistentVolumeClaim: { claimName: name } };
+  };
+  const folder = (path: string) => {
+    fs.mkdirSync(join(rootDir, path), { recursive: true });
+    return join(rootDir, path);
+  };
+  return { client, clock, volumes: newKubelet(), newKubelet, claim, folder };
+}
+
+function podWith(...sources: Source[]): Pod {
+  const volumes = sources.map((source, index) => ({ name: `v${index}`, ...source }));
+  const volumeMounts = volumes.map(({ name }) => ({ name, mountPath: `/${name}` }));
+  return {
+    metadata: { ...META, name: 'p', namespace: 'ns' },
+    spec: {
+      volumes,
+      containers: [{ name: 'c', volumeMounts }],
+      securityContext: { runAsUser: USER, fsGroup: GROUP },
+    },
+  };
+}
+
+/** Does what the start of a container does. */
+async function start(volumes: VolumeManager, pod: Pod, change: Partial<ContainerSpec> = {}) {
+  const container = { name: 'c', ...pod.spec.containers[0], ...change };
+  const mounts = await volumes.mounts(pod, container, await volumes.setUp(pod), (text) => text);
+  const paths = mounts.map(({ hostPath }) => hostPath);
+  return { mounts, paths, path: paths[0] ?? '', log: volumes.terminationLog(pod, container, 0) };
+}
+
+const read = (folder: string) => fs.readFileSync(join(folder, 'a'), 'utf8');
+
+function access(path: string): number[] {
+  const { mode, uid, gid } = fs.lstatSync(path);
+  return [mode & 0o7777, uid, gid];
+}
+
+function makePrivate(folder: string): void {
+  fs.writeFileSync(join(folder, 'a'), 'data', { mode: 0o600 });
+  fs.chownSync(folder, USER, GROUP);
+  fs.chmodSync(folder, 0o700);
+}
+
+function assertPrivate(folder: string): void {
+  assert.deepEqual(access(folder), [0o700, USER, GROUP], folder);
+  assert.deepEqual([read(folder), access(join(folder, 'a'))[0]], ['data', 0o600]);
+}
+
+test('VOL-4 owners and modes survive a refresh, and restarts of the container and the kubelet', async (t) => {
+  const { volumes, newKubelet, claim, folder } = testNode(t);
+  const pod = podWith(
+    { emptyDir: {} },
+    claim('lab', LAB_VOLUME),
+    claim('local', { local: { path: folder('disk') } }),
+  );
+  const { paths } = await start(volumes, pod);
+  paths.forEach(makePrivate);
+  for (const kubelet of [volumes, newKubelet()]) {
+    await kubelet.refresh(pod);
+    assert.deepEqual((await start(kubelet, pod)).paths, paths);
+    paths.forEach(assertPrivate);
+  }
+});
+
+test('VOL-4 the volumes of an earlier release keep their place, data, owners and modes', async (t) => {
+  const { volumes, claim, folder } = testNode(t);
+  folder('pods/u1/containers/c/0');
+  const paths = [folder('pods/u1/volumes/kubernetes.io~empty-dir/v0'), folder('volumes/pvc-1')];
+  const labels = folder('pods/u1/volumes/kubernetes.io~downward-api/v2');
+  paths.forEach(makePrivate);
+  const pod = podWith({ emptyDir: {} }, claim('lab', LAB_VOLUME), LABELS);
+  pod.metadata.labels = { x: 'y' };
+  await volumes.refresh(pod);
+  assert.equal(read(labels), 'x="y"');
+  assert.deepEqual((await start(volumes, pod)).paths, [...paths, labels]);
+  paths.forEach(assertPrivate);
+});
+
+test("a new pod's fsGroup adds permissions to a claim, and keeps its owner", async (t) => {
+  const { volumes, claim, folder } = testNode(t);
+  const [lab, disk] = [folder('volumes/pvc-1'), folder('disk')];
+  makePrivate(lab);
+  fs.writeFileSync(join(disk, 'a'), '', { mode: 0o400 });
+  await start(volumes, podWith(claim('lab', LAB_VOLUME), claim('local', { local: { path: disk } })));
+  assert.deepEqual(access(lab), [0o2770, USER, GROUP]);
+  assert.equal(access(join(disk, 'a'))[0], 0o660);
+});
+
+test('a container restarts with the old files after its Secret is deleted', async (t) => {
+  const { client, clock, volumes, newKubelet } = testNode(t);
+  const pod = podWith(SECRET);
+  await start(volumes, pod);
+  await client.delete(Secret, { namespace: 'ns', name: 's' });
+  await clock.advance(2_000);
+  for (const kubelet of [volumes, newKubelet()]) {
+    assert.equal(read((await start(kubelet, pod)).path), 'old');
+    await assert.rejects(kubelet.refresh(pod), { name: 'VolumeError', message: /secret "s" not found/ });
+  }
+});
+
+test('an annotation updates a volume at once, and its mount points and sub-paths stay', async (t) => {
+  const { client, volumes } = testNode(t);
+  const pod = podWith(SECRET, { emptyDir: {} });
+  const volumeMounts = [
+    { name: 'v0', mountPath: 'conf/' },
+    { name: 'v1', mountPath: '/conf/inner' },
+    { name: 'v0', mountPath: '/other', subPath: 'absent' },
+  ];
+  const { path, mounts } = await start(volumes, pod, { volumeMounts });
+  assert.equal(mounts[0]?.containerPath, '/conf');
+  await volumes.refresh(pod);
+  client.mutate(Secret, 'ns/s', (secret) => {
+    secret.data = { a: btoa('new') };
+  });
+  pod.metadata.annotations = { x: 'y' };
+  await volumes.refresh(pod);
+  assert.equal(read(path), 'new');
+  assert.deepEqual(fs.readdirSync(path).toSorted(), ['..data', '..data-2', 'a', 'absent', 'inner']);
+});
+
+test('a hollow node makes no requests for prepared volumes', async (t) => {
+  const { client, clock, newKubelet, claim } = testNode(t);
+  const [volumes, pod] = [newKubelet(true), podWith(SECRET, claim('lab', LAB_VOLUME))];
+  await volumes.setUp(pod);
+  await clock.advance(60_000);
+  client.intercept(() => assert.fail('unexpected request'));
+  await volumes.refresh(pod);
+  assert.equal((await volumes.setUp(pod)).size, 2);
+});
+
+test("volumes with API data get the fsGroup, and the pod's user owns the token's link", asRoot, async (t) => {
+  const configMap = { name: 'none', optional: true };
+  const { path, paths } = await start(testNode(t).volumes, podWith(TOKEN, SECRET, LABELS, { configMap }));
+  assert.deepEqual(
+    paths.map(access),
+    [0o3777, 0o3777, 0o3777, 0o2777].map((mode) => [mode, 0, GROUP]),
+  );
+  assert.deepEqual(access(join(path, 'a')), [0o777, USER, GROUP]);
+});
+
+test('a failed renewal is an error only once the token has expired', async (t) => {
+  const { client, clock, volumes } = testNode(t);
+  await start(volumes, podWith(TOKEN));
+  client.createSubresource = () => Promise.reject(new Error('unreachable'));
+  await clock.advance(55 * 60_000);
+  await volumes.refresh(podWith(TOKEN));
+  await clock.advance(10 * 60_000);
+  await assert.rejects(volumes.refresh(podWith(TOKEN)), /unreachable/);
+});
+
+test('a finished pod loses its volumes, and keeps the end of its termination message', async (t) => {
+  const { volumes } = testNode(t);
+  const pod = podWith(SECRET, { emptyDir: {} });
+  const { paths, log } = await start(volumes, pod, { terminationMessagePath: 'message' });
+  assert.equal(log.containerPath, '/message');
+  fs.writeFileSync(log.hostPath, `start${'x'.repeat(4096)}`);
+  await Promise.all([volumes.refresh(pod), volumes.release('u1')]);
+  await volumes.refresh(pod);
+  assert.deepEqual(
+    paths.filter((path) => fs.existsSync(path)),
+    [],
+  );
+  assert.equal(await volumes.terminationMessage('u1', 'c', 0), 'x'.repeat(4096));
+});
+
+test("an item's path may begin with ./", async (t) => {
+  const secret = { secretName: 's', items: [{ key: 'a', path: './/a' }] };
+  assert.equal(read((await start(testNode(t).volumes, podWith({ secret }))).path), 'old');
+});
+
+test('a deleted hostPath is recreated when a container restarts', async (t) => {
+  const { volumes, folder } = testNode(t);
+  const pod = podWith({ hostPath: { path: folder('host') } });
+  fs.rmdirSync((await start(volumes, pod)).path);
+  assert.ok(fs.existsSync((await start(volumes, pod)).path));
+});
+
+test("a PersistentVolume's group annotation and ro option reach the container", async (t) => {
+  const { volumes, claim, folder } = testNode(t);
+  const spec = { local: { path: folder('disk') }, mountOptions: ['ro'] };
+  const pod = podWith(claim('pv', spec, { 'pv.beta.kubernetes.io/gid': '1234' }));
+  assert.equal((await start(volumes, pod)).mounts[0]?.readOnly, true);
+  assert.deepEqual(volumes.groups(pod), ['1234']);
+});
+
+test('volumes that cannot be used are reported as in Kubernetes', async (t) => {
+  const { volumes, claim, folder } = testNode(t);
+  const nodeSelectorTerms = [{ matchExpressions: [{ key: 'elsewhere', operator: 'Exists' as const }] }];
+  claim('p-v0', LAB_VOLUME);
+  const cases: [Source, RegExp][] = [
+    [{ emptyDir: { medium: 'memory' } }, /unknown storage medium "memory"/],
+    [{ hostPath: { path: import.meta.filename, type: 'DirectoryOrCreate' } }, /is not a directory/],
+    [{ secret: { secretName: 's', items: [{ key: 'x', path: 'x' }] } }, /non-existent secret key: x/],
+    [{ persistentVolumeClaim: { claimName: 'x' } }, /^Unable to attach .* error processing PVC ns\/x/],
+    [{ ephemeral: {} }, /pod is not owner/],
+    [
+      claim('far', { ...LAB_VOLUME, nodeAffinity: { required: { nodeSelectorTerms } } }),
+      /^MountVolume.NodeAffinity/,
+    ],
+    [
+      claim('lost', { local: { path: join(folder('disk'), 'x') } }),
+      /^MountVolume.NewMounter .* does not exist/,
+    ],
+  ];
+  for (const [source, message] of cases) await assert.rejects(volumes.setUp(podWith(source)), { message });
+});
