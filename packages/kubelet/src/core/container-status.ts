@@ -3,7 +3,7 @@ import type { DeepReadonly } from '@kubelab/client';
 import type { ContainerRecord } from '../runtime/types.ts';
 import type { ProbeResults } from './plan-pod.ts';
 import type { Allocation } from './resize.ts';
-import { ALL_RESTARTING } from './restart-policy.ts';
+import { ALL_RESTARTING, LOST_EXIT_CODE, shouldRestart } from './restart-policy.ts';
 import {
   type ContainerState,
   type ContainerStatus,
@@ -13,6 +13,13 @@ import {
 } from './types.ts';
 
 const MESSAGE_CHARS_MAX = 12 * 1024;
+
+/** The state of a container whose exit was not observed, with upstream's reason and message. */
+export const LOST = {
+  exitCode: LOST_EXIT_CODE,
+  reason: 'ContainerStatusUnknown',
+  message: 'The container could not be located when the pod was terminated',
+} as const;
 
 /** The reason why a container does not exist, from the last attempt to start it. */
 export interface WaitingReason {
@@ -30,7 +37,7 @@ export interface ContainerStatusInput {
   readonly previous: DeepReadonly<ContainerStatus> | undefined;
   /** The contents of each run's terminationMessagePath, by container id. */
   readonly terminationMessages: ReadonlyMap<string, string>;
-  /** True once all init containers have completed. Until then, regular containers report a different waiting reason. */
+  /** True once all init containers have completed. */
   readonly isInitialized: boolean;
   /** True if the pod has terminated. In that case, containers that no longer exist keep their last status. */
   readonly isFinished: boolean;
@@ -42,31 +49,23 @@ export interface ContainerStatusInput {
   readonly scheme: string;
   /** Whether the pod's runtime handler supports recursive read-only mounts. */
   readonly hasRecursiveReadOnly?: boolean | undefined;
-  /** The pod's newest sandbox. Containers in earlier sandboxes count as terminated. */
-  readonly sandboxId: string | undefined;
 }
 
 export function containerStatus(input: ContainerStatusInput): ContainerStatus {
   const run = input.runs[0];
-  if (run === undefined) return statusWithoutRun(input);
-  const status = statusOfRun(input, run);
-  // If the pod has finished, report the container as terminated even if the runtime lists it as running. That can happen when a container
-  // exits on its own while it is being stopped.
-  return input.isFinished && run.state === 'running'
-    ? { ...status, state: endedState(status), ready: false, started: false }
-    : status;
+  return run === undefined ? statusWithoutRun(input) : statusOfRun(input, run);
 }
 
 function statusOfRun(input: ContainerStatusInput, run: ContainerRecord): ContainerStatus {
   const { container, probes, previous } = input;
   const isRunning = run.state === 'running';
-  const isPast = input.sandboxId !== undefined && run.sandboxId !== input.sandboxId;
-  const isStarted = isRunning && container.kind !== 'init' && probes.startup(run.id) === 'passed';
+  // The runtime may still list a container of a finished pod as running, if it exited while being stopped.
+  const isStarted = isRunning && !input.isFinished && probes.startup(run.id) === 'passed';
   const terminated = run.state === 'exited' ? terminatedState(input, run) : undefined;
   const priorRun = input.runs[1];
   const lastState =
-    priorRun === undefined ? lastStateFromStatus(input, run) : terminatedState(input, priorRun);
-  const waits = terminated !== undefined && (isPast || input.waiting !== undefined) && !input.isFinished;
+    priorRun?.state === 'exited' ? terminatedState(input, priorRun) : lastStateFromStatus(input, run);
+  const waits = terminated !== undefined && input.waiting !== undefined && awaitsRestart(input, run.exitCode);
   const state: ContainerState = isRunning
     ? { running: { startedAt: rfc3339(run.startedAtMs ?? run.createdAtMs) } }
     : waits || terminated === undefined
@@ -74,7 +73,7 @@ function statusOfRun(input: ContainerStatusInput, run: ContainerRecord): Contain
       : terminated;
   const ready =
     container.kind === 'init'
-      ? run.exitCode === 0 && !isPast
+      ? state.terminated?.exitCode === 0
       : container.kind !== 'ephemeral' && isStarted && probes.isReady(run.id);
   return {
     name: container.spec.name,
@@ -87,10 +86,16 @@ function statusOfRun(input: ContainerStatusInput, run: ContainerRecord): Contain
     imageID: run.imageId,
     containerID: `${input.scheme}://${run.id}`,
     ...(container.kind === 'ephemeral' ? {} : { started: isStarted }),
-    ...(isRunning ? resourcesOf(input) : {}),
+    ...resourcesOf(container, isRunning ? input.applied : undefined),
     ...userOf(run),
     ...volumeMountsOf(input),
   };
+}
+
+/** Reports whether an exited container may be shown as waiting. Otherwise it stays terminated. */
+function awaitsRestart({ pod, container: { kind, spec } }: ContainerStatusInput, exitCode = 0): boolean {
+  if (kind === 'ephemeral' || (kind !== 'regular' && exitCode === 0)) return false;
+  return shouldRestart(pod, spec, { state: 'exited', exitCode });
 }
 
 function userOf({ user }: ContainerRecord): Pick<ContainerStatus, 'user'> {
@@ -100,7 +105,7 @@ function userOf({ user }: ContainerRecord): Pick<ContainerStatus, 'user'> {
 }
 
 /** Returns the container's actual resources, which the status shows alongside the requested ones. */
-function resourcesOf({ container: { spec }, applied }: ContainerStatusInput): Partial<ContainerStatus> {
+function resourcesOf({ spec }: PodContainer, applied: Allocation | undefined): Partial<ContainerStatus> {
   const allocated = spec.resources?.requests;
   const { limits, requests } = (applied === undefined ? spec.resources : applied.get(spec.name)) ?? {};
   return {
@@ -121,23 +126,26 @@ function statusWithoutRun(input: ContainerStatusInput): ContainerStatus {
     };
     return {
       ...statusWithoutRun({ ...input, previous: undefined, waiting }),
-      lastState: { terminated: { exitCode: 137, ...waiting } },
+      lastState: { terminated: { exitCode: LOST_EXIT_CODE, ...waiting } },
       restartCount: previous.restartCount + 1,
     };
   }
-  const wasDone = previous?.state?.terminated?.exitCode === 0 && container.kind === 'init';
-  const keeps = previous !== undefined && (input.isFinished || (wasDone && input.isInitialized));
-  const terminated = previous?.state?.terminated;
+  const terminated = previous?.state?.running === undefined ? previous?.state?.terminated : LOST;
+  const keeps =
+    terminated !== undefined &&
+    (input.isFinished ||
+      (container.kind === 'init' ? input.isInitialized : !awaitsRestart(input, terminated.exitCode)));
+  const { containerID, imageID = '', lastState, restartCount = 0 } = previous ?? {};
   return {
     name: container.spec.name,
-    state: keeps ? endedState(previous) : { waiting: waitingState(input) },
-    lastState:
-      keeps || terminated === undefined ? { ...previous?.lastState } : { terminated: { ...terminated } },
-    ready: keeps && wasDone,
-    restartCount: previous?.restartCount ?? 0,
+    state: keeps ? { terminated } : { waiting: waitingState(input) },
+    lastState: keeps || terminated === undefined ? { ...lastState } : { terminated },
+    ready: keeps && container.kind === 'init' && terminated.exitCode === 0,
+    // Count the coming restart now, because the new status no longer names the lost container.
+    restartCount: restartCount + (keeps || containerID === undefined ? 0 : 1),
     image: container.spec.image ?? '',
-    imageID: keeps ? previous.imageID : '',
-    ...(keeps && previous.containerID !== undefined ? { containerID: previous.containerID } : {}),
+    imageID: keeps ? imageID : '',
+    ...(keeps && containerID !== undefined ? { containerID, ...resourcesOf(container, undefined) } : {}),
     ...(container.kind === 'ephemeral' ? {} : { started: false }),
     ...volumeMountsOf(input),
   };
@@ -165,27 +173,9 @@ function volumeMountsOf({
   };
 }
 
-/** Returns the state of a container whose pod has terminated and whose exit was not observed, with upstream's message and exit code. */
-function endedState(previous: DeepReadonly<ContainerStatus>): ContainerState {
-  if (previous.state?.running === undefined) return { ...previous.state };
-  return {
-    terminated: {
-      exitCode: 137,
-      reason: 'ContainerStatusUnknown',
-      message: 'The container could not be located when the pod was terminated',
-    },
-  };
-}
-
-function waitingState({
-  waiting,
-  container,
-  isInitialized,
-}: ContainerStatusInput): ContainerState['waiting'] {
-  if (waiting !== undefined) return waiting;
-  const isBefore = container.kind === 'init' || container.kind === 'sidecar';
-  const waitsForInit = container.kind === 'regular' && !isInitialized;
-  return { reason: waitsForInit || isBefore ? 'PodInitializing' : 'ContainerCreating' };
+function waitingState({ waiting, pod }: ContainerStatusInput): ContainerState['waiting'] {
+  const hasInitContainers = (pod.spec.initContainers ?? []).length > 0;
+  return waiting ?? { reason: hasInitContainers ? 'PodInitializing' : 'ContainerCreating' };
 }
 
 function terminatedState(input: ContainerStatusInput, run: ContainerRecord): ContainerState {

@@ -180,19 +180,19 @@ const cases: Case[] = [
   {
     title: 'a changed image restarts the container',
     runtime: inSandbox(record('a', 'running', { hash: 'old' }), record('b', 'running')),
-    want: '-a(changed)',
+    want: '-a(changed) +a#1',
   },
   {
-    title: 'a failed liveness probe kills the container',
+    title: 'POD-4 a failed liveness probe restarts the container',
     runtime: inSandbox(record('a', 'running'), record('b', 'running')),
     probes: { liveness: (id) => (id === 'b-0' ? 'failed' : 'passed') },
-    want: '-b(liveness)',
+    want: '-b(liveness) +b#1',
   },
   {
-    title: 'a failed startup probe kills the container',
+    title: 'a failed startup probe restarts the container',
     runtime: inSandbox(record('a', 'running'), record('b', 'running')),
     probes: { startup: (id) => (id === 'a-0' ? 'failed' : 'passed') },
-    want: '-a(startup)',
+    want: '-a(startup) +a#1',
   },
   {
     title: 'a dead sandbox is replaced and all containers restart',
@@ -240,6 +240,53 @@ const cases: Case[] = [
       ],
     },
     want: 'finished',
+  },
+  {
+    title: 'with Never, a failed probe stops the container without a restart',
+    pod: pod(jobSpec),
+    runtime: inSandbox(record('a', 'running'), record('b', 'running')),
+    probes: { liveness: (id) => (id === 'b-0' ? 'failed' : 'passed') },
+    want: '-b(liveness)',
+  },
+  {
+    title: 'with Never, a failed probe of the last container stops the pod',
+    pod: pod(jobSpec),
+    runtime: inSandbox(record('a', 'exited'), record('b', 'running')),
+    probes: { liveness: () => 'failed' },
+    want: 'finished',
+  },
+  {
+    title: 'containers that outlive their sandbox restart in a new one',
+    runtime: { sandboxes: [dead], containers: [record('a', 'running'), record('b', 'running')] },
+    want: 'sandbox#1 +a#1 +b#1',
+  },
+  {
+    title: 'a pod that never restarts is finished if it loses its sandbox while it initializes',
+    pod: pod({ ...jobSpec, initContainers: init('i') }),
+    runtime: { sandboxes: [dead], containers: [record('i', 'exited', { exitCode: 255 })] },
+    want: 'finished',
+  },
+  {
+    title: 'completed regular and debug containers do not run again in a new sandbox',
+    pod: pod({ restartPolicy: 'OnFailure', ephemeralContainers: init('debug') }),
+    runtime: inSandbox(
+      record('a', 'running'),
+      record('b', 'exited', { sandboxId: 'old' }),
+      record('debug', 'exited', { sandboxId: 'old' }),
+    ),
+    want: '',
+  },
+  {
+    title: 'a sidecar that crashes after a later init container has started does not block the pod',
+    pod: pod({ initContainers: [sidecar, ...init('i')] }),
+    runtime: inSandbox(record('side', 'exited'), record('i', 'exited')),
+    want: '+side#1 +a#0 +b#0',
+  },
+  {
+    title: 'if all containers have exited, the sidecar restarts first',
+    pod: pod({ initContainers: [sidecar] }),
+    runtime: inSandbox(record('side', 'exited'), record('a', 'exited'), record('b', 'exited')),
+    want: '+side#1',
   },
   {
     title: 'POD-3 nothing starts in a pod that is being deleted',

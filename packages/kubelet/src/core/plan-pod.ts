@@ -2,13 +2,21 @@
  * Plans the next actions for a pod, from its spec and the state of its containers. Upstream: `computePodActions` of kuberuntime.
  * Invariants
  *   POD-1  regular containers start only after all init containers have succeeded, in order
- *   POD-2  a running container that matches its spec is never stopped, unless a restart rule restarts all containers
+ *   POD-2  a running container that matches its spec and passes its probes is left running, unless the
+ *          whole pod restarts
  *   POD-3  nothing starts in a pod that is being deleted or has ended
+ *   POD-4  the plan that stops a container also restarts it, so its exit code cannot prevent the restart
  */
-import { isSidecar } from '@kubelab/api';
 import { assert } from '@kubelab/component-base';
 import type { ContainerRecord, PodSandbox } from '../runtime/types.ts';
-import { type Ended, initRestartsAfter, runsToRestart, shouldRestart } from './restart-policy.ts';
+import {
+  type Ended,
+  initRestartsAfter,
+  LOST_EXIT_CODE,
+  restartsAfterKill,
+  runsToRestart,
+  shouldRestart,
+} from './restart-policy.ts';
 import {
   containerStatusesOf,
   type ContainerSpec,
@@ -36,7 +44,7 @@ export interface PlanInput {
   readonly probes: ProbeResults;
   /** The last known status, for containers that no longer exist in the runtime. */
   readonly previous: DeepReadonly<PodStatus> | undefined;
-  /** The IDs of the containers that were stopped because their spec changed. They are replaced regardless of the restart policy. */
+  /** The IDs of the containers that were stopped for a resize. They restart regardless of the policy. */
   readonly replaced?: ReadonlySet<string>;
 }
 
@@ -46,17 +54,19 @@ export interface KillAction {
   readonly record: ContainerRecord;
   readonly spec: ContainerSpec;
   readonly reason: KillReason;
+  /** True if the same plan starts the container again. */
+  readonly restarts?: boolean;
 }
 
 export interface StartAction {
   readonly container: PodContainer;
   readonly attempt: number;
-  /** The previous run, if there was one. The back-off is measured from when that run ended. */
+  /** The last run that had exited when the plan was made. The back-off is measured from its end. */
   readonly lastRun: ContainerRecord | undefined;
 }
 
 export interface PodPlan {
-  /** All containers have exited and none is to be restarted, so the rest of the pod can be stopped. */
+  /** No regular container is to keep running or to be restarted, so the pod can be stopped. */
   readonly isFinished: boolean;
   /** Set if the pod has no working sandbox. The old sandboxes are removed, and a new one is created with this attempt number. */
   readonly newSandbox: { readonly attempt: number } | undefined;
@@ -71,6 +81,7 @@ export interface PodPlan {
 }
 
 const nothing: PodPlan = { isFinished: false, newSandbox: undefined, kill: [], start: [] };
+const finished: PodPlan = { ...nothing, isFinished: true };
 
 export function planPod(input: PlanInput): PodPlan {
   if (input.pod.metadata.deletionTimestamp !== undefined) return nothing; // POD-3
@@ -84,59 +95,66 @@ function planNewSandbox(input: PlanInput, dead: PodSandbox | undefined): PodPlan
   const { pod, runtime } = input;
   const newest = newestByName(runtime.containers);
   const toRun = pod.spec.containers.filter((spec) => {
-    const ended = newest.get(spec.name) ?? endedBefore(input, spec.name);
-    return ended === undefined || shouldRestart(pod, spec, ended);
+    const record = newest.get(spec.name);
+    // A pod that must not restart fails if it loses its sandbox, even while it initializes.
+    const isInterrupted = record === undefined ? newest.size > 0 : record.state === 'running';
+    if (isInterrupted && !restartsAfterKill(pod, spec)) return false;
+    return record?.state === 'running' || mayRun(input, spec, record);
   });
-  if (toRun.length === 0) return { ...nothing, isFinished: true };
+  if (toRun.length === 0) return finished;
   const [first] = initContainers(pod);
-  const start = (first === undefined ? toRun.map(regular) : [first]).map((container) =>
-    startOf(input, container, newest),
-  );
+  const start = (first === undefined ? toRun.map(regular) : [first]).map((one) => startOf(input, one));
   return { ...nothing, newSandbox: { attempt: dead === undefined ? 0 : dead.attempt + 1 }, start };
 }
 
 function planInSandbox(input: PlanInput, sandbox: PodSandbox): PodPlan {
   const { pod, runtime, probes } = input;
-  const records = newestByName(runtime.containers.filter((record) => record.sandboxId === sandbox.id));
-  const init = planInit(input, records);
-  if (init.hasFailed) return { ...nothing, isFinished: true };
+  // Init containers run again in each sandbox. For the others, runs in earlier sandboxes count too.
+  const init = planInit(
+    input,
+    newestByName(runtime.containers.filter((run) => run.sandboxId === sandbox.id)),
+  );
+  if (init.hasFailed) return finished;
+  const records = newestByName(runtime.containers);
   const kill = [...init.kill];
-  const start = [...init.start];
-  let runningCount = 0;
+  const toStart: ContainerSpec[] = [];
+  let keptCount = 0;
   // #region containers
   for (const spec of pod.spec.containers) {
     const record = records.get(spec.name);
-    if (record?.state === 'running') {
-      const reason = killReason(spec, record, probes);
-      if (reason !== undefined) kill.push({ record, spec, reason });
-      runningCount++;
-    } else if (init.isDone && mayRun(input, spec, record)) {
-      start.push(startOf(input, regular(spec), records));
+    if (record?.state !== 'running') {
+      if (mayRun(input, spec, record)) toStart.push(spec);
+      continue;
     }
+    const reason = killReason(spec, record, probes);
+    if (reason === undefined) {
+      keptCount++; // POD-2
+      continue;
+    }
+    const restarts = reason === 'changed' || restartsAfterKill(pod, spec);
+    kill.push({ record, spec, reason, restarts });
+    if (restarts) toStart.push(spec); // POD-4
   }
   // #endregion
-  if (init.isDone && runningCount === 0 && !start.some(({ container }) => container.kind === 'regular')) {
-    return { ...nothing, isFinished: true };
-  }
-  // Ephemeral containers may run beside init containers.
-  for (const { spec, kind } of podContainers(pod)) {
-    if (kind === 'ephemeral' && !records.has(spec.name)) start.push(startOf(input, { spec, kind }, records));
-  }
-  const isEarly = start.some(({ container }) => container.kind === 'regular') && !init.isDone;
-  assert(!isEarly, 'POD-1');
-  const touched = new Set(kill.map(({ record }) => record.name));
-  assert(
-    start.every(({ container }) => records.get(container.spec.name)?.state !== 'running'),
-    'POD-2',
-    [...touched].join(),
+  const awaitsExitCode = kill.some(({ spec }) => spec.restartPolicyRules !== undefined);
+  if (keptCount === 0 && toStart.length === 0 && !awaitsExitCode) return finished;
+  // Ephemeral containers run once, and may run beside init containers.
+  const ephemeral = podContainers(pod).filter(
+    ({ spec: { name }, kind }) =>
+      kind === 'ephemeral' && (records.get(name) ?? endedBefore(input, name)) === undefined,
   );
-  return { isFinished: false, newSandbox: undefined, kill, start };
+  const start = [...init.start, ...(init.isDone ? toStart.map(regular) : []), ...ephemeral]; // POD-1
+  for (const { spec } of start) {
+    const isStopped = records.get(spec.name)?.state !== 'running' || kill.some((one) => one.spec === spec);
+    assert(isStopped, 'POD-2', spec.name);
+  }
+  return { ...nothing, kill, start: start.map((container) => startOf(input, container)) };
 }
 
 function mayRun(input: PlanInput, spec: ContainerSpec, record: ContainerRecord | undefined): boolean {
-  return (
-    record === undefined || input.replaced?.has(record.id) === true || shouldRestart(input.pod, spec, record)
-  );
+  if (record !== undefined && input.replaced?.has(record.id) === true) return true;
+  const ended = record ?? endedBefore(input, spec.name);
+  return ended === undefined || shouldRestart(input.pod, spec, ended);
 }
 
 interface InitPlan {
@@ -144,40 +162,38 @@ interface InitPlan {
   readonly isDone: boolean;
   readonly hasFailed: boolean;
   readonly kill: readonly KillAction[];
-  readonly start: readonly StartAction[];
+  readonly start: readonly PodContainer[];
 }
 
-function planInit(input: PlanInput, records: ReadonlyMap<string, ContainerRecord>): InitPlan {
-  const { pod, probes } = input;
+function planInit({ pod, probes }: PlanInput, records: ReadonlyMap<string, ContainerRecord>): InitPlan {
   const kill: KillAction[] = [];
-  const start: StartAction[] = [];
-  // Once a regular container was created, init containers have completed, and only sidecars are restarted.
-  const hasPassed = pod.spec.containers.some((spec) => records.has(spec.name));
-  for (const spec of pod.spec.initContainers ?? []) {
+  const start: PodContainer[] = [];
+  const waiting = { isDone: false, hasFailed: false, kill, start };
+  const containers = initContainers(pod);
+  const regularRuns = pod.spec.containers.flatMap(({ name }) => records.get(name) ?? []);
+  // Initialization never goes back: a sidecar that crashes after a later container has started blocks nothing.
+  const reached = regularRuns.some(({ state }) => state === 'running')
+    ? containers.length
+    : containers.findLastIndex(({ spec }) => regularRuns.length > 0 || records.has(spec.name));
+  for (const [index, container] of containers.entries()) {
+    const { spec, kind } = container;
     const record = records.get(spec.name);
-    if (isSidecar(spec)) {
-      const container: PodContainer = { spec, kind: 'sidecar' };
-      if (record?.state !== 'running') {
-        start.push(startOf(input, container, records));
-        if (!hasPassed) return { isDone: false, hasFailed: false, kill, start };
-        continue;
+    const isRunning = record?.state === 'running';
+    if (kind === 'sidecar') {
+      const reason = isRunning ? killReason(spec, record, probes) : undefined;
+      if (isRunning && reason !== undefined) kill.push({ record, spec, reason, restarts: true });
+      if (!isRunning || reason !== undefined) start.push(container);
+      if (index >= reached && !(isRunning && probes.startup(record.id) === 'passed')) return waiting;
+    } else if (index >= reached && regularRuns.length === 0) {
+      if (record?.state === 'exited') {
+        if (record.exitCode === 0) continue;
+        if (!initRestartsAfter(pod, spec, record.exitCode ?? 0)) return { ...waiting, hasFailed: true };
       }
-      const reason = killReason(spec, record, probes);
-      if (reason !== undefined) kill.push({ record, spec, reason });
-      if (!hasPassed && probes.startup(record.id) !== 'passed') {
-        return { isDone: false, hasFailed: false, kill, start };
-      }
-    } else if (!hasPassed) {
-      const hasSucceeded = record?.state === 'exited' && record.exitCode === 0;
-      if (hasSucceeded) continue;
-      if (record?.state === 'exited' && !initRestartsAfter(pod, spec, record.exitCode ?? 0)) {
-        return { isDone: false, hasFailed: true, kill, start };
-      }
-      if (record?.state !== 'running') start.push(startOf(input, { spec, kind: 'init' }, records));
-      return { isDone: false, hasFailed: false, kill, start };
+      if (!isRunning) start.push(container);
+      return waiting;
     }
   }
-  return { isDone: true, hasFailed: false, kill, start };
+  return { ...waiting, isDone: true };
 }
 
 function killReason(
@@ -192,22 +208,18 @@ function killReason(
 
 /** Returns the container's termination state from the last status, for when the runtime no longer has the container. */
 function endedBefore({ previous }: PlanInput, name: string): Ended | undefined {
-  const status = previous?.containerStatuses?.find((entry) => entry.name === name);
-  const terminated = status?.state?.terminated;
-  return terminated === undefined ? undefined : { state: 'exited', exitCode: terminated.exitCode };
+  const { state } = containerStatusesOf(previous).find((entry) => entry.name === name) ?? {};
+  const exitCode = state?.running === undefined ? state?.terminated?.exitCode : LOST_EXIT_CODE;
+  return exitCode === undefined ? undefined : { state: 'exited', exitCode };
 }
 
 function regular(spec: ContainerSpec): PodContainer {
   return { spec, kind: 'regular' };
 }
 
-function startOf(
-  input: PlanInput,
-  container: PodContainer,
-  records: ReadonlyMap<string, ContainerRecord>,
-): StartAction {
+function startOf(input: PlanInput, container: PodContainer): StartAction {
   const { name } = container.spec;
-  const lastRun = records.get(name);
+  const lastRun = newestByName(input.runtime.containers.filter(({ state }) => state === 'exited')).get(name);
   const reported = containerStatusesOf(input.previous).find((status) => status.name === name);
   // If the status contains a container ID, that container counts as a start attempt, even if the runtime no longer has it.
   const reportedAttempt = (reported?.restartCount ?? 0) - (reported?.containerID === undefined ? 1 : 0);

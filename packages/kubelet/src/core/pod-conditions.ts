@@ -118,7 +118,7 @@ type Verdict = Pick<PodCondition, 'type' | 'status' | 'reason' | 'message'>;
 function initializedCondition(input: ConditionsInput): Verdict {
   const type = 'Initialized';
   if (input.phase === 'Succeeded') return { type, status: 'True', reason: 'PodCompleted' };
-  const wasInitialized = canRestartAll(input.pod) && getCondition(input.previous, type)?.status === 'True';
+  const wasInitialized = getCondition(input.previous, type)?.status === 'True';
   if (input.isInitialized || wasInitialized) return { type, status: 'True' };
   const sidecars = sidecarNames(input.pod);
   const incomplete = input.initContainerStatuses

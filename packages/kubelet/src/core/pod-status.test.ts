@@ -85,17 +85,17 @@ const phases: [string, Partial<PodStatusInput>, string][] = [
   ],
   [
     'a success under OnFailure',
-    { pod: pod({ restartPolicy: 'OnFailure' }), runtime: withRuns(run('a', 'exited')) },
+    { isFinished: true, pod: pod({ restartPolicy: 'OnFailure' }), runtime: withRuns(run('a', 'exited')) },
     'Succeeded',
   ],
   [
     'a success under Never',
-    { pod: pod({ restartPolicy: 'Never' }), runtime: withRuns(run('a', 'exited')) },
+    { isFinished: true, pod: pod({ restartPolicy: 'Never' }), runtime: withRuns(run('a', 'exited')) },
     'Succeeded',
   ],
   [
     'a failure under Never',
-    { pod: pod({ restartPolicy: 'Never' }), runtime: withRuns(run('a', 'exited', crash)) },
+    { isFinished: true, pod: pod({ restartPolicy: 'Never' }), runtime: withRuns(run('a', 'exited', crash)) },
     'Failed',
   ],
   [
@@ -106,6 +106,7 @@ const phases: [string, Partial<PodStatusInput>, string][] = [
   [
     'an init container failed permanently',
     {
+      isFinished: true,
       pod: pod({ restartPolicy: 'Never', initContainers: [{ name: 'i' }] }),
       runtime: withRuns(run('i', 'exited', crash)),
     },
@@ -155,7 +156,25 @@ const phases: [string, Partial<PodStatusInput>, string][] = [
     },
     'Running',
   ],
-  ['rejected by the node', { failure: { reason: 'OutOfcpu', message: 'm' } }, 'Failed'],
+  ['rejected by the node', { isFinished: true, failure: { reason: 'OutOfcpu', message: 'm' } }, 'Failed'],
+  [
+    'STATUS-6 the deadline has passed, but a container still runs',
+    {
+      previous: { phase: 'Running' },
+      runtime: withRuns(run('a', 'running')),
+      failure: { reason: 'DeadlineExceeded', message: 'm' },
+    },
+    'Running',
+  ],
+  [
+    'preempted, and exited with 0',
+    {
+      isFinished: true,
+      runtime: withRuns(run('a', 'exited')),
+      failure: { reason: 'Preempting', message: 'm' },
+    },
+    'Succeeded',
+  ],
   [
     'STATUS-1 a terminal phase stays',
     { previous: { phase: 'Succeeded' }, runtime: withRuns(run('a', 'running')) },
@@ -307,4 +326,43 @@ test('a mount is reported as recursively read-only if it asks for that and the r
     }).containerStatuses?.[0]?.volumeMounts?.map(({ recursiveReadOnly }) => recursiveReadOnly);
   assert.deepEqual(reported(true), ['Enabled', 'Enabled', 'Disabled', 'Disabled']);
   assert.deepEqual(reported(false), ['Disabled', 'Disabled', 'Disabled', 'Disabled']);
+});
+
+test('a finished pod terminates a container that never ran, unless it still waits for an init container', () => {
+  const waiting = new Map([['a', { reason: 'CreateContainerConfigError' }]]);
+  const plain = status({ waiting, isFinished: true });
+  assert.equal(plain.phase, 'Failed');
+  assert.equal(plain.containerStatuses?.[0]?.state?.terminated?.reason, 'ContainerStatusUnknown');
+  assert.equal(plain.conditions?.find(({ type }) => type === 'Ready')?.reason, 'ContainersNotReady');
+  const behind = status({ pod: pod({ initContainers: [{ name: 'i' }, { name: 'j' }] }), isFinished: true });
+  assert.deepEqual(
+    [...(behind.initContainerStatuses ?? []), ...(behind.containerStatuses ?? [])].map(
+      ({ state }) => (state?.terminated ?? state?.waiting)?.reason,
+    ),
+    ['ContainerStatusUnknown', 'PodInitializing', 'PodInitializing'],
+  );
+});
+
+test('statuses are sorted by name, and an exited container keeps its resources', () => {
+  const resources = { requests: { cpu: '1' } };
+  const { containerStatuses } = status({
+    pod: pod({ containers: [{ name: 'z' }, { name: 'a', resources }] }),
+    runtime: withRuns(run('a', 'exited')),
+  });
+  assert.partialDeepStrictEqual(containerStatuses?.[0], {
+    name: 'a',
+    resources,
+    allocatedResources: { cpu: '1' },
+  });
+});
+
+test('a container that vanishes while it runs counts as one restart, or ends if it must not restart', () => {
+  const previous = status({ runtime: withRuns(run('a', 'running')) });
+  const lost = status({ previous: status({ previous }) });
+  assert.partialDeepStrictEqual(lost, {
+    phase: 'Running',
+    containerStatuses: [{ restartCount: 1, lastState: { terminated: { exitCode: 137 } } }],
+  });
+  const ended = status({ previous, pod: pod({ restartPolicy: 'Never' }) });
+  assert.equal(ended.containerStatuses?.[0]?.state?.terminated?.exitCode, 137);
 });

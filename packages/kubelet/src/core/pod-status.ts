@@ -3,13 +3,14 @@
  * Invariants
  *   STATUS-1  a pod never leaves a terminal phase
  *   STATUS-2  a condition's transition time changes only together with its status
+ *   STATUS-6  a pod enters a terminal phase only after all of its containers have stopped
  */
-import { isPodTerminal, podRequests, quantityOf } from '@kubelab/api';
-import { assert, rfc3339 } from '@kubelab/component-base';
+import { getCondition, isPodTerminal, podRequests, quantityOf } from '@kubelab/api';
+import { rfc3339 } from '@kubelab/component-base';
 import type { DeepReadonly } from '@kubelab/client';
 import type { ContainerRecord, PodSandbox } from '../runtime/types.ts';
 import type { Refusal } from './admission.ts';
-import { containerStatus, type WaitingReason } from './container-status.ts';
+import { containerStatus, LOST, type WaitingReason } from './container-status.ts';
 import { podConditions } from './pod-conditions.ts';
 import type { ProbeResults } from './plan-pod.ts';
 import type { Allocation, ResizeProblem, Resources } from './resize.ts';
@@ -46,8 +47,8 @@ export interface PodStatusInput {
   /** Set if the kubelet failed the pod: it was rejected or evicted, or exceeded its deadline. */
   readonly failure: Refusal | undefined;
   /**
-   * The container instances that were stopped because the container's spec changed. Their exit never makes the pod Succeeded or Failed,
-   * whatever its restart policy.
+   * The container instances that were stopped for a resize. Their exit never makes the pod Succeeded or
+   * Failed, whatever its restart policy.
    */
   readonly replaced?: ReadonlySet<string>;
   readonly resizeProblem?: ResizeProblem | undefined;
@@ -75,7 +76,6 @@ export function podStatus(input: PodStatusInput): PodStatus {
       container,
       isInitialized,
       restartsAll: toRestart !== undefined && container.kind !== 'ephemeral',
-      sandboxId: sandbox?.id,
       runs: runsOf(runtime.containers, container.spec.name),
       waiting: input.waiting.get(container.spec.name),
       previous: containerStatusesOf(previous).find(({ name }) => name === container.spec.name),
@@ -86,10 +86,9 @@ export function podStatus(input: PodStatusInput): PodStatus {
     .filter(({ kind }) => kind === 'init' || kind === 'sidecar')
     .map(({ status }) => status);
   const ephemeral = statuses.filter(({ kind }) => kind === 'ephemeral').map(({ status }) => status);
-  const phase = phaseOf(input, containerStatuses, initContainerStatuses, isRestarting);
-  assert(!isPodTerminal({ status: previous }) || previous?.phase === phase, 'STATUS-1');
+  const derived = phaseOf(input, containerStatuses, initContainerStatuses, isRestarting);
   const hostIps = input.hostIps ?? [input.hostIp];
-  const ips = pod.spec.hostNetwork === true && sandbox !== undefined ? hostIps : addressesOf(sandbox);
+  const ips = pod.spec.hostNetwork === true ? hostIps : addressesOf(sandbox);
   const ip = ips[0] ?? '';
   const isOver = input.isFinished || isPodTerminal({ status: previous });
   const podIps = ip === '' && isOver ? (previous?.podIPs ?? []).map((entry) => entry.ip) : ips;
@@ -99,31 +98,59 @@ export function podStatus(input: PodStatusInput): PodStatus {
     input.failure !== undefined && sandbox === undefined && containerStatusesOf(previous).length === 0;
   return {
     ...(generation === undefined ? {} : { observedGeneration: generation }),
-    phase,
-    ...failureOf(input),
+    phase: reportedPhase(input, derived),
+    ...(derived === 'Succeeded' ? {} : failureOf(input)),
     conditions: podConditions({
       pod,
-      phase,
+      phase: derived,
       initContainerStatuses,
       containerStatuses,
-      isInitialized: isInitialized || (input.isFinished && phase === 'Succeeded'),
+      isInitialized,
       isRestarting,
       hasSandbox: sandbox?.isReady === true && (ip !== '' || pod.spec.hostNetwork === true),
       previous: previous?.conditions ?? [],
       resizeProblem: input.resizeProblem,
       resizing: input.resizing,
-      disruption: input.failure?.isDisruption === true ? input.failure.message : undefined,
+      disruption:
+        input.isFinished && input.failure?.isDisruption === true ? input.failure.message : undefined,
       now: rfc3339(input.nowMs),
     }),
     hostIP: input.hostIp,
     hostIPs: hostIps.map((address) => ({ ip: address })),
     ...(podIps.length === 0 ? {} : { podIP: podIps[0], podIPs: podIps.map((address) => ({ ip: address })) }),
     startTime: previous?.startTime ?? rfc3339(input.nowMs),
-    ...(isRefused || initContainerStatuses.length === 0 ? {} : { initContainerStatuses }),
-    ...(isRefused ? {} : { containerStatuses }),
-    ...(isRefused || ephemeral.length === 0 ? {} : { ephemeralContainerStatuses: ephemeral }),
+    ...(isRefused ? {} : statusLists(input, initContainerStatuses, containerStatuses, ephemeral)),
     qosClass: input.qosClass,
     ...wholePodResources(input),
+  };
+}
+
+/**
+ * Returns the lists of container statuses. In a finished pod, every container whose turn had come is reported
+ * as terminated, even if it never ran. Upstream: `TerminatePod`.
+ */
+function statusLists(
+  { isFinished, previous }: PodStatusInput,
+  init: readonly ContainerStatus[],
+  regular: readonly ContainerStatus[],
+  ephemeral: readonly ContainerStatus[],
+): Partial<PodStatus> {
+  const end = (status: ContainerStatus, hadTurn: boolean) =>
+    isFinished && hadTurn && status.state?.terminated === undefined
+      ? { ...status, state: { terminated: LOST } }
+      : status;
+  const reached = Math.max(0, init.findLastIndex(hasRun));
+  const wasInitialized =
+    init.length === 0 ||
+    regular.some(hasRun) ||
+    getCondition(previous?.conditions, 'Initialized')?.status === 'True';
+  const byName = (a: ContainerStatus, b: ContainerStatus) => (a.name < b.name ? -1 : 1);
+  return {
+    ...(init.length > 0 && { initContainerStatuses: init.map((one, index) => end(one, index <= reached)) }),
+    containerStatuses: regular.map((one) => end(one, wasInitialized)).toSorted(byName),
+    ...(ephemeral.length > 0 && {
+      ephemeralContainerStatuses: ephemeral.map((one) => end(one, hasRun(one))).toSorted(byName),
+    }),
   };
 }
 
@@ -160,8 +187,8 @@ function initialized(pod: PodObject, containers: readonly ContainerRecord[], pro
   });
 }
 
-function failureOf({ failure, previous }: PodStatusInput): { reason?: string; message?: string } {
-  if (failure !== undefined) return { reason: failure.reason, message: failure.message };
+function failureOf({ failure, isFinished, previous }: PodStatusInput): { reason?: string; message?: string } {
+  if (isFinished && failure !== undefined) return { reason: failure.reason, message: failure.message };
   if (!isPodTerminal({ status: previous })) return {};
   return {
     ...(previous?.reason === undefined ? {} : { reason: previous.reason }),
@@ -169,17 +196,25 @@ function failureOf({ failure, previous }: PodStatusInput): { reason?: string; me
   };
 }
 
+/** STATUS-6: controllers and the scheduler take a terminal phase to mean that the pod uses no resources. */
+function reportedPhase({ isFinished, previous }: PodStatusInput, phase: string): string {
+  if (isPodTerminal({ status: { phase } })) return isFinished ? phase : (previous?.phase ?? 'Pending');
+  return isFinished ? 'Failed' : phase;
+}
+
+/** Returns the phase that follows from the containers' states. The reasons of conditions are based on it. */
 function phaseOf(
   input: PodStatusInput,
   regular: readonly ContainerStatus[],
   init: readonly ContainerStatus[],
   isRestarting: boolean,
 ): string {
-  const { pod, previous } = input;
+  const { failure, pod, previous } = input;
   if (isPodTerminal({ status: previous })) return previous?.phase ?? 'Failed'; // STATUS-1
-  if (input.failure !== undefined) return 'Failed';
-  const succeeded = regular.filter((status) => status.state?.terminated?.exitCode === 0).length;
-  if (input.isFinished) return succeeded === regular.length ? 'Succeeded' : 'Failed';
+  const outcome = regular.every(({ state }) => state?.terminated?.exitCode === 0) ? 'Succeeded' : 'Failed';
+  if (failure?.reason === 'DeadlineExceeded') return 'Failed';
+  // Upstream also lets an evicted pod succeed if it exits with 0, which hides the reason from its status.
+  if (failure !== undefined && input.isFinished) return failure.reason === 'Preempting' ? outcome : 'Failed';
   const specs = new Map(podContainers(pod).map(({ spec }) => [spec.name, spec]));
   const endsForGood = (status: ContainerStatus, restarts: typeof restartsAfter) => {
     const spec = specs.get(status.name);
@@ -193,17 +228,14 @@ function phaseOf(
     (status) => (lastEnd(status)?.exitCode ?? 0) !== 0 && endsForGood(status, initRestartsAfter),
   );
   if (initFailed) return 'Failed';
-  const initPending =
-    plainInit.some((status) => status.state?.terminated?.exitCode !== 0) ||
-    init.some((status) => sidecars.has(status.name) && status.started !== true && status.restartCount === 0);
-  const running = regular.filter((status) => status.state?.running !== undefined).length;
-  const stopped = regular.filter(
-    (status) => status.state?.running === undefined && lastEnd(status) !== undefined,
-  );
-  if (initPending && running === 0 && stopped.every(wasRemoved)) return 'Pending';
-  if (running + stopped.length < regular.length) return 'Pending';
-  if (running > 0 || !stopped.every((status) => endsForGood(status, restartsAfter))) return 'Running';
-  return succeeded === regular.length ? 'Succeeded' : 'Failed';
+  const isRunning = ({ state }: ContainerStatus) => state?.running !== undefined;
+  if (!regular.every(hasRun)) return 'Pending';
+  if (input.isFinished) return outcome;
+  // Init containers run again after the node or all containers have restarted.
+  if (plainInit.some(isRunning)) return 'Pending';
+  const continues =
+    init.some(isRunning) || regular.some((one) => isRunning(one) || !endsForGood(one, restartsAfter));
+  return continues ? 'Running' : outcome;
 }
 
 /** Returns the container's termination state, or its last termination state if it is waiting to restart. */
@@ -212,6 +244,10 @@ function lastEnd(status: ContainerStatus) {
     status.state?.terminated ??
     (status.state?.waiting === undefined ? undefined : status.lastState?.terminated)
   );
+}
+
+function hasRun(status: ContainerStatus): boolean {
+  return (status.state?.running ?? lastEnd(status)) !== undefined;
 }
 
 function wasRemoved(status: ContainerStatus): boolean {

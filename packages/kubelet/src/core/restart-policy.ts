@@ -7,6 +7,9 @@ import { type ContainerSpec, newestByName, podContainers, type PodObject, type P
 /** The state and exit code of a container. */
 export type Ended = Pick<ContainerRecord, 'state' | 'exitCode'>;
 
+/** The exit code that is assumed for a container whose exit was not observed. */
+export const LOST_EXIT_CODE = 137;
+
 /**
  * Reports whether an exited container should be restarted. The container's restart rules take precedence, then the container's policy, then
  * the pod's policy.
@@ -14,6 +17,11 @@ export type Ended = Pick<ContainerRecord, 'state' | 'exitCode'>;
 export function shouldRestart(pod: PodObject, container: ContainerSpec, ended: Ended): boolean {
   if (pod.metadata.deletionTimestamp !== undefined || ended.state === 'running') return false;
   return ended.state === 'created' || restartsAfter(pod, container, ended.exitCode ?? 0);
+}
+
+/** Reports whether a container that the kubelet stops, for example after a failed probe, is started again. */
+export function restartsAfterKill(pod: PodObject, container: ContainerSpec): boolean {
+  return (container.restartPolicy ?? pod.spec.restartPolicy) !== 'Never';
 }
 
 /** Returns the action of the first restart rule that matches the exit code. */

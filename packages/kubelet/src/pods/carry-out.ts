@@ -4,9 +4,9 @@ import { errorMessage } from '@kubelab/component-base';
 import { goDuration } from '../core/backoff.ts';
 import type { WaitingReason } from '../core/container-status.ts';
 import type { KillAction, PodPlan, StartAction } from '../core/plan-pod.ts';
-import { GRACE_SECONDS_DEFAULT, type PodRuntime } from '../core/types.ts';
-import { PAUSE_IMAGE } from '../runtime/pause-archive.ts';
+import { GRACE_SECONDS_DEFAULT, type PodContainer, type PodRuntime, sidecarNames } from '../core/types.ts';
 import { type ContainerRecord, RuntimeError } from '../runtime/types.ts';
+import type { VolumePaths } from '../volumes/volume-manager.ts';
 import { type PodDeps, podText } from './deps.ts';
 import type { PodView } from './pod-view.ts';
 import { runSandbox } from './run-sandbox.ts';
@@ -27,6 +27,10 @@ const NETWORK_RETRY_MS = 2000;
 export const SYNC_ERROR = 'Error syncing pod, skipping';
 /** How often a crash loop is logged during a long back-off. */
 const BACKOFF_LOG_MS = 60_000;
+/** How long a crashed container is shown as terminated before its state changes to `CrashLoopBackOff`. */
+const CRASH_SHOWN_MS = 2000;
+/** A new sandbox is reported on its own if the first image takes longer than this. */
+const SLOW_IMAGE_MS = 500;
 /**
  * The pause after a `RestartAllContainers` restart. Such restarts have no back-off, so a pod that fails immediately could otherwise
  * overload the node.
@@ -39,84 +43,84 @@ export interface Worker {
   readonly waker: Waker;
 }
 
-/** Carries out a plan and reports the status. Returns true if something has changed, so that the next plan should be made immediately. */
+/**
+ * Carries out a plan in upstream's order: wait for the volumes, stop containers, create the sandbox, and start
+ * containers. Returns true if a container was stopped or started, so that the next sync should follow at once.
+ */
 export async function carryOut(worker: Worker, plan: PodPlan, before: PodRuntime): Promise<boolean> {
   const { deps, view, waker } = worker;
-  if (plan.kill.length > 0) {
-    for (const kill of plan.kill) await killContainer(worker, kill, before);
-    view.runtime = undefined;
-    return true; // the next plan restarts the containers
-  }
-  const due = waker.isTooEarly(WHOLE_POD) ? [] : plan.start.filter((action) => mayStart(worker, action));
-  if (due.length === 0 || (mayLackNetwork(deps) && (await waitsForNetwork(worker, plan)))) {
-    view.reportStatus(before);
-    return false;
-  }
-  // Prepare the sandbox, the volumes, the images and the sources of environment variables (ConfigMaps and Secrets) concurrently. Only the
-  // pause image has to wait for the sandbox, because the runtime loads that image when it creates the first sandbox.
-  const hasPauseImage = Promise.withResolvers<void>();
-  const imageOf = async ({ container: { spec } }: StartAction) => {
-    if (spec.image === PAUSE_IMAGE) await hasPauseImage.promise;
-    return deps.images.ensure(view.pod, spec);
-  };
-  const prepared = due.map((action) => ({
-    action,
-    image: traced(deps.clock, 'image', action.container.spec.image, () => imageOf(action)),
-    objects: fetchEnvObjects(deps, view.pod, action.container.spec),
-  }));
-  const volumes = traced(deps.clock, 'volumes', undefined, () => deps.volumes.setUp(view.pod));
-  const claims = Promise.all(deps.parts.map(async (part) => part.prepareClaims?.(view.pod)));
-  const runtimeHandler = handlerOf(deps, view);
+  if (waker.isTooEarly(WHOLE_POD)) return false;
+  if (mayLackNetwork(deps) && (await waitsForNetwork(worker, plan))) return false;
+  const volumes = await view.unlessEnding(prepare(worker));
+  if (volumes === undefined) return false;
+  deps.prober.addPod(view.pod.metadata.uid);
+
+  for (const kill of plan.kill) await killContainer(worker, kill, before);
+  const stopped = plan.kill.length > 0 ? await view.readRuntimeAgain() : before;
+
   const metrics =
     plan.newSandbox !== undefined && view.pod.spec.hostUsers === false ? deps.userNamespaces : undefined;
   metrics?.started.add();
-  const sandbox = sandboxFor(worker, plan, before, runtimeHandler);
-  const fetched = Promise.allSettled([
-    ...prepared.flatMap(({ image, objects }) => [image, objects]),
-    volumes,
-    claims,
-  ]);
-  await Promise.allSettled([sandbox]);
-  hasPauseImage.resolve();
-  await Promise.race([fetched, view.ending]); // a pod that is being deleted does not wait for the image
-
-  const ready = await sandbox.catch((error: unknown) => sandboxFailed(worker, error));
-  if (ready === undefined) {
-    metrics?.failed.add();
-    return waiting(worker, before);
-  }
-  let runtime = ready;
-  view.runtime = runtime;
-  if (view.isEnding) return true;
-  const hasDevices = await claims.then(
-    () => true,
-    (error: unknown) => claimsFailed(worker, error),
+  let runtime = await sandboxFor(worker, plan, stopped).catch((error: unknown) =>
+    sandboxFailed(worker, error),
   );
-  const paths = await volumes.catch((error: unknown) => volumesFailed(worker, error));
-  if (!hasDevices) return waiting(worker, runtime);
-  if (paths !== undefined) waker.succeeded(WHOLE_POD);
+  if (runtime === undefined) {
+    metrics?.failed.add();
+    return false;
+  }
+  view.remember(runtime);
+  waker.succeeded(WHOLE_POD);
+
   let startedCount = 0;
-  for (const { action, image, objects } of paths === undefined ? [] : prepared) {
-    if (view.isEnding) break;
-    const input = {
-      pod: view.pod,
-      action,
-      runtime,
-      volumes: paths ?? new Map(),
-      image,
-      objects,
-      runtimeHandler: await runtimeHandler,
-    };
-    const record = await tryStart(worker, input);
+  for (const action of plan.start) {
+    if (view.isEnding || view.failure !== undefined) return true;
+    if (!mayStart(worker, action)) continue;
+    const input: StartInput | undefined = await view.unlessEnding(
+      startInput(worker, action, runtime, volumes),
+    );
+    const record: ContainerRecord | undefined = input && (await tryStart(worker, input));
     if (record === undefined) continue;
     startedCount++;
     runtime = { ...runtime, containers: [record, ...runtime.containers] };
-    view.runtime = runtime;
+    view.remember(runtime);
   }
-  if (startedCount < prepared.length && !view.isEnding) metrics?.failed.add();
-  await view.readMessages(runtime); // a short job may have ended already
-  view.reportStatus(runtime);
-  return startedCount > 0;
+  if (startedCount < plan.start.length && !view.isEnding) metrics?.failed.add();
+  await view.readMessages(runtime); // a short job may have exited already
+  return startedCount + plan.kill.length > 0;
+}
+
+/** Prepares the pod's volumes and resource claims. Returns undefined if that fails. */
+async function prepare(worker: Worker): Promise<VolumePaths | undefined> {
+  const { deps, view } = worker;
+  const paths = await traced(deps.clock, 'volumes', undefined, () => deps.volumes.setUp(view.pod)).catch(
+    (error: unknown) => podFailed(worker, 'FailedMount', errorMessage(error)),
+  );
+  if (paths === undefined || view.isEnding) return undefined;
+  try {
+    await Promise.all(deps.parts.map(async (part) => part.prepareClaims?.(view.pod)));
+    return paths;
+  } catch (error) {
+    const message = `Failed to prepare dynamic resources: ${errorMessage(error)}`;
+    return podFailed(worker, 'FailedPrepareDynamicResources', message);
+  }
+}
+
+/** Fetches a container's image and the sources of its variables. `startContainer` reports their errors. */
+async function startInput(
+  { deps, view }: Worker,
+  action: StartAction,
+  runtime: PodRuntime,
+  volumes: VolumePaths,
+): Promise<StartInput> {
+  const { pod, runtimeHandler } = view;
+  const { spec } = action.container;
+  const image = traced(deps.clock, 'image', spec.image, () => deps.images.ensure(pod, spec));
+  const slow = deps.clock.setTimer(SLOW_IMAGE_MS, () => {
+    if (runtime.containers.length === 0 && !view.isEnding) view.reportStatus(runtime);
+  });
+  const objects = fetchEnvObjects(deps, pod, spec);
+  await Promise.allSettled([image.finally(() => slow.cancel()), objects]);
+  return { pod, action, runtime, volumes, image, objects, runtimeHandler };
 }
 
 /** Kills and removes the containers in `runs` without a grace period or hooks. The sandbox and the volumes are kept. */
@@ -157,23 +161,10 @@ async function waitsForNetwork({ deps, view, waker }: Worker, plan: PodPlan): Pr
   return true;
 }
 
-/**
- * Reports the status of a pod that cannot start yet. This is skipped if `reportsProgress` is set, because the status has then already been
- * reported before the attempt to start the pod.
- */
-function waiting({ deps, view }: Worker, runtime: PodRuntime): false {
-  if (!deps.reportsProgress) view.reportStatus(runtime);
-  return false;
-}
-
-async function sandboxFor(
-  { deps, view }: Worker,
-  plan: PodPlan,
-  before: PodRuntime,
-  runtimeHandler: Promise<string | undefined>,
-): Promise<PodRuntime> {
+async function sandboxFor({ deps, view }: Worker, plan: PodPlan, before: PodRuntime): Promise<PodRuntime> {
+  view.runtimeHandler ??= await handlerOf(deps, view);
   if (plan.newSandbox === undefined) return before;
-  const settings = { attempt: plan.newSandbox.attempt, runtimeHandler: await runtimeHandler };
+  const settings = { attempt: plan.newSandbox.attempt, runtimeHandler: view.runtimeHandler };
   return traced(deps.clock, 'sandbox', undefined, () => runSandbox(deps, view.pod, before, settings));
 }
 
@@ -183,7 +174,6 @@ async function handlerOf({ objects }: PodDeps, view: PodView): Promise<string | 
   if (runtimeClassName === undefined || runtimeClassName === '') return undefined;
   const found = await objects.runtimeClass(runtimeClassName);
   if (found === undefined) throw new Error(`RuntimeClass "${runtimeClassName}" not found`);
-  view.runtimeHandler = found.handler;
   return found.handler;
 }
 
@@ -197,19 +187,11 @@ function sandboxFailed({ deps, view, waker }: Worker, error: unknown): undefined
   waker.failed(WHOLE_POD);
 }
 
-export function volumesFailed({ deps, view, waker }: Worker, error: unknown): undefined {
-  const message = errorMessage(error);
-  deps.event(view.pod, 'Warning', 'FailedMount', message);
+function podFailed({ deps, view, waker }: Worker, reason: string, message: string): undefined {
+  if (view.isEnding) return;
+  deps.event(view.pod, 'Warning', reason, message);
   logSyncError(deps, view, message);
   waker.failed(WHOLE_POD);
-}
-
-function claimsFailed({ deps, view, waker }: Worker, error: unknown): false {
-  const message = `Failed to prepare dynamic resources: ${errorMessage(error)}`;
-  deps.event(view.pod, 'Warning', 'FailedPrepareDynamicResources', message);
-  logSyncError(deps, view, message);
-  waker.failed(WHOLE_POD);
-  return false;
 }
 
 function logSyncError({ log }: PodDeps, { pod: { metadata } }: PodView, err: string): void {
@@ -223,43 +205,55 @@ function actionError(action: string, target: string, { reason, message = '' }: W
 
 export async function killContainer(
   { deps, view }: Worker,
-  { record, spec, reason }: KillAction,
+  { record, spec, reason, restarts }: KillAction,
   runtime: PodRuntime,
 ): Promise<void> {
   const why = {
-    changed: `Container ${spec.name} definition changed, will be restarted`,
-    resized: `Container ${spec.name} resize requires restart`,
-    liveness: `Container ${spec.name} failed liveness probe, will be restarted`,
-    startup: `Container ${spec.name} failed startup probe, will be restarted`,
+    changed: 'definition changed',
+    resized: 'resize requires restart',
+    liveness: 'failed liveness probe',
+    startup: 'failed startup probe',
   }[reason];
+  const message =
+    reason !== 'resized' && sidecarNames(view.pod).has(spec.name)
+      ? `Init container ${spec.name} ${why}`
+      : `Container ${spec.name} ${why}${restarts === true ? ', will be restarted' : ''}`;
   const probes = { liveness: spec.livenessProbe, startup: spec.startupProbe };
   const probe = reason === 'liveness' || reason === 'startup' ? probes[reason] : undefined;
-  if (reason === 'changed' || reason === 'resized') view.replaced.add(record.id);
+  if (reason === 'resized') view.replaced.add(record.id);
   const grace =
     probe?.terminationGracePeriodSeconds ??
     view.pod.spec.terminationGracePeriodSeconds ??
     GRACE_SECONDS_DEFAULT;
   view.killing.add(record.id);
   try {
-    await stopContainer(deps, view.pod, record, grace, runtime.sandboxes[0]?.ip ?? '', {
-      message: why,
-    });
+    await stopContainer(deps, view.pod, record, grace, runtime.sandboxes[0]?.ip ?? '', { message });
   } finally {
     view.killing.delete(record.id);
   }
+}
+
+/** The key of a container's delays. A new image or new resources may be the fix, so they end the back-off. */
+function retryKey({ pod }: PodView, { spec: { name, image, resources } }: PodContainer): string {
+  return `${pod.metadata.uid}/${JSON.stringify([name, image, resources])}`;
 }
 
 /** Returns false while a container that keeps failing is in back-off. */
 function mayStart({ deps, view, waker }: Worker, { container, lastRun }: StartAction): boolean {
   const { backoff, clock, event } = deps;
   const { name } = container.spec;
-  if (waker.isTooEarly(name)) return false;
+  const key = retryKey(view, container);
+  if (waker.isTooEarly(key)) return false;
   if (lastRun?.finishedAtMs === undefined || view.replaced.has(lastRun.id)) return true;
-  const key = `${view.pod.metadata.uid}/${name}`;
   const remainingMs = backoff.remainingMs(key, lastRun.finishedAtMs, clock.now());
   if (remainingMs === 0) {
     backoff.next(key, lastRun.finishedAtMs, clock.now());
     return true;
+  }
+  const shownMs = lastRun.finishedAtMs + CRASH_SHOWN_MS - clock.now();
+  if (shownMs > 0) {
+    waker.after(shownMs);
+    return false;
   }
   const text = podText(view.pod);
   if (view.waiting.get(name)?.reason !== 'CrashLoopBackOff') {
@@ -282,6 +276,7 @@ async function tryStart(
   input: StartInput,
 ): Promise<ContainerRecord | undefined> {
   const { name, resources } = input.action.container.spec;
+  const key = retryKey(view, input.action.container);
   view.applied.set(name, resources);
   try {
     // Container starts have priority over sandbox creation, so that pods that already have a sandbox finish starting first.
@@ -289,11 +284,9 @@ async function tryStart(
       deps.starts.run(() => startContainer(deps, input), true),
     );
     // Hooks have no timeout, so stop waiting for the hook if the pod is deleted.
-    const hook = postStart(deps, input, record);
-    hook.catch(() => undefined); // `Promise.race` reports the error, unless the pod is already being deleted
-    await Promise.race([hook, view.ending]);
+    await view.unlessEnding(postStart(deps, input, record));
     view.waiting.delete(name);
-    waker.succeeded(name);
+    waker.succeeded(key);
     return record;
   } catch (error) {
     if (!(error instanceof StartError)) throw error;
@@ -304,8 +297,8 @@ async function tryStart(
       view.runtime = undefined;
       waker.after(0);
     } else {
-      if (error.retryAfterMs === undefined) waker.failed(name);
-      else waker.retryAfter(name, error.retryAfterMs);
+      if (error.retryAfterMs === undefined) waker.failed(key);
+      else waker.retryAfter(key, error.retryAfterMs);
     }
     return undefined;
   }

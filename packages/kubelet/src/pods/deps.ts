@@ -36,7 +36,7 @@ export interface PodManagerDeps extends KubeletContext {
 
 /** `PodManagerDeps`, plus the dependencies that only pod workers use. */
 export interface PodDeps extends PodManagerDeps {
-  /** The back-off of crash loops, keyed by `uid/container`. */
+  /** The back-off of crash loops, whose keys begin with `uid/`. */
   readonly backoff: Backoff;
   /** Limits concurrent container starts, so that a burst of pods leaves enough CPU for the node itself. */
   readonly starts: Semaphore;

@@ -27,9 +27,10 @@ export async function runPleg(options: PlegOptions, signal: AbortSignal): Promis
   let retryMs = RETRY_MS_MIN;
   let wasUp = true;
   while (!signal.aborted) {
+    const round = new AbortController();
     try {
       const version = await answer(options, runtime.version());
-      const ended = runtime.subscribe(options.onEvent, signal);
+      const ended = runtime.subscribe(options.onEvent, AbortSignal.any([signal, round.signal]));
       ended.catch(() => undefined); // awaited below, after the listing
       const [listing, features] = await answer(
         options,
@@ -49,6 +50,7 @@ export async function runPleg(options: PlegOptions, signal: AbortSignal): Promis
       }
       wasUp = false;
     }
+    round.abort(new Error('the container runtime is down')); // a hung runtime keeps its event stream open
     await clock.sleep(retryMs, signal).catch(() => undefined);
     retryMs = Math.min(retryMs * 2, RETRY_MS_MAX);
   }

@@ -274,15 +274,15 @@ test('a changed image replaces the container, even with restartPolicy Never', as
   });
 });
 
-test('a pod with restartPolicy Never stays Running if its container cannot be created after an image change', async (t) => {
+test('a pod with restartPolicy Never ends if its container cannot be created after an image change', async (t) => {
   kubelet = await startTestKubelet();
   await runPod(
     annotated(testPod('p', { restartPolicy: 'Never' }), { 'hollow.kubelab.dev/run-seconds': '1000' }),
   );
   t.mock.method(kubelet.runtime, 'createContainer', () => Promise.reject(new Error('broken')));
   change(({ containers }) => Object.assign(containers[0] ?? {}, { image: 'busybox:next' }));
-  await eventually('it waits', () => webStatus()?.state?.waiting?.reason === 'CreateContainerError');
-  assert.equal(podNamed('p')?.status?.phase, 'Running');
+  await eventually('it has ended', () => podNamed('p')?.status?.phase !== 'Running');
+  assert.ok(webStatus()?.state?.terminated);
 });
 
 test('container events identify the container in involvedObject.fieldPath', async () => {
@@ -304,7 +304,12 @@ test("a new annotation appears immediately in a running pod's downward API volum
   const pod = await runPod(
     testPod('p', { volumes: [volume] }, { volumeMounts: [{ name: 'info', mountPath: '/info' }] }),
   );
-  const folder = join(kubelet.rootDir, 'pods', pod.metadata.uid, 'volumes/kubernetes.io~downward-api/info');
+  const folder = join(
+    kubelet.rootDir,
+    'secrets',
+    pod.metadata.uid,
+    'volumes/kubernetes.io~downward-api/info',
+  );
   assert.equal(await readFile(join(folder, 'ready'), 'utf8'), '');
   kubelet.client.mutate(Pod, 'default/p', ({ metadata }) => {
     metadata.annotations = { 'example.com/ready': 'yes' };

@@ -15,14 +15,7 @@ import {
   withAllocation,
 } from '../core/resize.ts';
 import { handlerFeatures } from '../core/runtime-features.ts';
-import {
-  containerStatusesOf,
-  noRuntime,
-  type PodObject,
-  type PodRuntime,
-  type PodStatus,
-} from '../core/types.ts';
-import type { ContainerRecord } from '../runtime/types.ts';
+import { noRuntime, type PodObject, type PodRuntime, type PodStatus } from '../core/types.ts';
 import { type PodDeps, runtimeFeatures } from './deps.ts';
 import { readTerminationMessages } from './termination-messages.ts';
 
@@ -55,11 +48,10 @@ export class PodView {
   readonly waiting = new Map<string, WaitingReason>();
   /** Containers that are being stopped in order to be restarted. */
   readonly killing = new Set<string>();
-  /** The container instances that were stopped because their spec changed. They are replaced regardless of the restart policy. */
+  /** The container instances that were stopped for a resize. They restart regardless of the policy. */
   readonly replaced = new Set<string>();
-  readonly #ending = Promise.withResolvers<void>();
-  /** Resolves when the pod's deletion starts. Code that is waiting for something else uses this promise to stop early. */
-  readonly ending = this.#ending.promise;
+  /** Ends the wait in `unlessEnding`, if there is one. */
+  #interrupt: (() => void) | undefined;
   /** The pod's state in the API: not being deleted, being deleted, or already deleted. */
   #presence: 'wanted' | 'deleting' | 'deleted' = 'wanted';
   #status: PodStatus | undefined;
@@ -105,7 +97,16 @@ export class PodView {
 
   end(presence: 'deleting' | 'deleted'): void {
     if (this.isInApi) this.#presence = presence;
-    this.#ending.resolve();
+    this.#interrupt?.();
+  }
+
+  /** Waits for a step of a sync, or returns undefined as soon as the pod's deletion starts. */
+  unlessEnding<T>(step: Promise<T>): Promise<T | undefined> {
+    return new Promise((resolve, reject) => {
+      this.#interrupt = () => resolve(undefined);
+      if (this.isEnding) resolve(undefined);
+      step.then(resolve, reject);
+    });
   }
 
   get hasReportedStatus(): boolean {
@@ -134,6 +135,11 @@ export class PodView {
     return this.runtime;
   }
 
+  /** Caches the result of the worker's own action, unless an event has invalidated the cache meanwhile. */
+  remember(runtime: PodRuntime): void {
+    if (this.runtime !== undefined) this.runtime = runtime;
+  }
+
   /** Reads the termination messages of exited containers before their status is reported. */
   readMessages(runtime: PodRuntime): Promise<void> {
     return readTerminationMessages(this.#deps, this.pod, runtime, this.#terminationMessages);
@@ -155,7 +161,7 @@ export class PodView {
   /** Computes the status and queues it for writing. */
   reportStatus(runtime: PodRuntime, isFinished = false): void {
     const { facts, prober } = this.#deps;
-    prober.sync(this.pod, runtime, (record) => this.wasReady(record));
+    if (!isFinished) prober.sync(this.pod, runtime);
     this.#report({
       pod: this.pod,
       runtime,
@@ -192,11 +198,5 @@ export class PodView {
     statuses.set(this.pod, this.#status);
     // Update the host port rules, which may not include the pod's address yet.
     if (hostPortsOf(this.pod, '0.0.0.0').length > 0) network.kick();
-  }
-
-  /** Reports whether this running container was ready before the kubelet restarted. */
-  wasReady(record: ContainerRecord): boolean {
-    const id = `${this.#deps.runtime.scheme}://${record.id}`;
-    return containerStatusesOf(this.pod.status).some(({ containerID, ready }) => containerID === id && ready);
   }
 }

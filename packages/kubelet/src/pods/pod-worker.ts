@@ -1,30 +1,25 @@
 import { ignoring, isPodTerminal, Pod } from '@kubelab/api';
 import { ENDED_BY_RESET } from '@kubelab/api/reset';
 import { currentCauses, Origin, resourcePath } from '@kubelab/client';
-import { errorMessage, logFailure, type Logger } from '@kubelab/component-base';
+import { logFailure, type Logger } from '@kubelab/component-base';
 import type { Refusal } from '../core/admission.ts';
 import { planPod, type PodPlan } from '../core/plan-pod.ts';
 import type { PendingResize } from '../core/resize.ts';
-import {
-  GRACE_SECONDS_DEFAULT,
-  noRuntime,
-  type PodObject,
-  type PodRuntime,
-  type VolumeSpec,
-} from '../core/types.ts';
+import { GRACE_SECONDS_DEFAULT, noRuntime, type PodObject, type PodRuntime } from '../core/types.ts';
 import { RuntimeError, type RuntimeEvent } from '../runtime/types.ts';
-import { nodeRefusal, partRefusal } from './admit-pod.ts';
-import { carryOut, restartAll, SYNC_ERROR, volumesFailed, type Worker } from './carry-out.ts';
+import { admitPod } from './admit-pod.ts';
+import { carryOut, restartAll, SYNC_ERROR, type Worker } from './carry-out.ts';
 import type { PodDeps } from './deps.ts';
 import { PodView } from './pod-view.ts';
 import type { WorkerHandle } from './pod-workers.ts';
 import { decideResize, resizeContainers } from './resize-containers.ts';
 import { type StopInProgress, stopContainers } from './stop-pod.ts';
+import { VolumeRefresher } from './volume-refresher.ts';
 import { Waker } from './waker.ts';
 import { isRolledBack } from './status-writer.ts';
 
-/** Interval at which tokens and ConfigMaps in volumes are refreshed. */
-const REFRESH_MS = 60_000;
+/** The longest time between two syncs of a pod whose volumes have to be refreshed. */
+const RESYNC_MS = 60_000;
 /** The key under which the retry of a whole sync pass is scheduled. */
 const PASS = 'pass';
 /**
@@ -34,10 +29,11 @@ const PASS = 'pass';
 const RUNS_KEPT = 2;
 
 /**
- * Brings one pod (one uid) to its desired state, in passes of four steps: observe, plan, act, report.
+ * Brings one pod (one uid) to its desired state, in passes of four steps: observe, plan, report, act.
  * Invariants
  *   WORKER-1  one pass at a time for each pod
  *   WORKER-2  a pod is removed from the API only after its containers are gone
+ *   WORKER-3  what was observed is reported before the plan is carried out, so a restart never hides a crash
  */
 export class PodWorker implements WorkerHandle {
   readonly uid: string;
@@ -45,6 +41,7 @@ export class PodWorker implements WorkerHandle {
   readonly #log: Logger;
   readonly #view: PodView;
   readonly #waker: Waker;
+  readonly #refresher: VolumeRefresher;
   readonly #onGone: () => void;
   /** The API write that bound the pod to this node or last changed its spec. Used for tracing. */
   readonly #origin: Origin;
@@ -53,10 +50,8 @@ export class PodWorker implements WorkerHandle {
   #loop: 'idle' | 'due' | 'passing' | 'stopped' = 'idle';
   /** The plan that is being carried out. */
   #plan: PodPlan | undefined;
-  #refreshedAtMs: number;
-  /** The pod's labels and annotations as they were last written to its volumes. */
-  #shownFields: string;
   #evictionGraceSeconds: number | undefined;
+  #isReleased = false;
   #stop: StopInProgress | undefined;
 
   constructor(deps: PodDeps, pod: PodObject, runtime: PodRuntime, onGone: () => void) {
@@ -66,8 +61,7 @@ export class PodWorker implements WorkerHandle {
     this.#waker = new Waker(deps.clock, () => this.kick());
     // If the pod already has containers, it was admitted before the kubelet restarted.
     this.#admission = runtime.containers.length > 0 || isPodTerminal(pod) ? 'admitted' : 'pending';
-    this.#refreshedAtMs = deps.clock.monotonic();
-    this.#shownFields = changeableFields(pod);
+    this.#refresher = new VolumeRefresher(deps, this.#view);
     this.#onGone = onGone;
     this.#origin = new Origin('kubelet', currentCauses(), resourcePath(Pod, pod.metadata));
     this.#log = deps.log.child({ pod: pod.metadata.name, namespace: pod.metadata.namespace });
@@ -145,6 +139,7 @@ export class PodWorker implements WorkerHandle {
   stop(): void {
     this.#loop = 'stopped';
     this.#waker.stop();
+    this.#refresher.stop();
     this.#deps.prober.stopPod(this.uid);
   }
 
@@ -212,7 +207,7 @@ export class PodWorker implements WorkerHandle {
     this.#checkDeadline();
     if (this.#admission === 'pending' && view.failure === undefined) await this.#admit();
     if (view.failure !== undefined) return this.#end(runtime);
-    prober.sync(pod, runtime, (record) => view.wasReady(record));
+    prober.sync(pod, runtime);
     const worker = { deps: this.#deps, view, waker: this.#waker };
     decideResize(worker);
     if (await resizeContainers(worker, runtime)) return this.kick();
@@ -225,32 +220,36 @@ export class PodWorker implements WorkerHandle {
     });
     if (plan.isFinished) return this.#end(runtime);
     if (plan.restartAll !== undefined) return restartAll(worker, plan.restartAll, runtime);
-    const hasWork = plan.newSandbox !== undefined || plan.start.length > 0 || plan.kill.length > 0;
-    // Report the status before carrying out the plan. This shows that the kubelet has seen the pod and what the pod is waiting for. It also
-    // records how containers exited before they are removed.
-    const isNews = this.#deps.reportsProgress && (!view.hasReportedStatus || plan.newSandbox !== undefined);
-    if (isNews || !hasWork) view.reportStatus(runtime);
-    if (hasWork) await this.#carryOut(worker, plan, runtime);
-    await this.#refreshVolumes();
+    if (!this.#isTransient(plan)) view.reportStatus(runtime); // WORKER-3
+    if (plan.newSandbox === undefined && this.#refresher.request()) this.#waker.after(RESYNC_MS);
+    if (plan.start.length + plan.kill.length > 0) await this.#carryOut(worker, plan, runtime);
     await this.#forgetOldRuns();
   }
 
-  async #carryOut(worker: Worker, plan: PodPlan, runtime: PodRuntime): Promise<void> {
+  /** Reports whether the state is not worth a write: a resize is half done, or a hollow pod is about to start. */
+  #isTransient({ newSandbox, start }: PodPlan): boolean {
+    if (!this.#deps.reportsProgress && newSandbox !== undefined) return true;
+    return start.some(({ lastRun }) => lastRun !== undefined && this.#view.replaced.has(lastRun.id));
+  }
+
+  async #carryOut(worker: Worker, plan: PodPlan, observed: PodRuntime): Promise<void> {
+    const view = this.#view;
     this.#plan = plan;
     try {
+      // Containers can outlive their sandbox, but they have lost their network.
+      const hasSurvivors = plan.newSandbox !== undefined && isAlive(observed);
+      const runtime = hasSurvivors ? await this.#stopAll(observed) : observed;
       if (await carryOut(worker, plan, runtime)) this.kick();
+      else if (!view.isEnding) view.reportStatus(await view.readRuntime()); // shows what the pod is waiting for
     } finally {
       this.#plan = undefined;
     }
   }
 
   async #admit(): Promise<void> {
-    let refusal = nodeRefusal(this.#deps, this.pod);
-    if (refusal === undefined) {
-      // The pod's resources count against the node from now on, including while its devices are being allocated.
+    const refusal = await admitPod(this.#deps, this.pod, () => {
       this.#admission = 'admitted';
-      refusal = await partRefusal(this.#deps, this.pod);
-    }
+    });
     if (refusal === undefined) return;
     const { reason, message } = refusal;
     // Log the rejection too, because the event cannot be delivered if the rejected pod is the API server.
@@ -263,7 +262,8 @@ export class PodWorker implements WorkerHandle {
   #checkDeadline(): void {
     const { activeDeadlineSeconds } = this.pod.spec;
     const start = Date.parse(this.#view.previous()?.startTime ?? '');
-    if (activeDeadlineSeconds === undefined || Number.isNaN(start)) return;
+    if (activeDeadlineSeconds === undefined || Number.isNaN(start) || this.#view.failure !== undefined)
+      return;
     const leftMs = start + activeDeadlineSeconds * 1000 - this.#deps.clock.now();
     if (leftMs > 0) {
       this.#waker.after(leftMs);
@@ -272,25 +272,6 @@ export class PodWorker implements WorkerHandle {
     const message = 'Pod was active on the node longer than the specified deadline';
     this.#view.failure = { reason: 'DeadlineExceeded', message };
     this.#deps.event(this.pod, 'Normal', 'DeadlineExceeded', message);
-  }
-
-  /** Refreshes the volumes of a running pod whose content comes from the API, such as ConfigMap and Secret volumes. */
-  async #refreshVolumes(): Promise<void> {
-    const { clock, volumes } = this.#deps;
-    if (!(this.pod.spec.volumes ?? []).some(volumes.skipsFiles ? isClaimed : isFromApi)) return;
-    const leftMs = this.#refreshedAtMs + REFRESH_MS - clock.monotonic();
-    // Refresh immediately if the pod's labels or annotations have changed. A container may be waiting for an annotation to appear in its
-    // volume.
-    const fields = changeableFields(this.pod);
-    if (leftMs > 0 && fields === this.#shownFields) {
-      this.#waker.after(leftMs);
-      return;
-    }
-    this.#refreshedAtMs = clock.monotonic();
-    this.#shownFields = fields;
-    this.#waker.after(REFRESH_MS);
-    const worker = { deps: this.#deps, view: this.#view, waker: this.#waker };
-    await volumes.refresh(this.pod).catch((error: unknown) => volumesFailed(worker, error));
   }
 
   async #forgetOldRuns(): Promise<void> {
@@ -310,56 +291,67 @@ export class PodWorker implements WorkerHandle {
 
   /** Stops all containers of a pod that has terminated or must terminate. Exited containers are kept for their logs. */
   async #end(runtime: PodRuntime): Promise<void> {
-    const { runtime: engine } = this.#deps;
-    if (!isAlive(runtime) && this.#view.isTerminal) return;
-    const { terminationGracePeriodSeconds: asked = GRACE_SECONDS_DEFAULT } = this.pod.spec;
-    await this.#stopAll(runtime, this.#evictionGraceSeconds ?? asked);
-    const after = await this.#view.readRuntimeAgain();
-    for (const { id } of after.sandboxes) await engine.stopPodSandbox(id);
-    const sandboxes = after.sandboxes.map((sandbox) => ({ ...sandbox, isReady: false, ip: '' }));
-    this.#view.runtime = { sandboxes, containers: after.containers };
-    if (!isPodTerminal(this.pod)) this.#view.reportStatus(this.#view.runtime, true);
-    // Release the pod's devices and CPUs for other pods. If this fails, it is retried when the pod is deleted.
-    await Promise.all(this.#deps.parts.map(async (part) => part.release?.(this.uid))).catch(
-      (err: unknown) => {
-        this.#log.warn('failed to release devices or CPUs', { err: errorMessage(err) });
-      },
-    );
+    const { parts, runtime: engine, volumes } = this.#deps;
+    this.#refresher.stop();
+    if (!this.#hasEnded(runtime)) {
+      this.#reportBeforeStop(runtime);
+      const after = await this.#stopAll(runtime, this.#evictionGraceSeconds);
+      for (const { id } of after.sandboxes) await engine.stopPodSandbox(id);
+      const sandboxes = after.sandboxes.map((sandbox) => ({ ...sandbox, isReady: false, ip: '' }));
+      this.#view.runtime = { sandboxes, containers: after.containers };
+      if (!isPodTerminal(this.pod)) this.#view.reportStatus(this.#view.runtime, true);
+    }
+    // Other pods may be waiting for this pod's devices, CPUs, volumes or disk space.
+    if (this.#isReleased) return;
+    await Promise.all([volumes.release(this.uid), ...parts.map(async (part) => part.release?.(this.uid))]);
+    this.#isReleased = true;
   }
 
-  async #stopAll(runtime: PodRuntime, graceSeconds: number): Promise<void> {
+  #hasEnded(runtime: PodRuntime): boolean {
+    return this.#view.isTerminal && !isAlive(runtime);
+  }
+
+  /** Reports the state in which the pod begins to stop. After a kubelet restart, this also starts its probes. */
+  #reportBeforeStop(runtime: PodRuntime): void {
+    const view = this.#view;
+    const isNews = this.#deps.reportsProgress || !view.hasReportedStatus;
+    if (isNews && this.usesResources && view.isInApi) view.reportStatus(runtime); // WORKER-3
+  }
+
+  /** Stops all containers and returns the resulting state. As in upstream, they get at least one second. */
+  async #stopAll(
+    runtime: PodRuntime,
+    graceSeconds = this.pod.spec.terminationGracePeriodSeconds ?? GRACE_SECONDS_DEFAULT,
+  ): Promise<PodRuntime> {
     this.#deps.prober.keepOnlyReadiness(this.uid);
-    this.#stop = stopContainers(this.#deps, this.pod, runtime, graceSeconds);
+    this.#stop = stopContainers(this.#deps, this.pod, runtime, Math.max(1, graceSeconds));
     try {
       await this.#stop.done;
     } finally {
       this.#deps.prober.stopPod(this.uid);
       this.#stop = undefined;
     }
+    return this.#view.readRuntimeAgain();
   }
 
   /** Handles a deletion: stops the pod, reports its final status, cleans up, and then deletes it from the API. */
   async #terminate(runtime: PodRuntime): Promise<void> {
     const { cgroups, parts, runtime: engine, statuses, volumes } = this.#deps;
-    const { metadata, spec } = this.pod;
-    const grace =
-      metadata.deletionGracePeriodSeconds ?? spec.terminationGracePeriodSeconds ?? GRACE_SECONDS_DEFAULT;
-    const running = runtime.containers.filter(({ state }) => state === 'running');
-    // After a kubelet restart, the pod's probes are not running yet, because only reporting a status starts them. So report the status
-    // before stopping the pod.
-    const isServing = running.some(({ name }) =>
-      spec.containers.some((container) => container.name === name),
-    );
-    if (isServing && this.#view.isInApi && !this.#view.hasReportedStatus) this.#view.reportStatus(runtime);
-    if (isEndedByReset(this.pod)) await Promise.all(running.map(({ id }) => engine.stopContainer(id, 0)));
-    // If the pod has already been removed from the API, give it a grace period of at least one second, as upstream does.
-    else await this.#stopAll(runtime, this.#view.isInApi ? grace : Math.max(1, grace));
-    const after = await this.#view.readRuntimeAgain();
+    this.#refresher.stop();
+    this.#view.waiting.clear();
+    let after: PodRuntime;
+    if (isEndedByReset(this.pod)) {
+      const running = runtime.containers.filter(({ state }) => state === 'running');
+      await Promise.all(running.map(({ id }) => engine.stopContainer(id, 0)));
+      after = await this.#view.readRuntimeAgain();
+    } else {
+      this.#reportBeforeStop(runtime);
+      after = await this.#stopAll(runtime, this.pod.metadata.deletionGracePeriodSeconds);
+    }
     const removal = Promise.all(after.containers.map(({ id }) => engine.removeContainer(id))).then(() =>
       Promise.all(after.sandboxes.map(({ id }) => engine.removePodSandbox(id))),
     );
-    if (this.#view.isInApi) {
-      this.#view.waiting.clear();
+    if (this.#view.isInApi && !this.#hasEnded(runtime)) {
       this.#view.reportStatus({ sandboxes: [], containers: after.containers }, true);
     }
     await removal;
@@ -397,23 +389,4 @@ function isEndedByReset({ metadata }: PodObject): boolean {
 
 function isAlive({ containers, sandboxes }: PodRuntime): boolean {
   return containers.some(({ state }) => state === 'running') || sandboxes.some(({ isReady }) => isReady);
-}
-
-function changeableFields({ metadata: { labels, annotations } }: PodObject): string {
-  return JSON.stringify([labels, annotations]);
-}
-
-function isClaimed({ ephemeral, persistentVolumeClaim }: VolumeSpec): boolean {
-  return ephemeral !== undefined || persistentVolumeClaim !== undefined;
-}
-
-/**
- * Reports whether the volume depends on data from the API that can change: the content of its files, the size of its claim, or the tokens
- * for its CSI driver.
- */
-function isFromApi(volume: VolumeSpec): boolean {
-  const { configMap, secret, projected, downwardAPI, ephemeral, persistentVolumeClaim, csi } = volume;
-  return [configMap, secret, projected, downwardAPI, ephemeral, persistentVolumeClaim, csi].some(
-    (source) => source !== undefined,
-  );
 }

@@ -45,16 +45,25 @@ function setUp(container: Omit<ContainerSpec, 'name'>, wasReady = false) {
     clock,
     log: silentLogger,
     hostIp: '192.0.2.1',
-    workers: { onProbeResult: () => void changes++ },
+    workers: {
+      onProbeResult: () => {
+        changes++;
+        sync();
+      },
+    },
     event: (_pod, _type, reason, message) => void events.push(`${reason}: ${message}`),
   });
   const pod: PodObject = {
     metadata: { name: 'p', namespace: 'default', uid: 'u', resourceVersion: '1', creationTimestamp: '' },
     spec: { containers: [{ name: 'web', ...container }] },
+    status: wasReady ? { containerStatuses: [{ ...known, containerID: `${runtime.scheme}://c1` }] } : {},
   };
-  prober.sync(pod, { sandboxes: [], containers: [record] }, () => wasReady);
-  return { clock, runtime, prober, events, changeCount: () => changes };
+  const sync = (containers = [record]) => prober.sync(pod, { sandboxes: [], containers });
+  sync();
+  return { clock, runtime, prober, events, sync, changeCount: () => changes };
 }
+
+const known = { name: 'web', image: '', imageID: '', restartCount: 0, started: true, ready: true };
 
 const command = (name: string, more: object = {}) => ({
   exec: { command: [name] },
@@ -77,7 +86,7 @@ test('PROBE-1 liveness and readiness probes do not run until the startup probe s
     readinessProbe: command('ready'),
   });
   Object.assign(runtime.answers, { ready: true });
-  await clock.advance(2_500);
+  await clock.advance(3_500);
   assert.deepEqual([...new Set(runtime.asked)], ['startup']);
   assert.equal(prober.startup('c1'), 'failed'); // three failures in a row
   runtime.answers['startup'] = true;
@@ -90,7 +99,7 @@ test('the readiness probe runs immediately after the startup probe succeeds', as
     readinessProbe: command('ready', { periodSeconds: 60 }),
   });
   Object.assign(runtime.answers, { startup: true, ready: true });
-  await clock.advance(10);
+  await clock.advance(1_010);
   assert.equal(prober.isReady('c1'), true);
   assert.equal(changeCount(), 2);
 });
@@ -121,6 +130,60 @@ test('a restarted kubelet keeps the previous probe results', async () => {
   assert.deepEqual([prober.startup('c1'), prober.isReady('c1')], ['passed', true]);
   await clock.advance(29_000);
   assert.deepEqual(runtime.asked, []);
+});
+
+for (const probe of ['livenessProbe', 'startupProbe']) {
+  test(`PROBE-3 a default ${probe} allows a server 23 seconds to start`, async () => {
+    const { clock, runtime, prober } = setUp({ [probe]: { exec: { command: ['up'] } } });
+    await clock.advance(23_000);
+    assert.equal(runtime.asked.length, 2);
+    runtime.answers['up'] = true;
+    await clock.advance(7_000);
+    assert.deepEqual([prober.startup('c1'), prober.liveness('c1')], ['passed', 'passed']);
+  });
+}
+
+test('PROBE-3 the period continues across a restart, and the removed container is not probed', async () => {
+  const { clock, runtime, sync } = setUp({ livenessProbe: command('live', { periodSeconds: 10 }) });
+  await clock.advance(7_000);
+  sync([{ ...record, id: 'c2', createdAtMs: clock.now() }]);
+  await clock.advance(2_900);
+  assert.equal(runtime.asked.length, 0);
+  await clock.advance(200);
+  assert.equal(runtime.asked.length, 1);
+});
+
+test('the initial delay of a readiness probe also applies after a startup probe', async () => {
+  const { clock, runtime, prober } = setUp({
+    startupProbe: command('up'),
+    readinessProbe: command('up', { initialDelaySeconds: 120 }),
+  });
+  runtime.answers['up'] = true;
+  await clock.advance(119_000);
+  assert.deepEqual([prober.startup('c1'), prober.isReady('c1')], ['passed', false]);
+  await clock.advance(2_000);
+  assert.equal(prober.isReady('c1'), true);
+});
+
+test('a container that is not ready is probed twice at its start, and then at each sync', async () => {
+  const { clock, runtime, prober, sync } = setUp({ readinessProbe: command('up', { periodSeconds: 300 }) });
+  await clock.advance(15_000);
+  assert.equal(runtime.asked.length, 2);
+  runtime.answers['up'] = true;
+  sync();
+  await clock.advance(10);
+  assert.equal(prober.isReady('c1'), true);
+  sync();
+  await clock.advance(15_000);
+  assert.equal(runtime.asked.length, 3);
+});
+
+test('PROBE-4 a probe of an unknown port name records an event and changes no result', async () => {
+  const probe = { httpGet: { port: 'healthz' }, periodSeconds: 1 };
+  const { clock, prober, events } = setUp({ livenessProbe: probe, readinessProbe: probe });
+  await clock.advance(10_000);
+  assert.deepEqual([prober.liveness('c1'), prober.isReady('c1')], ['passed', false]);
+  assert.match(events.join('\n'), /Unhealthy: Liveness probe errored and resulted in unknown state/);
 });
 
 test('a stopped pod is no longer probed', async () => {

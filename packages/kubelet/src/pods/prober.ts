@@ -2,7 +2,14 @@ import { Origin } from '@kubelab/client';
 import { logFailure, Tally, type Timer } from '@kubelab/component-base';
 import type { KubeletContext } from '../context.ts';
 import type { ProbeResults } from '../core/plan-pod.ts';
-import { type ContainerSpec, podContainers, type PodObject, type PodRuntime } from '../core/types.ts';
+import {
+  type ContainerSpec,
+  containerNamed,
+  containerStatusesOf,
+  type Outcome,
+  type PodObject,
+  type PodRuntime,
+} from '../core/types.ts';
 import type { ContainerRecord } from '../runtime/types.ts';
 import { runProbe } from './handlers.ts';
 import type { PodWorkers } from './pod-workers.ts';
@@ -15,6 +22,11 @@ const WORDS: Readonly<Record<ProbeKind, string>> = {
   readiness: 'Readiness',
 };
 
+/** How often a probe that cannot run is tried before its result is discarded. */
+const TRIES = 3;
+/** The shortest time between two readiness probes that syncs trigger. Upstream syncs at most this often. */
+const TRIGGER_MS = 1000;
+
 type ProbeSpec = NonNullable<ContainerSpec['livenessProbe']>;
 
 interface Verdict {
@@ -26,7 +38,13 @@ interface Verdict {
   /** When the prober began waiting for the probe's result to change. Used as the start time in traces. */
   sinceMs: number | undefined;
   last?: boolean;
-  timer?: Timer;
+  /** The probe runs at whole periods after this time. Like `ranAtMs`, it is on the monotonic clock. */
+  tickMs: number;
+  ranAtMs: number;
+  /** True if a sync has asked for a run before the next tick. */
+  isTriggered: boolean;
+  /** Undefined while the probe runs. */
+  timer?: Timer | undefined;
 }
 
 interface Probed {
@@ -34,10 +52,17 @@ interface Probed {
   readonly pod: PodObject;
   readonly container: ContainerSpec;
   readonly podIp: string;
+  readonly startedAtMs: number;
   readonly verdicts: Map<ProbeKind, Verdict>;
   isStopped: boolean;
   /** True while the container is terminating, when only the readiness probe still runs. */
   isTerminating?: boolean;
+}
+
+interface ProbedPod {
+  /** When the periods of the pod's probes began, on the monotonic clock. */
+  readonly sinceMs: number;
+  readonly containers: Set<Probed>;
 }
 
 export interface ProberOptions extends Pick<KubeletContext, 'runtime' | 'clock' | 'log' | 'event'> {
@@ -51,10 +76,13 @@ export interface ProberOptions extends Pick<KubeletContext, 'runtime' | 'clock' 
  * Invariants
  *   PROBE-1  liveness and readiness probes do not run before the startup probe has succeeded
  *   PROBE-2  while a pod terminates, its readiness probes continue and the others stop
+ *   PROBE-3  probes run at fixed periods that begin before the container starts, not when it starts
+ *   PROBE-4  a probe that cannot run counts as neither a success nor a failure
  */
 export class Prober implements ProbeResults {
   readonly #options: ProberOptions;
   readonly #probed = new Map<string, Probed>();
+  readonly #pods = new Map<string, ProbedPod>();
   readonly outcomes = new Tally(
     'prober_probe_total',
     'Cumulative number of a liveness, readiness or startup probe for a container by result.',
@@ -64,20 +92,30 @@ export class Prober implements ProbeResults {
     this.#options = options;
   }
 
+  /** PROBE-3: begins the periods of a pod's probes, unless they have begun. */
+  addPod(uid: string): ProbedPod {
+    const pod = this.#pods.get(uid) ?? { sinceMs: this.#options.clock.monotonic(), containers: new Set() };
+    this.#pods.set(uid, pod);
+    return pod;
+  }
+
   /**
-   * Starts the probes of running containers and stops all others. `wasReady` returns a container's readiness from before a kubelet restart.
+   * Starts the probes of running containers and stops all others. Also triggers the readiness probe of each
+   * container that has started but is not ready.
    */
-  sync(pod: PodObject, runtime: PodRuntime, wasReady: (record: ContainerRecord) => boolean): void {
-    const specs = new Map(podContainers(pod).map((container) => [container.spec.name, container]));
-    for (const record of runtime.containers) {
-      const container = specs.get(record.name);
-      if (record.state !== 'running' || container === undefined || container.kind === 'init') {
-        this.#stop(record.id);
-      } else if (!this.#probed.has(record.id)) {
-        const ip = runtime.sandboxes[0]?.ip ?? '';
-        const podIp = pod.spec.hostNetwork === true ? this.#options.hostIp : ip;
-        this.#start(pod, container.spec, record, podIp, wasReady(record));
-      }
+  sync(pod: PodObject, runtime: PodRuntime): void {
+    const running = runtime.containers.filter(({ state }) => state === 'running');
+    for (const probed of this.#containersOf(pod.metadata.uid))
+      if (!running.some(({ id }) => id === probed.id)) this.#stop(probed);
+    const podIp = pod.spec.hostNetwork === true ? this.#options.hostIp : (runtime.sandboxes[0]?.ip ?? '');
+    for (const record of running) {
+      const container = containerNamed(pod, record.name);
+      if (container === undefined) continue;
+      const probed = this.#probed.get(record.id) ?? this.#start(pod, container, record, podIp);
+      const readiness = probed.verdicts.get('readiness');
+      if (readiness?.passes !== false || this.startup(record.id) !== 'passed') continue;
+      readiness.isTriggered = true;
+      if (readiness.timer !== undefined) this.#schedule(probed, readiness);
     }
   }
 
@@ -100,76 +138,93 @@ export class Prober implements ProbeResults {
 
   /** PROBE-2 */
   keepOnlyReadiness(uid: string): void {
-    for (const probed of this.#probed.values())
-      if (probed.pod.metadata.uid === uid) probed.isTerminating = true;
+    for (const probed of this.#containersOf(uid)) probed.isTerminating = true;
   }
 
   stopPod(uid: string): void {
-    for (const [id, probed] of this.#probed) if (probed.pod.metadata.uid === uid) this.#stop(id);
+    for (const probed of this.#containersOf(uid)) this.#stop(probed);
+    this.#pods.delete(uid);
   }
 
-  #start(
-    pod: PodObject,
-    container: ContainerSpec,
-    record: ContainerRecord,
-    podIp: string,
-    wasReady: boolean,
-  ): void {
-    const probed: Probed = { id: record.id, pod, container, podIp, verdicts: new Map(), isStopped: false };
-    this.#probed.set(record.id, probed);
-    const ageMs = this.#options.clock.now() - (record.startedAtMs ?? record.createdAtMs);
+  #containersOf(uid: string): Iterable<Probed> {
+    return this.#pods.get(uid)?.containers ?? [];
+  }
+
+  #start(pod: PodObject, container: ContainerSpec, record: ContainerRecord, podIp: string): Probed {
+    const { clock, runtime } = this.#options;
+    const { id } = record;
+    // The initial delay counts from the start time in the status, which has whole seconds.
+    const startedAtMs = Math.floor((record.startedAtMs ?? record.createdAtMs) / 1000) * 1000;
+    const probed: Probed = { id, pod, container, podIp, startedAtMs, verdicts: new Map(), isStopped: false };
+    const { containers, sinceMs: tickMs } = this.addPod(pod.metadata.uid);
+    containers.add(probed);
+    this.#probed.set(id, probed);
+    // After a restart of the kubelet, the results in the pod's status still apply.
+    const known = containerStatusesOf(pod.status).find(
+      (one) => one.containerID === `${runtime.scheme}://${id}`,
+    );
+    const initial = {
+      startup: known?.started === true || undefined,
+      liveness: true,
+      readiness: known?.ready === true,
+    };
     const { startupProbe: startup, livenessProbe: liveness, readinessProbe: readiness } = container;
     for (const kind of KINDS) {
       const spec = { startup, liveness, readiness }[kind];
-      if (spec === undefined) continue;
-      const passes =
-        kind === 'liveness' ? true : kind === 'readiness' ? wasReady : wasReady ? true : undefined;
-      const verdict: Verdict = { kind, spec, passes, inRow: 0, sinceMs: this.#options.clock.now() };
+      const passes = initial[kind];
+      if (spec === undefined || (kind === 'startup' && passes === true)) continue;
+      // A simulated container needs no time to start, so it does not wait for the first tick.
+      const schedule = { tickMs, ranAtMs: -Infinity, isTriggered: runtime.isHollow };
+      const verdict: Verdict = { kind, spec, passes, inRow: 0, sinceMs: clock.now(), ...schedule };
       probed.verdicts.set(kind, verdict);
-      const waitMs = Math.max(0, (spec.initialDelaySeconds ?? 0) * 1000 - ageMs);
-      if (kind === 'startup' && passes === true) continue;
-      this.#schedule(probed, verdict, waitMs);
+      this.#schedule(probed, verdict);
     }
+    return probed;
   }
 
-  #schedule(probed: Probed, verdict: Verdict, delayMs: number): void {
+  /** Schedules the next run. A triggered run begins a new period. */
+  #schedule(probed: Probed, verdict: Verdict): void {
+    const { clock, log } = this.#options;
     if (probed.isStopped) return;
-    verdict.timer = this.#options.clock.setTimer(delayMs, () => {
+    const nowMs = clock.monotonic();
+    const periodMs = (verdict.spec.periodSeconds ?? 10) * 1000;
+    const isFirst = verdict.ranAtMs === -Infinity;
+    const periods = Math.floor(Math.max(0, nowMs - verdict.tickMs) / periodMs);
+    // If the last run took longer than a period, the next one follows at once.
+    const nextTickMs = verdict.tickMs + periodMs * (isFirst ? periods + 1 : Math.max(1, periods));
+    const isEarly = verdict.isTriggered && verdict.passes !== true;
+    const atMs = isEarly ? Math.max(nowMs, verdict.ranAtMs + TRIGGER_MS) : nextTickMs;
+    verdict.timer?.cancel();
+    verdict.timer = clock.setTimer(Math.max(0, atMs - nowMs), () => {
+      verdict.timer = undefined;
+      verdict.tickMs = atMs;
+      verdict.ranAtMs = atMs;
+      // Upstream syncs a pod again after its first readiness result, so a server gets an early second try.
+      verdict.isTriggered = isFirst && isEarly;
       void this.#probe(probed, verdict)
-        .catch((error: unknown) => logFailure(this.#options.log, 'failed to run a probe', error))
+        .catch((error: unknown) => logFailure(log, 'failed to run a probe', error))
         .then((continues) => {
-          if (continues !== false) this.#schedule(probed, verdict, (verdict.spec.periodSeconds ?? 10) * 1000);
+          if (continues !== false) this.#schedule(probed, verdict);
         });
     });
   }
 
-  /** Runs a probe once. Returns whether the probe should run again. */
+  /** Runs a probe once, if it applies. Returns whether the probe should run again. */
   async #probe(probed: Probed, verdict: Verdict): Promise<boolean> {
     const { id, pod, container, podIp } = probed;
     const { kind, spec } = verdict;
+    const { runtime, clock } = this.#options;
+    const startMs = clock.now();
     if (probed.isTerminating === true && kind !== 'readiness') return false; // PROBE-2
     if (kind !== 'startup' && this.startup(id) !== 'passed') return true; // PROBE-1
-    const { runtime, clock, event, log } = this.#options;
+    if (Math.max(0, startMs - probed.startedAtMs) < (spec.initialDelaySeconds ?? 0) * 1000) return true;
     const target = { runtime, clock, containerId: id, container, podIp };
-    const startMs = clock.now();
-    const outcome = await runProbe(spec, target, (spec.timeoutSeconds ?? 1) * 1000);
+    const run = () => runProbe(spec, target, (spec.timeoutSeconds ?? 1) * 1000);
+    let outcome = await run();
+    for (let tries = 1; tries < TRIES && outcome.isError === true; tries++) outcome = await run();
     if (probed.isStopped) return false;
-    const warn = (reason: string, what: string) =>
-      event(pod, 'Warning', reason, `${WORDS[kind]} probe ${what}: ${outcome.output}`, container.name);
-    if (outcome.isWarning === true) warn('ProbeWarning', 'warning');
-    const { name: podName, namespace = '', uid } = pod.metadata;
-    this.outcomes.add({
-      container: container.name,
-      namespace,
-      pod: podName,
-      pod_uid: uid,
-      probe_type: WORDS[kind],
-      result: outcome.ok ? 'successful' : 'failed',
-    });
-    if (!outcome.ok) {
-      warn('Unhealthy', 'failed');
-      log.debug('probe failed', { pod: podName, container: container.name, kind });
-    }
+    this.#record(probed, kind, outcome);
+    if (outcome.isError === true) return true; // PROBE-4
     // #region probe-verdict
     verdict.inRow = verdict.last === outcome.ok ? verdict.inRow + 1 : 1;
     verdict.last = outcome.ok;
@@ -187,25 +242,34 @@ export class Prober implements ProbeResults {
     });
     verdict.sinceMs = undefined;
     verdict.passes = outcome.ok;
-    this.#options.workers.onProbeResult(uid);
+    this.#options.workers.onProbeResult(pod.metadata.uid);
     // #endregion
-    if (kind === 'startup' && outcome.ok) this.#probeImmediately(probed);
     return kind === 'readiness' || (kind === 'liveness' && outcome.ok);
   }
 
-  /** After the startup probe has succeeded, the readiness probe runs immediately instead of after the rest of its period. */
-  #probeImmediately(probed: Probed): void {
-    const readiness = probed.verdicts.get('readiness');
-    if (readiness === undefined) return;
-    readiness.timer?.cancel();
-    this.#schedule(probed, readiness, 0);
+  /** Records the outcome of one run in events and metrics. */
+  #record({ pod, container }: Probed, kind: ProbeKind, { ok, output, isError, isWarning }: Outcome): void {
+    const warn = (reason: string, what: string) =>
+      this.#options.event(pod, 'Warning', reason, `${WORDS[kind]} probe ${what}: ${output}`, container.name);
+    if (isError === true) return warn('Unhealthy', 'errored and resulted in unknown state');
+    if (isWarning === true) warn('ProbeWarning', 'warning');
+    if (!ok) warn('Unhealthy', 'failed');
+    const { name, namespace = '', uid } = pod.metadata;
+    if (!ok) this.#options.log.debug('probe failed', { pod: name, container: container.name, kind });
+    this.outcomes.add({
+      container: container.name,
+      namespace,
+      pod: name,
+      pod_uid: uid,
+      probe_type: WORDS[kind],
+      result: ok ? 'successful' : 'failed',
+    });
   }
 
-  #stop(id: string): void {
-    const probed = this.#probed.get(id);
-    if (probed === undefined) return;
+  #stop(probed: Probed): void {
     probed.isStopped = true;
     for (const verdict of probed.verdicts.values()) verdict.timer?.cancel();
-    this.#probed.delete(id);
+    this.#probed.delete(probed.id);
+    this.#pods.get(probed.pod.metadata.uid)?.containers.delete(probed);
   }
 }

@@ -12,6 +12,8 @@ interface Pending {
   written: string | undefined;
   /** The Pod that the API returned for the last accepted status update. */
   accepted: PodObject | undefined;
+  /** An unsent status that shows a container's exit. It is written even if a newer status exists. */
+  exit?: PodStatus | undefined;
   isWriting: boolean;
   running: Promise<void>;
 }
@@ -30,7 +32,8 @@ const CLEARABLE = [
 ] as const;
 
 /**
- * Writes the statuses of pods: only the newest one, and one write at a time for each pod. Callers need not wait.
+ * Writes the statuses of pods, one write at a time for each pod. Callers need not wait. A status that a newer
+ * one has replaced is skipped, unless it shows that a container has exited.
  * Invariants
  *   STATUS-3  a status is only written to the right pod: the request has the pod's uid as a precondition
  *   STATUS-4  the status is written again if another component has changed it, for example because the node was considered dead
@@ -54,9 +57,9 @@ export class StatusWriter {
 
   set(pod: PodObject, status: PodStatus): void {
     const { uid } = pod.metadata;
-    for (const labels of newTerminations(this.#pending.get(uid)?.status ?? pod.status, status))
-      this.terminations.add(labels);
-    const entry = this.#pending.get(uid) ?? {
+    const exits = newTerminations(this.#pending.get(uid)?.status ?? pod.status, status);
+    for (const labels of exits) this.terminations.add(labels);
+    const entry: Pending = this.#pending.get(uid) ?? {
       pod,
       status,
       // Skip the write if the API already has this status, as it usually does after a kubelet restart.
@@ -67,6 +70,7 @@ export class StatusWriter {
     };
     entry.pod = pod;
     entry.status = status;
+    if (exits.length > 0) entry.exit = status;
     this.#pending.set(uid, entry);
     if (!entry.isWriting && isOverruled(pod, status, entry.accepted)) entry.written = undefined; // STATUS-4
     if (entry.isWriting) return; // the write in progress checks for a newer status before it finishes
@@ -98,15 +102,17 @@ export class StatusWriter {
 
   async #write(uid: string, entry: Pending): Promise<void> {
     while (this.#pending.get(uid) === entry && !this.#isStopped) {
-      const text = JSON.stringify(entry.status);
-      if (text === entry.written) {
+      const status = entry.exit ?? entry.status;
+      entry.exit = undefined;
+      const text = JSON.stringify(status);
+      if (text === entry.written && status === entry.status) {
         entry.isWriting = false; // reset synchronously, so that the next status starts a new write
         return;
       }
       const target = this.#target(entry.pod);
       if (target === undefined) return; // a static pod's status is only written once its mirror pod exists
       try {
-        entry.accepted = await this.#replace(newer(target, entry.accepted), entry.status);
+        entry.accepted = await this.#replace(newer(target, entry.accepted), status);
         entry.written = text;
       } catch (error) {
         if (isStatus(error, 'NotFound', 'Conflict')) return; // the pod was deleted, or replaced by one of the same name

@@ -1,4 +1,5 @@
 import { traced } from '@kubelab/client';
+import { TIMER_MS_MAX } from '@kubelab/component-base';
 import { containerNamed, type PodObject, podContainers, type PodRuntime } from '../core/types.ts';
 import type { ContainerRecord } from '../runtime/types.ts';
 import type { PodDeps } from './deps.ts';
@@ -6,6 +7,8 @@ import { runHook } from './handlers.ts';
 
 /** The minimum grace period of a container, even if hooks or other containers have used up the pod's grace period, as in upstream. */
 const GRACE_SECONDS_MIN = 2;
+/** How long after the grace period an unfinished preStop hook is abandoned. */
+const LATE_HOOK_MS = 10_000;
 
 /** An operation that stops a pod's containers. `hurry` shortens the grace period of those that are still running. */
 export interface StopInProgress {
@@ -28,7 +31,7 @@ export function stopContainers(
   const { clock } = deps;
   const running = runtime.containers.filter((record) => record.state === 'running');
   const order = podContainers(pod);
-  /** Returns the container's index among the sidecars, or -1 for a regular container. */
+  /** Returns the container's index among the sidecars, or -1 for any other container. */
   const sidecarIndex = ({ name }: ContainerRecord) =>
     order.findIndex(({ kind, spec }) => kind === 'sidecar' && spec.name === name);
   const podIp = runtime.sandboxes[0]?.ip ?? '';
@@ -40,10 +43,9 @@ export function stopContainers(
   const untilTurn = async (record: ContainerRecord) => {
     const index = sidecarIndex(record);
     if (index < 0) return;
-    const earlier = running.filter((other) => {
-      const otherIndex = sidecarIndex(other);
-      return otherIndex < 0 || otherIndex > index;
-    });
+    const earlier = running.filter(
+      (other) => pod.spec.containers.some(({ name }) => name === other.name) || sidecarIndex(other) > index,
+    );
     const turn = Promise.all(earlier.flatMap(({ id }) => gone.get(id)?.promise ?? [])).then(() => true);
     // If the pod is deleted again with a shorter grace period, the wait is interrupted and the loop continues with the new deadline.
     for (let isTurn = false; !isTurn && clock.monotonic() < untilMs; ) {
@@ -113,22 +115,22 @@ export async function stopContainer(
   const startMs = deps.clock.monotonic();
   if (hook !== undefined && container !== undefined && graceSeconds > 0) {
     const target = { ...deps, containerId: record.id, container, podIp };
-    const timeoutMs = graceSeconds * 1000;
-    const answered = new AbortController();
-    const timeout = deps.clock.sleep(timeoutMs, answered.signal).then(
-      () => ({ ok: false, output: 'grace period is over' }),
-      () => ({ ok: true, output: '' }), // the hook has completed in time
+    const timeout = Promise.withResolvers<void>();
+    const timer = deps.clock.setTimer(graceSeconds * 1000, timeout.resolve);
+    // A hook that exceeds the grace period keeps running while the container is stopped.
+    const ran = runHook(hook, target, Math.min(graceSeconds * 1000 + LATE_HOOK_MS, TIMER_MS_MAX)).then(
+      ({ ok, output, isWarning }) => {
+        if (isWarning === true) deps.event(pod, 'Warning', 'LifecycleHTTPFallback', output);
+        if (ok) return;
+        // As for postStart, the event leaves out the hook's output, which may contain secrets.
+        deps.event(pod, 'Warning', 'FailedPreStopHook', 'PreStopHook failed', record.name);
+        deps.log.warn('preStop hook failed', { pod: pod.metadata.name, container: record.name, err: output });
+      },
     );
-    const { ok, output } = await Promise.race([runHook(hook, target, timeoutMs), timeout]);
-    answered.abort();
-    if (!ok) {
-      // As for postStart, the event leaves out the hook's output, which may contain secrets.
-      deps.event(pod, 'Warning', 'FailedPreStopHook', 'PreStopHook failed', record.name);
-      deps.log.warn('preStop hook failed', { pod: pod.metadata.name, container: record.name, err: output });
-    }
+    await Promise.race([ran, timeout.promise]).finally(() => timer.cancel());
   }
   const leftSeconds =
     untilTurn === undefined ? graceSeconds - (deps.clock.monotonic() - startMs) / 1000 : await untilTurn();
-  const seconds = Math.max(GRACE_SECONDS_MIN, Math.round(leftSeconds));
+  const seconds = Math.max(GRACE_SECONDS_MIN, Math.ceil(leftSeconds));
   await traced(deps.clock, 'stop', record.name, () => deps.runtime.stopContainer(record.id, seconds));
 }
