@@ -62,7 +62,7 @@ async function setUpSource(
   const { csi, local, hostPath, nfs, mountOptions = [] } = bound.volume.spec;
   const isBlock = bound.volume.spec.volumeMode === 'Block';
   checkUse(pod, wanted.name, isBlock);
-  const isReadOnly = wanted.persistentVolumeClaim?.readOnly === true || mountOptions.includes('ro');
+  const isReadOnly = wanted.persistentVolumeClaim?.readOnly === true;
   const { fsGroup, fsGroupChangePolicy } = pod.spec.securityContext ?? {};
   const groupId = wasMounted || isReadOnly ? undefined : fsGroup; // VOL-4
   const asDevice = (path: string) =>
@@ -92,7 +92,7 @@ async function setUpSource(
   // Apply the pod's fsGroup to local volumes only. The ownership of a hostPath volume is never changed.
   if (groupId !== undefined && local !== undefined && !isBlock)
     await takeOwnership(path, groupId, fsGroupChangePolicy);
-  return { path: await asDevice(path), isHostPath: !isMountable, isReadOnly };
+  return { path: await asDevice(path), isHostPath: !isMountable };
 }
 
 /**

@@ -6,8 +6,6 @@ export interface PreparedVolume {
   readonly hasApiFiles?: boolean;
   /** True if a user chose the path. */
   readonly isHostPath?: boolean;
-  /** True if the PersistentVolume's mount options include `ro`. */
-  readonly isReadOnly?: boolean;
   /** A supplemental group for the pod's containers. */
   readonly group?: string | undefined;
 }

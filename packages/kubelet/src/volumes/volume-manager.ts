@@ -259,7 +259,7 @@ export class VolumeManager {
         mounts.push({ hostPath: '', image, containerPath, readOnly: true, propagation: 'private' });
         continue;
       }
-      const { hasApiFiles, isHostPath, isReadOnly } = prepared?.get(mount.name) ?? {};
+      const { hasApiFiles, isHostPath } = prepared?.get(mount.name) ?? {};
       if (hasApiFiles === true) withApiFiles.add(base);
       // HOSTPATH-1: a host path may have been deleted or replaced since the volume was prepared.
       const root = isHostPath === true ? await setUpHostPath({ path: base }, this.#options.guard) : base;
@@ -270,7 +270,7 @@ export class VolumeManager {
       mounts.push({
         hostPath,
         containerPath,
-        readOnly: mount.readOnly === true || isReadOnly === true || isAlwaysReadOnly(pod, mount.name),
+        readOnly: mount.readOnly === true || isAlwaysReadOnly(pod, mount.name),
         recursiveReadOnly: recursionOf(mount.recursiveReadOnly),
         // If the hostPath contains protected paths, use `rslave` so that unmounts on the node propagate into the container. Otherwise the
         // container would keep the container engine's own mounts busy, and the engine could not remove them.
