@@ -187,6 +187,7 @@ async function containerConfig(deps: PodDeps, input: StartInput): Promise<Contai
       podAnnotations: pod.metadata.annotations,
       security: {
         ...(await withinNode(deps, input, security, features)),
+        groups: [...new Set([...security.groups, ...deps.volumes.groups(pod)])],
         securityModules: securityModuleOptions(pod, spec, features),
         ...(security.seccomp.type === 'localhost'
           ? { seccomp: { type: 'localhost', path: profilePath(deps, security.seccomp.path) } }
