@@ -223,6 +223,36 @@ test('nominatedNodeName is set while a pod waits for its volume, and cleared whe
   stop.abort();
 });
 
+test('a pod is not bound to a node that cannot access the provisioned volume', async () => {
+  const { clock, client, stop, run, rest, bindings, scheduled } = await setUp();
+  client.seed(Node, newNode('node-1'));
+  client.seed(StorageClass, {
+    metadata: { name: 'far' },
+    provisioner: 'disks',
+    volumeBindingMode: 'WaitForFirstConsumer',
+  });
+  client.seed(PersistentVolumeClaim, {
+    metadata: { name: 'data', namespace: 'default' },
+    spec: { storageClassName: 'far' },
+  });
+  run();
+  client.seed(
+    Pod,
+    newPod('db', { spec: { volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }] } }),
+  );
+  await rest();
+  const required = { nodeSelectorTerms: [{ matchExpressions: [{ key: 'far', operator: 'Exists' }] }] };
+  client.seed(PersistentVolume, { metadata: { name: 'disk' }, spec: { nodeAffinity: { required } } });
+  client.mutate(PersistentVolumeClaim, 'default/data', (claim) => {
+    claim.spec.volumeName = 'disk';
+    claim.status = { phase: 'Bound' };
+  });
+  await clock.advance(600);
+  stop.abort();
+  assert.deepEqual(bindings(), []);
+  assert.match(scheduled('db')?.message ?? '', /pv "disk" node affinity doesn't match node "node-1"/);
+});
+
 test('SCHQ-2 a terminated pod makes room for a waiting pod', async () => {
   const { clock, client, stop, run, bindings } = await setUp();
   client.seed(Node, newNode('node-1', { cpu: '1' }));

@@ -14,5 +14,6 @@ export * from './pods.ts';
 export * from './query-boolean.ts';
 export * from './semantic-equal.ts';
 export * from './template-hash.ts';
+export * from './storage-class.ts';
 export * from './tolerations.ts';
 export * from './volume-match.ts';

@@ -10,6 +10,7 @@ import type {
 import { bytesOf } from '../quantity.ts';
 import { labelSelectorMatcher } from '../selectors/index.ts';
 import type { DeepReadonly } from './deep-readonly.ts';
+import { storageClassOf } from './storage-class.ts';
 
 type AnyVolume = DeepReadonly<PersistentVolume>;
 type AnyClaim = DeepReadonly<PersistentVolumeClaim>;
@@ -78,10 +79,13 @@ export function isReservedFor(volume: AnyVolume, claim: AnyClaim): boolean {
   );
 }
 
-/** Checks the volume that a claim requests in `volumeName`. Returns the reason why it is unsuitable, or undefined if it is suitable. */
+/** Returns the reason why the volume is unsuitable for the claim, or undefined if it is suitable. */
 export function volumeMismatch(volume: AnyVolume, claim: AnyClaim): string | undefined {
+  const { name, deletionTimestamp } = volume.metadata;
+  if (deletionTimestamp !== undefined) return `the volume is marked for deletion "${name}"`;
   if (storageCapacity(volume) < storageRequest(claim)) return 'requested PV is too small';
-  if ((volume.spec?.storageClassName ?? '') !== (claim.spec?.storageClassName ?? ''))
+  // A reservation overrides the class, but none of the other requirements.
+  if (storageClassOf(volume) !== storageClassOf(claim) && !isReservedFor(volume, claim))
     return 'storageClassName does not match';
   if ((volume.spec?.volumeAttributesClassName ?? '') !== (claim.spec?.volumeAttributesClassName ?? ''))
     return 'volumeAttributesClassName does not match';
@@ -94,6 +98,8 @@ export interface MatchOptions {
   readonly isReachable?: (volume: AnyVolume) => boolean;
   /** If true, only volumes that are pre-bound to the claim can match. Other volumes must not be bound until a pod uses the claim. */
   readonly onlyReserved?: boolean;
+  /** If true, the smallest volume is chosen, however many access modes it has. */
+  readonly onlyBySize?: boolean;
   /** Whether the volume was just assigned to another claim. */
   readonly isTaken?: (volume: AnyVolume) => boolean;
 }
@@ -105,34 +111,37 @@ export interface MatchOptions {
 export function findVolume(
   claim: AnyClaim,
   volumes: Iterable<AnyVolume>,
-  { isReachable = () => true, onlyReserved = false, isTaken = () => false }: MatchOptions = {},
+  {
+    isReachable = () => true,
+    onlyReserved = false,
+    onlyBySize = false,
+    isTaken = () => false,
+  }: MatchOptions = {},
 ): AnyVolume | undefined {
   const selector = claim.spec?.selector === undefined ? undefined : labelSelectorMatcher(claim.spec.selector);
   let best: AnyVolume | undefined;
   for (const volume of volumes) {
-    if (volume.metadata.deletionTimestamp !== undefined || isTaken(volume)) continue;
-    if (volume.spec?.claimRef !== undefined) {
-      if (!isReservedFor(volume, claim) || volumeModeOf(volume) !== volumeModeOf(claim)) continue;
-      if (storageCapacity(volume) >= storageRequest(claim) && isReachable(volume)) return volume;
-      continue;
-    }
-    if (onlyReserved || (volume.status?.phase ?? 'Pending') !== 'Available') continue;
-    if (volumeMismatch(volume, claim) !== undefined || !isReachable(volume)) continue;
+    const isReserved = isReservedFor(volume, claim);
+    const isFree = volume.spec?.claimRef === undefined && volume.status?.phase === 'Available';
+    if (!isReserved && (onlyReserved || !isFree)) continue;
+    if (isTaken(volume) || volumeMismatch(volume, claim) !== undefined) continue;
+    if (isReserved) return isReachable(volume) ? volume : undefined;
+    if (!isReachable(volume)) continue;
     if (selector !== undefined && !selector.matches(volume.metadata.labels)) continue;
-    if (best === undefined || compareForClaim(volume, best) < 0) best = volume;
+    if (best === undefined || compareForClaim(volume, best, onlyBySize) < 0) best = volume;
   }
   return best;
 }
 
-function compareForClaim(a: AnyVolume, b: AnyVolume): number {
+function compareForClaim(a: AnyVolume, b: AnyVolume, onlyBySize: boolean): number {
   const modeCount = ({ spec }: AnyVolume) => spec?.accessModes?.length ?? 0;
-  return modeCount(a) - modeCount(b) || storageCapacity(a) - storageCapacity(b);
+  return (onlyBySize ? 0 : modeCount(a) - modeCount(b)) || storageCapacity(a) - storageCapacity(b);
 }
 
 function hasModes(volume: AnyVolume, claim: AnyClaim): boolean {
   return (claim.spec?.accessModes ?? []).every((mode) => volume.spec?.accessModes?.includes(mode) === true);
 }
 
-function volumeModeOf({ spec }: AnyVolume | AnyClaim): string {
+export function volumeModeOf({ spec }: AnyVolume | AnyClaim): string {
   return spec?.volumeMode ?? 'Filesystem';
 }

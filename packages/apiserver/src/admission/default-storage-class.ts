@@ -1,4 +1,4 @@
-import { type PersistentVolumeClaim, StorageClass } from '@kubelab/api';
+import { type PersistentVolumeClaim, StorageClass, wantsDefaultClass } from '@kubelab/api';
 import { type DefaultClassDeps, defaultClassName } from './default-class.ts';
 import { type AdmissionPlugin, isCoreObject } from './plugin.ts';
 
@@ -6,7 +6,6 @@ const IS_DEFAULT = [
   'storageclass.kubernetes.io/is-default-class',
   'storageclass.beta.kubernetes.io/is-default-class',
 ];
-const CLASS_ANNOTATION = 'volume.beta.kubernetes.io/storage-class';
 
 /**
  * Assigns the default StorageClass to a new claim that does not specify a class. An empty `storageClassName` is preserved, because it
@@ -18,8 +17,7 @@ export function defaultStorageClass({ lookup, upToDate }: DefaultClassDeps): Adm
     async admit(attributes) {
       if (!isCoreObject(attributes, 'persistentvolumeclaims') || attributes.operation !== 'CREATE') return;
       const claim = attributes.object as PersistentVolumeClaim;
-      if (claim.metadata.annotations?.[CLASS_ANNOTATION] !== undefined) return;
-      if (claim.spec?.storageClassName !== undefined) return;
+      if (!wantsDefaultClass(claim)) return;
       await upToDate();
       const found = defaultClassName(lookup.list(StorageClass), IS_DEFAULT);
       if (found !== undefined) claim.spec = { ...claim.spec, storageClassName: found };

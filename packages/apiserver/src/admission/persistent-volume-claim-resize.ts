@@ -1,4 +1,4 @@
-import { compareQuantities, type PersistentVolumeClaim, StorageClass } from '@kubelab/api';
+import { compareQuantities, type PersistentVolumeClaim, StorageClass, storageClassOf } from '@kubelab/api';
 import type { Lookup } from '../registry/lookup.ts';
 import { type AdmissionPlugin, isCoreObject, refused } from './plugin.ts';
 
@@ -14,9 +14,9 @@ export function persistentVolumeClaimResize(lookup: Lookup): AdmissionPlugin {
       if (compareQuantities(sizeOf(claim), sizeOf(old)) <= 0) return;
       if (old.status?.phase !== 'Bound')
         throw refused(attributes, 'Only bound persistent volume claims can be expanded');
-      const name = claim.spec?.storageClassName;
+      const name = storageClassOf(claim);
       const found = name ? await lookup.fresh(StorageClass, name) : undefined;
-      if (name !== old.spec?.storageClassName || found?.allowVolumeExpansion !== true) {
+      if (name !== storageClassOf(old) || found?.allowVolumeExpansion !== true) {
         throw refused(
           attributes,
           'only dynamically provisioned pvc can be resized and the storageclass that provisions the pvc must support resize',

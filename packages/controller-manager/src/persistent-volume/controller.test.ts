@@ -4,17 +4,18 @@ import {
   type NewObject,
   Node,
   PersistentVolume,
-  type PersistentVolumeClaimSpec,
   PersistentVolumeClaim,
+  type PersistentVolumeClaimSpec,
   type PersistentVolumeSpec,
   Pod,
+  SELECTED_NODE,
   StorageClass,
 } from '@kubelab/api';
 import type { FakeKubeClient } from '@kubelab/client/testing';
 import { type Harness, startHarness } from '../testing/harness.ts';
 import { volumeExpandController } from '../volume-expand/controller.ts';
 import { persistentVolumeBinder } from './controller.ts';
-import { classes, REMOVE_FOLDERS } from './provisioner.ts';
+import { classes, NODE_DRIVER, REMOVE_FOLDERS } from './provisioner.ts';
 
 const volume = (name: string, spec: PersistentVolumeSpec = {}): NewObject<PersistentVolume> => ({
   metadata: { name },
@@ -336,4 +337,141 @@ test('a volume whose claim is bound to another volume is freed, and not reclaime
     ['spare', 'Available'],
   ]);
   assert.deepEqual(harness.client.objects(Pod), []);
+});
+
+const withMeta = <T extends { metadata: object }>(object: T, more: object): T => ({
+  ...object,
+  metadata: { ...object.metadata, ...more },
+});
+const messages = ({ events }: Harness, wanted: string) =>
+  events.filter(({ reason }) => reason === wanted).map(({ message }) => message);
+
+test('a claim that names its class in the annotation is provisioned and expanded by that class', async (t) => {
+  const annotations = { 'volume.beta.kubernetes.io/storage-class': 'shared' };
+  const { client, quiet, stop } = await start((fake) =>
+    fake.seed(PersistentVolumeClaim, withMeta(claim(), { annotations })),
+  );
+  t.after(stop);
+  client.mutate(PersistentVolumeClaim, 'default/data', ({ spec }) => {
+    spec.resources = { requests: { storage: '2Gi' } };
+  });
+  await quiet();
+  assert.equal(client.objects(PersistentVolume)[0]?.spec.storageClassName, 'shared');
+  assert.equal(client.find(PersistentVolumeClaim, 'default/data')?.status?.capacity?.storage, '2Gi');
+});
+
+test('a claim with a selected node takes no free volume, and drops a node that no longer exists', async (t) => {
+  const harness = await start((client) => {
+    const spec = { storageClassName: 'standard' };
+    client.seed(PersistentVolume, volume('elsewhere', spec));
+    client.seed(PersistentVolumeClaim, withMeta(claim(spec), { annotations: { [SELECTED_NODE]: 'gone' } }));
+  });
+  t.after(harness.stop);
+  assert.deepEqual(phases(harness).volumes, [['elsewhere', 'Available']]);
+  assert.equal(
+    harness.client.objects(PersistentVolumeClaim)[0]?.metadata.annotations?.[SELECTED_NODE],
+    undefined,
+  );
+});
+
+test('an Immediate class waits for a node in its allowed topologies', async (t) => {
+  const { client, quiet, stop } = await start((fake) => {
+    const allowedTopologies = [{ matchLabelExpressions: [{ key: 'disk', values: ['ssd'] }] }];
+    fake.seed(StorageClass, { metadata: { name: 'ssd' }, provisioner: NODE_DRIVER, allowedTopologies });
+    fake.seed(PersistentVolumeClaim, claim({ storageClassName: 'ssd' }));
+  });
+  t.after(stop);
+  assert.equal(client.objects(PersistentVolume).length, 0);
+  client.mutate(Node, 'node-1', ({ metadata }) => (metadata.labels = { disk: 'ssd' }));
+  await quiet();
+  assert.equal(client.objects(PersistentVolume).length, 1);
+});
+
+test('a released volume is left to its provisioner, and fails with an event if it has none', async (t) => {
+  const harness = await start((client) => {
+    const spec = {
+      persistentVolumeReclaimPolicy: 'Delete',
+      claimRef: { namespace: 'default', name: 'gone', uid: '1' },
+    };
+    const annotations = { 'pv.kubernetes.io/provisioned-by': 'rancher.io/local-path' };
+    client.seed(
+      PersistentVolume,
+      withMeta(volume('external', spec), { annotations }),
+      volume('host', spec),
+      volume('local', { ...spec, hostPath: undefined, local: { path: '/disk' } }),
+    );
+  });
+  t.after(harness.stop);
+  harness.client.mutate(
+    PersistentVolume,
+    'host',
+    ({ spec }) => (spec.persistentVolumeReclaimPolicy = 'Retain'),
+  );
+  await harness.quiet();
+  assert.deepEqual(Object.fromEntries(phases(harness).volumes), {
+    external: 'Released',
+    host: 'Failed',
+    local: 'Failed',
+  });
+  assert.equal(messages(harness, 'VolumeFailedDelete').length, 2);
+});
+
+test('the folder is also removed if the volume is deleted before its claim', async (t) => {
+  const { client, quiet, stop } = await start((fake) =>
+    fake.seed(PersistentVolumeClaim, claim({ storageClassName: 'shared' })),
+  );
+  t.after(stop);
+  const name = client.objects(PersistentVolume)[0]?.metadata.name ?? '';
+  const removed = () => client.find(Node, 'node-1')?.metadata.annotations?.[REMOVE_FOLDERS];
+  client.mutate(
+    PersistentVolume,
+    name,
+    ({ metadata }) => (metadata.finalizers = ['kubernetes.io/pv-protection']),
+  );
+  await client.delete(PersistentVolume, { name });
+  await quiet();
+  assert.equal(removed(), undefined);
+  client.removeNow(PersistentVolumeClaim, 'default/data');
+  await quiet();
+  assert.equal(removed(), `shared/${name}`);
+});
+
+test('a bound claim keeps its volume and its capacity when the volume is edited', async (t) => {
+  const harness = await start((client) => {
+    client.seed(PersistentVolume, volume('disk'));
+    client.seed(PersistentVolumeClaim, claim());
+  });
+  t.after(harness.stop);
+  harness.client.mutate(PersistentVolume, 'disk', ({ spec }) => {
+    delete spec.claimRef;
+    spec.capacity = { storage: '9Gi' };
+  });
+  await harness.pass(1000);
+  assert.deepEqual(phases(harness).volumes, [['disk', 'Bound']]);
+  assert.equal(harness.client.objects(PersistentVolumeClaim)[0]?.status?.capacity?.storage, '5Gi');
+});
+
+test('events say why a claim stays pending, and are repeated before they expire', async (t) => {
+  const harness = await start((client) => {
+    client.seed(StorageClass, { metadata: { name: 'manual' }, provisioner: 'kubernetes.io/no-provisioner' });
+    const claimRef = { namespace: 'default', name: 'data', uid: 'data' };
+    client.seed(
+      PersistentVolume,
+      volume('block', { claimRef, volumeMode: 'Block' }),
+      withMeta(volume('old'), { deletionTimestamp: '2026-01-01T00:00:00Z', finalizers: ['a.test/b'] }),
+    );
+    client.seed(
+      PersistentVolumeClaim,
+      withMeta(claim({ storageClassName: 'manual' }), { uid: 'data' }),
+      claim({ volumeName: 'old' }, 'named'),
+    );
+  });
+  t.after(harness.stop);
+  assert.match(messages(harness, 'VolumeMismatch').join(), /"block" to requested .* incompatible volumeMode/);
+  assert.match(messages(harness, 'VolumeMismatch').join(), /marked for deletion "old"/);
+  harness.events.length = 0;
+  await harness.pass(59 * 60_000);
+  assert.deepEqual(messages(harness, 'ProvisioningFailed'), [
+    'no volume plugin matched name: kubernetes.io/no-provisioner',
+  ]);
 });

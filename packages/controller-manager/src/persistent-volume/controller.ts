@@ -8,6 +8,7 @@
  *   PV-2  no volume is reclaimed before the API server itself has confirmed that the claim is gone
  */
 import {
+  allowsTopology,
   BIND_COMPLETED,
   BOUND_BY_CONTROLLER,
   claimNamesOf,
@@ -15,6 +16,7 @@ import {
   ignoring,
   isPodTerminal,
   isStatus,
+  isTerminating,
   Node,
   objectKey,
   PersistentVolume,
@@ -30,13 +32,14 @@ import type { Cached } from '../shared/objects.ts';
 import { onLatest } from '../shared/watching.ts';
 import { deleteSeen, ifFree, ifThere, patchSeen } from '../shared/writes.ts';
 import {
+  type CachedClaim,
+  type CachedClass,
+  type CachedVolume,
   isBindCompleted,
   type Notice,
   planClaim,
   planVolume,
-  type CachedClaim,
-  type CachedClass,
-  type CachedVolume,
+  whyUndeletable,
 } from './plan.ts';
 import {
   driverFor,
@@ -59,6 +62,8 @@ const WORKERS = 4;
  * they are waiting.
  */
 const UNSCHEDULED_MS = 5000;
+/** Events expire after an hour, so a pending claim repeats the event that says what it is waiting for. */
+const STILL_PENDING: Result = { requeueAfterMs: 30 * 60_000 };
 const CLAIM = 'claim:';
 const VOLUME = 'volume:';
 const PROVISIONER = 'volume.kubernetes.io/storage-provisioner';
@@ -102,6 +107,9 @@ export function persistentVolumeBinder(
         enqueue(VOLUME + volume.metadata.name);
         if (name === undefined) wakeOpenClaims();
         else enqueue(`${CLAIM}${namespace}/${name}`);
+        // A claim may name this volume although the claimRef was removed or changed.
+        for (const claim of claims.list())
+          if (claim.spec?.volumeName === volume.metadata.name) enqueue(CLAIM + objectKey(claim));
       };
       const wakeClaim = (claim: CachedClaim) => {
         enqueue(CLAIM + objectKey(claim));
@@ -118,6 +126,15 @@ export function persistentVolumeBinder(
         },
       });
       storageClasses.addHandler({ onAdd: wakeOpenClaims, onUpdate: wakeOpenClaims });
+      nodes.addHandler({
+        onAdd: wakeOpenClaims,
+        onUpdate: (old, { metadata, spec }) => {
+          const isSame =
+            old.spec.unschedulable === spec.unschedulable &&
+            semanticEqual(old.metadata.labels, metadata.labels);
+          if (!isSame) wakeOpenClaims();
+        },
+      });
       const wakeRecycled = (pod: Cached<Pod>) => {
         const volume = volumes.list().find((one) => recyclerName(one) === pod.metadata.name);
         if (volume !== undefined) enqueue(VOLUME + volume.metadata.name);
@@ -151,7 +168,7 @@ export function persistentVolumeBinder(
         return done;
       case 'provision':
         await provision(claim, plan.storageClass);
-        return done;
+        return STILL_PENDING;
       case 'setClass': {
         const spec = { ...claim.spec, storageClassName: plan.storageClassName };
         await client.update(PersistentVolumeClaim, { ...claim, spec });
@@ -172,7 +189,7 @@ export function persistentVolumeBinder(
       }
       case 'wait':
         if (plan.notice !== undefined) tell(claim, plan.notice);
-        return done;
+        return STILL_PENDING;
     }
   }
 
@@ -197,11 +214,11 @@ export function persistentVolumeBinder(
       });
     }
     const { accessModes, csi } = volume.spec ?? {};
-    // If the volume belongs to an external CSI driver, keep the claim's current capacity, which must not change until the driver has
-    // resized the volume on the node. The lab's own directory volumes are exempt, because they have no real size.
-    const isGrownElsewhere = csi !== undefined && !isOurs(csi.driver) && bound.status?.phase === 'Bound';
-    const capacity = isGrownElsewhere ? bound.status?.capacity : volume.spec?.capacity;
-    const attributes = volume.spec?.volumeAttributesClassName;
+    // After binding, the driver's resizer reports the claim's capacity and attributes class. The lab's own
+    // volumes are folders without a resizer, so their claims follow the volume.
+    const follows = bound.status?.phase !== 'Bound' || isOurs(csi?.driver);
+    const capacity = follows ? volume.spec?.capacity : bound.status?.capacity;
+    const attributes = follows ? volume.spec?.volumeAttributesClassName : undefined;
     const status = {
       ...bound.status,
       phase: 'Bound',
@@ -228,11 +245,16 @@ export function persistentVolumeBinder(
   }
 
   async function setPhase(volume: CachedVolume, phase: string, message?: string): Promise<CachedVolume> {
-    if (volume.status?.phase === phase && volume.status.message === message) return volume;
+    if (volume.status?.phase === phase) return volume;
     const { message: _, ...rest } = volume.status ?? {};
     const told = message === undefined ? {} : { message };
     const status = { ...rest, ...told, phase, lastPhaseTransitionTime: rfc3339(clock.now()) };
     return await client.updateStatus(PersistentVolume, { ...volume, status });
+  }
+
+  async function markFailed(volume: CachedVolume, reason: string, message: string): Promise<void> {
+    if (volume.status?.phase === 'Failed') return;
+    events.event(await setPhase(volume, 'Failed', message), 'Warning', reason, message);
   }
 
   async function provision(claim: CachedClaim, storageClass: CachedClass): Promise<void> {
@@ -254,10 +276,16 @@ export function persistentVolumeBinder(
     const fail = (message: string) => events.event(claim, 'Warning', 'ProvisioningFailed', message);
     const problem = unsupportedField(claim) ?? unsupportedMode(claim, storageClass);
     if (problem !== undefined) return fail(problem);
-    const nodeName = claim.metadata.annotations[SELECTED_NODE];
-    const node = nodeName === undefined ? anyNode() : nodes.get(nodeName);
+    const { [SELECTED_NODE]: nodeName, ...annotations } = claim.metadata.annotations;
+    const node = nodeName === undefined ? anyNode(storageClass) : nodes.get(nodeName);
     const volume = volumeFor(claim, { ...storageClass, provisioner: driver }, node);
-    if (volume === undefined) return fail(`node "${nodeName ?? ''}" not found`);
+    if (volume === undefined) {
+      if (nodeName === undefined)
+        return fail(`no schedulable node matches StorageClass "${storageClass.metadata.name}"`);
+      // Removing the selected node makes the scheduler choose another one.
+      await client.update(PersistentVolumeClaim, { ...claim, metadata: { ...claim.metadata, annotations } });
+      return fail(`node "${nodeName}" not found`);
+    }
     const made = await ifFree(() => client.create(PersistentVolume, volume)).catch((error: unknown) => {
       fail(`Error creating provisioned PV object for claim ${objectKey(claim)}: ${errorMessage(error)}`);
       throw error;
@@ -272,11 +300,13 @@ export function persistentVolumeBinder(
   }
 
   /** Picks an arbitrary node, for a storage class with the Immediate binding mode. */
-  function anyNode(): Cached<Node> | undefined {
+  function anyNode(storageClass: CachedClass): Cached<Node> | undefined {
     return nodes
       .list()
       .toSorted((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1))
-      .find(({ spec }) => spec.unschedulable !== true);
+      .find(
+        ({ metadata, spec }) => spec.unschedulable !== true && allowsTopology(storageClass, metadata.labels),
+      );
   }
 
   async function reconcileVolume(volume: CachedVolume): Promise<Result> {
@@ -287,10 +317,24 @@ export function persistentVolumeBinder(
       case 'nothing':
         if (plan.phase !== undefined) await setPhase(volume, plan.phase);
         return done;
+      case 'reportMismatch': {
+        const warn = (about: CachedVolume | CachedClaim, what: string) =>
+          events.event(
+            about,
+            'Warning',
+            'VolumeMismatch',
+            `Cannot bind ${what} due to incompatible volumeMode.`,
+          );
+        warn(volume, `PersistentVolume to requested PersistentVolumeClaim "${plan.claim.metadata.name}"`);
+        warn(plan.claim, `PersistentVolume "${volume.metadata.name}" to requested PersistentVolumeClaim`);
+        return done;
+      }
       case 'unbind':
-        await release(volume, plan.keepsReservation);
+        await release(volume);
         return done;
       case 'delete':
+        // A volume that was deleted before its claim disappears as soon as it is no longer Bound.
+        if (isTerminating(volume) && volume.status?.phase === 'Bound') await removeFolder(volume);
         await remove(await markReleased(volume));
         return done;
       case 'recycle':
@@ -314,7 +358,9 @@ export function persistentVolumeBinder(
     return live?.metadata.uid === uid ? live : undefined;
   }
 
-  async function release(volume: CachedVolume, keepsReservation: boolean): Promise<void> {
+  /** Makes the volume available again. If a user reserved it, the claimRef keeps the claim's name. */
+  async function release(volume: CachedVolume): Promise<void> {
+    const keepsReservation = volume.metadata.annotations?.[BOUND_BY_CONTROLLER] === undefined;
     const { claimRef, ...spec } = volume.spec ?? {};
     const { uid: _, resourceVersion: __, ...reservation } = claimRef ?? {};
     const annotations = Object.fromEntries(
@@ -331,24 +377,10 @@ export function persistentVolumeBinder(
   /** Deletes a volume of the built-in provisioner. Other provisioners delete their own volumes. */
   async function remove(volume: CachedVolume): Promise<void> {
     if (volume.metadata.deletionTimestamp !== undefined) return;
-    const folder = folderOf(volume);
-    if (folder === undefined) {
-      if (volume.spec?.hostPath === undefined) return;
-      // Never delete the folder of a hostPath volume. Report the error that upstream reports for paths outside /tmp.
-      const why = 'host_path deleter only supports /tmp/.+ but received provided';
-      await setPhase(volume, 'Failed', `${why} ${volume.spec.hostPath.path}`);
-      return;
-    }
-    const node = nodes
-      .list()
-      .find((one) => folder.hostname === undefined || one.metadata.labels?.[HOSTNAME] === folder.hostname);
-    // If the node has been deleted, its folder is gone too and needs no cleanup.
-    if (node !== undefined) {
-      const { annotations } = node.metadata;
-      const entries = withEntry(annotations?.[REMOVE_FOLDERS], folder.entry);
-      if (entries !== annotations?.[REMOVE_FOLDERS])
-        await patchSeen(client, Node, node, { metadata: { annotations: { [REMOVE_FOLDERS]: entries } } });
-    }
+    const why = whyUndeletable(volume);
+    if (why !== undefined) return await markFailed(volume, 'VolumeFailedDelete', why);
+    if (folderOf(volume) === undefined) return;
+    await removeFolder(volume);
     await deleteSeen(client, PersistentVolume, volume).catch((error: unknown) => {
       if (!isStatus(error, 'Conflict'))
         events.event(volume, 'Warning', 'VolumeFailedDelete', errorMessage(error));
@@ -356,13 +388,26 @@ export function persistentVolumeBinder(
     });
   }
 
+  /** Asks a kubelet to remove the folder, if the volume is from the built-in provisioner. */
+  async function removeFolder(volume: CachedVolume): Promise<void> {
+    const folder = folderOf(volume);
+    if (folder === undefined) return;
+    const node = nodes
+      .list()
+      .find((one) => folder.hostname === undefined || one.metadata.labels?.[HOSTNAME] === folder.hostname);
+    // If the node has been deleted, its folder is gone too and needs no cleanup.
+    if (node === undefined) return;
+    const { annotations } = node.metadata;
+    const entries = withEntry(annotations?.[REMOVE_FOLDERS], folder.entry);
+    if (entries !== annotations?.[REMOVE_FOLDERS])
+      await patchSeen(client, Node, node, { metadata: { annotations: { [REMOVE_FOLDERS]: entries } } });
+  }
+
   /** Recycles a volume: runs a pod on the volume's node to delete its contents, after which the volume is available again. */
   async function recycle(volume: CachedVolume): Promise<void> {
     const pod = recyclerPod(volume);
-    if (pod === undefined) {
-      await setPhase(volume, 'Failed', `No recycler plugin found for the volume!`);
-      return;
-    }
+    if (pod === undefined)
+      return await markFailed(volume, 'VolumeFailedRecycle', 'No recycler plugin found for the volume!');
     const ref = { namespace: 'default', name: pod.metadata.name ?? '' };
     const seen = pods.get(`${ref.namespace}/${ref.name}`);
     if (seen === undefined) {
@@ -377,11 +422,10 @@ export function persistentVolumeBinder(
     await client.delete(Pod, ref, { preconditions }).catch(ignoring('NotFound', 'Conflict'));
     if (seen.status?.phase === 'Succeeded') {
       events.event(volume, 'Normal', 'VolumeRecycled', 'Volume recycled');
-      await release(volume, false);
+      await release(volume);
     } else {
       const message = `Recycle failed: ${seen.status?.message ?? 'the recycler pod has failed'}`;
-      events.event(volume, 'Warning', 'VolumeFailedRecycle', message);
-      await setPhase(volume, 'Failed', message);
+      await markFailed(volume, 'VolumeFailedRecycle', message);
     }
   }
 

@@ -1,14 +1,15 @@
 import {
   BIND_COMPLETED,
-  BOUND_BY_CONTROLLER,
   findVolume,
   isReservedFor,
-  NO_PROVISIONER,
   type PersistentVolume,
   type PersistentVolumeClaim,
   SELECTED_NODE,
   type StorageClass,
+  storageClassOf,
   volumeMismatch,
+  volumeModeOf,
+  wantsDefaultClass,
 } from '@kubelab/api';
 import { compareText } from '@kubelab/component-base/text';
 import type { Cached } from '../shared/objects.ts';
@@ -18,7 +19,10 @@ export type CachedClaim = Cached<PersistentVolumeClaim>;
 export type CachedClass = Cached<StorageClass>;
 
 export const PROVISIONED_BY = 'pv.kubernetes.io/provisioned-by';
-const CLASS_ANNOTATION = 'volume.beta.kubernetes.io/storage-class';
+/** Names with this prefix belong to in-tree volume plugins. Any other name is an external provisioner. */
+const IN_TREE = 'kubernetes.io/';
+/** The in-tree provisioners that CSI drivers have replaced. No other in-tree plugin provisions volumes. */
+const MIGRATED = /\/(aws-ebs|azure-disk|azure-file|cinder|gce-pd|portworx-volume|vsphere-volume)$/;
 const IS_DEFAULT = [
   'storageclass.kubernetes.io/is-default-class',
   'storageclass.beta.kubernetes.io/is-default-class',
@@ -57,27 +61,29 @@ export function planClaim(claim: CachedClaim, view: VolumeView): ClaimPlan {
   const wanted = claim.spec?.volumeName ?? '';
   if (isBindCompleted(claim)) return planBoundClaim(claim, wanted, view);
   if (wanted !== '') return planNamedVolume(claim, wanted, view);
-  const className = claim.spec?.storageClassName ?? '';
+  const className = storageClassOf(claim);
   const storageClass = className === '' ? undefined : view.storageClass(className);
-  const waitsForPod =
-    storageClass?.volumeBindingMode === 'WaitForFirstConsumer' &&
-    claim.metadata.annotations?.[SELECTED_NODE] === undefined;
-  const volume = findVolume(claim, view.volumes(), { onlyReserved: waitsForPod });
+  // Only the scheduler may pick a free volume for such a claim, because the binder ignores node affinity.
+  const isDelayed = storageClass?.volumeBindingMode === 'WaitForFirstConsumer';
+  const volume = findVolume(claim, view.volumes(), { onlyReserved: isDelayed });
   if (volume !== undefined) return { do: 'bind', volume };
-  const hasClass =
-    (claim.spec?.storageClassName ?? claim.metadata.annotations?.[CLASS_ANNOTATION]) !== undefined;
-  const storageClassName = hasClass ? undefined : defaultClassOf(view.storageClasses());
+  const storageClassName = wantsDefaultClass(claim) ? defaultClassOf(view.storageClasses()) : undefined;
   if (storageClassName !== undefined) return { do: 'setClass', storageClassName };
-  if (waitsForPod) return waitForPod(view.unscheduledUsers(claim));
-  if (storageClass !== undefined && storageClass.provisioner !== NO_PROVISIONER)
-    return { do: 'provision', storageClass };
+  if (isDelayed && claim.metadata.annotations?.[SELECTED_NODE] === undefined)
+    return waitForPod(view.unscheduledUsers(claim));
   if (className === '') {
     const message = 'no persistent volumes available for this claim and no storage class is set';
     return wait('Normal', 'FailedBinding', message);
   }
   if (storageClass === undefined)
     return wait('Warning', 'ProvisioningFailed', `storageclass.storage.k8s.io "${className}" not found`);
-  return wait('Normal', 'FailedBinding', 'no persistent volumes available for this claim');
+  const { provisioner } = storageClass;
+  if (isExternal(provisioner)) return { do: 'provision', storageClass };
+  return wait('Warning', 'ProvisioningFailed', `no volume plugin matched name: ${provisioner}`);
+}
+
+function isExternal(provisioner: string): boolean {
+  return !provisioner.startsWith(IN_TREE) || MIGRATED.test(provisioner);
 }
 
 /** Returns the name of the newest default class. Ties are broken by name. */
@@ -134,25 +140,20 @@ function wait(type: Notice['type'], reason: string, message: string): ClaimPlan 
 /** The next action for a volume. It depends on the claim whose uid is in the volume's claimRef. */
 export type VolumePlan =
   | { readonly do: 'nothing'; readonly phase: 'Available' | 'Bound' | 'Released' | undefined }
-  /**
-   * Makes the volume available again. With `keepsReservation`, the claimRef keeps the claim's name, so that an administrator's reservation
-   * stays in place.
-   */
-  | { readonly do: 'unbind'; readonly keepsReservation: boolean }
-  | { readonly do: 'delete' | 'recycle' };
+  /** The volume is reserved for a claim with another volume mode. */
+  | { readonly do: 'reportMismatch'; readonly claim: CachedClaim }
+  | { readonly do: 'unbind' | 'delete' | 'recycle' };
 
 export function planVolume(volume: CachedVolume, claim: CachedClaim | undefined): VolumePlan {
   const ref = volume.spec?.claimRef;
   if (ref === undefined || (ref.uid ?? '') === '') return { do: 'nothing', phase: 'Available' };
   if (claim !== undefined) {
     const name = claim.spec?.volumeName ?? '';
+    if (name === '' && volumeModeOf(volume) !== volumeModeOf(claim)) return { do: 'reportMismatch', claim };
     // The binding is in progress: the claim does not reference this volume yet.
     if (name === '') return { do: 'nothing', phase: undefined };
     if (name === volume.metadata.name) return { do: 'nothing', phase: 'Bound' };
-    if (!isMadeFor(volume)) {
-      const keepsReservation = volume.metadata.annotations?.[BOUND_BY_CONTROLLER] === undefined;
-      return { do: 'unbind', keepsReservation };
-    }
+    if (!isMadeFor(volume)) return { do: 'unbind' };
   }
   switch (volume.spec?.persistentVolumeReclaimPolicy) {
     case 'Delete':
@@ -160,8 +161,18 @@ export function planVolume(volume: CachedVolume, claim: CachedClaim | undefined)
     case 'Recycle':
       return { do: 'recycle' };
     default:
-      return { do: 'nothing', phase: 'Released' };
+      return { do: 'nothing', phase: volume.status?.phase === 'Failed' ? undefined : 'Released' };
   }
+}
+
+/** Returns why nothing can delete the volume's storage, or undefined if that is up to a provisioner. */
+export function whyUndeletable({ metadata, spec }: CachedVolume): string | undefined {
+  const provisioner = metadata.annotations?.[PROVISIONED_BY];
+  if (spec?.csi !== undefined || (provisioner && isExternal(provisioner))) return undefined;
+  // The folder of a hostPath volume is never deleted. This is upstream's error for paths outside /tmp.
+  return spec?.hostPath === undefined
+    ? `error getting deleter volume plugin for volume "${metadata.name}": no deletable volume plugin matched`
+    : `host_path deleter only supports /tmp/.+ but received provided ${spec.hostPath.path}`;
 }
 
 /** Whether the volume was provisioned for one claim and is of no use to others. */

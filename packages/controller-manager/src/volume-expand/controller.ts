@@ -11,6 +11,7 @@ import {
   PersistentVolumeClaim,
   storageCapacity,
   StorageClass,
+  storageClassOf,
   storageRequest,
 } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done } from '@kubelab/client';
@@ -37,7 +38,7 @@ export function volumeExpandController({ client, informers, events }: Controller
       const volume = claim === undefined ? undefined : volumes.get(claim.spec?.volumeName ?? '');
       if (claim === undefined || volume === undefined) return done;
       if (storageRequest(claim) <= storageCapacity(volume)) return done; // EXPAND-1
-      if (storageClasses.get(claim.spec?.storageClassName ?? '')?.allowVolumeExpansion !== true) return done;
+      if (storageClasses.get(storageClassOf(claim))?.allowVolumeExpansion !== true) return done;
       if (!isOurs(volume.spec?.csi?.driver)) {
         events.event(
           claim,

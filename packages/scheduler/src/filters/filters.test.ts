@@ -515,6 +515,30 @@ describe('VolumeBinding', () => {
       assert.deepEqual(run(volumeBinding, incoming, nodes, objects), want);
     });
   }
+  test('an ephemeral volume waits for a claim that its pod owns', () => {
+    const owner = pod('p', { spec: { volumes: [{ name: 'v', ephemeral: {} }] } });
+    const why = (found?: PersistentVolumeClaim) =>
+      run(volumeBinding, owner, nodes, { volumeClaim: () => found })['*'] ?? '';
+    const ownerReferences = [
+      { apiVersion: 'v1', kind: 'Pod', name: 'p', uid: owner.pod.metadata.uid, controller: true },
+    ];
+    assert.match(why(), /^waiting for ephemeral volume controller .* "p-v"$/);
+    assert.match(why(claim({})), /pod is not owner/);
+    assert.match(why(claim({}, { ownerReferences })), /unbound immediate/);
+  });
+  test('a missing claim is reported before an unbound one, and a node reports all its conflicts', () => {
+    const volumes = ['0', '1'].map((name) => ({ name, persistentVolumeClaim: { claimName: name } }));
+    const why = (...claims: PersistentVolumeClaim[]) =>
+      run(volumeBinding, pod('p', { spec: { volumes } }), nodes, {
+        volumeClaim: (_, name) => claims[Number(name)],
+        volume: () => volume,
+        volumes: () => [free],
+        storageClass: () => storageClasses[1],
+      });
+    assert.deepEqual(why(claim({})), { '*': 'persistentvolumeclaim "1" not found' });
+    const both = why(claim({ volumeName: 'pv' }, bound), claim({ storageClassName: 'by-hand' }));
+    assert.match(both['b'] ?? '', /node affinity.*didn't find available/);
+  });
   test('the VolumeBinding filter is skipped for pods without PVCs', () =>
     assert.deepEqual(run(volumeBinding, pod('p'), nodes), {}));
 });

@@ -1,20 +1,25 @@
 import {
+  allowsTopology,
   BIND_COMPLETED,
   bytesOf,
+  claimNameOf,
   claimNamesOf,
+  controllerOf,
   type DeepReadonly,
   findVolume,
   labelSelectorMatcher,
   NO_PROVISIONER,
   nodeSelectorMatcher,
+  objectKey,
   type PersistentVolume,
   type PersistentVolumeClaim,
   SELECTED_NODE,
+  storageClassOf,
   storageRequest,
-  type TopologySelectorTerm,
 } from '@kubelab/api';
 import { type ClusterObjects, type FilterPlugin, unresolvable } from '../core/framework.ts';
 import type { AnyNode } from '../core/node-info.ts';
+import type { AnyPod } from '../core/pod-info.ts';
 
 type AnyClaim = DeepReadonly<PersistentVolumeClaim>;
 type AnyVolume = DeepReadonly<PersistentVolume>;
@@ -29,18 +34,13 @@ export const volumeBinding: FilterPlugin = {
   filter({ pod }, { objects }) {
     const names = claimNamesOf(pod);
     if (names.length === 0) return undefined;
+    const problem = whyUnusable(pod, objects);
+    if (problem !== undefined) return unresolvable(problem);
     const checks: ((node: AnyNode) => string | undefined)[] = [];
     const open = new Set<AnyClaim>();
-    for (const name of names) {
-      const claim = objects.volumeClaim(pod.metadata.namespace ?? '', name);
-      if (claim === undefined) return unresolvable(`persistentvolumeclaim "${name}" not found`);
-      if (claim.metadata.deletionTimestamp !== undefined) {
-        return unresolvable(`persistentvolumeclaim "${name}" is being deleted`);
-      }
-      if (claim.status?.phase === 'Lost')
-        return unresolvable(
-          `persistentvolumeclaim "${name}" bound to non-existent persistentvolume "${claim.spec?.volumeName}"`,
-        );
+    for (const claim of names.flatMap(
+      (name) => objects.volumeClaim(pod.metadata.namespace ?? '', name) ?? [],
+    )) {
       if (waitsForConsumer(claim, objects)) {
         open.add(claim);
         continue;
@@ -60,14 +60,31 @@ export const volumeBinding: FilterPlugin = {
     if (open.size > 0) checks.push((node) => whyUnbindable(open, node, objects));
     if (checks.length === 0) return undefined;
     return ({ node }) => {
-      for (const check of checks) {
-        const why = check(node);
-        if (why !== undefined) return unresolvable(why);
-      }
-      return undefined;
+      const reasons = [...new Set(checks.flatMap((check) => check(node) ?? []))];
+      return reasons.length === 0 ? undefined : { reasons, isUnresolvable: true };
     };
   },
 };
+
+/** Returns why the pod cannot use one of its claims on any node, whether or not that claim is bound. */
+function whyUnusable(pod: AnyPod, objects: ClusterObjects): string | undefined {
+  for (const volume of pod.spec.volumes ?? []) {
+    const name = claimNameOf(pod, volume);
+    if (name === undefined) continue;
+    const claim = objects.volumeClaim(pod.metadata.namespace ?? '', name);
+    const title = `persistentvolumeclaim "${name}"`;
+    if (claim === undefined)
+      return volume.ephemeral
+        ? `waiting for ephemeral volume controller to create the ${title}`
+        : `${title} not found`;
+    if (claim.status?.phase === 'Lost')
+      return `${title} bound to non-existent persistentvolume "${claim.spec?.volumeName}"`;
+    if (claim.metadata.deletionTimestamp !== undefined) return `${title} is being deleted`;
+    if (volume.ephemeral && controllerOf(claim)?.uid !== pod.metadata.uid)
+      return `PVC ${objectKey(claim)} was not created for pod ${objectKey(pod)} (pod is not owner)`;
+  }
+  return undefined;
+}
 
 /** Returns why one of the unbound claims cannot get a volume that is accessible from the node, or undefined if all can. */
 export function whyUnbindable(
@@ -77,10 +94,9 @@ export function whyUnbindable(
 ): string | undefined {
   for (const [claim, volume] of volumesOnNode(claims, node, objects)) {
     if (volume !== undefined) continue;
-    const { provisioner = NO_PROVISIONER, allowedTopologies = [] } =
-      objects.storageClass(claim.spec?.storageClassName ?? '') ?? {};
-    const isAllowed =
-      allowedTopologies.length === 0 || allowedTopologies.some((term) => isWithin(term, node));
+    const storageClass = objects.storageClass(storageClassOf(claim));
+    const provisioner = storageClass?.provisioner ?? NO_PROVISIONER;
+    const isAllowed = storageClass !== undefined && allowsTopology(storageClass, node.metadata.labels);
     const selectedNode = claim.metadata.annotations?.[SELECTED_NODE] ?? node.metadata.name;
     if (provisioner === NO_PROVISIONER || !isAllowed || selectedNode !== node.metadata.name)
       return "node(s) didn't find available persistent volumes to bind";
@@ -100,22 +116,18 @@ export function volumesOnNode(
 ): Map<AnyClaim, AnyVolume | undefined> {
   const chosen = new Map<AnyClaim, AnyVolume | undefined>();
   const volumes = new Set(objects.volumes());
-  const isReachable = ({ spec }: AnyVolume) =>
-    spec?.nodeAffinity?.required === undefined || nodeSelectorMatcher(spec.nodeAffinity.required)(node);
+  const options = { isReachable: (volume: AnyVolume) => isAccessible(volume, node), onlyBySize: true };
   for (const claim of [...claims].sort((a, b) => storageRequest(a) - storageRequest(b))) {
     const isProvisioning = claim.metadata.annotations?.[SELECTED_NODE] !== undefined;
-    const volume = isProvisioning ? undefined : findVolume(claim, volumes, { isReachable });
+    const volume = isProvisioning ? undefined : findVolume(claim, volumes, options);
     chosen.set(claim, volume);
     if (volume !== undefined) volumes.delete(volume);
   }
   return chosen;
 }
 
-function isWithin(
-  { matchLabelExpressions = [] }: DeepReadonly<TopologySelectorTerm>,
-  node: AnyNode,
-): boolean {
-  return matchLabelExpressions.every(({ key, values }) => values.includes(node.metadata.labels?.[key] ?? ''));
+export function isAccessible({ spec }: AnyVolume, node: AnyNode): boolean {
+  return spec?.nodeAffinity?.required === undefined || nodeSelectorMatcher(spec.nodeAffinity.required)(node);
 }
 
 /**
@@ -127,7 +139,7 @@ function hasCapacity(claim: AnyClaim, node: AnyNode, driver: string, objects: Cl
   return objects
     .storageCapacities()
     .some(({ storageClassName, nodeTopology, capacity, maximumVolumeSize }) => {
-      if (storageClassName !== claim.spec?.storageClassName || nodeTopology === undefined) return false;
+      if (storageClassName !== storageClassOf(claim) || nodeTopology === undefined) return false;
       const room = maximumVolumeSize ?? capacity;
       return (
         room !== undefined &&
@@ -143,6 +155,6 @@ function hasCapacity(claim: AnyClaim, node: AnyNode, driver: string, objects: Cl
  */
 export function waitsForConsumer(claim: AnyClaim, objects: ClusterObjects): boolean {
   if (claim.spec?.volumeName) return false;
-  const className = claim.spec?.storageClassName ?? '';
+  const className = storageClassOf(claim);
   return className !== '' && objects.storageClass(className)?.volumeBindingMode === 'WaitForFirstConsumer';
 }

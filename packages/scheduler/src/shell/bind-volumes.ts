@@ -11,7 +11,7 @@ import type { ControllerDeps } from '@kubelab/client';
 import type { AssumedWrites } from '../core/assumed-writes.ts';
 import type { ClusterObjects, PreBindPlugin } from '../core/framework.ts';
 import type { AnyPod } from '../core/pod-info.ts';
-import { volumesOnNode, waitsForConsumer, whyUnbindable } from '../filters/volume-binding.ts';
+import { isAccessible, volumesOnNode, waitsForConsumer, whyUnbindable } from '../filters/volume-binding.ts';
 
 type AnyClaim = DeepReadonly<PersistentVolumeClaim>;
 type AnyVolume = DeepReadonly<PersistentVolume>;
@@ -43,8 +43,7 @@ export function volumePreBind(
       );
       const deadlineMs = clock.monotonic() + CLAIM_TIMEOUT_MS;
       while (chosen.filter(([claim, volume]) => !isBound(claim, volume, nodeName)).length > 0) {
-        if (clock.monotonic() > deadlineMs)
-          throw new Error('binding volumes: timed out waiting for the condition');
+        if (clock.monotonic() > deadlineMs) throw new Error('binding volumes: context deadline exceeded');
         await clock.sleep(CLAIM_POLL_MS, signal);
       }
     },
@@ -86,6 +85,14 @@ export function volumePreBind(
         throw new Error(`binding volumes: provisioning failed for PVC "${name}"`);
     } else if (objects.volume(volume.metadata.name)?.spec?.claimRef?.uid !== uid)
       throw new Error(`binding volumes: ClaimRef got reset for pv "${volume.metadata.name}"`);
+    const node = objects.node(nodeName);
+    if (node === undefined) throw new Error(`binding volumes: failed to get node "${nodeName}"`);
+    const bound = objects.volume(claim.spec?.volumeName ?? '');
+    if (bound === undefined) return false;
+    if (!isAccessible(bound, node)) {
+      const why = `pv "${bound.metadata.name}" node affinity doesn't match node "${nodeName}"`;
+      throw new Error(`binding volumes: ${why}: no matching NodeSelectorTerms`);
+    }
     return claim.status?.phase === 'Bound';
   }
 }

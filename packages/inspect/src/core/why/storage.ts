@@ -11,6 +11,7 @@ import { isNodeReady } from '@kubelab/api/conditions';
 import { nodeSelectorMatcher } from '@kubelab/api/node-affinity';
 import { isTerminating } from '@kubelab/api/pods';
 import { compareQuantities } from '@kubelab/api/quantity';
+import { storageClassOf } from '@kubelab/api/storage-class';
 import {
   because,
   CHECK_CONTROLLER,
@@ -112,7 +113,7 @@ export function blocksScheduling(facts: Facts): boolean {
 }
 
 function classOf({ object, classes }: Claim): StorageClass | undefined {
-  return classes?.find(({ metadata }) => metadata.name === object.spec?.storageClassName);
+  return classes?.find(({ metadata }) => metadata.name === storageClassOf(object));
 }
 
 function waitsForPod(facts: Claim): boolean {
@@ -171,17 +172,17 @@ function whyNotBoundTo(facts: Claim, name: string, evidence: readonly (string | 
 
 function whyNoVolume(facts: Claim, evidence: readonly (string | undefined)[]): Explanation {
   const {
-    object: { metadata, spec },
+    object: { metadata },
     classes = [],
     volumes = [],
   } = facts;
-  const className = spec?.storageClassName ?? '';
+  const className = storageClassOf(facts.object);
   const earlier = volumes.find(
-    ({ spec: volume, status }) =>
-      status?.phase === 'Released' &&
-      (volume?.storageClassName ?? '') === className &&
-      volume?.claimRef?.name === metadata.name &&
-      volume.claimRef.namespace === metadata.namespace,
+    (volume) =>
+      volume.status?.phase === 'Released' &&
+      storageClassOf(volume) === className &&
+      volume.spec?.claimRef?.name === metadata.name &&
+      volume.spec.claimRef.namespace === metadata.namespace,
   );
   const provisioner = classOf(facts)?.provisioner;
   const isStatic = provisioner === undefined || provisioner === 'kubernetes.io/no-provisioner';

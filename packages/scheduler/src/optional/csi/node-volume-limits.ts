@@ -1,4 +1,4 @@
-import { claimNamesOf } from '@kubelab/api';
+import { claimNamesOf, storageClassOf } from '@kubelab/api';
 import type { ClusterObjects, FilterPlugin } from '../../core/framework.ts';
 import type { AnyPod } from '../../core/pod-info.ts';
 
@@ -33,7 +33,7 @@ function volumesOf(pod: AnyPod, objects: ClusterObjects): Map<string, string> {
   for (const name of claimNamesOf(pod)) {
     const claim = objects.volumeClaim(namespace, name);
     const csi = objects.volume(claim?.spec?.volumeName ?? '')?.spec?.csi;
-    const driver = csi?.driver ?? objects.storageClass(claim?.spec?.storageClassName ?? '')?.provisioner;
+    const driver = csi?.driver ?? objects.storageClass(claim ? storageClassOf(claim) : '')?.provisioner;
     if (driver !== undefined) volumes.set(csi?.volumeHandle ?? `${namespace}/${name}`, driver);
   }
   return volumes;

@@ -1,12 +1,13 @@
 import type { PersistentVolumeClaim } from '../../../generated/types.ts';
+import { STORAGE_CLASS_ANNOTATION, storageClassOf } from '../../../helpers/storage-class.ts';
 import type { KindRules } from '../../../kind-rules.ts';
 import type { NewObject } from '../../../meta.ts';
 import { defaultClaimSpec, storageWarnings } from '../../shared/claim-spec.ts';
 import { canonicalizeResources } from '../../shared/resources.ts';
 import { UNSET, withNameAndAge } from '../../shared/table.ts';
-import { accessModes, classOf, phaseOf } from '../persistent-volume/index.ts';
+import { accessModes, phaseOf } from '../persistent-volume/index.ts';
 import { persistentVolumeClaimQuota } from './quota.ts';
-import { OLD_CLASS, validateClaimStatus, validatePersistentVolumeClaim } from './validation.ts';
+import { validateClaimStatus, validatePersistentVolumeClaim } from './validation.ts';
 
 export const persistentVolumeClaimRules: KindRules<PersistentVolumeClaim> = {
   applyDefaults: defaultPersistentVolumeClaim,
@@ -31,14 +32,14 @@ export const persistentVolumeClaimRules: KindRules<PersistentVolumeClaim> = {
       '|VolumeMode',
     ],
     (claim) => {
-      const { metadata, spec, status } = claim;
+      const { spec, status } = claim;
       const isBound = Boolean(spec.volumeName);
       return [
         phaseOf(claim),
         spec.volumeName ?? '',
         isBound ? String(status?.capacity?.storage ?? '0') : '',
         isBound ? accessModes(status?.accessModes) : '',
-        classOf(metadata, spec),
+        storageClassOf(claim),
         spec.volumeAttributesClassName ?? UNSET,
         spec.volumeMode ?? UNSET,
       ];
@@ -78,7 +79,7 @@ function mirrorDataSource({ spec }: PersistentVolumeClaim, old?: PersistentVolum
 }
 
 function* claimWarnings({ metadata, spec }: PersistentVolumeClaim): Iterable<string> {
-  if (metadata.annotations?.[OLD_CLASS] !== undefined)
-    yield `metadata.annotations[${OLD_CLASS}]: deprecated since v1.8; use "storageClassName" attribute instead`;
+  if (metadata.annotations?.[STORAGE_CLASS_ANNOTATION] !== undefined)
+    yield `metadata.annotations[${STORAGE_CLASS_ANNOTATION}]: deprecated since v1.8; use "storageClassName" attribute instead`;
   if (spec !== undefined) yield* storageWarnings(spec, 'spec');
 }

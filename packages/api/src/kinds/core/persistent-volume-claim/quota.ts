@@ -1,5 +1,6 @@
 import type { PersistentVolumeClaim } from '../../../generated/types.ts';
 import type { DeepReadonly } from '../../../helpers/deep-readonly.ts';
+import { storageClassOf } from '../../../helpers/storage-class.ts';
 import type { QuotaRules } from '../../../kind-rules.ts';
 import { maxOfLists, type MutableResourceList } from '../../../quota/resource-list.ts';
 import { matchesName } from '../../shared/quota.ts';
@@ -33,8 +34,7 @@ function claimUsage({ spec, status, metadata }: DeepReadonly<PersistentVolumeCla
   const { storage } = maxOfLists(spec?.resources?.requests, status?.allocatedResources);
   const usage: MutableResourceList = {};
   if (storage !== undefined) usage['requests.storage'] = String(storage);
-  const storageClass =
-    metadata.annotations?.['volume.beta.kubernetes.io/storage-class'] ?? spec?.storageClassName ?? '';
+  const storageClass = storageClassOf({ metadata, spec });
   if (storageClass === '') return usage;
   usage[`${storageClass}${CLASS_MARK}persistentvolumeclaims`] = '1';
   if (storage !== undefined) usage[`${storageClass}${CLASS_MARK}requests.storage`] = String(storage);

@@ -1,13 +1,12 @@
 import { forbidden, notSupported, required } from '../../../field-errors.ts';
 import type { PersistentVolumeClaim } from '../../../generated/types.ts';
 import { semanticEqual } from '../../../helpers/semantic-equal.ts';
+import { STORAGE_CLASS_ANNOTATION } from '../../../helpers/storage-class.ts';
 import { qualifiedNameErrors } from '../../../names.ts';
 import { compareQuantities, isQuantity } from '../../../quantity.ts';
 import { because, type Errors, immutable } from '../../shared/checks.ts';
 import { validateClaimSpec } from '../../shared/claim-spec.ts';
 import { notBelowZero } from '../../shared/resources.ts';
-
-export const OLD_CLASS = 'volume.beta.kubernetes.io/storage-class';
 
 export function* validatePersistentVolumeClaim(
   claim: PersistentVolumeClaim,
@@ -20,8 +19,10 @@ export function* validatePersistentVolumeClaim(
   yield* validateClaimSpec(spec, 'spec', !hadGroup);
   if (old === undefined || before === undefined) return;
   if (!takesClassFromAnnotation(claim, old)) {
-    const [now = '', was = ''] = [claim, old].map(({ metadata }) => metadata.annotations?.[OLD_CLASS]);
-    yield* immutable(`metadata.annotations.${OLD_CLASS}`, now, was);
+    const [now = '', was = ''] = [claim, old].map(
+      ({ metadata }) => metadata.annotations?.[STORAGE_CLASS_ANNOTATION],
+    );
+    yield* immutable(`metadata.annotations.${STORAGE_CLASS_ANNOTATION}`, now, was);
   }
   if (!isUnchanged(claim, old)) {
     const why =
@@ -41,12 +42,12 @@ export function* validatePersistentVolumeClaim(
 
 /** Reports whether an update copies the storage class from the legacy annotation to `storageClassName`, which is allowed. */
 function takesClassFromAnnotation(claim: PersistentVolumeClaim, old: PersistentVolumeClaim): boolean {
-  const annotated = old.metadata.annotations?.[OLD_CLASS];
+  const annotated = old.metadata.annotations?.[STORAGE_CLASS_ANNOTATION];
   return (
     annotated !== undefined &&
     old.spec?.storageClassName === undefined &&
     claim.spec?.storageClassName === annotated &&
-    (claim.metadata.annotations?.[OLD_CLASS] ?? annotated) === annotated
+    (claim.metadata.annotations?.[STORAGE_CLASS_ANNOTATION] ?? annotated) === annotated
   );
 }
 
@@ -57,7 +58,7 @@ function takesClassFromAnnotation(claim: PersistentVolumeClaim, old: PersistentV
 function isUnchanged(claim: PersistentVolumeClaim, old: PersistentVolumeClaim): boolean {
   const isBound = claim.status?.phase === 'Bound';
   const [now, before] = [claim.spec, old.spec];
-  const annotated = old.metadata.annotations?.[OLD_CLASS];
+  const annotated = old.metadata.annotations?.[STORAGE_CLASS_ANNOTATION];
   const getsClass =
     before.storageClassName === undefined && (annotated === undefined || annotated === now.storageClassName);
   return semanticEqual(

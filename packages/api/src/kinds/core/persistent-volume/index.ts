@@ -1,5 +1,6 @@
 import { validateEach } from '../../../field-errors.ts';
-import type { ObjectMeta, PersistentVolume, PersistentVolumeClaim } from '../../../generated/types.ts';
+import type { PersistentVolume, PersistentVolumeClaim } from '../../../generated/types.ts';
+import { storageClassOf } from '../../../helpers/storage-class.ts';
 import type { KindRules } from '../../../kind-rules.ts';
 import { nodeTermWarnings } from '../../shared/node-labels.ts';
 import { oldVolumeWarnings } from '../../shared/pod-template/warnings.ts';
@@ -30,7 +31,7 @@ export const persistentVolumeRules: KindRules<PersistentVolume> = {
       '|VolumeMode',
     ],
     (volume) => {
-      const { metadata, spec, status } = volume;
+      const { spec, status } = volume;
       const claim = spec.claimRef;
       return [
         String(spec.capacity?.storage ?? '0'),
@@ -38,7 +39,7 @@ export const persistentVolumeRules: KindRules<PersistentVolume> = {
         spec.persistentVolumeReclaimPolicy ?? '',
         phaseOf(volume),
         claim === undefined ? '' : `${claim.namespace}/${claim.name}`,
-        classOf(metadata, spec),
+        storageClassOf(volume),
         spec.volumeAttributesClassName ?? UNSET,
         status?.reason ?? '',
         spec.volumeMode ?? UNSET,
@@ -103,12 +104,4 @@ export function accessModes(modes: readonly string[] | undefined): string {
 
 export function phaseOf(object: PersistentVolume | PersistentVolumeClaim): string {
   return object.metadata.deletionTimestamp === undefined ? (object.status?.phase ?? '') : 'Terminating';
-}
-
-/** Returns the storage class name. The legacy annotation takes precedence over `storageClassName`. */
-export function classOf(
-  { annotations }: ObjectMeta,
-  spec: { readonly storageClassName?: string | undefined },
-): string {
-  return annotations?.['volume.beta.kubernetes.io/storage-class'] ?? spec.storageClassName ?? '';
 }
