@@ -211,3 +211,31 @@ test('a CronJob gets an InvalidSchedule event if its schedule matches no date', 
   t.after(stop);
   assert.deepEqual([events[0]?.type, events[0]?.reason], ['Warning', 'InvalidSchedule']);
 });
+
+for (const [field, edit] of Object.entries({ schedule: '0 1 * * *', timeZone: 'Asia/Tokyo' })) {
+  test(`editing the ${field} starts no Job for a time that has already passed`, async (t) => {
+    const harness = await start({ schedule: '0 10 * * *', timeZone: 'UTC' });
+    t.after(harness.stop);
+    await harness.pass(120 * MINUTE_MS);
+    harness.client.mutate(CronJob, 'default/tick', ({ spec }) => Object.assign(spec, { [field]: edit }));
+    await harness.quiet();
+    await harness.pass(22 * 60 * MINUTE_MS);
+    assert.deepEqual(names(harness), []);
+    await harness.pass(61 * MINUTE_MS);
+    assert.equal(names(harness).length, 1);
+  });
+}
+
+test('the history keeps the Job that started last, even if it was created first', async (t) => {
+  const harness = await start({ successfulJobsHistoryLimit: 1 });
+  t.after(harness.stop);
+  await harness.pass(2 * MINUTE_MS + 1_000);
+  const created = names(harness);
+  for (const [index, name] of created.entries())
+    harness.client.mutate(Job, `default/${name}`, (job) => {
+      const startTime = rfc3339(harness.clock.now() - index * 1_000);
+      job.status = { startTime, conditions: [{ type: 'Complete', status: 'True' }] };
+    });
+  await harness.quiet();
+  assert.deepEqual(names(harness), [created[0]]);
+});

@@ -38,11 +38,20 @@ interface Progress {
 export function cronJobController({ client, informers, events, clock }: ControllerDeps): ControllerSpec {
   const crons = informers.of(CronJob);
   const jobs = informers.of(Job);
+  /** When each CronJob's schedule was last seen to change, by uid. */
+  const editedMs = new Map<string, number>();
 
   return {
     name: 'cronjob',
     workers: 2,
     watch(enqueue) {
+      crons.addHandler({
+        onUpdate: (old, { metadata, spec }) => {
+          if (old.spec.schedule !== spec.schedule || old.spec.timeZone !== spec.timeZone)
+            editedMs.set(metadata.uid, clock.now());
+        },
+        onDelete: ({ metadata }) => editedMs.delete(metadata.uid),
+      });
       enqueueSelf(crons, enqueue);
       onOwned(jobs, crons, CronJob, enqueue);
     },
@@ -92,7 +101,7 @@ export function cronJobController({ client, informers, events, clock }: Controll
    */
   function tryPlan(cron: CachedCronJob, own: readonly Cached<Job>[]): CronPlan | undefined {
     try {
-      return planCronJob(cron, own, clock.now());
+      return planCronJob(cron, own, clock.now(), editedMs.get(cron.metadata.uid));
     } catch (error) {
       const { schedule, timeZone = 'UTC' } = cron.spec;
       if (isTimeZone(timeZone)) {

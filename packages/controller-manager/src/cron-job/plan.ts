@@ -7,8 +7,9 @@ import {
   parseCron,
 } from '@kubelab/api';
 import { rfc3339 } from '@kubelab/component-base';
+import { compareText } from '@kubelab/component-base/text';
 import { endCondition } from '../job/plan.ts';
-import { byCreation, copyOf, type Cached, timeMs } from '../shared/objects.ts';
+import { copyOf, type Cached, timeMs } from '../shared/objects.ts';
 
 export type CachedCronJob = Cached<CronJob>;
 type CachedJob = Cached<Job>;
@@ -44,8 +45,16 @@ export function scheduledMsOf(job: CachedJob): number {
   return Date.parse(job.metadata.annotations?.[SCHEDULED_AT] ?? '') || 0;
 }
 
-/** Throws if the schedule or the time zone is invalid. */
-export function planCronJob(cron: CachedCronJob, jobs: readonly CachedJob[], nowMs: number): CronPlan {
+/**
+ * Throws if the schedule or the time zone is invalid. `editedMs` is when one of them last changed. Earlier
+ * times do not count as missed, because they were not scheduled then.
+ */
+export function planCronJob(
+  cron: CachedCronJob,
+  jobs: readonly CachedJob[],
+  nowMs: number,
+  editedMs = 0,
+): CronPlan {
   const forget = [
     ...beyond(jobs, 'Complete', cron.spec.successfulJobsHistoryLimit ?? 3),
     ...beyond(jobs, 'Failed', cron.spec.failedJobsHistoryLimit ?? 1),
@@ -60,7 +69,7 @@ export function planCronJob(cron: CachedCronJob, jobs: readonly CachedJob[], now
     return { ...none, event: { type: 'Warning', reason: 'InvalidSchedule', message } };
   }
   const waiting = nextMs === undefined ? none : { ...none, nextMs };
-  if (dueMs === undefined) return waiting;
+  if (dueMs === undefined || dueMs < editedMs) return waiting;
   const deadlineMs =
     cron.spec.startingDeadlineSeconds === undefined ? undefined : cron.spec.startingDeadlineSeconds * 1000;
   if (deadlineMs !== undefined && dueMs + deadlineMs < nowMs) {
@@ -156,5 +165,9 @@ function zonedTime(ms: number, timeZone = 'UTC'): string {
 
 function beyond(jobs: readonly CachedJob[], end: string, limit: number): CachedJob[] {
   const ended = jobs.filter((job) => endOf(job) === end && job.metadata.deletionTimestamp === undefined);
-  return ended.toSorted(byCreation).slice(0, Math.max(0, ended.length - limit));
+  // A Job that never started counts as the newest.
+  const startMs = ({ status }: CachedJob) => timeMs(status?.startTime) || Number.MAX_SAFE_INTEGER;
+  return ended
+    .toSorted((a, b) => startMs(a) - startMs(b) || compareText(a.metadata.name, b.metadata.name))
+    .slice(0, Math.max(0, ended.length - limit));
 }
