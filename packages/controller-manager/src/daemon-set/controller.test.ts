@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { DaemonSet, type NewObject, Node, Pod, type Taint } from '@kubelab/api';
+import { ControllerRevision, DaemonSet, type NewObject, Node, Pod, type Taint } from '@kubelab/api';
 import { rfc3339 } from '@kubelab/component-base';
 import { type Harness, podSpec, startHarness } from '../testing/harness.ts';
 import { daemonSetController } from './controller.ts';
@@ -202,4 +202,20 @@ test('an unscheduled daemon pod is deleted with its node', async (t) => {
   harness.client.removeNow(Node, 'a');
   await harness.quiet();
   assert.deepEqual(targets(harness), ['b']);
+});
+
+test('an old revision that still has pods is kept, but counts against the history limit', async (t) => {
+  const { client, pass, stop } = await start([node('a')]);
+  t.after(stop);
+  for (const image of ['second', 'third']) {
+    client.mutate(DaemonSet, 'default/agent', ({ spec }) => {
+      Object.assign(spec, { revisionHistoryLimit: 1, updateStrategy: { type: 'OnDelete' } });
+      spec.template.spec.containers = [{ name: 'agent', image }];
+    });
+    await pass(1_000);
+  }
+  assert.deepEqual(
+    new Set(client.objects(ControllerRevision).map(({ revision }) => revision)),
+    new Set([1, 3]),
+  );
 });

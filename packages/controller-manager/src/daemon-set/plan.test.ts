@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { DaemonSet, Node } from '@kubelab/api';
 import type { Cached } from '../shared/objects.ts';
 import type { CachedPod } from '../shared/pods.ts';
-import { BURST_PODS_MAX, planDaemons } from './plan.ts';
+import { BURST_PODS_MAX, daemonStatus, planDaemons } from './plan.ts';
 
 const meta = (name: string) => ({ name, uid: name, resourceVersion: '1', creationTimestamp: '' });
 const nodes = Array.from(
@@ -22,4 +22,18 @@ test('DS-3 one pass creates and deletes no more daemon pods than the burst limit
   });
   const plan = planDaemons(set({ fits: 'none' }), nodes, daemons, 'hash', 0);
   assert.deepEqual([plan.createOn.length, plan.remove.length], [0, BURST_PODS_MAX]);
+});
+
+test('the status counts a terminating pod until it has terminated', () => {
+  const counts = (phase: string) => {
+    const pod: CachedPod = {
+      metadata: { ...meta('old'), deletionTimestamp: '2026-01-01T00:00:00Z' },
+      spec: { containers: [], nodeName: 'n0' },
+      status: { phase, conditions: [{ type: 'Ready', status: 'True' }] },
+    };
+    const { status } = daemonStatus(set({}), nodes, [pod], 'hash', 0);
+    return [status.currentNumberScheduled, status.numberReady];
+  };
+  assert.deepEqual(counts('Running'), [1, 1]);
+  assert.deepEqual(counts('Failed'), [0, 0]);
 });

@@ -89,6 +89,14 @@ export function targetNode({ spec }: CachedPod): string | undefined {
     ?.values?.[0];
 }
 
+/** A pod that has terminated and only waits for a finalizer no longer occupies its node. */
+function podsByNode(pods: readonly CachedPod[]): Map<string | undefined, CachedPod[]> {
+  return Map.groupBy(
+    pods.filter((pod) => !(isTerminating(pod) && isPodTerminal(pod))),
+    targetNode,
+  );
+}
+
 /** `run`: the node needs a daemon pod. `stay`: an existing pod may stay. `never`: the node must have none. */
 export type Fit = 'run' | 'stay' | 'never';
 
@@ -123,11 +131,7 @@ export function planDaemons(
   hash: string,
   nowMs: number,
 ): DaemonPlan {
-  // A pod that has terminated and only waits for a finalizer no longer occupies its node.
-  const byNode = Map.groupBy(
-    pods.filter((pod) => !(isTerminating(pod) && isPodTerminal(pod))),
-    targetNode,
-  );
+  const byNode = podsByNode(pods);
   const maxSurge = surgeLimit(set, nodes);
   const createOn: string[] = [];
   // No other component removes an unscheduled pod whose node has been deleted.
@@ -262,13 +266,13 @@ export function daemonStatus(
   hash: string,
   nowMs: number,
 ): { readonly status: DaemonSetStatus; readonly nextCheckMs?: number } {
-  const byNode = Map.groupBy(pods, targetNode);
+  const byNode = podsByNode(pods);
   const counts = { desired: 0, current: 0, misscheduled: 0, ready: 0, updated: 0, available: 0 };
   let nextCheckMs = Number.POSITIVE_INFINITY;
   for (const node of nodes) {
-    const daemons = (byNode.get(node.metadata.name) ?? []).filter(isPodActive).toSorted(byCreation);
-    // If a node has two pods during a surge, count the ready one.
-    const pod = daemons.find(isPodReady) ?? daemons[0];
+    // The oldest scheduled pod represents the node, even while it is terminating.
+    const daemons = (byNode.get(node.metadata.name) ?? []).toSorted(byCreation);
+    const pod = daemons.find(({ spec }) => spec.nodeName) ?? daemons[0];
     if (fitOf(set, node) !== 'run') {
       if (pod !== undefined) counts.misscheduled++;
       continue;

@@ -227,3 +227,13 @@ test('a new Deployment without replicas names its ReplicaSet in the Progressing 
     `ReplicaSet "${client.objects(ReplicaSet)[0]?.metadata.name}" has successfully progressed.`,
   );
 });
+
+test('the ReplicaSet of a Deployment with the longest possible name has a valid name', async (t) => {
+  const metadata = { name: 'w'.repeat(253), namespace: 'default' };
+  const { client, stop } = await startHarness((deps) => [deploymentController(deps)], {
+    prepare: (fake) => void fake.seed(Deployment, { ...web(), metadata }),
+  });
+  t.after(stop);
+  const { name = '', labels: own } = client.objects(ReplicaSet)[0]?.metadata ?? {};
+  assert.deepEqual([name.length, name.split('-')[1]], [253, own?.['pod-template-hash']]);
+});

@@ -8,7 +8,7 @@ import {
   type ReplicaSet,
   semanticEqual,
 } from '@kubelab/api';
-import { byCreation, copyOf, type Cached } from '../shared/objects.ts';
+import { byCreation, type Cached, copyOf, revisionName } from '../shared/objects.ts';
 import {
   POD_TEMPLATE_HASH,
   REVISION,
@@ -107,7 +107,7 @@ export function newReplicaSet(
   const minReadySeconds = deployment.spec.minReadySeconds ?? 0;
   return {
     metadata: {
-      name: `${deployment.metadata.name}-${hash}`,
+      name: revisionName(deployment.metadata.name, hash),
       namespace: deployment.metadata.namespace,
       labels,
       annotations: {

@@ -19,7 +19,7 @@ import {
 import type { ControllerDeps, KubeClient } from '@kubelab/client';
 import { compareText } from '@kubelab/component-base/text';
 import { claimer } from './claim.ts';
-import { copyOf, type Cached } from './objects.ts';
+import { type Cached, copyOf, revisionName } from './objects.ts';
 import { allOrThrow } from './slow-start.ts';
 import { type Enqueue, onOwned } from './watching.ts';
 import { deleteSeen, ifFree, isNamespaceTerminating } from './writes.ts';
@@ -86,7 +86,9 @@ export function revisionHistory<O extends Owner>(
     isInUse: (revision: CachedRevision) => boolean,
   ): Promise<void> {
     const unused = own.filter((revision) => !isInUse(revision)).toSorted(byRevision);
-    const surplus = Math.max(0, unused.length - (owner.spec.revisionHistoryLimit ?? HISTORY_DEFAULT));
+    // A DaemonSet's limit counts all revisions but the current one, even those that still have pods.
+    const count = type.kind === DaemonSet.kind ? own.length - 1 : unused.length;
+    const surplus = Math.max(0, count - (owner.spec.revisionHistoryLimit ?? HISTORY_DEFAULT));
     await allOrThrow(unused.slice(0, surplus).map((each) => deleteSeen(client, ControllerRevision, each)));
   }
 }
@@ -123,7 +125,7 @@ export function planHistory(
   return {
     create: {
       metadata: {
-        name: `${name}-${hash}`,
+        name: revisionName(name, hash),
         namespace,
         labels: { ...template.metadata?.labels, [type.kind === DaemonSet.kind ? DAEMON_HASH : HASH]: hash },
         // `kubectl rollout history` reads the change cause from these annotations.

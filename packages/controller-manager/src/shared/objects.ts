@@ -49,3 +49,10 @@ export function conditionsOf<C>(owner: {
 export function withoutZeros<T extends Record<string, number>>(counts: T): Partial<T> {
   return Object.fromEntries(Object.entries(counts).filter(([, count]) => count !== 0)) as Partial<T>;
 }
+
+const NAME_LENGTH_MAX = 253;
+
+/** Returns the name for one revision of a workload. A long name is shortened to make room for the hash. */
+export function revisionName(workload: string, hash: string): string {
+  return `${workload.slice(0, NAME_LENGTH_MAX - hash.length - 1).replace(/\.$/, '')}-${hash}`;
+}
