@@ -53,8 +53,13 @@ const ID = {
   extendedKeyUsage: der.objectId('2.5.29.37'),
   server: der.objectId('1.3.6.1.5.5.7.3.1'),
   client: der.objectId('1.3.6.1.5.5.7.3.2'),
-  ecdsaWithSha256: der.objectId('1.2.840.10045.4.3.2'),
 };
+/** The signature algorithm for each type of CA key. */
+const SIGNATURES = new Map([
+  ['ec', { hash: 'sha256', algorithm: der.sequence(der.objectId('1.2.840.10045.4.3.2')) }],
+  ['rsa', { hash: 'sha256', algorithm: der.sequence(der.objectId('1.2.840.113549.1.1.11'), der.NULL) }],
+  ['ed25519', { hash: null, algorithm: der.sequence(der.objectId('1.3.101.112')) }],
+]);
 /** The tags that RFC 5280 gives to optional fields and to the kinds of names. */
 const TAG = { version: 0xa0, extensions: 0xa3, keyIdentifier: 0x80, dnsName: 0x82, ipAddress: 0x87 };
 const VERSION_3 = der.tagged(TAG.version, der.integer(Buffer.of(2)));
@@ -95,7 +100,9 @@ export async function issueCertificate(
     critical(ID.basicConstraints, der.sequence()),
     critical(ID.keyUsage, SIGNS),
     extension(ID.extendedKeyUsage, der.sequence(...usages.map((usage) => ID[usage]))),
-    extension(ID.authorityKeyIdentifier, der.sequence(der.tagged(TAG.keyIdentifier, keyIdentifier(issuer)))),
+    ...(issuer.keyId.length === 0
+      ? []
+      : [extension(ID.authorityKeyIdentifier, der.sequence(der.tagged(TAG.keyIdentifier, issuer.keyId)))]),
     ...(names.length === 0 ? [] : [extension(ID.subjectAltName, der.sequence(...names))]),
   ]);
 }
@@ -122,7 +129,9 @@ export function serialNumber(): Buffer {
 }
 
 function certify(subject: Party, issuer: Party, valid: Buffer, extensions: readonly Buffer[]): KeyPair {
-  const algorithm = der.sequence(ID.ecdsaWithSha256);
+  const { asymmetricKeyType: type = '' } = issuer.privateKey;
+  const { hash, algorithm } = SIGNATURES.get(type) ?? {};
+  if (algorithm === undefined) throw new Error(`a CA with a key of type ${type} is not supported`);
   const fields = der.sequence(
     VERSION_3,
     der.integer(serialNumber()),
@@ -133,7 +142,7 @@ function certify(subject: Party, issuer: Party, valid: Buffer, extensions: reado
     subject.publicKey.export({ type: 'spki', format: 'der' }),
     der.tagged(TAG.extensions, der.sequence(...extensions)),
   );
-  const cert = der.sequence(fields, algorithm, der.bitString(sign('sha256', fields, issuer.privateKey)));
+  const cert = der.sequence(fields, algorithm, der.bitString(sign(hash, fields, issuer.privateKey)));
   const lines = cert.toString('base64').replaceAll(/.{1,64}/g, '$&\n');
   return {
     cert: `-----BEGIN CERTIFICATE-----\n${lines}-----END CERTIFICATE-----\n`,
@@ -159,18 +168,24 @@ function nameOf(commonName: string, organizations: readonly string[]): Buffer {
 
 /**
  * Returns a CA's DER-encoded subject name and its keys. Node.js does not expose a certificate's subject as DER. For kubelab's own CAs, the
- * subject string is therefore re-encoded. For other CAs, the subject is read with the X.509 library.
+ * subject string is therefore re-encoded. For other CAs, the subject and the key identifier are read with the X.509 library.
  */
-const partyOf = oncePer(async ({ cert, key }: KeyPair): Promise<Party> => {
+const partyOf = oncePer(async ({ cert, key }: KeyPair): Promise<Party & { readonly keyId: Buffer }> => {
   const { subject, publicKey, raw } = new X509Certificate(cert);
   const party = {
     name: nameOf(subject.replace(/^CN=/, ''), []),
     publicKey,
     privateKey: createPrivateKey(key),
   };
-  if (raw.includes(party.name)) return party;
+  const keyId = keyIdentifier(party);
+  if (raw.includes(party.name) && raw.includes(keyId)) return { ...party, keyId };
   const library = (await import('@kubelab/api/x509')).x509Library();
-  return { ...party, name: Buffer.from(new library.X509Certificate(cert).subjectName.toArrayBuffer()) };
+  const parsed = new library.X509Certificate(cert);
+  return {
+    ...party,
+    name: Buffer.from(parsed.subjectName.toArrayBuffer()),
+    keyId: Buffer.from(parsed.getExtension(library.SubjectKeyIdentifierExtension)?.keyId ?? '', 'hex'),
+  };
 });
 
 /** Returns the SHA-1 hash of the public key's uncompressed EC point (RFC 5280, 4.2.1.2). */

@@ -1,5 +1,5 @@
 /** Importing this module loads `@peculiar/x509`. */
-import { createPrivateKey, KeyObject, webcrypto } from 'node:crypto';
+import { createPrivateKey, KeyObject, webcrypto, X509Certificate as NodeCertificate } from 'node:crypto';
 import { type CertificateRequest, certificateRequestOfPem, x509Library } from '@kubelab/api/x509';
 import { CLOCK_SKEW_MS, type KeyPair, privatePem, serialNumber } from './authority.ts';
 import { clientKeyPem } from './kubeconfig.ts';
@@ -16,6 +16,7 @@ const {
   KeyUsagesExtension,
   Pkcs10CertificateRequestGenerator,
   SubjectAlternativeNameExtension,
+  SubjectKeyIdentifierExtension,
   X509Certificate,
   X509CertificateGenerator,
 } = x509Library();
@@ -60,6 +61,7 @@ export async function signCertificateRequest(
   const request = certificateRequestOfPem(pem);
   if (request.signatureProblem() !== undefined) throw new Error('the request is not signed by its own key');
   const issuer = new X509Certificate(authority.cert);
+  const keyId = issuer.getExtension(SubjectKeyIdentifierExtension)?.keyId;
   const names = generalNames(request);
   const flags = wanted.usages.reduce((sum, usage) => sum | (USAGE_FLAGS[usage] ?? 0), 0);
   const extended = wanted.usages.flatMap((usage) => EXTENDED_USAGES[usage] ?? []);
@@ -72,23 +74,32 @@ export async function signCertificateRequest(
     // A certificate must not outlive the CA that signed it.
     notAfter: new Date(Math.min(wanted.nowMs + wanted.validMs, issuer.notAfter.getTime())),
     publicKey: request.parts.publicKey,
-    signingKey: await webcrypto.subtle.importKey(
-      'pkcs8',
-      createPrivateKey(authority.key).export({ type: 'pkcs8', format: 'der' }),
-      EC,
-      false,
-      ['sign'],
-    ),
-    signingAlgorithm: SIGNING_ALGORITHM,
+    ...(await signerOf(authority)),
     extensions: [
       new BasicConstraintsExtension(false, undefined, true),
       ...(flags === 0 ? [] : [new KeyUsagesExtension(flags, true)]),
       ...(extended.length === 0 ? [] : [new ExtendedKeyUsageExtension(extended)]),
-      await AuthorityKeyIdentifierExtension.create(issuer),
+      ...(keyId === undefined ? [] : [new AuthorityKeyIdentifierExtension(keyId)]),
       ...(names.length === 0 ? [] : [new SubjectAlternativeNameExtension(names)]),
     ],
   });
   return `${cert.toString('pem')}\n`;
+}
+
+/** Imports the CA's key, with the signature algorithm that suits its type and size. */
+async function signerOf({ cert, key }: KeyPair) {
+  const privateKey = createPrivateKey(key);
+  if (!new NodeCertificate(cert).checkPrivateKey(privateKey))
+    throw new Error("the CA's private key does not match its certificate");
+  const jwk = privateKey.export({ format: 'jwk' });
+  const { kty, crv = '' } = jwk;
+  const signingAlgorithm = {
+    name: kty === 'RSA' ? 'RSASSA-PKCS1-v1_5' : kty === 'EC' ? 'ECDSA' : crv,
+    namedCurve: crv,
+    hash: { 'P-384': 'SHA-384', 'P-521': 'SHA-512' }[crv] ?? 'SHA-256',
+  };
+  const signingKey = await webcrypto.subtle.importKey('jwk', jwk, signingAlgorithm, false, ['sign']);
+  return { signingKey, signingAlgorithm };
 }
 
 /** Creates a new key (PEM, SEC 1) and a certificate request for it, as a kubelet does when it joins and when it renews its certificate. */

@@ -7,6 +7,7 @@ export function tagged(tag: number, ...parts: readonly Uint8Array[]): Buffer {
   return Buffer.concat([Buffer.of(tag, ...length), content]);
 }
 
+export const NULL = tagged(0x05);
 export const TRUE = tagged(0x01, Buffer.of(0xff));
 /** Encodes an INTEGER. The first bit of `bytes` is the sign. */
 export const integer = (bytes: Uint8Array) => tagged(0x02, bytes);

@@ -3,7 +3,7 @@ import { X509Certificate } from 'node:crypto';
 import { test } from 'node:test';
 import { CertificateSigningRequest, getCondition, Node, type SubjectAccessReview } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
-import { must } from '@kubelab/component-base';
+import { must, silentLogger } from '@kubelab/component-base';
 import { createAuthority } from '@kubelab/pki';
 import { createCertificateRequest } from '@kubelab/pki/certificate-request';
 import { startHarness } from '../testing/harness.ts';
@@ -159,4 +159,24 @@ test('the client signer issues only client certificates, and the serving signer 
     const rules = must(signers.find(({ name }) => name === `kubernetes.io/${signer}`));
     assert.match(rules.refusal({ ...node, ...change }, usages) ?? 'signed', expected);
   }
+});
+
+test('a CA with the wrong key is an error of the signer, and does not fail the request', async (t) => {
+  const csr = await request('client', 'kube-apiserver-client-kubelet', {}, 'client auth');
+  const status = { conditions: [{ type: 'Approved', status: 'True' }] };
+  const [{ cert }, { key }] = await Promise.all([createAuthority('a', 0), createAuthority('b', 0)]);
+  let signer: ReturnType<typeof signingController> | undefined;
+  const { client, stop } = await startHarness(
+    (deps) => {
+      signer = signingController(deps, { 'cluster-signing-duration': 3_600_000 }, { cert, key });
+      return [{ ...signer, watch: () => undefined }];
+    },
+    { prepare: (fake) => void fake.seed(CertificateSigningRequest, { ...csr, status }) },
+  );
+  t.after(stop);
+  await assert.rejects(
+    must(signer).reconcile('client', { signal: t.signal, log: silentLogger }),
+    /private key does not match/,
+  );
+  assert.deepEqual(client.find(CertificateSigningRequest, 'client')?.status, status);
 });

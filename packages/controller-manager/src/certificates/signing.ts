@@ -41,22 +41,23 @@ export function signingController(
       const pem = Buffer.from(spec.request, 'base64').toString('latin1');
       let refusal: string | undefined;
       try {
-        refusal = signer.refusal(certificateRequestOfPem(pem), spec.usages ?? []);
-        if (refusal === undefined) {
-          // Import the library lazily, because it is slow to load.
-          const { CLOCK_SKEW_MS, signCertificateRequest } = await import('@kubelab/pki/certificate-request');
-          const askedMs = Math.max(spec.expirationSeconds ?? Number.POSITIVE_INFINITY, SECONDS_MIN) * 1000;
-          const lifeMs = Math.min(askedMs, flags['cluster-signing-duration']);
-          const validMs = lifeMs < LONG_LIVED_MS ? lifeMs : lifeMs - CLOCK_SKEW_MS;
-          const wanted = { usages: spec.usages ?? [], validMs, nowMs: clock.now() };
-          const certificate = await signCertificateRequest(authority, pem, wanted);
-          const status = { ...request.status, certificate: Buffer.from(certificate).toString('base64') };
-          signed = { ...request, status };
-        }
+        const parsed = certificateRequestOfPem(pem);
+        refusal = parsed.signatureProblem() ?? signer.refusal(parsed, spec.usages ?? []);
       } catch (error) {
         refusal = `unable to parse csr: ${errorMessage(error)}`;
       }
-      if (refusal !== undefined) {
+      if (refusal === undefined) {
+        // Import the library lazily, because it is slow to load.
+        const { CLOCK_SKEW_MS, signCertificateRequest } = await import('@kubelab/pki/certificate-request');
+        const askedMs = Math.max(spec.expirationSeconds ?? Number.POSITIVE_INFINITY, SECONDS_MIN) * 1000;
+        const lifeMs = Math.min(askedMs, flags['cluster-signing-duration']);
+        const validMs = lifeMs < LONG_LIVED_MS ? lifeMs : lifeMs - CLOCK_SKEW_MS;
+        const wanted = { usages: spec.usages ?? [], validMs, nowMs: clock.now() };
+        // An error here is a problem with the CA. It is logged and retried, and does not fail the request.
+        const certificate = await signCertificateRequest(authority, pem, wanted);
+        const status = { ...request.status, certificate: Buffer.from(certificate).toString('base64') };
+        signed = { ...request, status };
+      } else {
         const failed = { type: 'Failed', reason: 'SignerValidationFailure', message: refusal };
         signed = withCondition(request, failed, rfc3339(clock.now()));
       }

@@ -43,3 +43,17 @@ test('a token Secret is populated with a signed token, and deleted with its serv
   await quiet();
   assert.equal(client.find(Secret, 'default/s'), undefined);
 });
+
+test("an ECDSA key signs tokens with its curve's algorithm", () => {
+  const metadata = { name: 'robot', uid: 'u1', resourceVersion: '1', creationTimestamp: '' };
+  for (const [namedCurve, bits] of Object.entries({ 'P-256': 256, 'P-384': 384, 'P-521': 512 })) {
+    const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve });
+    const signer = new TokenSigner(privateKey.export({ type: 'pkcs8', format: 'pem' }).toString());
+    const [header = '', claims, signature = ''] = signer.sign({ metadata }, 's').split('.');
+    assert.ok(Buffer.from(header, 'base64url').includes(`"ES${bits}"`));
+    const key = { key: publicKey, dsaEncoding: 'ieee-p1363' } as const;
+    assert.ok(
+      verify(`sha${bits}`, Buffer.from(`${header}.${claims}`), key, Buffer.from(signature, 'base64url')),
+    );
+  }
+});

@@ -70,16 +70,22 @@ export function tokensController(
   }
 }
 
-/** Signs tokens with the cluster's service-account key (RSA or P-256, PEM). Throws if the text is not such a key. */
+/** Signs tokens with the cluster's service-account key (RSA or ECDSA, PEM). Throws if the text is not such a key. */
 export class TokenSigner {
   readonly #key: KeyObject;
+  readonly #hashBits: number;
   readonly #header: string;
 
   constructor(pem: string) {
     this.#key = createPrivateKey(pem);
     const der = createPublicKey(this.#key).export({ type: 'spki', format: 'der' });
     const kid = createHash('sha256').update(der).digest('base64url');
-    this.#header = encode({ alg: this.#key.asymmetricKeyType === 'rsa' ? 'RS256' : 'ES256', kid });
+    this.#hashBits =
+      { secp384r1: 384, secp521r1: 512 }[this.#key.asymmetricKeyDetails?.namedCurve ?? ''] ?? 256;
+    this.#header = encode({
+      alg: this.#key.asymmetricKeyType === 'rsa' ? 'RS256' : `ES${this.#hashBits}`,
+      kid,
+    });
   }
 
   /** Signs a legacy token. It does not expire, and is valid as long as its Secret exists. */
@@ -95,7 +101,7 @@ export class TokenSigner {
     };
     const text = `${this.#header}.${encode(claims)}`;
     const key = { key: this.#key, dsaEncoding: 'ieee-p1363' as const };
-    return `${text}.${sign('sha256', Buffer.from(text), key).toString('base64url')}`;
+    return `${text}.${sign(`sha${this.#hashBits}`, Buffer.from(text), key).toString('base64url')}`;
   }
 }
 
