@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { after, before, suite, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
+import { compileIpvsRules, IPVS_TABLES } from './core/ipvs-rules.ts';
+import { virtualServers } from './core/ipvs.ts';
 import { compileRules, TABLE } from './core/nftables.ts';
 import { diffScript, EMPTY, fullScript, type RuleSet } from './core/ruleset.ts';
 import type { ServicePort, Target } from './core/services.ts';
@@ -145,6 +147,45 @@ suite('rules in the kernel', { skip: unavailable() }, () => {
     assert.deepEqual(connect('10.96.0.7', 80, 1), ['ECONNREFUSED']);
     assert.deepEqual(connect('10.96.99.99', 80, 1), ['ECONNREFUSED']);
     assert.deepEqual(connect('192.0.2.9', 30_080, 1), ['ECONNREFUSED']);
+  });
+
+  test('internalTrafficPolicy Local drops connections until the node has an endpoint', () => {
+    apply([{ ...web(PODS), internal: [] }]);
+    assert.deepEqual(connect('10.96.0.7', 80, 1), ['']);
+    apply([web(PODS)]);
+    assert.ok(PODS.includes(connect('10.96.0.7', 80, 1)[0] ?? ''));
+  });
+
+  test("the ipvs mode's rules drop such connections before they reach IPVS", (t) => {
+    const settings = {
+      clusterCidr: '10.244.0.0/16',
+      serviceCidr: '10.96.0.0/16',
+      bridgeBypass: false,
+      scheduler: 'rr',
+      nodeNetworks: [],
+    };
+    const servers = virtualServers([{ ...web(PODS), internal: [] }], settings);
+    // The other table refuses every connection that gets past these rules.
+    apply([]);
+    inside(
+      ['nft', '-f', '-'],
+      fullScript(IPVS_TABLES.IPv4, compileIpvsRules([...servers.values()], new Set(), settings)),
+    );
+    t.after(() => inside(['nft', `delete table ${IPVS_TABLES.IPv4}`]));
+    assert.deepEqual(connect('10.96.0.7', 80, 1), ['']);
+  });
+
+  test("an endpoint's connection to itself is only masqueraded if it goes through the Service", () => {
+    const own = [{ address: '10.244.0.2', port: 9090 }];
+    apply([{ ...web([]), internal: own }]);
+    const program = `
+      const [host, port, localPort] = process.argv.slice(1);
+      net.createServer((s) => process.stdout.write(s.remoteAddress + ':' + s.remotePort, () => process.exit()))
+        .listen(9090, '10.244.0.2', () => net.connect({ host, port, localAddress: '10.244.0.2', localPort: Number(localPort) }));
+    `;
+    const seen = (...words: string[]) => inside([process.execPath, '-e', program, ...words]);
+    assert.equal(seen('10.244.0.2', '9090', '5001'), '10.244.0.2:5001');
+    assert.notEqual(seen('10.96.0.7', '80', '5002'), '10.244.0.2:5002');
   });
 
   test('1,000 Services with 10 targets each fit in one transaction, and one change takes a small transaction', () => {

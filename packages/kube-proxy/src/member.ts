@@ -61,6 +61,7 @@ export const kubeProxy: ComponentOptions<typeof flags> = {
           ...deps,
           mode,
           family,
+          nodeIp: ofFamily(flags['node-ip'] ?? '', family),
           reports: new RuleReports(client, clock, deps.nodeName),
           onHealth(checks) {
             updatedMs = clock.now();

@@ -53,6 +53,8 @@ const PROGRAM = `
   const second = mode.compile([all(web, pods.slice(0, 1))]);
   await mode.apply(first, second);
   answers.changed = await many('10.96.0.7', 80);
+  await mode.apply(second, mode.compile([{ ...all(web, pods), internal: [] }]));
+  answers.notLocal = await ask('10.96.0.7', 80);
   process.stdout.write(JSON.stringify(answers));
   process.exit(0);
 `;
@@ -100,6 +102,8 @@ suite('Services without nftables', { skip: unavailable() }, () => {
         nodePort: PODS,
         none: ['ECONNREFUSED'],
         changed: PODS.slice(0, 1),
+        // An empty answer is a timeout.
+        notLocal: mode === 'iptables' ? '' : 'ECONNREFUSED',
       });
     });
   }

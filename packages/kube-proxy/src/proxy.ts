@@ -23,6 +23,8 @@ export interface ProxyDeps extends NodeDeps {
   readonly mode: ProxyMode;
   /** The IP family that this proxy serves. Absent means IPv4. */
   readonly family?: IpFamily | undefined;
+  /** The node's address in that family. */
+  readonly nodeIp?: string | undefined;
   /** Called with the current health-check node ports. */
   onHealth?(checks: readonly HealthCheck[]): void;
   readonly reports?: RuleReports | undefined;
@@ -63,7 +65,14 @@ export class Proxy {
       compile: () => {
         this.#report = deps.reports?.begin(mode.name);
         const zone = node.get(nodeName)?.metadata.labels?.[ZONE];
-        this.#nextPorts = servicePorts(this.#services.list(), this.#slices.list(), nodeName, zone, family);
+        this.#nextPorts = servicePorts(
+          this.#services.list(),
+          this.#slices.list(),
+          nodeName,
+          zone,
+          family,
+          deps.nodeIp,
+        );
         return mode.compile(this.#nextPorts);
       },
       onApplied: () => this.#applied(),

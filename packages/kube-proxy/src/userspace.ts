@@ -2,9 +2,8 @@ import { createSocket, type Socket as UdpSocket } from 'node:dgram';
 import { createServer, type Server, type Socket } from 'node:net';
 import { type Clock, dial, errorMessage, type Logger, pipeBothWays } from '@kubelab/component-base';
 import type { IpFamily } from '@kubelab/component-base/ip';
-import { isWithin } from './core/ipvs.ts';
 import type { Relay, Relays } from './core/relays.ts';
-import type { Target } from './core/services.ts';
+import { isWithin, type Target } from './core/services.ts';
 import { runTool } from './tools.ts';
 
 /**

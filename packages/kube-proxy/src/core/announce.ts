@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { isNodeReady, type Node, type Service } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
+import { virtualAddresses } from './services.ts';
 
 /** The address of a load balancer. */
 export interface BalancerAddress {
@@ -15,12 +16,14 @@ export function balancerAddresses(
   nodesOf: (service: DeepReadonly<Service>) => ReadonlySet<string>,
 ): BalancerAddress[] {
   return services.flatMap((service) => {
-    const { spec, status } = service;
+    const { spec } = service;
     if (spec.type !== 'LoadBalancer' || spec.loadBalancerClass !== undefined) return [];
     const isLocal = spec.externalTrafficPolicy === 'Local';
-    return (status?.loadBalancer?.ingress ?? [])
-      .flatMap(({ ip }) => ip ?? [])
-      .map((address) => ({ address, service, nodes: isLocal ? nodesOf(service) : undefined }));
+    return virtualAddresses(service).map((address) => ({
+      address,
+      service,
+      nodes: isLocal ? nodesOf(service) : undefined,
+    }));
   });
 }
 

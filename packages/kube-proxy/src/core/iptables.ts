@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { hostPort } from '@kubelab/component-base/ip';
 import type { ProxySettings } from './nftables.ts';
-import { distinctTargets, hostNetwork, type ServicePort, type Target } from './services.ts';
+import { distinctTargets, dropsInternal, hostNetwork, type ServicePort, type Target } from './services.ts';
 
 /** The chains of the `nat` and `filter` tables, each with its rules in order. The chains have the same names as upstream's. */
 export interface IptablesRules {
@@ -52,7 +52,7 @@ export function compileIptables(ports: readonly ServicePort[], settings: ProxySe
       nat.set(`KUBE-SVC-${name}`, [`! -s ${clusterCidr} ${TO_MARK}`, ...spread(internal, name, port)]);
     for (const address of port.addresses)
       if (internal.length > 0) services.push(`${is(address, port.port)} -j KUBE-SVC-${name}`);
-      else refused.push(`${is(address, port.port)} -j REJECT`);
+      else refused.push(`${is(address, port.port)} -j ${dropsInternal(port) ? 'DROP' : 'REJECT'}`);
     const isReached = everywhere.length > 0;
     if (isReached && (port.externalAddresses.length > 0 || port.nodePort !== undefined))
       addExternal(nat, name, port, clusterCidr);

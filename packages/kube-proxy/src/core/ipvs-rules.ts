@@ -1,6 +1,7 @@
-import { addressOf, type IpvsSettings, isWithin, type VirtualServer } from './ipvs.ts';
+import { addressOf, type IpvsSettings, type VirtualServer } from './ipvs.ts';
 import { filterChains, MASQUERADE, postrouting, keywordsOf } from './nftables.ts';
 import { type RuleSet, setOfKeys } from './ruleset.ts';
+import { dropsInternal, isWithin } from './services.ts';
 
 export const IPVS_TABLES = { IPv4: 'ip kube-ipvs', IPv6: 'ip6 kube-ipvs' } as const;
 
@@ -20,6 +21,7 @@ export function compileIpvsRules(
   const keyOf = ({ address, service, port }: VirtualServer) => `${address} . ${service.protocol} . ${port}`;
   const setOf = (some: readonly VirtualServer[]) =>
     setOfKeys(`${type} . inet_proto . inet_service`, some.map(keyOf));
+  const internal = servers.filter(({ kind }) => kind === 'cluster-ip');
   const external = servers.filter(({ kind }) => kind !== 'cluster-ip');
   const isElsewhere = ({ service, targets }: VirtualServer) =>
     service.external.length === 0 && targets.length > 0;
@@ -31,6 +33,7 @@ export function compileIpvsRules(
   });
   const prerouting = [
     'type nat hook prerouting priority -100;',
+    `${destination} @dropped-cluster-ips drop`,
     ...guarded.map(({ match, ranges }) => `${match} ${ip} saddr != { ${ranges.join(', ')} } drop`),
     // With externalTrafficPolicy Local, clients outside the cluster do not reach endpoints of other nodes.
     `${ip} saddr != ${clusterCidr} ${destination} @no-local-endpoints drop`,
@@ -42,6 +45,7 @@ export function compileIpvsRules(
   // addresses instead. These connections are also masqueraded, so that replies return to the node.
   const output = [
     'type nat hook output priority -100;',
+    `${destination} @dropped-cluster-ips drop`,
     ...guarded
       .filter(({ ranges }) => !nodeNetworks.some((network) => isWithin(ranges, addressOf(network))))
       .map(({ match }) => `${match} drop`),
@@ -65,7 +69,8 @@ export function compileIpvsRules(
     sets: new Map(),
     maps: new Map([
       ['virtual-servers', setOf(servers)],
-      ['cluster-ips', setOf(servers.filter(({ kind }) => kind === 'cluster-ip'))],
+      ['cluster-ips', setOf(internal)],
+      ['dropped-cluster-ips', setOf(internal.filter(({ service }) => dropsInternal(service)))],
       ['masqueraded', setOf(external.filter(({ service }) => !service.keepsSource))],
       ['no-local-endpoints', setOf(external.filter(isElsewhere))],
       ['bound-addresses', setOfKeys(type, [...bound])],

@@ -1,6 +1,6 @@
-import { type IpFamily, isInNetwork, parseIp, parseNetwork } from '@kubelab/component-base/ip';
+import type { IpFamily } from '@kubelab/component-base/ip';
 import type { ProxySettings } from './nftables.ts';
-import { canonicalAddress, endpointKey, type ServicePort, type Target } from './services.ts';
+import { canonicalAddress, endpointKey, isWithin, type ServicePort, type Target } from './services.ts';
 
 export interface IpvsSettings extends ProxySettings {
   readonly scheduler: string;
@@ -57,11 +57,6 @@ export function boundAddresses(
     return !nodeNetworks.some((network) => addressOf(network) === address);
   };
   return new Set([...servers].filter(isBound).map(({ address }) => canonicalAddress(address)));
-}
-
-export function isWithin(networks: readonly string[], address: string): boolean {
-  const ip = parseIp(address);
-  return networks.map(parseNetwork).some((network) => network && ip && isInNetwork(network, ip));
 }
 
 export function addressOf(network: string): string {

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { hostPort, type IpFamily } from '@kubelab/component-base/ip';
 import type { MapSpec, RuleSet } from './ruleset.ts';
-import { distinctTargets, type ServicePort, type Target } from './services.ts';
+import { distinctTargets, dropsInternal, type ServicePort, type Target } from './services.ts';
 
 /** The same table name as upstream. */
 export const TABLE = 'ip kube-proxy';
@@ -99,6 +99,7 @@ function compilePort(port: ServicePort, settings: ProxySettings): PortRules {
   if (port.internal.length > 0) chains.set(`svc-${name}`, serviceRules(port, name, settings));
   for (const address of port.addresses) {
     if (port.internal.length > 0) byAddress.push([`${address} . ${key}`, `goto svc-${name}`]);
+    else if (dropsInternal(port)) byAddress.push([`${address} . ${key}`, 'drop']);
     else refusedAddresses.push(`${address} . ${key}`);
   }
   const isReached = port.everywhere.length > 0;
@@ -140,18 +141,19 @@ function baseChains(settings: ProxySettings): [string, string[]][] {
     ],
     ['nat-prerouting', ['type nat hook prerouting priority -100;', 'jump services']],
     ['nat-output', ['type nat hook output priority -100;', 'jump services']],
-    ['nat-postrouting', postrouting(settings)],
+    // A node with a hostNetwork endpoint also connects to itself directly. That is not hairpin traffic.
+    ['nat-postrouting', postrouting(settings, 'ct status dnat ')],
     ...filterChains,
   ];
 }
 
 /** Returns the rules that masquerade marked packets and hairpin packets. Hairpin packets are matched with the set named `itself`. */
-export function postrouting(settings: ProxySettings): string[] {
+export function postrouting(settings: ProxySettings, hairpinMatch = ''): string[] {
   const { ip } = keywordsOf(settings);
   return [
     'type nat hook postrouting priority 100;',
     // Masquerade hairpin traffic: a pod that reaches itself through a Service would drop packets from its own address.
-    `${ip} saddr . ${ip} daddr @itself masquerade fully-random`,
+    `${hairpinMatch}${ip} saddr . ${ip} daddr @itself masquerade fully-random`,
     `meta mark and ${MARK} == 0 return`,
     `meta mark set meta mark and 0xffffbfff`,
     'masquerade fully-random',

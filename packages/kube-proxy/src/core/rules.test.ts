@@ -2,10 +2,12 @@ import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
 import type { EndpointSlice, Service } from '@kubelab/api';
 import fc from 'fast-check';
+import { balancerAddresses } from './announce.ts';
 import { compileRules, type ProxySettings } from './nftables.ts';
 import { changeScript } from './port-changes.ts';
 import { diffScript, EMPTY, type RuleSet } from './ruleset.ts';
 import { healthChecks, type ServicePort, servicePorts } from './services.ts';
+import { changedUdp } from './stale-flows.ts';
 
 fc.configureGlobal({ seed: 1 });
 
@@ -333,4 +335,53 @@ suite('rule sets', () => {
     assert.ok(rules.maps.get('no-endpoint-nodeports')?.elements.has('tcp . 30080'));
     assert.equal(rules.maps.get('service-ips')?.elements.size, 0);
   });
+});
+
+test('an address with ipMode Proxy is neither intercepted nor announced', () => {
+  const ingress = [
+    { ip: '192.0.2.1', ipMode: 'Proxy' },
+    { ip: '192.0.2.2', ipMode: 'VIP' },
+  ];
+  const web = { ...service('web', { type: 'LoadBalancer' }), status: { loadBalancer: { ingress } } };
+  assert.deepEqual(servicePorts([web], [], 'n')[0]?.externalAddresses, ['192.0.2.2']);
+  assert.deepEqual(
+    balancerAddresses([web], () => new Set()).map(({ address }) => address),
+    ['192.0.2.2'],
+  );
+});
+
+test('a node within the source ranges may also connect from the load balancer address', () => {
+  const status = { loadBalancer: { ingress: [{ ip: '192.0.2.1' }] } };
+  const web = { ...service('web', { loadBalancerSourceRanges: ['10.0.0.0/24'] }), status };
+  const ranges = (nodeIp: string) => servicePorts([web], [], 'n', undefined, 'IPv4', nodeIp)[0]?.sourceRanges;
+  assert.deepEqual(ranges('10.0.0.1'), ['10.0.0.0/24', '192.0.2.1/32']);
+  assert.deepEqual(ranges('10.0.1.1'), ['10.0.0.0/24']);
+});
+
+test('PROXY-2 a terminating endpoint does not hide a ready one with the same address', () => {
+  const address = '10.0.0.1';
+  const ends = [
+    { address, ready: true },
+    { address, ready: false, serving: false, terminating: true },
+  ];
+  for (const order of [ends, ends.toReversed()])
+    assert.deepEqual(servicePorts([service('web')], [slice('web', order)], 'n')[0]?.internal, [
+      { address, port: 8080 },
+    ]);
+});
+
+test('an endpoint port with another protocol is not a target', () => {
+  const web = service('web', { ports: [{ name: 'http', port: 80, protocol: 'UDP' }] });
+  assert.deepEqual(servicePorts([web], [slice('web', [{ address: '10.0.0.1' }])], 'n')[0]?.internal, []);
+});
+
+test('PROXY-5 a terminating endpoint keeps its UDP flows while it is serving', () => {
+  const ports = [{ port: 53, protocol: 'UDP' }];
+  const ends = slice('dns', [
+    { address: '10.0.0.1', ready: true },
+    { address: '10.0.0.2', ready: false, serving: true, terminating: true },
+    { address: '10.0.0.3', ready: false, serving: false, terminating: true },
+  ]);
+  const kept = changedUdp([], servicePorts([service('dns', { ports })], [{ ...ends, ports }], 'n'));
+  assert.deepEqual(kept.get('10.96.0.7:53'), new Set(['10.0.0.1:53', '10.0.0.2:53']));
 });

@@ -7,7 +7,15 @@ import {
   SERVICE_NAME_LABEL,
 } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
-import { formatIp, hostPort, type IpFamily, ipFamilyOf, parseIp } from '@kubelab/component-base/ip';
+import {
+  formatIp,
+  hostPort,
+  type IpFamily,
+  ipFamilyOf,
+  isInNetwork,
+  parseIp,
+  parseNetwork,
+} from '@kubelab/component-base/ip';
 
 /** A port of a Service with its endpoints, which each proxy mode turns into rules. Pure data. */
 export interface ServicePort {
@@ -39,6 +47,8 @@ export interface ServicePort {
    * node port.
    */
   readonly everywhere: readonly Target[];
+  /** The endpoints that keep their UDP flows, even if they get no new ones because they are terminating. */
+  readonly serving?: readonly Target[] | undefined;
 }
 
 export interface Target {
@@ -57,8 +67,9 @@ export function servicePorts(
   nodeName: string,
   zone?: string,
   family: IpFamily = 'IPv4',
+  nodeIp = '',
 ): ServicePort[] {
-  const place = { nodeName, zone, family };
+  const place = { nodeName, zone, family, nodeIp };
   const byService = Map.groupBy(slices, (slice) => `${slice.metadata.namespace}/${proxiedServiceOf(slice)}`);
   return services
     .filter((service) => isProxied(service) && clusterAddress(service, family) !== undefined)
@@ -90,6 +101,7 @@ function knownPorts(
   const isSame =
     last !== undefined &&
     last.nodeName === place.nodeName &&
+    last.nodeIp === place.nodeIp &&
     last.zone === place.zone &&
     last.slices.length === slices.length &&
     last.slices.every((slice, i) => slice === slices[i]);
@@ -129,13 +141,13 @@ function portsOf(
   slices: readonly DeepReadonly<EndpointSlice>[],
   place: Place,
 ): ServicePort[] {
-  const { spec, status } = service;
+  const { spec } = service;
   const isOfFamily = (address: string) => ipFamilyOf(address) === place.family;
-  const balancer = (status?.loadBalancer?.ingress ?? []).flatMap(({ ip }) => ip ?? []).filter(isOfFamily);
+  const balancer = virtualAddresses(service).filter(isOfFamily);
   const externalAddresses = [...new Set([...(spec.externalIPs ?? []).filter(isOfFamily), ...balancer])];
   const isLocal = spec.externalTrafficPolicy === 'Local';
   return (spec.ports ?? []).map((port): ServicePort => {
-    const all = endpointsOf(slices, port.name ?? '', place);
+    const all = endpointsOf(slices, port, place);
     const local = all.filter((endpoint) => endpoint.isLocal);
     const endpoints = nearest(all);
     const protocol = (port.protocol ?? 'TCP').toLowerCase() as ServicePort['protocol'];
@@ -146,15 +158,28 @@ function portsOf(
       addresses: [clusterAddress(service, place.family) ?? ''],
       externalAddresses,
       balancerAddresses: balancer,
-      ...guard(spec.loadBalancerSourceRanges, balancer, place.family),
+      ...guard(spec.loadBalancerSourceRanges, balancer, place),
       nodePort: port.nodePort === 0 ? undefined : port.nodePort,
       affinitySeconds: affinitySecondsOf(service),
       internal: pick(spec.internalTrafficPolicy === 'Local' ? local : endpoints),
       external: pick(isLocal ? local : endpoints),
       keepsSource: isLocal,
       everywhere: pick(endpoints),
+      serving: protocol === 'udp' ? targetsOf(all.filter(isServing)) : undefined,
     };
   });
+}
+
+/** Returns the load balancer addresses that nodes handle, which excludes those with `ipMode: Proxy`. */
+export function virtualAddresses({ status }: DeepReadonly<Service>): string[] {
+  return (status?.loadBalancer?.ingress ?? []).flatMap(({ ip, ipMode }) =>
+    ip && ipMode !== 'Proxy' ? ip : [],
+  );
+}
+
+/** Whether internalTrafficPolicy Local excludes all endpoints. Connections are then dropped, not refused. */
+export function dropsInternal({ internal, everywhere }: ServicePort): boolean {
+  return internal.length === 0 && everywhere.length > 0;
 }
 
 export function affinitySecondsOf({ spec }: DeepReadonly<Service>): number | undefined {
@@ -165,17 +190,21 @@ export function affinitySecondsOf({ spec }: DeepReadonly<Service>): number | und
 function guard(
   ranges: readonly string[] | undefined,
   addresses: readonly string[],
-  family: IpFamily,
+  { family, nodeIp }: Place,
 ): Pick<ServicePort, 'sourceRanges' | 'guardedAddresses'> {
   const sourceRanges = (ranges ?? [])
     .map((range) => range.trim())
     .filter((range) => ipFamilyOf(range) === family);
+  // The node that announces an address uses it as the source of its own connections to that address.
+  if (isWithin(sourceRanges, nodeIp))
+    sourceRanges.push(...addresses.filter((address) => !isWithin(sourceRanges, address)).map(hostNetwork));
   return sourceRanges.length === 0 ? {} : { sourceRanges, guardedAddresses: addresses };
 }
 
 /** The node and the zone of this proxy. */
 interface Place {
   readonly nodeName: string;
+  readonly nodeIp: string;
   readonly zone: string | undefined;
   readonly family: IpFamily;
 }
@@ -203,19 +232,25 @@ interface Candidate extends Target {
 
 function endpointsOf(
   slices: readonly DeepReadonly<EndpointSlice>[],
-  portName: string,
+  wanted: { readonly name?: string | undefined; readonly protocol?: string | undefined },
   { nodeName, zone, family }: Place,
 ): Candidate[] {
   const found = new Map<string, Candidate>();
   for (const slice of slices) {
     if (slice.addressType !== family) continue;
-    const port = slice.ports?.find(({ name }) => (name ?? '') === portName)?.port;
+    const port = slice.ports?.find(
+      ({ name = '', protocol = 'TCP' }) =>
+        name === (wanted.name ?? '') && protocol === (wanted.protocol ?? 'TCP'),
+    )?.port;
     // Skip invalid port numbers. The API accepts them, but a single one would make the kernel reject the whole transaction.
     if (port === undefined || port < 1 || port > 65_535) continue;
     for (const { addresses, conditions, hints, nodeName: node } of slice.endpoints ?? []) {
       const address = addresses[0];
       if (address === undefined) continue;
-      found.set(`${address}:${port}`, {
+      const key = `${address}:${port}`;
+      // A terminating pod must not hide a new pod with the same address, as happens with hostNetwork.
+      if (conditions?.terminating === true && found.has(key)) continue;
+      found.set(key, {
         address,
         port,
         conditions,
@@ -236,7 +271,15 @@ function meantFor(
 }
 
 function pick(candidates: readonly Candidate[]): Target[] {
-  return endpointsForTraffic(candidates)
+  return targetsOf(endpointsForTraffic(candidates));
+}
+
+function isServing({ conditions }: Candidate): boolean {
+  return (conditions?.serving ?? conditions?.ready) !== false;
+}
+
+function targetsOf(candidates: readonly Candidate[]): Target[] {
+  return candidates
     .map(({ address, port }) => ({ address, port }))
     .toSorted((a, b) => a.address.localeCompare(b.address) || a.port - b.port);
 }
@@ -278,6 +321,11 @@ export function healthChecks(
 /** Returns the CIDR for a single address, such as `10.0.0.1/32` or `fd00::1/128`. */
 export function hostNetwork(address: string): string {
   return `${address}/${address.includes(':') ? 128 : 32}`;
+}
+
+export function isWithin(networks: readonly string[], address: string): boolean {
+  const ip = parseIp(address);
+  return networks.map(parseNetwork).some((network) => network && ip && isInNetwork(network, ip));
 }
 
 export function distinctTargets(targets: readonly Target[]): Target[] {

@@ -23,7 +23,7 @@ export function changedUdp(before: readonly ServicePort[], after: readonly Servi
   );
   for (const port of fresh)
     for (const key of destinationsOf(port))
-      for (const target of [...port.internal, ...port.external, ...port.everywhere])
+      for (const target of [...port.internal, ...port.external, ...port.everywhere, ...(port.serving ?? [])])
         changed.get(key)?.add(endpointKey(target));
   return changed;
 }
