@@ -51,7 +51,8 @@ const OWN_FLAGS = {
   },
   'cert-dir': {
     type: 'string',
-    description: 'a folder with apiserver.crt and apiserver.key, used if --tls-cert-file is not given',
+    description:
+      'a folder with apiserver.crt and apiserver.key, used if --tls-cert-file is not given; they are created if both are missing',
   },
   'max-requests-inflight': {
     type: 'number',

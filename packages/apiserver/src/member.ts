@@ -14,7 +14,7 @@ import { RestListener } from './http/listener.ts';
 import { upgradeHandler } from './http/upgrade.ts';
 import { OTHER_FLAGS } from './other-flags.ts';
 import { ApiServer } from './server.ts';
-import { followTls, readTls, type TlsFiles } from './serving-tls.ts';
+import { ensureServingFiles, followTls, readTls, type TlsFiles } from './serving-tls.ts';
 import { createEtcdStore } from './store/etcd-store.ts';
 import { waitForStore } from './store/wait-for-store.ts';
 
@@ -41,6 +41,7 @@ export interface Guests {
 
 export async function startApiServer(context: ComponentContext<typeof FLAGS>, guests?: Guests) {
   const { flags, clock, log, random, signal, onStop } = context;
+  await ensureServingFiles(flags, clock.now());
   const tls = readTls(flags);
   // 1. The store, and everything that does not need an open port.
   const connect = (endpoints: readonly string[]) => {

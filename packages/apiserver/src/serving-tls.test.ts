@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
+import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
-import { writeFileSync } from 'node:fs';
+import { statSync, writeFileSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
 import { get, type RequestOptions } from 'node:https';
 import { test } from 'node:test';
@@ -9,7 +10,7 @@ import { realClock, silentLogger } from '@kubelab/component-base';
 import { eventually } from '@kubelab/component-base/testing';
 import { createAuthority, issueCertificate } from '@kubelab/pki';
 import { RestListener } from './http/listener.ts';
-import { followTls, readTls } from './serving-tls.ts';
+import { ensureServingFiles, followTls, readTls } from './serving-tls.ts';
 import { fileWith } from './testing/files.ts';
 import { Harness, testFlags } from './testing/harness.ts';
 
@@ -74,4 +75,17 @@ test('the listener follows its TLS flags, and reloads changed certificates', asy
     );
     return json.data['client-ca-file'].match(/BEGIN/g).length === 2;
   });
+});
+
+test('an empty --cert-dir gets a certificate once', async () => {
+  const ca = fileWith('');
+  const given = { 'cert-dir': `${ca}.d`, 'client-ca-file': ca, 'advertise-address': '192.0.2.7' };
+  const flags = { ...testFlags(given), 'tls-cert-file': undefined, 'tls-private-key-file': undefined };
+  await ensureServingFiles(flags, Date.now());
+  const { cert } = readTls(flags);
+  for (const ip of ['127.0.0.1', '192.0.2.7', '10.96.0.1'])
+    assert.equal(new X509Certificate(cert).checkIP(ip), ip);
+  assert.equal(statSync(`${ca}.d/apiserver.key`).mode & 0o777, 0o600);
+  await ensureServingFiles(flags, Date.now());
+  assert.equal(readTls(flags).cert, cert);
 });

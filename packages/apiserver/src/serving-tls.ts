@@ -1,9 +1,10 @@
 /** The certificates and TLS settings of the listeners. Certificate files are reloaded when they change. */
 import { constants, X509Certificate } from 'node:crypto';
-import { readFileSync, unwatchFile, watchFile } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, mkdirSync, readFileSync, unwatchFile, watchFile, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { createSecureContext, getCiphers, type SecureContext, type SecureContextOptions } from 'node:tls';
 import { type ComponentContext, errorMessage, UsageError } from '@kubelab/component-base';
+import { addressAt, parseIp, parseNetwork, splitList } from '@kubelab/component-base/ip';
 import type { ApiServerFlags } from './flags.ts';
 
 type TlsFlags = ApiServerFlags & { readonly 'requestheader-client-ca-file'?: string | undefined };
@@ -48,6 +49,26 @@ export function servingFiles(flags: ApiServerFlags): { readonly cert: string; re
   if (cert === undefined && key === undefined && folder !== undefined)
     return { cert: join(folder, 'apiserver.crt'), key: join(folder, 'apiserver.key') };
   throw new UsageError('specify both --tls-cert-file and --tls-private-key-file, or only --cert-dir');
+}
+
+/** Creates a certificate if `--cert-dir` has none. The file includes its new CA, for clients to trust. */
+export async function ensureServingFiles(flags: ApiServerFlags, nowMs: number): Promise<void> {
+  const files = servingFiles(flags);
+  if (flags['tls-cert-file'] !== undefined || existsSync(files.cert) || existsSync(files.key)) return;
+  const { createAuthority, issueCertificate } = await import('@kubelab/pki');
+  const networks = splitList(flags['service-cluster-ip-range']).flatMap((cidr) => parseNetwork(cidr) ?? []);
+  const own = [flags['advertise-address'] ?? '', ...splitList(flags['bind-address'])].filter(parseIp);
+  const request = {
+    commonName: 'kube-apiserver',
+    dnsNames: ['localhost', 'kubernetes', 'kubernetes.default', 'kubernetes.default.svc'],
+    ipAddresses: ['127.0.0.1', ...own, ...networks.map((network) => addressAt(network, 1))],
+    usages: ['server' as const],
+  };
+  const authority = await createAuthority('kube-apiserver-ca', nowMs);
+  const { cert, key } = await issueCertificate(authority, request, nowMs);
+  mkdirSync(dirname(files.cert), { recursive: true });
+  writeFileSync(files.key, key, { mode: 0o600 });
+  writeFileSync(files.cert, cert + authority.cert);
 }
 
 /** Reads the files that the flags name. `paths` lists them. */

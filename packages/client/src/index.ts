@@ -19,3 +19,4 @@ export { TransportError } from './transport/transport.ts';
 export { configReader } from './component-config.ts';
 export { connectFromNode } from './connect.ts';
 export { watch, type Watched } from './informer/watched.ts';
+export { apiClientFlags, rateLimitOf } from './rate-limit.ts';

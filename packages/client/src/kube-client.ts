@@ -1,6 +1,7 @@
 import { apiErrorFrom, isStatus, type KubeList, type KubeObject, type ResourceType } from '@kubelab/api';
 import { must } from '@kubelab/component-base';
 import type { KubeVerb } from '@kubelab/rpc/kube-api';
+import { tokenBucket } from './rate-limit.ts';
 import { listQuery, queryString, resourcePath } from './requests.ts';
 import { Origin } from './trace.ts';
 import { callServers } from './transport/call.ts';
@@ -45,10 +46,11 @@ export function createClient(config: ClientConfig, deps: RuntimeDeps): KubeClien
   const { clock, log } = deps;
   const servers = new Servers(config.servers, clock, deps.random);
   const transports = new Map<string, Promise<Transport>>();
-  let closings = 0;
   let runningCalls = 0;
   let hasEnded = false;
   const fieldManager = config.userAgent.split('/')[0]?.slice(0, FIELD_MANAGER_MAX);
+  const reserveToken = config.rateLimit && tokenBucket(config.rateLimit, clock);
+  let closing = new AbortController();
   const spreading = new AbortController();
   if (config.spreads === true && servers.count > 1)
     void keepSpread(servers, isReady, deps, spreading.signal, closeOthers);
@@ -108,7 +110,8 @@ export function createClient(config: ClientConfig, deps: RuntimeDeps): KubeClien
       return call(verb, path, { rawQuery: query, body });
     },
     close({ isFinal = false } = {}) {
-      closings++;
+      closing.abort(new Error(CLOSED));
+      closing = new AbortController();
       hasEnded ||= isFinal;
       spreading.abort();
       for (const transport of transports.values()) void transport.then((open) => open.close());
@@ -120,10 +123,10 @@ export function createClient(config: ClientConfig, deps: RuntimeDeps): KubeClien
     const body = options.body === undefined ? NO_BODY : Buffer.from(JSON.stringify(options.body));
     const query = options.rawQuery ?? queryString(options.query ?? {});
     const contentType = options.contentType ?? (body.length > 0 ? 'application/json' : '');
-    const closedBefore = closings;
+    const closed = closing.signal;
     // Prevent retries after `close`, because a retry would open a connection that is never closed.
     const unlessClosed: typeof transportTo = (server) =>
-      closings === closedBefore ? transportTo(server) : Promise.reject(new Error(CLOSED));
+      closed.aborted ? Promise.reject(new Error(CLOSED)) : transportTo(server);
     const send = (trace?: string) =>
       callServers(
         { servers, clock, log: deps.log, transportTo: unlessClosed },
@@ -131,11 +134,14 @@ export function createClient(config: ClientConfig, deps: RuntimeDeps): KubeClien
         options.timeoutMs ?? CALL_TIMEOUT_MS,
       );
     const origin = verb === 'get' || verb === 'list' || UNTRACED.test(path) ? undefined : Origin.current();
+    const waitMs = path.startsWith('/apis/coordination.') ? 0 : (reserveToken?.() ?? 0);
+    if (waitMs > 0) await clock.sleep(waitMs, closed);
     runningCalls++;
     const response = await (origin === undefined ? send() : origin.sign(path, send)).finally(
       () => runningCalls--,
     );
-    for (const warning of response.warnings) log.warn('api server warning', { path, warning });
+    if (config.ignoresWarnings !== true)
+      for (const warning of response.warnings) log.warn('api server warning', { path, warning });
     return (response.body.length === 0 ? undefined : JSON.parse(textOf(response.body))) as R;
   }
 

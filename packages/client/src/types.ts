@@ -1,5 +1,6 @@
 import type { DeepReadonly, KubeList, KubeObject, NewObject, ObjectMeta, ResourceType } from '@kubelab/api';
 import type { Clock, Logger, MetricFamily, Random } from '@kubelab/component-base';
+import type { RateLimit } from './rate-limit.ts';
 
 /** `namespace/name`, or `name` for cluster-scoped objects: the key of queues, caches and listers. */
 export type ObjectKey = string;
@@ -262,4 +263,8 @@ export interface ClientConfig {
   /** The name to verify in the server's certificate, if it is not the host of the URL. */
   readonly serverName?: string | undefined;
   readonly userAgent: string;
+  /** Limits the rate of calls. Watches are exempt. So are Leases, which a busy leader must still renew. */
+  readonly rateLimit?: RateLimit | undefined;
+  /** If true, the API server's warnings are not logged. */
+  readonly ignoresWarnings?: boolean | undefined;
 }

@@ -21,7 +21,7 @@ export interface FlagSpec {
   readonly isHidden?: boolean;
   /** Returns why the value or the list items are invalid, or undefined if they are valid. */
   check?(words: readonly string[]): string | undefined;
-  /** Returns warnings about list items that passed `check`. The component logs them at startup. */
+  /** Returns warnings about a value or list items that passed `check`. They are logged at startup. */
   warnings?(words: readonly string[]): readonly string[];
 }
 

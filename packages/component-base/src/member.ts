@@ -148,7 +148,7 @@ export async function prepareMember<S extends FlagSpecs>(
     given.log ?? member.logger?.(flags) ?? createLogger(member.name, Number(flags.v) >= 4 ? 'debug' : 'info');
   for (const { level, msg, fields } of asked.notices) log[level](msg, fields);
   for (const [name, spec] of Object.entries(member.flags))
-    for (const warning of spec.warnings?.((flags[name] ?? []) as readonly string[]) ?? []) log.warn(warning);
+    for (const warning of spec.warnings?.([flags[name] ?? []].flat().map(String)) ?? []) log.warn(warning);
   if (ignored.length > 0) log.warn('ignoring unsupported configuration file fields', { fields: ignored });
 
   const stopper = new AbortController();

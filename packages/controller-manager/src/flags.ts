@@ -1,4 +1,4 @@
-import { delegationFlags, leaderElectionFlags, servingFlags } from '@kubelab/client';
+import { apiClientFlags, delegationFlags, leaderElectionFlags, servingFlags } from '@kubelab/client';
 import type { Flags, FlagSpecs } from '@kubelab/component-base';
 import {
   DEFAULT_CLUSTER_DNS,
@@ -12,6 +12,7 @@ import { featureGatesFlag } from '@kubelab/component-base/feature-gates';
 export const flagSpecs = {
   ...servingFlags(10257),
   ...delegationFlags,
+  ...apiClientFlags,
   ...featureGatesFlag,
   kubeconfig: {
     type: 'string',

@@ -11,8 +11,9 @@ import {
   createInformerFactory,
   leadership,
   loadKubeconfig,
-  runControllers,
+  rateLimitOf,
   reviewClients,
+  runControllers,
   serveSecurely,
   whileLeading,
 } from '@kubelab/client';
@@ -57,7 +58,12 @@ async function start(context: Context): Promise<void> {
 
   // 2. Create the process's own client, which fills the caches.
   const servers = flags.master.length > 0 ? { servers: flags.master } : {};
-  const config = await loadKubeconfig(flags.kubeconfig, { ...servers, userAgent: NAME });
+  const config = {
+    ...(await loadKubeconfig(flags.kubeconfig, { ...servers, userAgent: NAME })),
+    rateLimit: rateLimitOf(flags),
+    // Controllers must maintain deprecated kinds such as Endpoints, so warnings would fill the log.
+    ignoresWarnings: true,
+  };
   const client = createClient(config, runtime);
   onStop(() => client.close({ isFinal: true }));
   const closed = new AbortController();

@@ -41,9 +41,12 @@ export class ServiceAccountClients {
     if (account === undefined) return this.#deps.client;
     let client = this.#clients.get(account);
     if (client === undefined) {
-      const { servers, ca, serverName, userAgent } = this.#deps.config;
+      const { servers, ca, serverName, userAgent, rateLimit, ignoresWarnings } = this.#deps.config;
       const freshToken = this.#tokens(account);
-      client = createClient({ servers, ca, serverName, userAgent, freshToken }, this.#deps);
+      client = createClient(
+        { servers, ca, serverName, userAgent, rateLimit, ignoresWarnings, freshToken },
+        this.#deps,
+      );
       this.#clients.set(account, client);
     }
     return client;

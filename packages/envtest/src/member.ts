@@ -1,4 +1,4 @@
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { apiserver, startApiServer } from '@kubelab/apiserver/member';
@@ -22,7 +22,9 @@ export const envtestApiserver: ComponentOptions<typeof flagSpecs> = {
   async start(context) {
     const { flags, clock, onStop } = context;
     // 1. Create a folder for the other components. envtest removes `--cert-dir` even if it has to kill this process.
-    const folder = await mkdtemp(join(flags['cert-dir'] ?? tmpdir(), 'kubelab-'));
+    const parent = flags['cert-dir'] ?? tmpdir();
+    await mkdir(parent, { recursive: true });
+    const folder = await mkdtemp(join(parent, 'kubelab-'));
     onStop(() => rm(folder, { recursive: true, force: true }));
 
     // 2. Create their certificates.

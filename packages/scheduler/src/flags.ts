@@ -1,4 +1,4 @@
-import { delegationFlags, leaderElectionFlags, servingFlags } from '@kubelab/client';
+import { apiClientFlags, delegationFlags, leaderElectionFlags, servingFlags } from '@kubelab/client';
 import type { FlagSpecs } from '@kubelab/component-base';
 import { featureGatesFlag } from '@kubelab/component-base/feature-gates';
 import { DEFAULT_SCHEDULER_NAME } from './profile.ts';
@@ -26,6 +26,7 @@ export const flags = {
   ...featureGatesFlag,
   ...servingFlags(10259),
   ...delegationFlags,
+  ...apiClientFlags,
   ...leaderElectionFlags,
   'leader-elect-resource-name': {
     type: 'string',

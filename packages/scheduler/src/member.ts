@@ -4,6 +4,7 @@ import {
   createInformerFactory,
   type KubeClient,
   loadKubeconfig,
+  rateLimitOf,
   reviewClients,
   serveSecurely,
   whileLeading,
@@ -57,10 +58,8 @@ async function start(context: Context): Promise<void> {
   // 2. The Kubernetes API client.
   const runtime = { clock, random, log };
   const userAgent = 'kube-scheduler/kubelab';
-  const client = createClient(
-    await loadKubeconfig(flags.kubeconfig, { servers: flags.master, userAgent }),
-    runtime,
-  );
+  const kubeconfig = await loadKubeconfig(flags.kubeconfig, { servers: flags.master, userAgent });
+  const client = createClient({ ...kubeconfig, rateLimit: rateLimitOf(flags) }, runtime);
   onStop(() => client.close({ isFinal: true }));
   const closed = new AbortController();
   onStop(() => closed.abort());

@@ -16,7 +16,11 @@ const STAGES: Readonly<Record<string, (resource: ServedResource) => boolean>> = 
 export function enabledResources(settings: readonly string[]): readonly ServedResource[] {
   const wanted = new Map<string, boolean>();
   for (const setting of settings.filter(Boolean)) {
-    const [key = '', value = 'true'] = setting.split('=', 2);
+    const [given = '', text] = setting.split('=', 2).map((part) => part.trim());
+    // Upstream ignores `api/legacy`, and has three spellings for the core group.
+    if (given === 'api/legacy') continue;
+    const key = given.replace(/^(api)?\/(?=v1(\/|$))/, '');
+    const value = text || 'true';
     if (value !== 'true' && value !== 'false')
       throw new UsageError(`invalid value ${setting}: must be true or false`);
     const isKnown =

@@ -1,4 +1,4 @@
-import { deepEqual, equal, match, throws } from 'node:assert/strict';
+import { deepEqual, equal, match, ok, throws } from 'node:assert/strict';
 import { test } from 'node:test';
 import { resources } from '@kubelab/api/server';
 import { Harness } from '../testing/harness.ts';
@@ -121,3 +121,10 @@ for (const off of new Set([...resources.map(({ apiVersion }) => apiVersion), 'ap
     equal((await api.ask('DELETE /api/v1/namespaces/default/services/x')).code, 200);
     equal((await api.ask('GET /api/v1/pods', { as: 'nobody' })).code, 403);
   });
+
+test('--runtime-config accepts every spelling of the core group', () => {
+  const core = enabledResources(['api/all=false', 'v1=true']);
+  ok(core.length > 0);
+  for (const setting of ['api/v1', 'api/v1=', '/v1=true'])
+    deepEqual(enabledResources(['api/all=false', 'api/legacy=false', setting]), core);
+});

@@ -222,14 +222,16 @@ suite('kubeadm patches', () => {
 
   test('each ignored key is reported by name', async () => {
     const { notices } = await patched(
-      cluster('imageRepository: r.test, scheduler: {extraArgs: {kube-api-qps: 9, bind-address: 0.0.0.0}}'),
+      cluster(
+        'imageRepository: r.test, scheduler: {extraArgs: {permit-port-sharing: true, bind-address: 0.0.0.0}}',
+      ),
       apiArgs('{request-timeout: 5m, enable-aggregator-routing: true, feature-gates: Gone=true}'),
       '{kind: KubeletConfiguration, podPidsLimit: 9, memorySwap: {swapBehavior: LimitedSwap}}',
       '{kind: InitConfiguration, skipPhases: [etcd], nodeRegistration: {name: other}}',
     );
     const keys = [
       'imageRepository',
-      'kube-api-qps',
+      'permit-port-sharing',
       'request-timeout',
       'Gone',
       'podPidsLimit',
