@@ -1,5 +1,5 @@
 /** Explains why a container in a pod is not ready. */
-import type { ContainerStateTerminated, ContainerStatus, Pod } from '@kubelab/api';
+import { type ContainerStateTerminated, type ContainerStatus, getCondition, type Pod } from '@kubelab/api';
 import { humanDuration } from '@kubelab/api/age';
 import { PATIENCE_MS } from './elapsed.ts';
 import {
@@ -36,7 +36,11 @@ export function whyContainer(facts: Facts<Pod>, status: ContainerStatus): Explan
     const failed = because('start', `${who} cannot be started.`, [state], "Correct the container's spec.");
     return missingObject(facts, waiting?.message, state) ?? failed;
   }
-  const blocked = waiting === undefined || reason === 'CrashLoopBackOff' ? undefined : whyNotCreated(facts);
+  // After a restart of its node, a container stays terminated until the pod has its volumes and a sandbox.
+  const lacksSandbox =
+    getCondition(facts.object?.status?.conditions, 'PodReadyToStartContainers')?.status === 'False';
+  const isCreating = waiting !== undefined && reason !== 'CrashLoopBackOff';
+  const blocked = isCreating || lacksSandbox ? whyNotCreated(facts) : undefined;
   if (blocked !== undefined) return blocked;
   const last = terminated ?? status.lastState?.terminated;
   if (running === undefined && last !== undefined) return whyEnded(facts, status, last);
@@ -67,7 +71,7 @@ export function whyContainer(facts: Facts<Pod>, status: ContainerStatus): Explan
 /** Explains why a container exited. */
 export function whyEnded(
   facts: Facts<Pod>,
-  { name, restartCount, state }: ContainerStatus,
+  { containerID, name, restartCount, state }: ContainerStatus,
   end: ContainerStateTerminated,
 ): Explanation {
   const { who, spec, own } = containerOf(facts, name);
@@ -82,11 +86,16 @@ export function whyEnded(
   }
   if (end.reason === 'StartError' || end.reason === 'ContainerCannotRun')
     return because('start', `${who} cannot run its command.`, [ended], 'Correct `command`, or the image.');
-  const kill = findEvent(own, ['Killing'], /failed (liveness|startup) probe/);
+  if (end.reason === 'ContainerStatusUnknown' && containerID === undefined && restartCount === 0) {
+    const failure = eventText(findEvent(own, ['Failed']));
+    const next = 'Fix the error in its events, and recreate the pod.';
+    return because(failure === undefined ? 'starting' : 'start', `${who} never started.`, [failure], next);
+  }
+  const kill = probeKill(own);
   // Blame the exit on the failed probe if the `Killing` event is from this run of the container. If the exit code shows that the container
   // was killed, accept an older event too, because repeated events are eventually dropped.
   if (kill && (KILLED.has(end.exitCode) || (kill.lastTimestamp ?? '') >= (end.startedAt ?? ''))) {
-    const probe = kill.message?.includes('liveness') === true ? 'Liveness' : 'Startup';
+    const probe = /liveness probe/i.test(kill.message ?? '') ? 'Liveness' : 'Startup';
     const failure = findEvent(own, ['Unhealthy'], new RegExp(`^${probe} probe`));
     const answer = `${who} was killed because it failed its ${probe.toLowerCase()} probe.`;
     const next = `Check the probe's port, path or command, and read ${logs}. A slow program needs a higher \`failureThreshold\`.`;
@@ -103,6 +112,16 @@ export function whyEnded(
     return because('completed', `${who} has completed.`, [ended], `Read ${logs}.`);
   const next = 'Give it a command that keeps running, or run it as a Job.';
   return because('crash', `${who} exited without an error, but is expected to keep running.`, [ended], next);
+}
+
+/** Returns the event that shows that a failed probe made the kubelet stop a container. */
+function probeKill(own: Facts<Pod>) {
+  const named = findEvent(own, ['Killing'], /failed (liveness|startup) probe/);
+  const { metadata, spec } = own.object ?? {};
+  if (named !== undefined || spec?.restartPolicy !== 'Never' || metadata?.deletionTimestamp !== undefined)
+    return named;
+  // If the failure ends the whole pod, the `Killing` event does not name the probe.
+  return findEvent(own, ['Killing']) && findEvent(own, ['Unhealthy'], /^(Liveness|Startup) probe failed/);
 }
 
 /** Explains problems that block the whole pod before any container is created. They are only reported in events. */

@@ -114,6 +114,27 @@ suite('explaining why a pod is not running', () => {
     for (const name of ['key', 'mount', 'class', 'gate']) await answers(name, /^$/);
   });
 
+  test('a probe that ends a pod is the cause, and a container that never started has not crashed', async (t) => {
+    await node.client.create(Pod, testPod('never', {}, { image: 'absent:1' }));
+    await answers('never', /^image: /);
+    const remove = node.client.delete.bind(node.client);
+    t.mock.method(node.client, 'delete', async () => undefined); // keeps the pod's final status readable
+    await remove(Pod, named('never'), { gracePeriodSeconds: 1 });
+    await eventually('it has failed', () => factsOf('never').object?.status?.phase === 'Failed');
+    assert.match(textOf({ ...factsOf('never'), isGone: true }), /before that: .* never started/);
+
+    const livenessProbe = { exec: { command: ['false'] }, periodSeconds: 0.1 };
+    const pod = testPod('probed', { restartPolicy: 'Never' }, { livenessProbe });
+    const annotations = { 'hollow.kubelab.dev/run-seconds': '1000' };
+    await node.client.create(Pod, { ...pod, metadata: { ...pod.metadata, annotations } });
+    await answers('probed', /^$/);
+    t.mock.method(runtime, 'stopContainer', async (id: string) => runtime.exit(id, 137));
+    t.mock.method(runtime, 'execSync', async () => ({ exitCode: 1, output: '', timedOut: false }));
+    Object.assign(runtime, { isHollow: false }); // probes always succeed on a hollow node
+    t.after(() => Object.assign(runtime, { isHollow: true }));
+    await answers('probed', /^probe: .*failed its liveness probe/);
+  });
+
   test('a failing init container is reported as the cause, not the containers that wait for it', async () => {
     const pod = testPod('init', { initContainers: [{ name: 'setup', image: 'busybox:test' }] });
     const annotations = { 'hollow.kubelab.dev/exit-code': '7' };

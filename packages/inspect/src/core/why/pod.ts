@@ -263,8 +263,11 @@ export function whyGone(facts: Facts<Pod>): Explanation | undefined {
   const statuses = [...(pod?.status?.initContainerStatuses ?? []), ...(pod?.status?.containerStatuses ?? [])];
   const trouble = statuses
     .filter(
-      ({ ready, state }) =>
-        !ready && (state?.terminated === undefined || state.terminated.reason === 'OOMKilled'),
+      ({ containerID, ready, state }) =>
+        !ready &&
+        (state?.terminated === undefined ||
+          containerID === undefined ||
+          state.terminated.reason === 'OOMKilled'),
     )
     .map((status) => whyContainer(facts, status))
     .find(({ cause }) => cause !== 'starting' && cause !== 'completed');
