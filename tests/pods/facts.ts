@@ -138,7 +138,7 @@ const OF_MACHINE = /^mount \/sys\/fs\/cgroup\//;
 
 function view(title: string, text: string): Fact[] {
   const lines = text
-    .replaceAll(/\.\.\d{4}_[\d_.]+/g, '..<time>')
+    .replaceAll(/\.\.(\d{4}_[\d_.]+|data-\d+)/g, '..<version>')
     .replaceAll(/eyJ[\w.-]+/g, '<token>')
     // Kubernetes writes the resolver's options in random order.
     .replace(/(?<=resolv\.conf=options ).*/, (options) => options.split(' ').toSorted().join(' '))
