@@ -4,7 +4,7 @@
  */
 import { createHmac, randomBytes } from 'node:crypto';
 import { errorMessage } from '@kubelab/component-base';
-import { isRpcError, loadProto, statusName } from '@kubelab/rpc';
+import { goStatusText, isRpcError, loadProto } from '@kubelab/rpc';
 import { Channel } from '@kubelab/rpc/client';
 import type { Context } from '../../context.ts';
 import { StoreError } from '../../store/store.ts';
@@ -212,12 +212,7 @@ export class KmsProvider implements Cipher {
 
 /** Formats a plugin's error as Go's gRPC library does. */
 function failureText(error: unknown): string {
-  if (!isRpcError(error)) return errorMessage(error);
-  const code = statusName(error.code).replaceAll(
-    /(\w)([A-Z]*)_?/g,
-    (_, first: string, rest: string) => first + rest.toLowerCase(),
-  );
-  return `rpc error: code = ${code} desc = ${error.details}`;
+  return isRpcError(error) ? goStatusText(error) : errorMessage(error);
 }
 
 const encryptedObject = () => loadProto('kms').message<EncryptedObject>('v2.EncryptedObject');
