@@ -197,6 +197,7 @@ function terminatedState(input: ContainerStatusInput, run: ContainerRecord): Con
 /** Returns the reason for a container's termination. Docker and CRI runtimes use different reasons for a container that could not start. */
 function terminatedReason(run: ContainerRecord, scheme: string): string {
   if (run.oomKilled === true) return 'OOMKilled';
+  if (run.isLost === true) return 'Unknown';
   if (run.error !== undefined) return scheme === 'docker' ? 'ContainerCannotRun' : 'StartError';
   return run.exitCode === 0 ? 'Completed' : 'Error';
 }

@@ -1,12 +1,12 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { readFile, rm } from 'node:fs/promises';
+import { rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { type Clock, errorMessage } from '@kubelab/component-base';
 import { diskUsage } from '../../volumes/disk-usage.ts';
 import { cgroupStats } from '../docker/cgroup-stats.ts';
 import type { PodSandboxConfig, Runtime } from '../types.ts';
 import { addressesOf } from '../../core/pod-status.ts';
-import { hostsFile } from '../../core/hosts-file.ts';
+import { sandboxHosts } from '../sandbox-hosts.ts';
 import { containerLogPath } from '../../core/names.ts';
 import { CriClient } from './client.ts';
 import { containerMessage, resourcesMessage, sandboxMessage } from './configs.ts';
@@ -239,10 +239,5 @@ function hostsFolder({ stateDir }: CriRuntimeOptions, sandboxId: string): string
 
 async function writeHosts(folder: string, config: PodSandboxConfig, ips: readonly string[]): Promise<void> {
   mkdirSync(folder, { recursive: true });
-  const { hostname, domainname, hostAliases, namespaces } = config;
-  const own = hostsFile({ ips, hostname, domainname, hostAliases });
-  const text = namespaces.hostNetwork
-    ? `${await readFile('/etc/hosts', 'utf8').catch(() => '')}\n${own}`
-    : own;
-  writeFileSync(join(folder, 'hosts'), text, { mode: 0o644 });
+  writeFileSync(join(folder, 'hosts'), await sandboxHosts(config, ips), { mode: 0o644 });
 }

@@ -1,9 +1,9 @@
-import { readFile, writeFile } from 'node:fs/promises';
+import { constants, readFile, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { type Clock, errorMessage, must } from '@kubelab/component-base';
 import type { IpFamily } from '@kubelab/component-base/ip';
 import { addressesOf as addressesOfSandbox } from '../../core/pod-status.ts';
-import { type HostsInput, hostsFile } from '../../core/hosts-file.ts';
+import { sandboxHosts } from '../sandbox-hosts.ts';
 import { LABEL, podOf } from '../../core/names.ts';
 import { onceWithRetry } from '../../loops.ts';
 import {
@@ -84,7 +84,7 @@ export async function dockerRuntime(options: DockerRuntimeOptions): Promise<Runt
       const info = await call(container.inspect());
       const sandbox = sandboxRecord(info, families());
       const ips = addressesOfSandbox(sandbox);
-      if (!config.namespaces.hostNetwork) await writeHosts(info.HostsPath, { ...config, ips });
+      await writeHosts(info.HostsPath, await sandboxHosts(config, ips));
       return sandbox;
     },
     stopPodSandbox: (id) => callUnlessDone(engine.getContainer(id).stop({ t: PAUSE_STOP_SECONDS })),
@@ -263,6 +263,7 @@ async function listPods(
  * Overwrites the sandbox's hosts file, which all containers of the pod share. If the kubelet cannot access the file, the pod keeps the
  * content that Docker generated.
  */
-async function writeHosts(path: string, input: HostsInput): Promise<void> {
-  if (path !== '') await writeFile(path, hostsFile(input), { flag: 'r+' }).catch(() => undefined);
+async function writeHosts(path: string, text: string): Promise<void> {
+  if (path !== '')
+    await writeFile(path, text, { flag: constants.O_WRONLY | constants.O_TRUNC }).catch(() => undefined);
 }
