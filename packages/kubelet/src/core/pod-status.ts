@@ -91,7 +91,8 @@ export function podStatus(input: PodStatusInput): PodStatus {
   const ips = pod.spec.hostNetwork === true ? hostIps : addressesOf(sandbox);
   const ip = ips[0] ?? '';
   const isOver = input.isFinished || isPodTerminal({ status: previous });
-  const podIps = ip === '' && isOver ? (previous?.podIPs ?? []).map((entry) => entry.ip) : ips;
+  const keepsIps = isOver || current.some(({ state }) => state === 'running');
+  const podIps = ip === '' && keepsIps ? (previous?.podIPs ?? []).map((entry) => entry.ip) : ips;
   const { generation } = pod.metadata;
   // Omit the container statuses of a rejected pod, because kubectl would show a container's reason instead of the pod's.
   const isRefused =

@@ -318,13 +318,15 @@ export class PodWorker implements WorkerHandle {
     if (isNews && this.usesResources && view.isInApi) view.reportStatus(runtime); // WORKER-3
   }
 
-  /** Stops all containers and returns the resulting state. As in upstream, they get at least one second. */
+  /** Stops all containers and returns the resulting state. */
   async #stopAll(
     runtime: PodRuntime,
     graceSeconds = this.pod.spec.terminationGracePeriodSeconds ?? GRACE_SECONDS_DEFAULT,
   ): Promise<PodRuntime> {
     this.#deps.prober.keepOnlyReadiness(this.uid);
-    this.#stop = stopContainers(this.#deps, this.pod, runtime, Math.max(1, graceSeconds));
+    // As in upstream, a deletion allows at least one second, so preStop hooks also run if it is forced.
+    const seconds = Math.max(this.#view.isEnding ? 1 : 0, graceSeconds);
+    this.#stop = stopContainers(this.#deps, this.pod, runtime, seconds);
     try {
       await this.#stop.done;
     } finally {
