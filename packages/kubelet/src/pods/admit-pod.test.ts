@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
-import { getCondition, isPodTerminal, type NewObject, Pod } from '@kubelab/api';
+import { getCondition, isPodTerminal, type NewObject, Node, Pod } from '@kubelab/api';
 import { eventually } from '@kubelab/component-base/testing';
-import { startTestKubelet, testPod } from '../testing/test-kubelet.ts';
+import { NODE_NAME, startTestKubelet, testPod } from '../testing/test-kubelet.ts';
 
 async function setUp(t: TestContext, taints: string[] = []) {
   const { client, stop } = await startTestKubelet({ flags: { 'register-with-taints': taints } });
@@ -68,4 +68,11 @@ test('a critical pod preempts as little as it needs, and Guaranteed pods last', 
   const pair = [run(testPod('second', CRITICAL, cpu('1'))), run(testPod('third', CRITICAL, cpu('1')))];
   assert.deepEqual(await Promise.all(pair), ['Running', 'Running']);
   assert.deepEqual(stopped(), ['large', 'small', 'too-large', 'unfit']);
+});
+
+test("a taint that only the kubelet's cache still has rejects no pod", async (t) => {
+  const { client, run } = await setUp(t, ['maintenance:NoExecute']);
+  assert.equal(await run(testPod('early')), 'TaintToleration');
+  t.mock.method(client, 'get', async () => ({ ...client.find(Node, NODE_NAME), spec: {} }), { times: 1 });
+  assert.equal(await run(testPod('late')), 'Running');
 });

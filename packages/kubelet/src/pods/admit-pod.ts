@@ -39,7 +39,7 @@ export async function admitPod(
  * Runs the node's admission checks, and returns the rejection, if any. The checks are synchronous, so that two pods cannot both get the
  * last unit of a resource. If a critical pod needs room, this preempts other pods.
  */
-export function nodeRefusal(deps: PodDeps, pod: PodObject, fresh?: NodeObject): Refusal | undefined {
+function nodeRefusal(deps: PodDeps, pod: PodObject, fresh?: NodeObject): Refusal | undefined {
   const { facts, nodes, parts, reporter, workers } = deps;
   if (workers.isClosed)
     return { reason: 'NodeShutdown', message: 'Pod was rejected as the node is shutting down.' };
@@ -82,7 +82,7 @@ async function awaitPreempted({ clock, workers }: PodDeps, pod: PodObject): Prom
  * Asks the kubelet's optional resource managers to allocate the pod's devices, CPUs and NUMA nodes. Returns the reason if one of them
  * rejects the pod.
  */
-export async function partRefusal(deps: PodDeps, pod: PodObject): Promise<Refusal | undefined> {
+async function partRefusal(deps: PodDeps, pod: PodObject): Promise<Refusal | undefined> {
   await awaitPreempted(deps, pod);
   for (const part of deps.parts) {
     const refusal = await part.admit?.(pod);
