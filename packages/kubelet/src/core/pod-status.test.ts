@@ -366,3 +366,9 @@ test('a container that vanishes while it runs counts as one restart, or ends if 
   const ended = status({ previous, pod: pod({ restartPolicy: 'Never' }) });
   assert.equal(ended.containerStatuses?.[0]?.state?.terminated?.exitCode, 137);
 });
+
+test('a container whose exit the runtime missed has the reason Unknown', () => {
+  const runtime = withRuns(run('a', 'exited', { isLost: true, exitCode: 255 }));
+  const { containerStatuses } = status({ pod: pod({ restartPolicy: 'Never' }), runtime });
+  assert.equal(containerStatuses?.[0]?.state?.terminated?.reason, 'Unknown');
+});

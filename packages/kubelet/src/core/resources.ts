@@ -95,7 +95,8 @@ export function namespaceOptions(pod: PodObject): NamespaceOptions {
 }
 
 /**
- * Returns the container's security settings for the runtime. `imageUser` is the image's USER, which applies if only a group is requested.
+ * Returns the container's security settings for the runtime. `imageUser` is the image's USER. It is
+ * passed on explicitly, because containerd would otherwise add root's groups instead of that user's.
  */
 export function containerSecurity(
   pod: PodObject,
@@ -112,10 +113,10 @@ export function containerSecurity(
     ...(forPod.fsGroup === undefined ? [] : [forPod.fsGroup]),
   ];
   const userName = userId === undefined ? imageUser.split(':')[0] || '0' : String(userId);
-  const user = groupId !== undefined ? `${userName}:${groupId}` : userId === undefined ? undefined : userName;
+  const user = groupId === undefined ? String(userId ?? imageUser) : `${userName}:${groupId}`;
   const privileged = own.privileged ?? false;
   return {
-    ...(user === undefined ? {} : { user }),
+    ...(user === '' ? {} : { user }),
     groups: groups.map(String),
     ...(forPod.supplementalGroupsPolicy === 'Strict' ? { strictGroups: true } : {}),
     capabilitiesAdd: own.capabilities?.add ?? [],

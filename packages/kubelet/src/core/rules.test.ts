@@ -347,13 +347,13 @@ describe('resources and security', () => {
     assert.equal(security.noNewPrivileges, true);
   });
 
-  test('with only runAsGroup, the user comes from the image', () => {
+  test('without runAsUser, the user comes from the image', () => {
     const user = (runAs: object, imageUser: string) =>
       containerSecurity(pod({ securityContext: runAs }), { name: 'web' }, imageUser).user;
     assert.equal(user({ runAsGroup: 3000 }, '1000:1000'), '1000:3000');
     assert.equal(user({ runAsGroup: 3000 }, 'app'), 'app:3000');
     assert.equal(user({ runAsGroup: 3000 }, ''), '0:3000');
-    assert.equal(user({}, '1000'), undefined);
+    assert.equal(user({}, '1000'), '1000');
   });
 
   test('seccomp is off by default and for privileged containers, and otherwise uses the requested profile', () => {
