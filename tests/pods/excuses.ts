@@ -3,6 +3,7 @@ type Excuses = readonly (readonly [reason: string, pattern: RegExp])[];
 
 const ON_ANY_RUNTIME: Excuses = [
   ["1.36 reports the pod's total resources", /^status [^:]+: \.(allocatedResources|resources)\..* ≠ absent$/],
+  ["1.36 gives the link to a token to the pod's user", /stat \S+\/token: (l\w+) \d+(:\d+) ≠ \1 0\2$/],
   ['1.36 records the start of a resize', /^event pod Normal ResizeStarted: recorded/],
   [
     'kubelab keeps the lastState of a container that has finished',

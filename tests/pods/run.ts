@@ -6,6 +6,7 @@ import { errorMessage, randomSuffix, realRandom, unreachable } from '@kubelab/co
 import { eventually } from '@kubelab/component-base/testing';
 import { type Cluster, PATIENT } from './cluster.ts';
 import { type Recording, summaryOf } from './facts.ts';
+import { ROOT_IMAGE } from './images.ts';
 import { type Claims, CONTAINERS, FOLDER, NAME } from './manifest.ts';
 import type { Scenario, Step } from './scenario.ts';
 
@@ -66,6 +67,16 @@ export async function run(cluster: Cluster, scenario: Scenario): Promise<Recordi
     }
   }
 
+  /** A kubelet sends its events in order, so all have arrived once it reports that it rejected one more pod. */
+  async function awaitEvents(): Promise<void> {
+    const marker = { name: `${name}-marker`, namespace };
+    const containers = [{ name: 'main', image: ROOT_IMAGE, imagePullPolicy: 'Never' }];
+    const misfit = { containers, nodeName, nodeSelector: { absent: 'label' } };
+    await client.create(Pod, { metadata: marker, spec: misfit }, PATIENT);
+    await until('all events have arrived', () => cluster.historyOf(marker.name).events.length > 0);
+    await client.delete(Pod, marker, { gracePeriodSeconds: 0 });
+  }
+
   await cluster.relay('prepare', name, ...CONTAINERS);
   await bindClaims(cluster, claims);
   if (hasSources) await writeSources(cluster, name, 'create');
@@ -78,6 +89,7 @@ export async function run(cluster: Cluster, scenario: Scenario): Promise<Recordi
   let problem: string | undefined;
   try {
     for (const step of steps) await take(step);
+    await awaitEvents();
   } catch (error) {
     problem = errorMessage(error);
     if (!history.isGone) await client.delete(Pod, ref, { gracePeriodSeconds: 1 });

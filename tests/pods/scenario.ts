@@ -264,7 +264,6 @@ export const FAILURES: Record<string, Incident> = {
       story.restart(story.main);
       story.await('Ready True');
       story.exit(story.main, 2);
-      story.await('event main Warning BackOff');
       story.await('main #1 (terminated|waiting)');
       story.touch();
       story.await('main #1 waiting CrashLoopBackOff');
