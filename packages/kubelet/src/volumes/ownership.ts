@@ -30,8 +30,9 @@ export function setFolderMode(folder: string, mode: number, groupId: number | un
 }
 
 /**
- * Applies the pod's fsGroup to a volume: the owner and the group may read and write all files, and new files inherit the group. With `OnRootMismatch`,
- * nothing is done if the volume's root already has the right group and permissions. Upstream: `volume/volume_linux.go`.
+ * Applies the pod's fsGroup to a volume: the owner and the group may read and write all files, and new files
+ * inherit the group. With `OnRootMismatch`, nothing is done if the volume's root already has the right group
+ * and permissions. Upstream: `volume/volume_linux.go`.
  */
 export async function takeOwnership(
   folder: string,
