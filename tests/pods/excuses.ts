@@ -9,6 +9,11 @@ const ON_ANY_RUNTIME: Excuses = [
     'kubelab keeps the lastState of a container that has finished',
     /^status ([^:]+: \.initContainerStatuses\.(init|setup)|when (finished|deleted): \S+)\.lastState\..* ≠ absent$/,
   ],
+  // If the container should have been ready earlier, the pod's conditions still differ.
+  [
+    'Kubernetes briefly reports an unready container as ready when its pod fails',
+    /^readiness of main: false ≠ false → true → false$/,
+  ],
 ];
 
 const ON_DOCKER: Excuses = [
