@@ -104,7 +104,11 @@ export function whyEvicted(facts: Facts<Pod>): Explanation | undefined {
   const { status, metadata } = facts.object ?? {};
   const disruption = getCondition(status?.conditions, 'DisruptionTarget');
   // A cancelled eviction leaves its event behind, so events are only considered if the pod is being deleted.
-  const isGoing = facts.isGone || metadata?.deletionTimestamp !== undefined;
+  // A pod that the kubelet has preempted stays, and can have succeeded.
+  const isGoing =
+    facts.isGone ||
+    metadata?.deletionTimestamp !== undefined ||
+    disruption?.reason === 'TerminationByKubelet';
   const reasons = [
     'Evicted',
     'DeadlineExceeded',
