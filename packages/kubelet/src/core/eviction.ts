@@ -11,6 +11,7 @@ import {
   type Threshold,
   thresholdAmount,
 } from './eviction-thresholds.ts';
+import { isStaticPod, mirroredUid } from './static-pod.ts';
 import { podContainers, type PodObject } from './types.ts';
 
 export type Pressure = 'MemoryPressure' | 'DiskPressure' | 'PIDPressure';
@@ -70,12 +71,7 @@ export function podPriority(pod: PodObject): number {
 const SYSTEM_CRITICAL_PRIORITY = 2_000_000_000;
 
 export function isCritical(pod: PodObject): boolean {
-  const annotations = pod.metadata.annotations ?? {};
-  return (
-    podPriority(pod) >= SYSTEM_CRITICAL_PRIORITY ||
-    annotations['kubernetes.io/config.source'] !== undefined ||
-    annotations['kubernetes.io/config.mirror'] !== undefined
-  );
+  return podPriority(pod) >= SYSTEM_CRITICAL_PRIORITY || isStaticPod(pod) || mirroredUid(pod) !== undefined;
 }
 
 /**

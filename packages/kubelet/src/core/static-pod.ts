@@ -39,8 +39,8 @@ export function staticPod(pod: Pod, { source, nodeName, hash }: StaticPodOrigin)
 }
 
 export function isStaticPod({ metadata }: PodObject): boolean {
-  const { annotations = {} } = metadata;
-  return annotations[CONFIG_SOURCE] !== undefined && annotations[CONFIG_MIRROR] === undefined;
+  // The annotation alone proves nothing, because any user can set it on a pod in the API.
+  return metadata.annotations?.[CONFIG_SOURCE] !== undefined && isStaticUid(metadata.uid);
 }
 
 /** Builds the mirror pod that represents a static pod in the API. The Node owns the mirror pod, so they are deleted together. */

@@ -116,10 +116,16 @@ test('container logs are copied to the pod log folder only while a pod mounts it
 
   // If no pod mounts the log folder, only the logs of static pods are copied.
   const web = pod('web');
-  pods = [{ ...web, metadata: { ...web.metadata, uid: 'u1', annotations: { [CONFIG_SOURCE]: 'file' } } }];
-  containers = [record, { ...record, id: 'c2', pod: { ...identity, name: 'other', uid: 'u2' } }];
+  const uid = 'a'.repeat(32);
+  pods = [{ ...web, metadata: { ...web.metadata, uid, annotations: { [CONFIG_SOURCE]: 'file' } } }];
+  containers = [
+    { ...record, pod: { ...identity, uid } },
+    { ...record, id: 'c2', pod: { ...identity, name: 'other', uid: 'u2' } },
+  ];
   await files.sync();
-  await eventually('the copy', async () => (await readFile(path, 'utf8')).includes('hello'));
+  await eventually('the copy', async () =>
+    (await readFile(join(podDir, `shop_web_${uid}/app/0.log`), 'utf8')).includes('hello'),
+  );
   assert.deepEqual(await readdir(join(folder, 'containers')), ['web_shop_app-c1.log']);
 });
 

@@ -10,9 +10,9 @@ import { type HandlerTarget, runHook, runProbe } from './handlers.ts';
 /** Every command prints its arguments and fails. `missing` cannot be started, and `hang` times out. */
 class EchoRuntime extends HollowRuntime {
   override readonly isHollow = false as never;
-  override async execSync(_id?: string, [name, ...args]: readonly string[] = []) {
+  override async execSync(_id?: string, [name, ...args]: readonly string[] = []): Promise<never> {
     if (name === 'missing') throw new Error('executable file not found');
-    return { exitCode: 1, output: args.join(','), timedOut: name === 'hang' };
+    return { exitCode: 1, output: args.join(','), timedOut: name === 'hang' } as never;
   }
 }
 
