@@ -52,7 +52,8 @@ for word; do
 done
 rm -rf --one-file-system "$staging"
 exit 0`;
-const HANDLE = /^pvc-[0-9a-f-]+$/;
+/** Matches the handles of the volumes that the built-in storage classes create. */
+export const HANDLE = /^pvc-[0-9a-f-]+$/;
 
 export const archiveOf = (place: string) => `${place}.tar`;
 

@@ -17,6 +17,7 @@ import {
   podsWhere,
   readyEndpoints,
   withoutNetworkCondition,
+  withoutStaleEndpoints,
 } from './core/differences.ts';
 import { releasedLeases } from './core/leases.ts';
 import {
@@ -287,6 +288,8 @@ export class Reset {
     for (let round = 1; ; round++) {
       const found = await this.#clear();
       await this.#releaseLeases(new Set(found.starting.map(({ key }) => key)));
+      if (found.starting.length > 0)
+        await this.#options.store.write(withoutStaleEndpoints(await this.#live.read(SLICES)));
       await this.#options.store.write(found.starting);
       for (const { key } of found.starting) this.#created.add(key);
       if (keysOf(found).length === 0 || round === ROUNDS_MAX) return keysOf(found);

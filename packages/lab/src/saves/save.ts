@@ -1,8 +1,10 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { isNodeReady } from '@kubelab/api/conditions';
 import { marksPatch } from '../core/node-marks.ts';
-import { saveFiles } from './claim-files.ts';
-import { nodeOf, NODES, objectOf, toSave, under, VOLUMES } from './core/objects.ts';
+import { HANDLE, saveFiles } from './claim-files.ts';
+import { podsUsing } from './core/differences.ts';
+import { nodeOf, NODES, objectOf, podOf, toSave, under, VOLUMES } from './core/objects.ts';
+import { freezePods } from './freeze-pods.ts';
 import { takeTurn } from './lock.ts';
 import { FIRST_READY, requireSaveName, type Save, type SaveContents } from './save-folder.ts';
 import type { Site } from './site.ts';
@@ -72,7 +74,13 @@ export async function writeState(
   const configurations = await site.configurations?.();
   const cnis = await site.cnis?.();
   const ofNodes = { ...(configurations && { configurations }), ...(cnis && { cnis }) };
-  return site.saves.write({ ...contents, ...ofNodes }, (folder) => saveFiles(places, folder));
+  const { objects } = contents;
+  const users = podsUsing(objects, { has: (handle) => HANDLE.test(handle) });
+  const pods = users.flatMap((key) => podOf(objects.get(key)) ?? []);
+  return site.saves.write({ ...contents, ...ofNodes }, async (folder) => {
+    await using _frozen = await freezePods(places, pods);
+    return await saveFiles(places, folder);
+  });
 }
 
 /** Creates the first save as soon as all nodes are Ready and have their labels. Used for labs that were not started by `kubelab up`. */

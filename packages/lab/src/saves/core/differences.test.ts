@@ -1,8 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Comparison, deletionMark, differences, keysOf, losesWork, podsUsing } from './differences.ts';
+import {
+  type Comparison,
+  deletionMark,
+  differences,
+  keysOf,
+  losesWork,
+  podsUsing,
+  withoutStaleEndpoints,
+} from './differences.ts';
 import { releasedLeases } from './leases.ts';
-import { objectOf, type Objects, toSave, valueOf } from './objects.ts';
+import { objectOf, type Objects, SLICES, toSave, valueOf } from './objects.ts';
 
 const [POD, NODE, MAP] = ['/registry/pods/a/web', '/registry/minions/node-1', '/registry/configmaps/a/web'];
 
@@ -211,4 +219,22 @@ test('finds the pods that use a volume through their claims, including ephemeral
     ['pvc-1', 'pvc-2'].map((handle) => podsUsing(saved, new Set([handle]))),
     [[`${POD}1`], [`${POD}2`]],
   );
+});
+
+test('deleted pods are removed from the EndpointSlices that the controller manages', () => {
+  const slice = (manager: string, ...names: string[]) => ({
+    kind: 'EndpointSlice',
+    metadata: { ...metadata, labels: { 'endpointslice.kubernetes.io/managed-by': manager } },
+    endpoints: names.map((name) => ({ targetRef: { namespace: 'a', name } })),
+  });
+  const controller = 'endpointslice-controller.k8s.io';
+  const live = objects({
+    [POD]: pod,
+    [`${SLICES}a/stale`]: slice(controller, 'web', 'deleted'),
+    [`${SLICES}a/current`]: slice(controller, 'web'),
+    [`${SLICES}a/manual`]: slice('user', 'deleted'),
+  });
+  assert.deepEqual(withoutStaleEndpoints(live), [
+    { key: `${SLICES}a/stale`, value: valueOf(slice(controller, 'web')), ifRevision: 7 },
+  ]);
 });

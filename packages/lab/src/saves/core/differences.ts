@@ -233,6 +233,22 @@ function followsPods({ kind, metadata: { labels = {} } }: KubeObject): boolean {
   );
 }
 
+/**
+ * Returns the writes that remove deleted pods from EndpointSlices. The controller that does this is stopped during
+ * a reset, so recreated pods would otherwise resolve their peers' names to old addresses, and may cache them.
+ */
+export function withoutStaleEndpoints(live: Objects): Change[] {
+  return under(SLICES, live).flatMap(([key, stored]) => {
+    const slice = objectOf<EndpointSlice>(stored);
+    if (slice === undefined || !followsPods(slice)) return [];
+    const endpoints = slice.endpoints?.filter(({ targetRef }) =>
+      live.has(`${PODS}${targetRef?.namespace}/${targetRef?.name}`),
+    );
+    if (endpoints?.length === slice.endpoints?.length) return [];
+    return [{ key, value: valueOf({ ...slice, endpoints }), ifRevision: stored.revision }];
+  });
+}
+
 /** Returns the write that removes the condition `NetworkUnavailable`, which a CNI plugin has set, from a live Node. */
 export function withoutNetworkCondition(key: string, live: Objects): Change[] {
   const node = nodeOf(live.get(key));
@@ -282,7 +298,7 @@ function recreated(key: string, stored: Stored, nodes: ReadonlySet<string>): str
 }
 
 /** Returns the keys of the saved pods that mount a lab volume with one of these handles. */
-export function podsUsing(saved: Objects, handles: ReadonlySet<string>): string[] {
+export function podsUsing(saved: Objects, handles: Pick<ReadonlySet<string>, 'has'>): string[] {
   const claims = new Set(
     under(VOLUMES, saved).flatMap(([, stored]) => {
       const { csi, claimRef } = objectOf<PersistentVolume>(stored)?.spec ?? {};
