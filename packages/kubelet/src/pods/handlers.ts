@@ -135,7 +135,7 @@ function httpRequest(
   { podIp, container }: HandlerTarget,
   purpose: 'probe' | 'lifecycle',
 ): HttpRequest {
-  const own = httpHeaders.map(({ name, value = '' }) => ({
+  const own = httpHeaders.map(({ name, value }) => ({
     name: name.toLowerCase().replace(/\b[a-z]/g, (letter) => letter.toUpperCase()),
     value,
   }));
