@@ -140,6 +140,14 @@ suite('a lab with the docker driver', { skip: await unavailable(), timeout: 1_20
     );
   });
 
+  test("the API server's certificate is valid for the endpoint of the kubernetes Service", async () => {
+    const field = (object: string, path: string) => lab.kubectlOk(['get', object, `-o=jsonpath={${path}}`]);
+    const ip = await field('endpointslice/kubernetes', '.endpoints[0].addresses[0]');
+    const ca = await field('configmap/kube-root-ca.crt', '.data.*');
+    const script = `echo '${ca}' > /tmp/ca.crt && curl -sS --cacert /tmp/ca.crt https://${ip}:6443/livez`;
+    assert.equal(await lab.ok(['shell', 'node-1', '--', 'sh', '-c', script]), 'ok');
+  });
+
   test('the demo works without a registry, and kubelab kubectl works without an installed kubectl', async () => {
     assert.match(
       await lab.ok(['demo']),

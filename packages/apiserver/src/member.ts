@@ -1,4 +1,5 @@
 import {
+  attempt,
   type ComponentContext,
   type ComponentOptions,
   isTuned,
@@ -76,7 +77,7 @@ export async function startApiServer(context: ComponentContext<typeof FLAGS>, gu
   // `onStop` callbacks run in reverse order of registration. So `/readyz` fails first, then watches end, and then the listeners close.
   onStop(() => server.objects.cache.closeWatchers());
   onStop(() => server.beginStop());
-  followTls(tls.paths, context, (changed) => {
+  const reloadTls = followTls(tls.paths, context, (changed) => {
     for (const listener of listeners) if (listener !== grpc || guests === undefined) listener.useTls(changed);
     return server.publishAuthorities(changed);
   });
@@ -85,6 +86,8 @@ export async function startApiServer(context: ComponentContext<typeof FLAGS>, gu
   // 3. Load the cache, and then create the objects that every cluster has.
   await server.load();
   await server.bootstrap(() => guests?.start(`grpcs://127.0.0.1:${grpcPort}`));
+  // The certificate may have been replaced after it was read, but before its file was watched.
+  if (attempt(() => readTls(flags).cert) !== tls.cert) reloadTls();
 }
 
 function etcdTls(flags: ApiServerFlags): { readonly tls?: ClientTls } {

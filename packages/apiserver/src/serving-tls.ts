@@ -118,12 +118,15 @@ function openSslCipher(suite: string): string[] {
   throw new UsageError(`--tls-cipher-suites: ${suite} is not supported`);
 }
 
-/** Calls `apply` when a file has changed. If the files are invalid, for example while only one of a pair is replaced, nothing changes. */
+/**
+ * Calls `apply` when a file has changed, or when the returned function is called. If the files are invalid, for
+ * example while only one of a pair is replaced, nothing changes.
+ */
 export function followTls(
   paths: Iterable<string>,
   { flags, log, onStop }: Pick<ComponentContext<never>, 'log' | 'onStop'> & { readonly flags: TlsFlags },
   apply: (tls: ReturnType<typeof readTls>) => Promise<void>,
-): void {
+): () => void {
   const reload = async () => {
     const tls = readTls(flags);
     createSecureContext(secureOptionsOf(tls));
@@ -139,4 +142,5 @@ export function followTls(
     watchFile(path, { interval: POLL_MS, persistent: false }, onChange);
     onStop(() => unwatchFile(path, onChange));
   }
+  return onChange;
 }

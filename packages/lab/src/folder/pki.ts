@@ -25,17 +25,17 @@ export async function ensurePki(lab: DriverLab, membersNowMs = Date.now()): Prom
 }
 
 /**
- * Adds the addresses of a control-plane node to the certificates of its static pods, as kubeadm does. A container has no addresses until it
- * starts. Returns true if any certificate has changed.
+ * Adds the addresses of a member's container, which has none until it starts, to the certificates of the API
+ * server or the static pods in it. Returns true if any certificate has changed.
  */
-export async function certifyNodeAddresses(
+export async function certifyAddresses(
   { folder, plan }: DriverLab,
-  node: string,
+  owner: string,
   addresses: readonly string[],
 ): Promise<boolean> {
   const whole = labPkiPlan(plan);
   const members = whole.members
-    .filter(({ host }) => host === node)
+    .filter(({ name, kind, host }) => host === owner || (name === owner && kind === 'apiserver'))
     .map((member) => ({ ...member, addresses: [...member.addresses, ...addresses] }));
   return (await import('@kubelab/pki')).addMissingAddresses(folder.path, { ...whole, members });
 }

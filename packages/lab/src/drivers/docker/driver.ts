@@ -8,7 +8,7 @@ import { controlPlaneNodes, hostedBy } from '../../core/control-plane-pods.ts';
 import { describeLab } from '../../core/description.ts';
 import { memberCommand, type MemberPaths } from '../../core/member-command.ts';
 import { type LabPlan, machineName, type MemberPlan, membersOf } from '../../core/plan.ts';
-import { certifyNodeAddresses } from '../../folder/pki.ts';
+import { certifyAddresses } from '../../folder/pki.ts';
 import { run, tryRun } from '../../run.ts';
 import type { Place } from '../../saves/volume-archive.ts';
 import {
@@ -98,10 +98,13 @@ export class DockerDriver implements Driver {
     for (const member of wanted.filter(isHosted)) await placeManifest(lab, member, options);
     const members = wanted.filter((member) => !isHosted(member));
     await this.startContainers(lab, members);
+    // Clients such as Prometheus connect to the endpoints of the `kubernetes` Service by IP address.
+    for (const member of members)
+      if (member.kind === 'apiserver' && describeLab(plan).managesMembers)
+        await certifyAddresses(lab, member.name, await addressesOf(containerName(plan, member)));
     for (const node of new Set(wanted.flatMap(({ host }) => host ?? []))) {
       const hosted = wanted.filter(({ host }) => host === node);
-      if (!(await certifyNodeAddresses(lab, node, await addressesOf(`${machineName(plan)}-${node}`))))
-        continue;
+      if (!(await certifyAddresses(lab, node, await addressesOf(`${machineName(plan)}-${node}`)))) continue;
       for (const member of hosted) await placeManifest(lab, member, options);
     }
     // Reapply the firewall rules of partitioned nodes, because a node loses them when it restarts.
