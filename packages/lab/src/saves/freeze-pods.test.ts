@@ -13,7 +13,7 @@ const PLACES = ['node-1', 'node-2', 'shared'].map((name) => ({ name, path: '', v
 const pod = (uid: string, nodeName: string): Pod => ({
   apiVersion: 'v1',
   kind: 'Pod',
-  metadata: { name: uid, uid },
+  metadata: { name: uid, uid, creationTimestamp: '', resourceVersion: '1' },
   spec: { nodeName, containers: [] },
 });
 /** The pod on node-2 has no cgroup. */
