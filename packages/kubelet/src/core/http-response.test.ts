@@ -3,8 +3,6 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { OUTPUT_BYTES_MAX, parseBody, parseHead } from './http-response.ts';
 
-const SETTINGS = { seed: 1, numRuns: 500 };
-
 function parse(text: string, isClosed = false): string | undefined {
   const head = parseHead(text);
   return head && parseBody(head, isClosed);
@@ -22,7 +20,7 @@ test('a response that is cut anywhere is either incomplete or has its whole body
     assert.equal(parse(text), body);
     assert.equal(parse(text.slice(0, cut % text.length)) ?? body, body);
   });
-  fc.assert(property, SETTINGS);
+  fc.assert(property, { seed: 1, numRuns: 500 });
 });
 
 test('any input gives a limited body or one of the known errors', () => {
@@ -44,5 +42,5 @@ test('any input gives a limited body or one of the known errors', () => {
       return /^Error: (net\/http: [ -~]*|invalid byte in chunk length)$/.test(String(error));
     }
   });
-  fc.assert(property, SETTINGS);
+  fc.assert(property, { seed: 1, numRuns: 500 });
 });
