@@ -92,7 +92,8 @@ async function setUpSource(
   // Apply the pod's fsGroup to local volumes only. The ownership of a hostPath volume is never changed.
   if (groupId !== undefined && local !== undefined && !isBlock)
     await takeOwnership(path, groupId, fsGroupChangePolicy);
-  return { path: await asDevice(path), isHostPath: !isMountable };
+  const type = local === undefined ? (hostPath?.type ?? '') : 'Directory';
+  return { path: await asDevice(path), hostPathType: isMountable ? undefined : type };
 }
 
 /**

@@ -4,8 +4,8 @@ export interface PreparedVolume {
   readonly needsRefresh?: boolean;
   /** True for configMap, secret, downwardAPI and projected volumes. */
   readonly hasApiFiles?: boolean;
-  /** True if a user chose the path. */
-  readonly isHostPath?: boolean;
+  /** If a user chose the path, the `hostPath` type that it must have whenever a container starts. */
+  readonly hostPathType?: string | undefined;
   /** A supplemental group for the pod's containers. */
   readonly group?: string | undefined;
 }
@@ -14,6 +14,8 @@ export interface PreparedVolume {
 export class PodVolumes {
   readonly prepared = new Map<string, PreparedVolume>();
   readonly #preparing = new Map<string, Promise<PreparedVolume>>();
+  /** The set-ups in progress that may mount something, which a release has to wait for. */
+  readonly mounting = new Set<Promise<unknown>>();
   /** The refresh in progress. It never rejects. */
   refreshing: Promise<unknown> | undefined;
   /** The pod's labels and annotations at the last refresh. */

@@ -265,3 +265,30 @@ test('volumes that cannot be used are reported as in Kubernetes', async (t) => {
   ];
   for (const [source, message] of cases) await assert.rejects(volumes.setUp(podWith(source)), { message });
 });
+
+test('a hostPath file that is missing at a restart is not replaced by a directory', async (t) => {
+  const { volumes, folder } = testNode(t);
+  const path = join(folder('host'), 'settings');
+  fs.writeFileSync(path, '');
+  const pod = podWith({ hostPath: { path, type: 'File' } });
+  const paths = await volumes.setUp(pod);
+  fs.rmSync(path);
+  await assert.rejects(
+    volumes.mounts(pod, pod.spec.containers[0] ?? assert.fail(), paths, String),
+    /is not a file/,
+  );
+  assert.equal(fs.existsSync(path), false);
+});
+
+test('MOUNT-1 a teardown waits for a claim that is still being set up', async (t) => {
+  const { volumes, claim, client } = testNode(t);
+  const read = Promise.withResolvers<never>();
+  t.mock.method(client, 'get', () => read.promise);
+  const setUp = assert.rejects(volumes.setUp(podWith(claim('data', LAB_VOLUME))));
+  const tearDown = volumes.tearDown(META.uid);
+  // Two whole teardowns of other pods give the first one enough time to finish.
+  const others = volumes.tearDown('u2').then(() => volumes.tearDown('u3'));
+  assert.equal(await Promise.race([tearDown, others.then(() => 'waiting')]), 'waiting');
+  read.reject(new Error('unreachable'));
+  await Promise.all([setUp, tearDown]);
+});

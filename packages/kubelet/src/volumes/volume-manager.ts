@@ -126,21 +126,27 @@ export class VolumeManager {
   }
 
   async #prepare(pod: PodObject, volume: VolumeSpec): Promise<PreparedVolume> {
+    const { mounting } = this.#stateOf(pod.metadata.uid);
+    const setUp = this.#setUpOne(pod, volume);
+    if ((claimNameOf(pod, volume) ?? volume.csi ?? volume.nfs ?? volume.emptyDir) !== undefined)
+      mounting.add(setUp);
     try {
-      return await this.#setUpOne(pod, volume);
+      return await setUp;
     } catch (error) {
       if (error instanceof MountError) throw error;
       const isInvalid = (error as NodeJS.ErrnoException).code === 'EINVAL';
       const problem = isInvalid ? await unmappedIdProblem(pod) : undefined;
       const message = `MountVolume.SetUp failed for volume "${volume.name}" : ${problem ?? errorMessage(error)}`;
       throw new VolumeError(message, { cause: error });
+    } finally {
+      mounting.delete(setUp);
     }
   }
 
   async #setUpOne(pod: PodObject, volume: VolumeSpec): Promise<PreparedVolume> {
     const { csi, guard, nfs } = this.#options;
     if (volume.hostPath !== undefined)
-      return { path: await setUpHostPath(volume.hostPath, guard), isHostPath: true };
+      return { path: await setUpHostPath(volume.hostPath, guard), hostPathType: volume.hostPath.type ?? '' };
     const claimName = claimNameOf(pod, volume);
     if (claimName !== undefined) {
       const wasMounted = this.#wasMounted(pod, volume);
@@ -259,10 +265,10 @@ export class VolumeManager {
         mounts.push({ hostPath: '', image, containerPath, readOnly: true, propagation: 'private' });
         continue;
       }
-      const { hasApiFiles, isHostPath } = prepared?.get(mount.name) ?? {};
+      const { hasApiFiles, hostPathType: type } = prepared?.get(mount.name) ?? {};
       if (hasApiFiles === true) withApiFiles.add(base);
       // HOSTPATH-1: a host path may have been deleted or replaced since the volume was prepared.
-      const root = isHostPath === true ? await setUpHostPath({ path: base }, this.#options.guard) : base;
+      const root = type === undefined ? base : await setUpHostPath({ path: base, type }, this.#options.guard);
       const hostPath = await subPathIn(root, subPath ?? '');
       const isOwn = contains(this.#options.rootDir, hostPath);
       const covers = isOwn ? [] : await this.#covers(hostPath, containerPath);
@@ -401,7 +407,7 @@ export class VolumeManager {
   async release(uid: string): Promise<void> {
     const state = this.#stateOf(uid);
     state.isReleased = true;
-    await state.refreshing;
+    await Promise.allSettled(state.mounting); // MOUNT-1
     state.prepared.clear();
     await this.#options.devices?.close(uid);
     await this.#options.csi?.()?.tearDown(uid);
