@@ -95,7 +95,7 @@ async function prepare(worker: Worker): Promise<VolumePaths | undefined> {
   const paths = await traced(deps.clock, 'volumes', undefined, () => deps.volumes.setUp(view.pod)).catch(
     (error: unknown) => podFailed(worker, 'FailedMount', errorMessage(error)),
   );
-  if (paths === undefined || view.isEnding) return undefined;
+  if (paths === undefined || view.isEnding || view.failure !== undefined) return undefined;
   try {
     await Promise.all(deps.parts.map(async (part) => part.prepareClaims?.(view.pod)));
     return paths;
@@ -116,7 +116,8 @@ async function startInput(
   const { spec } = action.container;
   const image = traced(deps.clock, 'image', spec.image, () => deps.images.ensure(pod, spec));
   const slow = deps.clock.setTimer(SLOW_IMAGE_MS, () => {
-    if (runtime.containers.length === 0 && !view.isEnding) view.reportStatus(runtime);
+    if (runtime.containers.length === 0 && !view.isEnding && view.failure === undefined)
+      view.reportStatus(runtime);
   });
   const objects = fetchEnvObjects(deps, pod, spec);
   await Promise.allSettled([image.finally(() => slow.cancel()), objects]);

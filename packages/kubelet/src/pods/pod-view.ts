@@ -100,11 +100,16 @@ export class PodView {
     this.#interrupt?.();
   }
 
-  /** Waits for a step of a sync, or returns undefined as soon as the pod's deletion starts. */
+  evict(why: Refusal): void {
+    this.failure = why;
+    this.#interrupt?.();
+  }
+
+  /** Waits for a step of a sync, or returns undefined as soon as the pod is deleted or evicted. */
   unlessEnding<T>(step: Promise<T>): Promise<T | undefined> {
     return new Promise((resolve, reject) => {
       this.#interrupt = () => resolve(undefined);
-      if (this.isEnding) resolve(undefined);
+      if (this.isEnding || this.failure !== undefined) resolve(undefined);
       step.then(resolve, reject);
     });
   }

@@ -35,6 +35,7 @@ async function setUp(t: TestContext, wanted: NewObject<Pod>) {
   const { metadata } = await client.create(Pod, { ...wanted, metadata: { ...wanted.metadata, annotations } });
   return {
     client,
+    pods: kubelet.kubelet.pods,
     runtime,
     pod,
     states,
@@ -107,4 +108,14 @@ test('a finished pod releases its volumes', async (t) => {
   assert.ok(existsSync(volumes));
   await exit(0);
   await eventually('the volumes are gone', () => !existsSync(volumes));
+});
+
+test('an eviction does not wait for an image', async (t) => {
+  const { exit, pod, pods, reaches, runtime } = await setUp(t, testPod('p'));
+  await reaches('Running#0');
+  const lookup = t.mock.method(runtime, 'imageStatus', () => new Promise(() => undefined));
+  await exit(1);
+  await eventually('it waits for the image', () => lookup.mock.callCount() > 0);
+  pods.evict(pod() ?? assert.fail(), { reason: 'Evicted', message: '' }, 1);
+  await eventually('it has failed', () => pod()?.status?.phase === 'Failed');
 });

@@ -129,7 +129,7 @@ export class PodWorker implements WorkerHandle {
 
   evict(why: Refusal, graceSeconds: number): void {
     if (this.#view.failure !== undefined || this.#view.isTerminal) return;
-    this.#view.failure = why;
+    this.#view.evict(why);
     this.#evictionGraceSeconds = graceSeconds;
     if (why.reason === 'Evicted') this.#deps.event(this.pod, 'Warning', why.reason, why.message);
     this.#hurry(graceSeconds);
