@@ -169,9 +169,9 @@ suite('nodes with systemd', { skip: await reserveEngine(), timeout: 1_500_000 },
     assert.match(stderr, /Last log lines of scheduler-1.*\n {2}Error: unknown flag: --fast/);
     assert.match(stderr, /scheduler-1 keeps exiting/);
     assert.equal(await ssh('node-1', 'find /var/log/containers -xtype l'), '', 'dangling links');
-    assert.match(
-      await ssh('node-1', 'journalctl -u kubelet'),
-      /"kube-scheduler\\" with CrashLoopBackOff.*Error syncing pod/,
+    const backOff = /"kube-scheduler\\" with CrashLoopBackOff.*Error syncing pod/;
+    await eventually('the journal reports the crash loop', async () =>
+      backOff.test(await ssh('node-1', 'journalctl -u kubelet')),
     );
     await ssh('node-1', `sed -i 's/- --fast/- --leader-elect=true/' ${manifest}`);
     await lab.ok(['start']);

@@ -5,7 +5,7 @@
  *   POD-2  a running container that matches its spec and passes its probes is left running, unless the
  *          whole pod restarts
  *   POD-3  nothing starts in a pod that is being deleted or has ended
- *   POD-4  the plan that stops a container also restarts it, so its exit code cannot prevent the restart
+ *   POD-4  the plan that stops a container also tries to restart it, whatever its exit code
  */
 import { assert } from '@kubelab/component-base';
 import type { ContainerRecord, PodSandbox } from '../runtime/types.ts';
@@ -171,7 +171,8 @@ function planInit({ pod, probes }: PlanInput, records: ReadonlyMap<string, Conta
   const waiting = { isDone: false, hasFailed: false, kill, start };
   const containers = initContainers(pod);
   const regularRuns = pod.spec.containers.flatMap(({ name }) => records.get(name) ?? []);
-  // Initialization never goes back: a sidecar that crashes after a later container has started blocks nothing.
+  // Initialization never goes back: a crashed sidecar does not block later containers that have begun. As in
+  // upstream, only the last init container is awaited again, and only while no regular container runs.
   const reached = regularRuns.some(({ state }) => state === 'running')
     ? containers.length
     : containers.findLastIndex(({ spec }) => regularRuns.length > 0 || records.has(spec.name));
