@@ -26,6 +26,8 @@ fi
 # skipped.
 programs='dockerd:docker.io nft:nftables iptables:iptables ip:iproute2 busybox:busybox-static jq:jq curl:curl chromium:chromium'
 packages=
+# A unit test runs the pause program of the other architecture, and CI does not allow it to be skipped.
+[ "${CI:-}" != true ] || programs="$programs qemu-aarch64-static:qemu-user-static"
 if [ "$lane" = e2e ] || [ "$lane" = long ]; then
   programs="$programs etcd:etcd-server etcdctl:etcd-client docker-compose:docker-compose mmdebstrap:mmdebstrap"
   packages='python3-kubernetes ruby-kubeclient'
