@@ -43,8 +43,11 @@ api/helpers:
   PersistentVolumeSpec: accessModes capacity storageClassName volumeAttributesClassName
   PodSpec: nodeSelector overhead
   ResourceV1beta2DeviceTaint: effect key value
+  StorageClass: allowedTopologies
   Taint: effect key value
   Toleration: effect key operator value
+  TopologySelectorLabelRequirement: key values
+  TopologySelectorTerm: matchLabelExpressions
   VolumeResourceRequirements: requests
 
 api/kinds:
@@ -570,9 +573,6 @@ scheduler/filters:
   CSIDriverSpec: storageCapacity
   CSIStorageCapacity: capacity maximumVolumeSize nodeTopology storageClassName
   PersistentVolumeSpec: nodeAffinity
-  StorageClass: allowedTopologies
-  TopologySelectorLabelRequirement: key values
-  TopologySelectorTerm: matchLabelExpressions
   VolumeNodeAffinity: required
 
 scheduler/optional/csi:
