@@ -22,6 +22,7 @@ const RELEASES: Readonly<Record<string, readonly Format[]>> = {
   d12628a7: ['replay'],
   f6629346: ['lab', 'backup', 'save', 'recording', 'progress', 'replay'],
   '34f4005c': ['lab', 'backup', 'save', 'recording', 'progress', 'replay'],
+  f77f4db9: ['lab', 'backup', 'save', 'recording', 'progress', 'replay'],
 };
 
 const MAIN = 'packages/cli/src/main.ts';
