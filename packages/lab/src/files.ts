@@ -22,7 +22,4 @@ export function targetOfDraft(name: string): string {
   return name.replace(/(?<=\.json)(\.[\da-f-]{36})?\.new$/, '');
 }
 
-/** Reports whether `error` is a system error with one of these codes. */
-export function hasCode(error: unknown, ...codes: readonly string[]): boolean {
-  return error instanceof Error && 'code' in error && codes.includes(String(error.code));
-}
+export { hasCode } from '@kubelab/component-base/errors';
