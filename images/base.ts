@@ -1,9 +1,10 @@
 import { spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { removeTree } from '@kubelab/component-base/remove-tree';
 import { PUBLIC_BASE } from '../packages/lab/src/drivers/docker/image.ts';
 import { run, tryRun } from '../packages/lab/src/run.ts';
 import { copyMachineFiles, LOCK_FILE } from './copied-base.ts';
@@ -99,7 +100,7 @@ async function importBase(
     await write(archive, folder);
     await run(['docker', 'import', '--change', PATH, archive, image]);
   } finally {
-    await rm(folder, { recursive: true, force: true });
+    await removeTree(folder);
   }
 }
 

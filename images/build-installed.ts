@@ -1,7 +1,8 @@
 import { existsSync } from 'node:fs';
-import { cp, mkdir, mkdtemp, readFile, realpath, rm, writeFile } from 'node:fs/promises';
+import { cp, mkdir, mkdtemp, readFile, realpath, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve, sep } from 'node:path';
+import { removeTree } from '@kubelab/component-base/remove-tree';
 import { errorMessage } from '@kubelab/component-base/errors';
 import { privateAuthorities } from '../packages/lab/src/folder/authorities.ts';
 import { baseImage } from './base.ts';
@@ -28,7 +29,7 @@ try {
   process.stderr.write(`${errorMessage(error)}\n`);
   process.exitCode = 1;
 } finally {
-  await rm(context, { recursive: true, force: true });
+  await removeTree(context);
 }
 
 /** Copies the package and its dependencies to their paths below `node_modules`. */

@@ -1,6 +1,6 @@
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { errorMessage } from '@kubelab/component-base/errors';
+import { errorMessage, ifMissing } from '@kubelab/component-base/errors';
 import { PUBLIC_BASE } from '../packages/lab/src/drivers/docker/image.ts';
 import { tryRun } from '../packages/lab/src/run.ts';
 import { baseImage } from './base.ts';
@@ -39,7 +39,7 @@ try {
  * image and updates the line that kubelab manages in `.env`. The file's other lines are not changed.
  */
 async function chooseBase(): Promise<string> {
-  const text = await readFile(ENV_FILE, 'utf8').catch(() => '');
+  const text = (await readFile(ENV_FILE, 'utf8').catch(ifMissing)) ?? '';
   const lines = text.split('\n').filter((line) => !OWN_BASE_LINE.test(line));
   const others = lines.join('\n').trimEnd();
   const given = process.env['NODE_BASE'] || /^\s*NODE_BASE=["']?([^\s"']+)/m.exec(others)?.[1];

@@ -1,5 +1,7 @@
-import { cp, readFile, readlink, rm, writeFile } from 'node:fs/promises';
+import { cp, readFile, readlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { ifMissing } from '../packages/component-base/src/errors.ts';
+import { removeTree } from '../packages/component-base/src/remove-tree.ts';
 import { bundleMembers } from '../packages/lab/src/drivers/bundle-members.ts';
 import { BUNDLES } from '../packages/lab/src/main-file.ts';
 import { PageBuild } from '../packages/dashboard/src/server/page-build.ts';
@@ -21,18 +23,18 @@ export async function compile(): Promise<string[]> {
 
 async function stageBundles(): Promise<boolean> {
   await bundleMembers();
-  const name = await readlink(join(BUNDLES, 'current')).catch(() => undefined);
+  const name = await readlink(join(BUNDLES, 'current')).catch(ifMissing);
   if (name === undefined || process.env['KUBELAB_SOURCES'] !== undefined) return false;
   // Do not replace the staged bundles if they are up to date, because another build may be reading them.
   if ((await stagedName()) === name) return true;
-  await rm(IMAGE_BUNDLES, { recursive: true, force: true });
+  await removeTree(IMAGE_BUNDLES);
   await cp(join(BUNDLES, name), IMAGE_BUNDLES, { recursive: true });
   await writeFile(join(IMAGE_BUNDLES, 'name'), name);
   return true;
 }
 
 export function stagedName(): Promise<string | undefined> {
-  return readFile(join(IMAGE_BUNDLES, 'name'), 'utf8').catch(() => undefined);
+  return readFile(join(IMAGE_BUNDLES, 'name'), 'utf8').catch(ifMissing);
 }
 
 if (import.meta.main) {

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { cp, mkdir, readFile, realpath, symlink, writeFile } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
+import { expecting, ifMissing } from '@kubelab/component-base/errors';
 
 /** Builds a base image from the host's own programs, for a machine without network access. */
 const run = promisify(execFile);
@@ -59,7 +60,7 @@ export async function copyMachineFiles(folder: string): Promise<void> {
     else if (REQUIRED.includes(name)) throw new Error(`${name} is not installed`);
   }
   const plugins = `/usr/lib/${process.arch === 'arm64' ? 'aarch64' : 'x86_64'}-linux-gnu/xtables`;
-  await cp(plugins, join(folder, plugins), { recursive: true }).catch(() => undefined);
+  await cp(plugins, join(folder, plugins), { recursive: true }).catch(ifMissing);
   for (const [name, path] of programs) {
     await cp(path, join(folder, name === 'busybox' ? 'bin' : 'usr/local/bin', name), { dereference: true });
     for (const library of await librariesOf(path)) await copyLibrary(library, folder);
@@ -81,7 +82,7 @@ export async function copyMachineFiles(folder: string): Promise<void> {
   await writeFile(join(folder, 'etc/os-release'), 'ID=kubelab\nNAME=kubelab\nPRETTY_NAME="kubelab node"\n');
   await writeFile(join(folder, 'etc/nsswitch.conf'), 'hosts: files dns\n');
   await cp('/etc/ssl/certs/ca-certificates.crt', join(folder, 'etc/ssl/certs/ca-certificates.crt')).catch(
-    () => undefined,
+    ifMissing,
   );
   // An installed package has no lock file. In that case, the dependencies are copied later, when the image is built.
   if (existsSync(LOCK_FILE)) await copyPackages(join(folder, 'kubelab'));
@@ -89,14 +90,15 @@ export async function copyMachineFiles(folder: string): Promise<void> {
 
 async function findProgram(name: string): Promise<string | undefined> {
   for (const folder of [...(process.env.PATH ?? '').split(':'), '/usr/sbin', '/sbin', '/usr/bin', '/bin']) {
-    const path = await realpath(join(folder, name)).catch(() => undefined);
+    const path = await realpath(join(folder, name)).catch(expecting('ENOENT', 'ENOTDIR', 'EACCES'));
     if (path !== undefined) return path;
   }
   return undefined;
 }
 
 async function librariesOf(program: string): Promise<string[]> {
-  const { stdout } = await run('ldd', [program]).catch(() => ({ stdout: '' }));
+  // `ldd` exits with 1 for a statically linked program.
+  const stdout = (await run('ldd', [program]).catch(expecting('1')))?.stdout ?? '';
   return [...stdout.matchAll(/(?:=> )?(\/[^\s]+) \(0x/g)].map(([, path]) => path ?? '');
 }
 
@@ -130,11 +132,6 @@ async function copyPackages(target: string): Promise<void> {
       await cp(join(ROOT, path), to, {
         recursive: true,
         filter: (from) => !/\.(md|map|markdown|d\.[cm]?ts)$|\/\.bin$/.test(from),
-      }).catch(ignoreMissing);
+      }).catch(ifMissing); // The lock file also lists packages for other platforms.
   }
-}
-
-/** Ignores ENOENT, because the lock file also lists packages for other platforms, which are not installed. */
-function ignoreMissing(error: unknown): void {
-  if (!(error instanceof Error && 'code' in error && error.code === 'ENOENT')) throw error;
 }

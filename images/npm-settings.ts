@@ -1,6 +1,7 @@
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
+import { expecting } from '@kubelab/component-base/errors';
 import { seenFromVm } from '../packages/lab/src/core/proxies.ts';
 import { engineKind } from '../packages/lab/src/drivers/docker/probe.ts';
 import { privateAuthorities } from '../packages/lab/src/folder/authorities.ts';
@@ -18,13 +19,16 @@ const TAKEN = /^(registry|@[^:]+:registry|proxy|https-proxy|noproxy|strict-ssl)$
 export async function readNpmSettings(): Promise<NpmSettings> {
   const listed = await tryRun(['npm', 'config', 'list', '--json']);
   const config = JSON.parse(listed ?? '{}') as Record<string, unknown>;
+  // Like npm, skip the files that this user may not read.
+  const read = async (path: string) =>
+    (await readFile(path, 'utf8').catch(expecting('ENOENT', 'EACCES'))) ?? '';
   const textOf = (key: string) => {
     const path = config[key];
-    return typeof path === 'string' ? readFile(path.replace(/^~/, homedir()), 'utf8').catch(() => '') : '';
+    return typeof path === 'string' ? read(path.replace(/^~/, homedir())) : '';
   };
   // `npm config list` hides credentials, so they are read from the files.
   const files = await Promise.all(['globalconfig', 'userconfig'].map(async (key) => textOf(key)));
-  const project = await readFile('.npmrc', 'utf8').catch(() => '');
+  const project = await read('.npmrc');
   return {
     npmrc: npmrcForBuild(config, [...files, project], process.env),
     authorities: [await textOf('cafile'), config['ca']]

@@ -1,6 +1,8 @@
 import { existsSync, globSync } from 'node:fs';
 import { cp, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
+import { ifMissing } from '../packages/component-base/src/errors.ts';
+import { removeTree } from '../packages/component-base/src/remove-tree.ts';
 import { sourcesHash as bundlesHash } from '../packages/lab/src/drivers/bundle-members.ts';
 import { authoritiesOfCheckout } from '../packages/lab/src/folder/authorities.ts';
 import { sourcesHash as pageHash, STAMP_FILE } from '../packages/dashboard/src/server/page-build.ts';
@@ -15,7 +17,7 @@ import { IMAGE_BUNDLES, stagedName } from './compile.ts';
 const ROOT = resolve(import.meta.dirname, '..');
 const PAGE = join(ROOT, 'packages/dashboard/dist');
 const [target = '/sorted'] = process.argv.slice(2);
-const textOf = (path: string) => readFile(resolve(ROOT, path), 'utf8').catch(() => '');
+const textOf = async (path: string) => (await readFile(resolve(ROOT, path), 'utf8').catch(ifMissing)) ?? '';
 
 // A checkout on Windows may have CRLF line endings, which break shell scripts.
 for (const script of globSync('{images,packages}/**/*.sh', { cwd: ROOT }))
@@ -40,7 +42,7 @@ const isCurrent = new Map([
 ]);
 await mkdir(join(target, 'steps'));
 for (const [folder] of [...isCurrent].filter(([, current]) => !current)) {
-  await rm(folder, { recursive: true, force: true });
+  await removeTree(folder);
   await mkdir(folder, { recursive: true });
   // Request the compile step, unless the base image already includes the dependencies. Such an image has no npm, so it cannot compile. Its
   // components then run from source, and the lab has no dashboard.

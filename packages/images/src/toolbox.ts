@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { imageConfig } from '@kubelab/lab/images';
-import { findProgram, tryRun } from '@kubelab/lab/processes';
+import { findProgram, run, tryRun } from '@kubelab/lab/processes';
 import { type Pack, pack } from 'tar-stream';
 import { APPLETS_PROGRAM, wgetFiles } from './wget-timeout.ts';
 
@@ -72,7 +72,7 @@ async function findContents(): Promise<Contents> {
   const libraryFolders = [...new Set(linked.map((path) => dirname(path)))];
   const resolvers = libraryFolders.flatMap((folder) => RESOLVER_LIBRARIES.map((name) => join(folder, name)));
   const libraries = [...linked, ...resolvers.filter((path) => existsSync(path))];
-  const listed = busybox === undefined ? '' : ((await tryRun([busybox, '--list'])) ?? '');
+  const listed = busybox === undefined ? '' : await run([busybox, '--list']);
   const applets = listed.split('\n').filter(Boolean);
   const generated = busybox === undefined ? new Map<string, Buffer>() : await wgetFiles(busybox, applets);
   return {

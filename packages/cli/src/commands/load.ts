@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { UsageError } from '@kubelab/component-base';
 import { openLab } from '@kubelab/lab';
 import { defineCommand } from '../command.ts';
@@ -30,5 +30,8 @@ export const load = defineCommand({
 });
 
 function sourceNamed(word: string): ImageSource {
-  return existsSync(word) ? { file: word } : { image: word };
+  const found = statSync(word, { throwIfNoEntry: false });
+  // An image is often named after the folder that it was built from, as in `docker build -t web web`.
+  const isImage = found === undefined || (found.isDirectory() && !/^[./]|\/$/.test(word));
+  return isImage ? { image: word } : { file: word };
 }

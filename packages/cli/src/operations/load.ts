@@ -1,4 +1,5 @@
 import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { createReadStream } from 'node:fs';
 import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -6,11 +7,12 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { pipeline } from 'node:stream/promises';
 import { UsageError } from '@kubelab/component-base';
+import { errorMessage, expecting } from '@kubelab/component-base/errors';
 import type { OpenLab } from '@kubelab/lab';
 import { flushLab } from '@kubelab/lab/folder';
 import { ImageStore, readArchive, withTag } from '@kubelab/lab/images';
 import { describeLab, type MemberPlan, membersOf } from '@kubelab/lab/plan';
-import { tryRun } from '@kubelab/lab/processes';
+import { run } from '@kubelab/lab/processes';
 import { withArchiveFile } from '../archive-file.ts';
 import { registersItself } from '../core/kubelet-args.ts';
 import type { Reporter } from '../reporter.ts';
@@ -64,11 +66,15 @@ async function load(
 }
 
 async function saveFromHost(image: string, path: string): Promise<string> {
-  if ((await tryRun(['docker', 'save', '-o', path, image])) !== undefined) return path;
-  throw new UsageError(
-    `"${image}" is neither a file nor an image in the host's container engine`,
-    'run "docker images" to list the available images',
-  );
+  try {
+    await run(['docker', 'save', '-o', path, '--', image]);
+    return path;
+  } catch (error) {
+    throw new UsageError(
+      `"${image}" is neither a file nor an image that the host's container engine can save (${errorMessage(error)})`,
+      'run "docker images" to list the available images',
+    );
+  }
 }
 
 /**
@@ -94,12 +100,14 @@ async function loadIntoNodes(
       const [command = '', ...args] = await loadCommand(lab, node);
       const child = spawn(command, args, { stdio: ['pipe', 'ignore', 'pipe'] });
       createInterface({ input: child.stderr }).on('line', report.warn);
-      const ended = new Promise<number>((resolve) => child.once('close', (code) => resolve(code ?? 1)));
-      // Ignore EPIPE. The pipe breaks if the child process fails, and the child's error message is more useful.
-      await pipeline(createReadStream(archive), child.stdin).catch(() => undefined);
+      // The pipe breaks if the child process fails, and the child's error message is more useful.
+      const sent = pipeline(createReadStream(archive), child.stdin).catch(
+        expecting('EPIPE', 'ECONNRESET', 'ENOTCONN', 'ERR_STREAM_PREMATURE_CLOSE', 'ERR_STREAM_DESTROYED'),
+      );
+      await Promise.all([once(child, 'close'), sent]);
       // Ignore the failure if the node's kubelet does not register itself. On such a node, the container runtime only starts once the Node
       // object exists.
-      if ((await ended) !== 0 && registersItself(node.node?.kubeletExtraArgs))
+      if (child.exitCode !== 0 && registersItself(node.node?.kubeletExtraArgs))
         throw new Error(`${node.name} could not load the image`);
     }),
   );

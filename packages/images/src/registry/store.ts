@@ -4,6 +4,7 @@ import { mkdir, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/p
 import { dirname, join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
+import { ifMissing } from '@kubelab/component-base/errors';
 
 const DIGEST = /^sha256:[0-9a-f]{64}$/;
 const DIGEST_FILE = /^sha256-[0-9a-f]{64}$/;
@@ -36,7 +37,7 @@ export class RegistryStore {
   }
 
   async blobSize(digest: string): Promise<number | undefined> {
-    return (await stat(this.#blob(digest)).catch(() => undefined))?.size;
+    return (await stat(this.#blob(digest)).catch(ifMissing))?.size;
   }
 
   readBlob(digest: string): Readable {
@@ -53,7 +54,7 @@ export class RegistryStore {
   /** Appends to an upload and returns its new length. Returns undefined when there is no upload with this id. */
   async append(id: string, content: Readable): Promise<number | undefined> {
     const path = this.#upload(id);
-    if ((await stat(path).catch(() => undefined)) === undefined) return undefined;
+    if ((await stat(path).catch(ifMissing)) === undefined) return undefined;
     await pipeline(content, createWriteStream(path, { flags: 'a', flush: true }));
     return (await stat(path)).size;
   }
@@ -95,14 +96,14 @@ export class RegistryStore {
 
   async manifest(repository: string, reference: string): Promise<StoredManifest | undefined> {
     const path = join(this.#repository(repository), fileName(reference));
-    const text = await readFile(path, 'utf8').catch(() => undefined);
+    const text = await readFile(path, 'utf8').catch(ifMissing);
     if (text === undefined) return undefined;
     const { mediaType, digest } = JSON.parse(text) as Omit<StoredManifest, 'content'>;
     return { mediaType, digest, content: await readFile(this.#blob(digest)) };
   }
 
   async tags(repository: string): Promise<string[] | undefined> {
-    const files = await readdir(this.#repository(repository)).catch(() => undefined);
+    const files = await readdir(this.#repository(repository)).catch(ifMissing);
     return files
       ?.filter((file) => !DIGEST_FILE.test(file))
       .map((file) => file.replace(/^\+/, ''))
@@ -111,7 +112,7 @@ export class RegistryStore {
 
   async repositories(): Promise<string[]> {
     const folder = join(this.#folder, 'repositories');
-    const entries = await readdir(folder).catch(() => []);
+    const entries = (await readdir(folder).catch(ifMissing)) ?? [];
     return entries.map((name) => decodeURIComponent(name)).sort();
   }
 

@@ -1,5 +1,6 @@
 import { aggregateMessages } from '@kubelab/api';
 import { errorMessage } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 import { Semaphore } from '@kubelab/component-base/semaphore';
 import type { KubeletContext } from '../context.ts';
 import { Backoff } from '../core/backoff.ts';
@@ -85,9 +86,9 @@ export class ImageManager {
       throw new ImageError('InvalidImageName', message);
     }
     const policy = pullPolicyOf(container);
-    // The Secrets are read even if the image is present, to warn about missing ones. Only a pull reports an error.
+    // The Secrets are read even if the image is present, to warn about missing ones.
     const secrets = this.#secrets(pod, image);
-    secrets.catch(() => undefined);
+    secrets.catch(harmless('only a pull needs the Secrets, and it reports the error'));
     const request = { pod, image, event, secrets, key: `${pod.metadata.uid}/${image}` };
     // Pods that start together share one request to the runtime.
     const known = await this.#once(`status ${image}`, () => runtime.imageStatus(image));
@@ -111,8 +112,8 @@ export class ImageManager {
   }
 
   async #mayUse(request: ImageRequest, { id }: ImageInfo): Promise<boolean> {
-    // If a Secret is malformed, the pull that follows reports it.
-    const secrets = () => request.secrets.catch(() => []);
+    const secrets = async () =>
+      (await request.secrets.catch(harmless('the pull that follows reports it'))) ?? [];
     return (await this.#options.records?.allows(request.image, id, secrets)) ?? true;
   }
 

@@ -1,4 +1,4 @@
-import { createReadStream, existsSync } from 'node:fs';
+import { createReadStream, statSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
@@ -41,7 +41,7 @@ export function folderSource(folder: string): ImageSource {
   const find = (image: string) =>
     archiveNames(image)
       .map((name) => join(folder, name))
-      .find((path) => existsSync(path));
+      .find((path) => statSync(path, { throwIfNoEntry: false }) !== undefined);
   return {
     name: folder,
     lookUp: async (image) => (find(image) === undefined ? undefined : ANY_ID),

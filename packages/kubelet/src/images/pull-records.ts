@@ -137,6 +137,7 @@ function parseRecords(text: string): Stored | undefined {
     const stored = JSON.parse(text) as Stored;
     return [stored.pulling, ...Object.values(stored.images)].every(Array.isArray) ? stored : undefined;
   } catch {
+    // The caller reports that the records are damaged.
     return undefined;
   }
 }

@@ -4,6 +4,7 @@ import { open, stat } from 'node:fs/promises';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip, createZstdDecompress } from 'node:zlib';
 import { errorMessage } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 import { decodeText } from '@kubelab/component-base/text';
 import { extract, pack } from 'tar-stream';
 import { checkTar, freeBytes, leadsOut, TarRefusal } from './check-tar.ts';
@@ -196,8 +197,7 @@ async function* unpackTo(target: string, kind: Packing, path: string): AsyncGene
 
 function unpackHere(kind: 'gzip' | 'zstd', path: string): AsyncIterable<Buffer> {
   const plain = kind === 'gzip' ? createGunzip() : createZstdDecompress();
-  // Ignore the error here, because the reader of the uncompressed stream receives it too.
-  pipeline(createReadStream(path), plain).catch(() => undefined);
+  pipeline(createReadStream(path), plain).catch(harmless('the reader of the stream receives the error too'));
   return plain;
 }
 
@@ -223,6 +223,8 @@ async function* unpackBy(program: 'xz' | 'bzip2', path: string): AsyncGenerator<
 
 function tarProblem(path: string, error: unknown): Error {
   const why = errorMessage(error);
+  if (error instanceof Error && 'syscall' in error)
+    return new Error(`${path} cannot be read (${why}): fix the cause and try again`, { cause: error });
   return new Error(
     /end of data/i.test(why)
       ? `${path} is truncated: save or download it again`
@@ -242,8 +244,7 @@ async function readEntries(
   archive.on('entry', (header, stream, next) => {
     const name = header.name.replace(/^(\.\/)+/, '');
     stream.on('end', next);
-    // Ignore errors on the entry's stream. If the tar file is truncated, `pipeline` below also fails, and that error is reported.
-    stream.on('error', () => undefined);
+    stream.on('error', harmless('the pipeline reports it'));
     if (!isWanted(name)) return void stream.resume();
     if ((header.size ?? 0) > MANIFEST_BYTES_MAX) return next(new Error(`its ${name} is larger than 4 MiB`));
     const parts: Buffer[] = [];

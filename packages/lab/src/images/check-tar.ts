@@ -2,6 +2,7 @@
 import { statfs } from 'node:fs/promises';
 import { posix } from 'node:path';
 import { pipeline } from 'node:stream/promises';
+import { harmless } from '@kubelab/component-base/errors';
 import { extract, type Header } from 'tar-stream';
 
 export interface TarRules {
@@ -47,8 +48,7 @@ export async function checkTar(parts: AsyncIterable<Uint8Array>, rules: TarRules
   const entries = extract();
   let bytesLeft = SLACK_BYTES;
   entries.on('entry', (header, content, next) => {
-    // Ignore this error: a truncated tar also fails the pipeline, which reports it.
-    content.on('error', () => undefined);
+    content.on('error', harmless('the pipeline reports it'));
     bytesLeft = (header.size ?? 0) + SLACK_BYTES;
     const read = async () => {
       const name = check.take(header);

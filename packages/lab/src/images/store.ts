@@ -1,6 +1,7 @@
 import { hash } from 'node:crypto';
 import { copyFile, readFile, rename } from 'node:fs/promises';
 import { join } from 'node:path';
+import { ifMissing } from '@kubelab/component-base/errors';
 import { replaceFile } from '../files.ts';
 import { takeTurn } from '../saves/lock.ts';
 import type { EngineArchive } from './archive.ts';
@@ -47,7 +48,12 @@ export class ImageStore {
   }
 
   async #read(): Promise<Index> {
-    const text = await readFile(join(this.#folder, 'index.json'), 'utf8').catch(() => '{}');
-    return JSON.parse(text) as Index;
+    const path = join(this.#folder, 'index.json');
+    const text = (await readFile(path, 'utf8').catch(ifMissing)) ?? '{}';
+    try {
+      return JSON.parse(text) as Index;
+    } catch (cause) {
+      throw new Error(`${path} is damaged: repair it, or delete it and load all images again`, { cause });
+    }
   }
 }

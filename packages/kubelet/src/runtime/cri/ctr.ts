@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Readable, Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
+import { harmless } from '@kubelab/component-base/errors';
 import { ARCH, type RegistryCredentials, RuntimeError } from '../types.ts';
 
 /** containerd's namespace for Kubernetes. */
@@ -59,8 +60,7 @@ export class Ctr {
 
   /** Imports an archive, and returns the names of its images. */
   async import(tar: Readable): Promise<string[]> {
-    // Ignore errors from the archive stream while ctr's flags are being detected. The pipeline reports them later.
-    tar.on('error', () => undefined);
+    tar.on('error', harmless('the pipeline reports it'));
     const output = await this.#run([...(await this.#images('import')), '-'], tar);
     return [...output.matchAll(/^unpacking (\S+)/gm)].map(([, name = '']) => name);
   }
@@ -112,7 +112,7 @@ export class Ctr {
     const tar = spawn('tar', ['-c', '-C', folder, '.'], { stdio: ['ignore', 'pipe', 'ignore'] });
     tar.once('close', () => {
       const unmounted = this.#run(['images', 'unmount', '--rm', folder]).then(() => rmdir(folder));
-      unmounted.catch(() => undefined); // the mount is removed when the node next starts
+      unmounted.catch(harmless('the mount is removed when the node next starts'));
     });
     return tar.stdout;
   }

@@ -1,5 +1,6 @@
 /** Finds, pulls, loads and removes the engine's images. */
 import type { Readable } from 'node:stream';
+import { harmless } from '@kubelab/component-base/errors';
 import { ignoreNotFound, type ImageInfo, type RegistryCredentials } from '../types.ts';
 import { call, callUnlessDone, type Engine } from './engine.ts';
 import { digestName } from '../by-digest.ts';
@@ -46,7 +47,10 @@ export async function loadImage(engine: Engine, tar: Readable, image: string): P
  */
 export async function exportImage(engine: Engine, image: string): Promise<Readable> {
   const container = await call(engine.createContainer({ Image: image, Cmd: ['/'], NetworkDisabled: true }));
-  const remove = () => void callUnlessDone(container.remove({ force: true, v: true })).catch(() => undefined);
+  const remove = () =>
+    void callUnlessDone(container.remove({ force: true, v: true })).catch(
+      harmless('the container was never started and holds no data'),
+    );
   try {
     const archive = (await call(container.export())) as Readable;
     archive.once('close', remove);

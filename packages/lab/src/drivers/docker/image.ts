@@ -6,6 +6,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
+import { expecting } from '@kubelab/component-base/errors';
 import { docker, tryDocker } from './engine.ts';
 
 const ROOT = resolve(import.meta.dirname, '../../../../..');
@@ -103,7 +104,7 @@ async function sourceHash(): Promise<string> {
 }
 
 async function filesOf(path: string): Promise<string[]> {
-  const entries = await readdir(path, { recursive: true, withFileTypes: true }).catch(() => undefined);
+  const entries = await readdir(path, { recursive: true, withFileTypes: true }).catch(expecting('ENOTDIR'));
   if (entries === undefined) return [path];
   return entries
     .filter((entry) => entry.isFile() && !LEFT_OUT.test(entry.name))
