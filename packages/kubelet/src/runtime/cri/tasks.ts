@@ -4,12 +4,15 @@
  */
 import { execFile } from 'node:child_process';
 import { closeSync, constants, openSync } from 'node:fs';
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp } from 'node:fs/promises';
 import { Socket } from 'node:net';
 import { join } from 'node:path';
+import type { Readable } from 'node:stream';
 import { finished } from 'node:stream/promises';
 import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
+import { harmless, hasCode } from '@kubelab/component-base/errors';
+import { removeTree } from '@kubelab/component-base/remove-tree';
 import { loadProto } from '@kubelab/rpc';
 import type { Channel } from '@kubelab/rpc/client';
 import type { StreamIo } from '../types.ts';
@@ -20,6 +23,7 @@ const run = promisify(execFile);
 const METADATA = { 'containerd-namespace': 'k8s.io' };
 /** How long to keep reading a command's output after the command has exited. Docker does the same. */
 const OUTPUT_GRACE_MS = 2000;
+const READER_POLL_MS = 5;
 const PROCESS_TYPE = 'types.containerd.io/opencontainers/runtime-spec/1/Process';
 
 /** The `process` section of an OCI runtime specification. Fields that are not listed here are passed on unchanged. */
@@ -66,12 +70,15 @@ export class Tasks {
     await run('mkfifo', ['-m', '600', stdin, stdout, stderr]);
     const outputs = [outputOf(stdout), ...(isTerminal ? [] : [outputOf(stderr)])];
     const sinks = [io.stdout, io.stderr];
-    const input = io.stdin === undefined ? undefined : inputOf(stdin);
-    const stop = () => void this.#call('Kill', { ...place, signal: 9, all: true }).catch(() => undefined);
+    const done = new AbortController();
+    const stop = () =>
+      void this.#call('Kill', { ...place, signal: 9, all: true }).catch(
+        harmless('the client is gone, and the command ends with its container at the latest'),
+      );
     try {
       await this.#call('Exec', {
         ...place,
-        stdin: input === undefined ? '' : stdin,
+        stdin: io.stdin === undefined ? '' : stdin,
         stdout,
         stderr: isTerminal ? '' : stderr,
         terminal: isTerminal,
@@ -81,25 +88,20 @@ export class Tasks {
         const sink = sinks[i];
         if (sink === undefined) socket.resume();
         else socket.pipe(sink, { end: false }).once('close', () => socket.resume());
-        return finished(socket).catch(() => undefined);
+        return finished(socket).catch(harmless('only the end of the pipe matters here'));
       });
       try {
         await this.#call('Start', place);
         for (const { closeWriter } of outputs) closeWriter();
         if (io.signal.aborted) stop();
         io.signal.addEventListener('abort', stop, { once: true });
-        if (input !== undefined && io.stdin !== undefined) {
-          io.stdin.once('close', () => input.end()).pipe(input);
-          // Closing this end of the stdin pipe is not enough, because containerd also holds the pipe open. `CloseIO` makes containerd close
-          // it too.
-          input.once('finish', () => {
-            this.#call('CloseIO', { ...place, stdin: true }).catch(() => undefined); // the command has just exited
-          });
-        }
         io.onResize(({ width, height }) => {
-          this.#call('ResizePty', { ...place, width, height }).catch(() => undefined); // the command has just exited
+          this.#call('ResizePty', { ...place, width, height }).catch(harmless('the terminal keeps its size'));
         });
-        const { exitStatus } = await this.#call<{ exitStatus: number }>('Wait', place);
+        const [{ exitStatus }] = await Promise.all([
+          this.#call<{ exitStatus: number }>('Wait', place).finally(() => done.abort()),
+          io.stdin && this.#sendInput(place, io.stdin, stdin, done.signal),
+        ]);
         // Wait only briefly for the pipes to close, because a background process may keep them open. Wait longer if a slow client is still
         // reading.
         const ended = Promise.all(ends).then(() => true);
@@ -109,17 +111,33 @@ export class Tasks {
         return exitStatus;
       } finally {
         io.signal.removeEventListener('abort', stop);
-        await this.#call('DeleteProcess', place).catch(() => undefined); // fails if the process never started
+        await this.#call('DeleteProcess', place).catch(
+          harmless('containerd drops the record with the container'),
+        );
       }
     } finally {
       io.stdin?.unpipe();
-      input?.destroy();
+      done.abort();
       for (const { socket, closeWriter } of outputs) {
         closeWriter();
         socket.destroy();
       }
-      await rm(pipes, { recursive: true, force: true });
+      await removeTree(pipes);
     }
+  }
+
+  /** Starts copying the client's input to the command's named pipe. */
+  async #sendInput(place: object, source: Readable, path: string, done: AbortSignal): Promise<void> {
+    const input = await inputOf(path, done);
+    if (input === undefined) return;
+    // Closing this end is not enough, because containerd also holds the pipe open until `CloseIO`.
+    input.once('finish', () => {
+      this.#call('CloseIO', { ...place, stdin: true }).catch(
+        harmless('the command or containerd has exited, which Wait reports'),
+      );
+    });
+    if (source.destroyed) input.end();
+    else source.once('close', () => input.end()).pipe(input);
   }
 }
 
@@ -142,13 +160,21 @@ function outputOf(path: string): Output {
   };
 }
 
-/** Opens a named pipe for writing, even if it has no reader yet. */
-function inputOf(path: string): Socket {
-  const socket = new Socket({
-    fd: openSync(path, constants.O_RDWR | constants.O_NONBLOCK),
-    readable: false,
-    writable: true,
-  });
-  socket.on('error', () => undefined); // the command may end without reading all of its input
-  return socket;
+/**
+ * Opens a named pipe for writing as soon as it has a reader, and closes it at `done`. containerd opens its end
+ * in the background, sometimes after `Start` has returned. If this end were already closed by then, the kernel
+ * would have dropped the input, and the command would wait for it forever.
+ */
+async function inputOf(path: string, done: AbortSignal): Promise<Socket | undefined> {
+  while (!done.aborted) {
+    try {
+      const fd = openSync(path, constants.O_WRONLY | constants.O_NONBLOCK);
+      const socket = new Socket({ fd, readable: false, writable: true, signal: done });
+      return socket.on('error', harmless('the command may exit without reading all of its input'));
+    } catch (error) {
+      if (!hasCode(error, 'ENXIO')) throw error;
+    }
+    await delay(READER_POLL_MS);
+  }
+  return undefined;
 }
