@@ -74,6 +74,8 @@ export interface Runtime {
   listImages(): Promise<readonly ImageInfo[]>;
   removeImage(image: string): Promise<void>;
 
+  /** Returns the PID of the container's first process, or 0 if it is not running. Absent without real processes. */
+  containerPid?(id: string): Promise<number>;
   containerStats(id: string): Promise<ContainerStats | undefined>;
   /** Returns the disk space used by a container's own files and its log, excluding volumes. */
   containerDiskBytes(id: string): Promise<number>;

@@ -25,6 +25,7 @@ import { dialPod, dialPodIp } from './dial-pod.ts';
 import { isWholeLog, logQuery, runForLog, sendLog } from './logs.ts';
 import { type NodeLogPlaces, serveNodeLogs } from './node-logs.ts';
 import { serveRemoteCommand } from './remote-command.ts';
+import { podSockets } from './sockets.ts';
 import type { MetricsEndpoints } from './metrics/endpoints.ts';
 
 export interface KubeletServerOptions extends Pick<KubeletContext, 'runtime' | 'clock' | 'log'> {
@@ -137,6 +138,8 @@ async function route(options: Endpoints, url: URL, response: ServerResponse): Pr
     sendJson(response, podList(options.pods()));
   } else if (what === 'runningpods') {
     sendJson(response, podList(runningPods(await runtime.listPods())));
+  } else if (what === 'sockets') {
+    sendJson(response, await podSockets(runtime, podOf(options, namespace, podName)));
   } else if (what === 'configz') {
     sendJson(response, { kubeletconfig: options.configuration });
   } else if (what === 'stats' && namespace === 'summary') {

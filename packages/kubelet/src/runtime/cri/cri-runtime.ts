@@ -213,6 +213,7 @@ function streamCalls({ client, inventory }: Context) {
 
 function statsCalls({ options: { clock }, client, inventory }: Context) {
   return {
+    containerPid: (id) => inventory.pidOf(id),
     async containerStats(id) {
       const pid = inventory.pids.get(id) ?? (await inventory.pidOf(id));
       if (pid === 0) return undefined;

@@ -144,6 +144,7 @@ export async function dockerRuntime(options: DockerRuntimeOptions): Promise<Runt
     exportImage: (image) => exportImage(engine, image),
     listImages: () => listImages(engine),
     removeImage: (image) => removeImage(engine, image),
+    containerPid: async (id) => (await call(engine.getContainer(id).inspect())).State.Pid,
     async containerStats(id): Promise<ContainerStats | undefined> {
       const known = pids.get(id);
       const stats = known === undefined ? undefined : await cgroupStats(known, clock.now(), id);
