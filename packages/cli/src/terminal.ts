@@ -3,7 +3,7 @@ import { realpathSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { createInterface } from 'node:readline/promises';
 import { isatty } from 'node:tty';
-import { attempt } from '@kubelab/component-base/errors';
+import { attempt, harmless } from '@kubelab/component-base/errors';
 import type { LabPlan } from '@kubelab/lab/plan';
 import { KUBELAB } from '@kubelab/lab/self';
 import { shellQuote } from './core/shell-quote.ts';
@@ -17,6 +17,7 @@ const INTERRUPTED = 130;
 export function kubelabHere(): string {
   // Find the launcher in the checkout's root. The running script, bundled or not, is three folders below it.
   const launcher = attempt(() => realpathSync(resolve(dirname(process.argv[1] ?? ''), '../../..', KUBELAB)));
+  // Only the spelling of commands in hints depends on these paths.
   const isElsewhere = KUBELAB.startsWith('./') && attempt(() => realpathSync(KUBELAB)) !== launcher;
   return isElsewhere && launcher !== undefined ? shellQuote(launcher) : KUBELAB;
 }
@@ -48,7 +49,11 @@ export async function ask(question: string, output: NodeJS.WriteStream): Promise
 export async function confirmLoss(warning: string, question: string): Promise<void> {
   process.stderr.write(`Warning: ${warning}\n`);
   if (!process.stdin.isTTY || !process.stderr.isTTY) return;
-  if (!/^y(es)?$/i.test(await ask(`${question} [y/N] `, process.stderr).catch(() => '')))
+  if (
+    !/^y(es)?$/i.test(
+      (await ask(`${question} [y/N] `, process.stderr).catch(harmless('no answer means no'))) ?? '',
+    )
+  )
     throw new Error('canceled');
 }
 

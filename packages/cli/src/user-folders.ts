@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp } from 'node:fs/promises';
 import { homedir, tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
+import { harmless } from '@kubelab/component-base/errors';
 
 /**
  * Docker Desktop and colima create these folders in the home folder. While the container engine is stopped, they are the only sign that it
@@ -27,8 +28,7 @@ export async function temporaryLabFolder(prefix: string, platform = process.plat
   if (mayUseVm && SYSTEM_TEMPORARY.test(tmpdir())) {
     const inCache = await mkdir(userCache(), { recursive: true })
       .then(() => mkdtemp(join(userCache(), prefix)))
-      // On failure, fall back to the system's temporary folder, so that labs without containers work with a read-only home folder.
-      .catch(() => undefined);
+      .catch(harmless("labs without containers also work in the system's temporary folder"));
     if (inCache !== undefined) return inCache;
   }
   return mkdtemp(join(tmpdir(), prefix));

@@ -1,14 +1,15 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import type { ClientRequest, IncomingMessage } from 'node:http';
 import { Agent, request } from 'node:https';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { createSecureContext } from 'node:tls';
-import { oncePer } from '@kubelab/component-base';
+import { harmless, oncePer } from '@kubelab/component-base';
 import { lookupOnce } from '@kubelab/component-base/lookup';
 import { describeLab } from './core/description.ts';
 import { balancerOf, fromHost } from './core/plan.ts';
 import type { DriverLab } from './drivers/driver.ts';
+import { pathExists } from './path-exists.ts';
 import { sendRequest } from './request.ts';
 
 const ANSWER_MS = 10_000;
@@ -52,7 +53,7 @@ export class ApiClient {
     const watch = request(url, { agent: this.#connect() }, (response) => {
       response.on('data', on.event).on('error', () => watch.destroy());
     });
-    watch.on('error', () => undefined).once('close', on.close);
+    watch.on('error', harmless('the caller watches again after the close event')).once('close', on.close);
     watch.end();
     return watch;
   }
@@ -71,7 +72,7 @@ export class ApiClient {
 }
 
 function credentialsOf(pki: string, user: User) {
-  if (!existsSync(join(pki, `${user}.crt`)))
+  if (!pathExists(join(pki, `${user}.crt`)))
     throw new Error(`the lab has no certificate "${user}.crt": run "kubelab up" to create one`);
   const read = (file: string) => readFileSync(join(pki, file));
   return { ca: read('ca.crt'), cert: read(`${user}.crt`), key: read(`${user}.key`) };
@@ -128,7 +129,7 @@ export async function upstreamLeaders(lab: DriverLab): Promise<string[]> {
       const url = `https://${fromHost(lab.plan, member, 'https')}/metrics`;
       return sendRequest(url, { ...identity, signal: AbortSignal.timeout(METRICS_MS) })
         .then(text)
-        .catch(() => '');
+        .catch(harmless('a member that does not respond is not shown as the leader'));
     }),
   );
   return elected

@@ -1,6 +1,7 @@
 /** Logs operations on a lab's members, so that recordings can show them. */
 import { open, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { harmless, ifMissing } from '@kubelab/component-base/errors';
 
 /** The operations on members that the command line and the dashboard offer. */
 export const OPERATIONS = ['kill', 'pause', 'resume', 'start', 'stop', 'cut', 'reconnect'] as const;
@@ -18,6 +19,7 @@ export interface LoggedFault {
 const FILE = 'faults.jsonl';
 /** When the file exceeds this size, its older half is dropped. */
 const BYTES_MAX = 1024 * 1024;
+const ifUnwritable = harmless('these files only annotate timelines, and operations must work on a full disk');
 
 /** Runs `work`, and logs it with its start time if it succeeds. Errors from writing the log are ignored. */
 export async function logFault(
@@ -29,7 +31,7 @@ export async function logFault(
   const fault: LoggedFault = { atMs: Date.now(), operation, members: members.map(({ name }) => name) };
   await work?.();
   if (members.length > 0 || operation === 'reset')
-    await append(join(images, FILE), `${JSON.stringify(fault)}\n`).catch(() => undefined);
+    await append(join(images, FILE), `${JSON.stringify(fault)}\n`).catch(ifUnwritable);
 }
 
 async function append(path: string, line: string): Promise<void> {
@@ -42,7 +44,7 @@ async function append(path: string, line: string): Promise<void> {
 
 /** Returns the faults, oldest first. Incomplete lines are skipped. */
 export async function loggedFaults(images: string): Promise<LoggedFault[]> {
-  const text = await readFile(join(images, FILE), 'utf8').catch(() => '');
+  const text = (await readFile(join(images, FILE), 'utf8').catch(ifMissing)) ?? '';
   const lines =
     text.match(/^\{"atMs":\d+,"operation":"\w+","members":\[("[\w.-]+"(,"[\w.-]+")*)?\]\}$/gm) ?? [];
   return lines.map((line) => JSON.parse(line) as LoggedFault).sort((a, b) => a.atMs - b.atMs);
@@ -57,11 +59,11 @@ export interface LoggedReset {
 }
 
 export async function logResetWrites(images: string, { atMs, revisions }: LoggedReset): Promise<void> {
-  await append(join(images, FILE), `${JSON.stringify({ atMs, revisions })}\n`).catch(() => undefined);
+  await append(join(images, FILE), `${JSON.stringify({ atMs, revisions })}\n`).catch(ifUnwritable);
 }
 
 export async function loggedResets(images: string): Promise<LoggedReset[]> {
-  const text = await readFile(join(images, FILE), 'utf8').catch(() => '');
+  const text = (await readFile(join(images, FILE), 'utf8').catch(ifMissing)) ?? '';
   const lines = text.match(/^\{"atMs":\d+,"revisions":\[\d+,\d+\]\}$/gm) ?? [];
   return lines.map((line) => JSON.parse(line) as LoggedReset);
 }
@@ -78,12 +80,12 @@ export interface LastFault {
 /** Records the member and time of the latest fault. Write errors are ignored, so that they do not prevent the fault from being injected. */
 export async function noteFault(images: string, member: string): Promise<void> {
   await writeFile(join(images, LAST_FAULT_FILE), JSON.stringify({ member, atMs: Date.now() })).catch(
-    () => undefined,
+    ifUnwritable,
   );
 }
 
 export async function lastFault(images: string): Promise<LastFault | undefined> {
   return readFile(join(images, LAST_FAULT_FILE), 'utf8')
     .then((text) => JSON.parse(text) as LastFault)
-    .catch(() => undefined);
+    .catch(harmless('the dashboard then uses the time at which it noticed the fault'));
 }

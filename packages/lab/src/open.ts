@@ -31,7 +31,11 @@ export async function openCompose(name: string): Promise<OpenLab | undefined> {
 /** Like `openLab`, but also works for a lab with a damaged state. Returns undefined when nothing is known about the lab. */
 export async function openForRemoval(name: string): Promise<OpenLab | undefined> {
   const folder = new LabFolder(name);
-  const state = (await folder.read().catch(() => undefined)) ?? (await folder.readCopy());
+  const ifDamaged = (error: unknown): undefined => {
+    // A system error means that the file could not be read, and says nothing about its content.
+    if (error instanceof Error && 'code' in error) throw error;
+  };
+  const state = (await folder.read().catch(ifDamaged)) ?? (await folder.readCopy());
   return state === undefined ? undefined : withDriver(folder, state);
 }
 

@@ -2,6 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { constants } from 'node:os';
 import { PassThrough, type Readable } from 'node:stream';
+import { harmless } from '@kubelab/component-base/errors';
 
 /** How many elements of a command line an error message shows. */
 const WORDS_SHOWN = 4;
@@ -59,7 +60,7 @@ export function run(words: readonly string[], input?: string, timeoutMs?: number
       if (code === 0) resolve(stdout);
       else reject(new CommandError(words, code, stderr, isTimeout));
     });
-    child.stdin.on('error', () => undefined);
+    child.stdin.on('error', harmless('the exit code reports a failure'));
     child.stdin.end(input);
   });
 }

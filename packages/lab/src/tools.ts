@@ -1,5 +1,6 @@
 import { access, constants, stat } from 'node:fs/promises';
 import { isAbsolute, join } from 'node:path';
+import { harmless } from '@kubelab/component-base/errors';
 
 /** Where CRI-O's own packages install conmon. */
 export const CRIO_PROGRAMS_FOLDER = '/usr/libexec/crio';
@@ -18,8 +19,9 @@ export async function findProgram(name: string): Promise<string | undefined> {
   return undefined;
 }
 
-export function isProgram(path: string): Promise<boolean> {
-  return access(path, constants.X_OK)
+export async function isProgram(path: string): Promise<boolean> {
+  const isFile = await access(path, constants.X_OK)
     .then(async () => (await stat(path)).isFile())
-    .catch(() => false);
+    .catch(harmless('like a shell, skip entries of PATH that cannot be used'));
+  return isFile === true;
 }

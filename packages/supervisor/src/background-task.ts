@@ -1,4 +1,5 @@
 import type { Surroundings, Timer } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 
 export type StopTask = () => void;
 
@@ -33,7 +34,7 @@ export class BackgroundTask {
   /** Starts the task unless it is running. */
   async start(): Promise<void> {
     const started = this.#running.then((end) => end ?? this.#begin());
-    this.#running = started.catch(() => undefined);
+    this.#running = started.catch(harmless('the next line throws the error'));
     await started;
   }
 

@@ -62,7 +62,9 @@ export class KeptMembers {
     // Read the state again, because the user may have stopped some members in the meantime.
     const startOthers = async () => this.#startWanted(await this.#readState(), [...rest, ...standby]);
     const delayMs = rest.length === 0 ? STANDBY_DELAY_MS : ROLES_DELAY_MS;
-    this.#standbyTimer = this.clock.setTimer(delayMs, () => void startOthers());
+    this.#standbyTimer = this.clock.setTimer(delayMs, () => {
+      startOthers().catch((err: unknown) => this.log.warn('could not start the standby members', { err }));
+    });
     return state.plan;
   }
 

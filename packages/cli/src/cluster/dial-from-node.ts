@@ -2,6 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { Duplex, PassThrough } from 'node:stream';
 import { text } from 'node:stream/consumers';
+import { harmless } from '@kubelab/component-base/errors';
 import type { OpenLab } from '@kubelab/lab';
 import { describeLab, membersOf } from '@kubelab/lab/plan';
 
@@ -43,7 +44,7 @@ export async function dialFromNode(lab: OpenLab, host: string, port: number): Pr
   const input = new PassThrough();
   input
     .pipe(child.stdin)
-    .on('error', () => undefined)
+    .on('error', harmless('the connection ends with the output of the process'))
     .on('close', () => input.resume());
   return Duplex.from({ readable: child.stdout, writable: input }).once('close', () => child.kill());
 }

@@ -71,6 +71,7 @@ export async function claimsWithData(lab: DriverLab): Promise<string[]> {
     const found = await Promise.race([client.list(PersistentVolume), timeUp]);
     return (found?.items ?? []).filter(isOfLab).map(claimNameOf).toSorted();
   } catch {
+    // The list only adds a line to the report of `down`, which must also work if the API does not.
     return [];
   }
 }

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { getCondition, lacksCniPlugin, type Lease, type Node } from '@kubelab/api';
-import { errorMessage } from '@kubelab/component-base';
+import { errorMessage, harmless } from '@kubelab/component-base';
 import type { DriverLab, OpenLab } from '@kubelab/lab';
 import { patchObject, readApiText } from '@kubelab/lab/api';
 import { recordMarks } from '@kubelab/lab/folder';
@@ -186,7 +186,7 @@ export async function controllersReady(
   const waitFor = async (member: MemberPlan, path: string, isThere: (text: string) => boolean) => {
     waiter.failing.awaited = [member];
     await until(`${member.name} to be ready`, waiter, async () => {
-      const text = await readApiText(lab, path).catch(() => undefined);
+      const text = await readApiText(lab, path).catch(harmless('the request is repeated until the timeout'));
       return text !== undefined && isThere(text)
         ? undefined
         : `waiting for ${member.name} to sync its caches`;

@@ -3,7 +3,7 @@ import { json } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isMemberPod, Node, parseLabelSelector, Pod } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
-import { errorMessage } from '@kubelab/component-base';
+import { errorMessage, harmless } from '@kubelab/component-base';
 import type { OpenLab } from '@kubelab/lab';
 import { openApiStream } from '@kubelab/lab/api';
 import { adminClient } from '../cluster/clients.ts';
@@ -145,7 +145,7 @@ async function followAll(
 ): Promise<void> {
   const followed = new Set<string>();
   for (;;) {
-    for (const run of await runsOf(client, options).catch(() => [])) {
+    for (const run of (await runsOf(client, options).catch(harmless('the next poll tries again'))) ?? []) {
       // Also fetch the previous run's log, because a container may have started and exited between two polls.
       if (run.previousId !== undefined) void follow(run, run.previousId, { previous: 'true' });
       void follow(run, run.id, { follow: 'true' });
@@ -173,9 +173,11 @@ async function followAll(
         }
         return;
       } catch {
+        // Whatever interrupted the stream, it is reopened as long as the container exists.
         await delay(POLL_MS);
-        // While the API is unavailable, assume that the container still exists and retry.
-        if (query['previous'] !== undefined || !(await isThere().catch(() => true))) return;
+        if (query['previous'] !== undefined) return;
+        if ((await isThere().catch(harmless('the loop retries while the API is unavailable'))) === false)
+          return;
       }
     }
   }

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { UsageError } from '@kubelab/component-base';
+import { harmless, UsageError } from '@kubelab/component-base';
 import { type Command, type CommandTable, defineCommand, toggle } from '../command.ts';
 import { suggest } from '../completion/suggest.ts';
 
@@ -27,8 +27,9 @@ export function completion(commands: CommandTable): Command {
     suggest: SHELLS,
     async run({ flags, words: [shell], rest }) {
       if (flags.suggest) {
-        // A mistyped flag or a damaged lab has no completions. The command itself reports the problem when it is run.
-        const lines = await suggest(commands, rest).catch(() => []);
+        const lines =
+          (await suggest(commands, rest).catch(harmless('the command reports the problem when it is run'))) ??
+          [];
         process.stdout.write(lines.map((line) => `${line}\n`).join(''));
         return;
       }

@@ -1,3 +1,4 @@
+import { harmless } from '@kubelab/component-base/errors';
 import { LabFolder, openCompose } from '@kubelab/lab';
 import { DRIVER_NAMES, SETTINGS } from '@kubelab/lab/plan';
 import { defineCommand, toggle } from '../command.ts';
@@ -30,9 +31,8 @@ export const doctor = defineCommand({
     const output = oneOf('output', flags.output, ['text', 'json'], 'use text or json');
     const driver = oneOf('driver', flags.driver, DRIVER_NAMES, SETTINGS.driver.hint);
     const folder = new LabFolder(flags.name);
-    // The machine is checked even if the lab is damaged.
-    const state = await folder.read().catch(() => undefined);
-    const compose = () => openCompose(flags.name).catch(() => undefined);
+    const state = await folder.read().catch(harmless('the machine is checked even if the lab is damaged'));
+    const compose = () => openCompose(flags.name).catch(harmless('the engine has its own check'));
     const lab = state === undefined ? await compose() : { folder, plan: state.plan };
     const rows = judge(await gatherFacts({ folder: lab?.folder ?? folder, plan: lab?.plan, driver }));
     const wrong = rows.filter(({ level }) => level === 'wrong').map(({ name }) => name);

@@ -1,3 +1,4 @@
+import { harmless } from '@kubelab/component-base/errors';
 import { table } from '@kubelab/inspect/plain-text';
 import { labNames, openCompose, type OpenLab, openLab } from '@kubelab/lab';
 import { COMPOSE_LAB, describeLab, fromHost, membersOf } from '@kubelab/lab/plan';
@@ -13,7 +14,10 @@ export const labs = defineCommand({
     const names = await labNames();
     // Add the Compose lab if it can be opened, which needs a responding container engine. Skip it if the home folder has a lab of the same
     // name.
-    if (!names.includes(COMPOSE_LAB) && (await openCompose(COMPOSE_LAB).catch(() => undefined)))
+    if (
+      !names.includes(COMPOSE_LAB) &&
+      (await openCompose(COMPOSE_LAB).catch(harmless('without an engine, no Compose lab runs')))
+    )
       names.unshift(COMPOSE_LAB);
     const rows = await Promise.all(names.map(describe));
     const cells = rows.map((row) => [row.name, row.driver, row.state, String(row.nodes), row.server]);
@@ -24,7 +28,7 @@ export const labs = defineCommand({
 });
 
 async function describe(name: string) {
-  const lab = await openLab(name).catch(() => undefined);
+  const lab = await openLab(name).catch(harmless('the lab is listed as damaged'));
   if (lab === undefined) return { name, driver: '', state: 'damaged', nodes: 0, server: '', folder: '' };
   const [balancer] = membersOf(lab.plan, 'lb');
   return {
@@ -38,7 +42,7 @@ async function describe(name: string) {
 }
 
 async function stateOf(lab: OpenLab): Promise<string> {
-  const states = await lab.driver.status(lab).catch(() => undefined);
+  const states = await lab.driver.status(lab).catch(harmless('the state is listed as unknown'));
   if (states === undefined) return 'unknown';
   const up = lab.plan.members.filter(({ name }) => (states.get(name)?.state ?? 'down') !== 'down').length;
   if (up === lab.plan.members.length) return 'running';

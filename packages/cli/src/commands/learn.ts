@@ -1,5 +1,5 @@
 import { basename } from 'node:path';
-import { attempt, errorMessage, UsageError } from '@kubelab/component-base';
+import { attempt, errorMessage, harmless, UsageError } from '@kubelab/component-base';
 import type { OpenLab } from '@kubelab/lab';
 import { describeLab, DRIVER_NAMES, SETTINGS } from '@kubelab/lab/plan';
 import { runHere } from '@kubelab/lab/processes';
@@ -239,8 +239,9 @@ async function verify(words: readonly string[], options: LessonLabOptions, waitM
   const labs = new Map<string, string[]>();
   for (const folder of folders) {
     const [lesson] = ifValid(folder);
-    // Ignore errors from `labFor` here. If one lesson of a course cannot run on this machine, it fails later, when it is verified.
-    const { name } = lesson === undefined ? options : await labFor(lesson, options).catch(() => options);
+    const chosen =
+      lesson && (await labFor(lesson, options).catch(harmless('verifying the lesson reports it')));
+    const { name } = chosen ?? options;
     labs.set(name, [...(labs.get(name) ?? []), folder]);
   }
   const failed: string[] = [];

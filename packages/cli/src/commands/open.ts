@@ -1,4 +1,5 @@
 import { spawn } from 'node:child_process';
+import { harmless } from '@kubelab/component-base/errors';
 import { openLab } from '@kubelab/lab';
 import { dashboardUrl } from '../cluster/dashboard-url.ts';
 import { defineCommand, toggle } from '../command.ts';
@@ -67,7 +68,6 @@ function openBrowser(url: string): void {
         ? ['cmd', '/c', 'start', '', url]
         : ['xdg-open', url];
   const child = spawn(command, args, { detached: true, stdio: 'ignore' });
-  // Ignore the error if the browser command is missing. The user can still open the printed URL.
-  child.once('error', () => undefined);
+  child.once('error', harmless('the user can still open the printed URL'));
   child.unref();
 }

@@ -53,7 +53,7 @@ const READ = 'tar -C "$(dirname -- "$1")" -cf - "./$(basename -- "$1")"';
 const WRITE = `
 target=$1; shift
 case "$target" in */) mkdir -p -- "$target" ;; *) mkdir -p -- "$(dirname -- "$target")" ;; esac
-scratch=$(mktemp -d) && trap 'rm -rf "$scratch"' EXIT && tar -C "$scratch" --no-same-owner -xf - || exit 1
+scratch=$(mktemp -d) && trap 'find "$scratch" -xdev -delete' EXIT && tar -C "$scratch" --no-same-owner -xf - || exit 1
 for entry in "$scratch"/* "$scratch"/.[!.]* "$scratch"/..?*; do
   if [ -e "$entry" ] || [ -L "$entry" ]; then set -- "$@" "$entry"; fi
 done

@@ -24,7 +24,7 @@ const SAVE = 'after-setup';
 const REMOVE = [
   'read _; folder=$1; names=$2; shift 2; failed=',
   'for name in $names; do "$@" "--name=$name" >/dev/null || failed=1; done',
-  '[ -z "$failed" ] && rm -rf "$folder"',
+  '[ -z "$failed" ] && find "$folder" -xdev -delete',
 ].join('; ');
 
 export class ScratchLab implements AsyncDisposable {

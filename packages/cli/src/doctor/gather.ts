@@ -1,5 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { harmless } from '@kubelab/component-base/errors';
 import type { LabFolder } from '@kubelab/lab';
 import {
   discoverEngine,
@@ -70,7 +71,9 @@ export async function gatherFacts({ folder, plan, ...asked }: Subject): Promise<
   const proxies = Object.entries(process.env).flatMap(([name, value]) =>
     PROXY_VARIABLES.includes(name) && value ? [[name, value] as const] : [],
   );
-  const expiry = plan && (await pkiExpiry({ folder, plan }).catch(() => undefined));
+  const expiry =
+    plan &&
+    (await pkiExpiry({ folder, plan }).catch(harmless('the machine is checked even if the lab is damaged')));
   return {
     host: THIS_HOST,
     home,
@@ -86,8 +89,9 @@ export async function gatherFacts({ folder, plan, ...asked }: Subject): Promise<
     takenPorts,
     firewall,
     uplink,
-    // Ignore errors, because a user in a container may have no user name.
-    subordinateIds: mayBeRootless(engine) ? await subordinateIds().catch(() => undefined) : undefined,
+    subordinateIds: mayBeRootless(engine)
+      ? await subordinateIds().catch(harmless('a user in a container may have no name'))
+      : undefined,
     nameFlag: plan && nameFlag(plan),
     isFallback: plan?.isFallback,
     triesAnyEngine: process.env[ANY_ENGINE] === '1',
@@ -109,12 +113,14 @@ function mayBeRootless(engine: Engine): boolean {
 }
 
 async function readText(path: string): Promise<string> {
-  return (await readFile(path, 'utf8').catch(() => '')).trim();
+  return (
+    (await readFile(path, 'utf8').catch(harmless('a setting that cannot be read is not judged'))) ?? ''
+  ).trim();
 }
 
 /** Runs a program and returns its output, or undefined if it is missing, fails or times out. */
 function ask(...words: readonly string[]): Promise<string | undefined> {
-  return run(words, undefined, ANSWER_MS).catch(() => undefined);
+  return run(words, undefined, ANSWER_MS).catch(harmless('the report shows the program as unavailable'));
 }
 
 async function versionOf(...words: readonly string[]): Promise<string | undefined> {

@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
+import { harmless, ifMissing } from '@kubelab/component-base/errors';
 import { tryDocker } from '@kubelab/lab/docker';
 import type { RunningEngine } from '@kubelab/lab/plan';
 import { tryRun } from '@kubelab/lab/processes';
@@ -56,7 +57,7 @@ export async function ownKernel(folder: string, release: string): Promise<Kernel
 
 /** Reports whether this process is in a container or a user namespace. */
 async function isConfined(): Promise<boolean> {
-  const ids = await readFile('/proc/self/uid_map', 'utf8').catch(() => undefined);
+  const ids = await readFile('/proc/self/uid_map', 'utf8').catch(ifMissing);
   return ids?.includes('4294967295') === false || CONTAINER_MARKS.some((path) => existsSync(path));
 }
 
@@ -85,6 +86,8 @@ export async function missingModules(
   names: readonly string[] = MODULES,
 ): Promise<string[] | undefined> {
   const read = (name: string) => readFile(`${folder}/${name}`, 'utf8');
-  const lists = await Promise.all([read('modules.builtin'), read('modules.dep')]).catch(() => undefined);
+  const lists = await Promise.all([read('modules.builtin'), read('modules.dep')]).catch(
+    harmless('the modules are reported as unknown'),
+  );
   return lists && names.filter((name) => !lists.some((list) => list.includes(`/${name}.ko`)));
 }

@@ -1,5 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { userInfo } from 'node:os';
+import { expecting } from '@kubelab/component-base/errors';
 import { missingTools, tryRun } from '@kubelab/lab/processes';
 import type { SubordinateIds } from './core/facts.ts';
 
@@ -23,7 +24,10 @@ export async function subordinateIds(): Promise<SubordinateIds> {
  * on older systems.
  */
 async function rangesOf(file: string, command: readonly string[], owners: readonly string[]) {
-  const ofFile = readRanges(await readFile(file, 'utf8').catch(() => ''), owners);
+  const ofFile = readRanges(
+    (await readFile(file, 'utf8').catch(expecting('ENOENT', 'EACCES'))) ?? '',
+    owners,
+  );
   const counts = [...((await tryRun(command)) ?? '').matchAll(/ (\d+)$/gm)].map(([, count]) => Number(count));
   return { ...ofFile, count: Math.max(ofFile.count, sum(counts)) };
 }

@@ -1,7 +1,7 @@
 import { lstat, mkdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { UsageError } from '@kubelab/component-base';
+import { ifMissing, UsageError } from '@kubelab/component-base';
 import { findProgram } from '@kubelab/lab/processes';
 import { shellQuote } from '../core/shell-quote.ts';
 import type { Reporter } from '../reporter.ts';
@@ -15,7 +15,7 @@ const SCRIPT_BYTES_MAX = 1 << 16;
 export async function install(directory: string, report: Reporter): Promise<string> {
   if (directory === '') throw new UsageError('--install needs a directory');
   const path = resolve(directory, 'kind');
-  const found = await lstat(path).catch(() => undefined);
+  const found = await lstat(path).catch(ifMissing);
   const isOurs =
     found?.isFile() === true &&
     found.size < SCRIPT_BYTES_MAX &&

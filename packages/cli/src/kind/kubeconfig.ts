@@ -1,10 +1,10 @@
 /** Manages a cluster's entries in the user's kubeconfig, using the same names and files as kind. */
-import { existsSync, statSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { mkdir, readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { UsageError } from '@kubelab/component-base';
+import { ifMissing, UsageError } from '@kubelab/component-base';
 import type { DriverLab, LabFolder } from '@kubelab/lab';
 import { inside, membersOf } from '@kubelab/lab/plan';
 import { addContext, clusterIn, type Kubeconfig, removeContext } from '../kubeconfig/kubeconfig-text.ts';
@@ -74,7 +74,8 @@ async function adding({ folder, plan }: DriverLab, isInternal: boolean, file: st
   // As with kind, the user is kubeadm's administrator, who does not bypass authorization. A cluster from an earlier version of kubelab
   // gets that certificate when it is next started.
   const admin = join(folder.path, 'pki/admin.conf');
-  const { users } = existsSync(admin) ? (JSON.parse(await readFile(admin, 'utf8')) as Kubeconfig) : own;
+  const adminText = await readFile(admin, 'utf8').catch(ifMissing);
+  const { users } = adminText === undefined ? own : (JSON.parse(adminText) as Kubeconfig);
   const cluster = {
     ...own.clusters?.[0]?.cluster,
     ...(isInternal ? await internalServer(plan) : {}),

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { chmod, mkdir, mkdtempDisposable, rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { must } from '@kubelab/component-base';
+import { harmless, must } from '@kubelab/component-base';
 import { ask } from '../terminal.ts';
 import { userCache } from '../user-folders.ts';
 import { download, unpackEntry } from './download.ts';
@@ -66,5 +66,7 @@ export function downloadHint(name: ToolName, action: string, platform: Platform 
  */
 async function agrees(question: string): Promise<boolean> {
   if (!process.stdin.isTTY || !process.stderr.isTTY) return false;
-  return /^(y|yes|)$/i.test(await ask(question, process.stderr).catch(() => 'no'));
+  return /^(y|yes|)$/i.test(
+    (await ask(question, process.stderr).catch(harmless('no answer means no'))) ?? 'no',
+  );
 }

@@ -6,7 +6,7 @@ import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { getCACertificates } from 'node:tls';
 import { createGunzip } from 'node:zlib';
-import { errorMessage } from '@kubelab/component-base';
+import { errorMessage, harmless } from '@kubelab/component-base';
 import { http } from '@kubelab/component-base/http';
 
 const SILENCE_MS = 30_000;
@@ -33,8 +33,9 @@ export async function download(url: string, path: string, env: NodeJS.ProcessEnv
 /** Writes one file of a `.tar.gz` archive to `target`. Returns false if the archive has no such file. */
 export async function unpackEntry(archive: string, name: string, target: string): Promise<boolean> {
   const entries = (await import('tar-stream')).extract();
-  // Ignore the pipeline's error, because the loop over `entries` throws it too.
-  pipeline(createReadStream(archive), createGunzip(), entries).catch(() => undefined);
+  pipeline(createReadStream(archive), createGunzip(), entries).catch(
+    harmless('the loop below throws the same error'),
+  );
   for await (const entry of entries) {
     if (entry.header.name === name && entry.header.type === 'file') {
       await pipeline(entry, createWriteStream(target));

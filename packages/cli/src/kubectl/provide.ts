@@ -21,6 +21,7 @@ function legacyPath(): string {
  * no kubectl is cached, it returns the download path for the preferred version.
  */
 export function keptKubectl(): string {
+  // If the cache cannot be listed, the preferred version is used, and downloading it reports the problem.
   const versions = (attempt(() => readdirSync(userCache())) ?? [])
     .flatMap((name) => /^kubectl-(v[\d.]+)-/.exec(name)?.[1] ?? [])
     .toSorted((a, b) => b.localeCompare(a, 'en', { numeric: true }));

@@ -1,7 +1,8 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { rm } from 'node:fs/promises';
 import { resolve as resolvePath } from 'node:path';
+import { harmless } from '@kubelab/component-base/errors';
+import { removeTree } from '@kubelab/component-base/remove-tree';
 import { temporaryLabFolder } from '../user-folders.ts';
 import { COMMAND, LabRunner } from './processes.ts';
 import type { Lab, LabOptions, LabStatus } from './types.ts';
@@ -32,7 +33,7 @@ export async function createLab(options: LabOptions = {}): Promise<Lab> {
       await runner.call('record', entry.record).catch((error: Error) => process.emitWarning(error.message));
     running.delete(name);
     await runner.call('down');
-    if (options.home === undefined) await rm(home, { recursive: true, force: true });
+    if (options.home === undefined) await removeTree(home);
   };
   endWithProcess();
   running.set(name, entry);
@@ -63,8 +64,7 @@ export async function createLab(options: LabOptions = {}): Promise<Lab> {
       [Symbol.asyncDispose]: down,
     };
   } catch (error) {
-    // Ignore cleanup errors, so that the caller sees the startup error.
-    await down().catch(() => undefined);
+    await down().catch(harmless('the caller needs the startup error'));
     throw error;
   }
 }

@@ -8,6 +8,7 @@ import { spawn } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
+import { harmless } from '@kubelab/component-base/errors';
 import type { Calls } from './serve.ts';
 
 /** The path of the launcher script, which finds a suitable Node.js version. */
@@ -84,8 +85,7 @@ class Helper {
     this.#exitCode = new Promise((resolve) => child.once('close', resolve));
     child.stderr.setEncoding('utf8').on('data', (text: string) => (this.#stderr += text));
     child.on('error', (error) => (this.#stderr += error.message));
-    // Ignore write errors. They occur if the helper has exited, and the helper's output explains the failure better.
-    child.stdin.on('error', () => undefined);
+    child.stdin.on('error', harmless('the process has exited, and its output explains why'));
   }
 
   /**

@@ -1,3 +1,4 @@
+import { harmless } from '@kubelab/component-base/errors';
 import { featureGatesFlag } from '@kubelab/component-base/feature-gates';
 import { LabFolder, type LabState, logFault, type OpenLab, openCompose, openFolder } from '@kubelab/lab';
 import { claimPlan, takeCreationLock } from '@kubelab/lab/folder';
@@ -51,7 +52,10 @@ export async function upLab(options: UpOptions, report: Reporter): Promise<Start
   const state = await folder.read();
   const { request, ...found } = await resolveRequest(options, state?.plan, report);
   await folder.requireOwn();
-  if (state === undefined && (await openCompose(folder.name).catch(() => undefined)) !== undefined)
+  if (
+    state === undefined &&
+    (await openCompose(folder.name).catch(harmless('only a notice depends on it'))) !== undefined
+  )
     report.info(
       `Compose has a lab in this folder. This creates a second lab, which kubelab's commands use until you run "kubelab down".`,
     );

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isMemberPod, type Pod } from '@kubelab/api';
-import { errorMessage } from '@kubelab/component-base';
+import { errorMessage, harmless } from '@kubelab/component-base';
 import { askPlacements } from '@kubelab/inspect/placement';
 import { type History, idOf, type Recording } from '@kubelab/inspect/recording';
 import { loggedFaults, type MemberStatus, type OpenLab } from '@kubelab/lab';
@@ -52,7 +52,7 @@ export async function gatherRecording(lab: OpenLab, hasLogs: boolean): Promise<R
   const isUp = ({ name }: MemberPlan) =>
     states.get(name)?.state === 'running' && states.get(name)?.isCut !== true;
   const countUp = (kind: MemberKind) => membersOf(plan, kind).filter(isUp).length;
-  const faults = await loggedFaults(lab.folder.images);
+  const faults = await attempt('The injected faults', [], () => loggedFaults(lab.folder.images));
   const raft = await raftViews(lab, membersOf(plan, 'etcd').filter(isUp));
   const noApi = await whyNoApi(lab, countUp);
   const withApi = <T>(task: () => Promise<T>) =>
@@ -101,7 +101,12 @@ export async function gatherRecording(lab: OpenLab, hasLogs: boolean): Promise<R
   if (!hasLogs) tell('All logs were left out on request.');
 
   // 4. Redaction. The logs are newer than the history, so they may contain Secrets that are not in the history.
-  const latest = noApi === undefined ? await presentSecrets(lab).catch(() => [undefined]) : [];
+  const latest =
+    noApi === undefined
+      ? ((await presentSecrets(lab).catch(harmless('undefined marks the Secrets as incomplete'))) ?? [
+          undefined,
+        ])
+      : [];
   if (history === NO_HISTORY) secrets.push(undefined);
   const raw: Recording = {
     lab: plan.name,
@@ -176,8 +181,16 @@ interface RaftView {
 async function raftViews(lab: OpenLab, members: readonly MemberPlan[]): Promise<Record<string, RaftView>> {
   const reader = new StoreReader(() => storeOfFolder(lab));
   const ask = (name: string) => reader.log(name, 0) as Promise<RaftView>;
-  // Retry once, because `StoreReader` has a short timeout that is tuned for the dashboard.
-  const asked = members.map(async ({ name }) => [name, await ask(name).catch(() => ask(name))] as const);
+  const asked = members.map(
+    async ({ name }) =>
+      [
+        name,
+        await ask(name).catch(() => {
+          // Retry once, because `StoreReader` has a short timeout that is tuned for the dashboard.
+          return ask(name);
+        }),
+      ] as const,
+  );
   return Object.fromEntries(
     (await Promise.allSettled(asked)).flatMap((answer) =>
       answer.status === 'fulfilled' ? [answer.value] : [],

@@ -2,7 +2,7 @@
 import { access, constants, mkdir, open, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { quantityValue } from '@kubelab/api/quantity';
-import { errorMessage, UsageError } from '@kubelab/component-base';
+import { errorMessage, expecting, UsageError } from '@kubelab/component-base';
 import { RECORDING_HEAD } from '@kubelab/inspect/recording-file';
 import { invalidValue } from '../core/flag-values.ts';
 
@@ -23,7 +23,7 @@ export function parseSize(text: string): number {
 
 /** Throws a usage error unless `file` is a valid output path. Only an earlier recording or an empty file may be overwritten. */
 export async function requireOutputFile(file: string): Promise<void> {
-  const found = await stat(file).catch(() => undefined);
+  const found = await stat(file).catch(expecting('ENOENT', 'ENOTDIR'));
   if (file === '') throw new UsageError('the file name is empty', 'specify a file name, such as run.html');
   if (/(?:^|\/)\.{0,2}$/.test(file) || found?.isDirectory() === true)
     throw new UsageError(

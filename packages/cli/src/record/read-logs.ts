@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { isMemberPod, type Pod } from '@kubelab/api';
-import { errorMessage } from '@kubelab/component-base';
+import { errorMessage, harmless } from '@kubelab/component-base';
 import { Semaphore } from '@kubelab/component-base/semaphore';
 import { someOf } from '@kubelab/inspect/plain-text';
 import { lastLines, LEFT_OUT, type RecordedLog } from '@kubelab/inspect/recording';
@@ -102,9 +102,13 @@ export async function podLogs(
         const whole = `${metadata.namespace}/${metadata.name}/${name}`;
         const query = `container=${name}&timestamps=true&tailLines=${LINES_MAX}`;
         const path = `/api/v1/namespaces/${metadata.namespace}/pods/${metadata.name}/log?${query}`;
-        // Ignore errors here. If the previous container has already been removed, the code below reads the copy of its log that the node
-        // retains.
-        if (restartCount > 0) keep(whole, await ask(`${path}&previous=true`).catch(() => ''));
+        if (restartCount > 0)
+          keep(
+            whole,
+            (await ask(`${path}&previous=true`).catch(
+              harmless("the node's copy of the log is read below"),
+            )) ?? '',
+          );
         await ask(path).then(
           (text) => keep(whole, text),
           (error: unknown) => miss(errorMessage(error), whole),

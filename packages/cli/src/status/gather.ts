@@ -85,6 +85,7 @@ async function storeRoles(lab: OpenLab): Promise<Map<string, Role>> {
     roles.set(name, { role, term: Number(status.raftTerm), index: Number(status.raftIndex) });
   };
   const members = membersOf(lab.plan, 'etcd');
+  // A member that does not respond is shown without a role.
   await Promise.allSettled(
     members.map((etcd) => ask(etcd.name, `https://${fromHost(lab.plan, etcd, 'client')}`)),
   );

@@ -1,4 +1,5 @@
 import { type TraceRingPart, TRACES_PATH } from '@kubelab/api/trace';
+import { harmless } from '@kubelab/component-base/errors';
 import type { TraceData } from '@kubelab/inspect/trace';
 import { type DriverLab, loggedResets } from '@kubelab/lab';
 import { adminClient } from '../cluster/clients.ts';
@@ -14,9 +15,10 @@ export async function readTraces(lab: DriverLab): Promise<TraceData> {
     cursor: '',
     missing: ['Neither the dashboard nor an API server returned traces.'],
   };
-  const data = await fromDashboard(lab)
-    .catch(() => fromBalancer(lab))
-    .catch(() => nothing);
+  const data =
+    (await fromDashboard(lab).catch(harmless('an API server is asked instead'))) ??
+    (await fromBalancer(lab).catch(harmless('the result says that traces are missing'))) ??
+    nothing;
   return { ...data, resets: await loggedResets(lab.folder.images) };
 }
 

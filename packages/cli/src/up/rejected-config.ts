@@ -1,4 +1,4 @@
-import { UsageError } from '@kubelab/component-base';
+import { harmless, UsageError } from '@kubelab/component-base';
 import { readText } from '@kubelab/component-base/text';
 import { LabFolder } from '@kubelab/lab';
 import { expandK3dVariables } from './core/k3d-config.ts';
@@ -14,8 +14,9 @@ export async function withStartHint(
   labName: (inFile: string | undefined) => string,
 ): Promise<unknown> {
   if (!(error instanceof UsageError)) return error;
-  // If the file cannot be parsed or contains an invalid name, assume that the lab does not exist.
-  const name = await existingLab(path, labName).catch(() => undefined);
+  const name = await existingLab(path, labName).catch(
+    harmless('the original error is reported without the hint'),
+  );
   if (name === undefined) return error;
   const start = `run "kubelab start --name ${name}" to start the existing lab with the settings that it already has`;
   return new UsageError(error.message, error.hint === undefined ? start : `${error.hint}, or ${start}`);

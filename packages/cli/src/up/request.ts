@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { homedir, networkInterfaces } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { UsageError } from '@kubelab/component-base';
@@ -53,7 +53,9 @@ export async function readConfigFile(path: string | undefined): Promise<LabConfi
  * Reads the files in `folder` whose names match `wanted`. A missing folder counts as empty, because it would be mounted as an empty folder.
  */
 function readFolder(folder: string, wanted: RegExp): Record<string, string> {
-  const names = existsSync(folder) ? readdirSync(folder).filter((name) => wanted.test(name)) : [];
+  const names = statSync(folder, { throwIfNoEntry: false })
+    ? readdirSync(folder).filter((name) => wanted.test(name))
+    : [];
   return Object.fromEntries(
     names.map((name) => [name, decodeText(readFileSync(resolve(folder, name)), join(folder, name))]),
   );

@@ -1,4 +1,3 @@
-import { existsSync } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type ComponentOptions, UsageError } from '@kubelab/component-base';
@@ -11,6 +10,7 @@ import { engineSettings } from '../folder/node-files.ts';
 import { giveToOwnerOf } from '../folder/owners.ts';
 import { labPkiPlan } from '../folder/pki.ts';
 import { askEngine } from '../drivers/docker/engine-api.ts';
+import { pathExists } from '../path-exists.ts';
 import { SaveFolder } from '../saves/save-folder.ts';
 import { composePlan } from './plan.ts';
 import { refusalOfEngine } from './require-engine.ts';
@@ -51,7 +51,7 @@ export const composeInit: ComponentOptions<typeof initFlags> = {
     if (family === undefined)
       throw new UsageError(`invalid argument "${flags['ip-family']}" for "--ip-family" flag`);
     const plan = composePlan(flags['api-port'], family);
-    if (!existsSync(join(flags.folder, 'kubeconfig')))
+    if (!pathExists(join(flags.folder, 'kubeconfig')))
       await new SaveFolder(join(flags.folder, 'images')).setFirstDue(true);
     if (await ensureLabPki(flags.folder, labPkiPlan(plan), clock.now()))
       log.warn('certificates were renewed; if the lab was running, run "docker compose restart"');

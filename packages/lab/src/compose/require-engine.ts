@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
+import { ifMissing } from '@kubelab/component-base/errors';
 import { ANY_ENGINE, PODMAN_REFUSED, USE_DOCKER, USE_ROOTFUL } from '../drivers/docker/core/engine.ts';
 
 /** The facts about the container engine that are visible from inside a container, without access to the engine's socket. */
@@ -23,6 +24,6 @@ export async function refusalOfEngine(env: NodeJS.ProcessEnv): Promise<string | 
   if (env[ANY_ENGINE] === '1') return undefined;
   return refusalInside({
     hasContainerEnv: existsSync('/run/.containerenv'),
-    uidMap: await readFile('/proc/self/uid_map', 'utf8').catch(() => ''),
+    uidMap: (await readFile('/proc/self/uid_map', 'utf8').catch(ifMissing)) ?? '',
   });
 }

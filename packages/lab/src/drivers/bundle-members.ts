@@ -4,6 +4,7 @@ import { existsSync, globSync, readFileSync } from 'node:fs';
 import { readlink, rename, rm, utimes, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
+import { harmless } from '@kubelab/component-base/errors';
 import { lastError } from '../core/last-error.ts';
 
 /** The root of the source checkout. It does not exist in a published package, which ships with prebuilt bundles. */
@@ -27,9 +28,9 @@ export async function bundleMembers(): Promise<void> {
   if (process.argv[1] === join(BUNDLES, 'current/kubelab.js')) return;
   const before = new Date(Date.now() - FILE_TIME_MS);
   const hash = sourcesHash();
-  if ((await readlink(join(BUNDLES, 'current')).catch(() => '')) !== hash) await runBundler(hash);
-  // Ignore a failure to write the marker file. Without the marker, `kubelab` simply runs from source instead of from the bundle.
-  await markChecked(hash, before).catch(() => undefined);
+  if (((await readlink(join(BUNDLES, 'current')).catch(harmless('the bundles are rebuilt'))) ?? '') !== hash)
+    await runBundler(hash);
+  await markChecked(hash, before).catch(harmless('without the marker, kubelab runs from source'));
 }
 
 /**
@@ -40,7 +41,7 @@ async function markChecked(hash: string, time: Date): Promise<void> {
   const own = join(BUNDLES, `checked.${process.pid}`);
   await writeFile(own, `${CHECKOUT}\n`);
   await utimes(own, time, time);
-  await rename(own, join(BUNDLES, hash, 'checked')).catch(() => rm(own));
+  await rename(own, join(BUNDLES, hash, 'checked')).finally(() => rm(own, { force: true }));
 }
 
 async function runBundler(hash: string): Promise<void> {

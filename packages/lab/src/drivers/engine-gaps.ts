@@ -4,6 +4,7 @@
  */
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
+import { ifMissing } from '@kubelab/component-base/errors';
 import { BRIDGE_GAP, controllerGap, type Gap } from '../core/gaps.ts';
 import type { Engine, Obstacle } from './docker/core/engine.ts';
 
@@ -24,7 +25,7 @@ export function engineGaps(engine: Engine): Gap[] {
 export async function threadedObstacle(engine: Engine): Promise<Obstacle | undefined> {
   if (engine.state !== 'running' || !engine.isHere || engine.info.CgroupVersion !== '2') return undefined;
   // The host's real root cgroup has no `cgroup.type` file, so treat a missing file as `domain`.
-  const type = (await readFile('/sys/fs/cgroup/cgroup.type', 'utf8').catch(() => 'domain')).trim();
+  const type = ((await readFile('/sys/fs/cgroup/cgroup.type', 'utf8').catch(ifMissing)) ?? 'domain').trim();
   if (type === 'domain') return undefined;
   return {
     why: `Docker cannot run nodes, because the cgroup at /sys/fs/cgroup has the type "${type}"`,

@@ -1,13 +1,14 @@
-import { existsSync } from 'node:fs';
 import { cp, mkdir, open, readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { UsageError } from '@kubelab/component-base';
+import { ifMissing, UsageError } from '@kubelab/component-base';
+import { removeTree } from '@kubelab/component-base/remove-tree';
 import { lastError } from '../core/last-error.ts';
 import type { MemberPaths } from '../core/member-command.ts';
 import { type MemberPlan, membersOf } from '../core/plan.ts';
 import { isPart, isUpstream, onlyOwnPart } from '../core/upstream.ts';
 import { takeBriefLock } from '../folder/locks.ts';
+import { pathExists } from '../path-exists.ts';
 import { endLeftovers } from '../processes/leftovers.ts';
 import type { KeptProcess, KeptState } from '../processes/process-manager.ts';
 import { spawnDetached } from '../processes/spawn.ts';
@@ -60,7 +61,7 @@ export abstract class ProcessDriver implements Driver {
     if (await isSupervised(lab)) await this.kill(lab, member);
     const { folder } = lab;
     for (const path of [folder.data(member.name), folder.config(member.name), folder.log(member.name)])
-      await rm(path, { recursive: true, force: true });
+      await removeTree(path);
   }
   pause(lab: DriverLab, { name }: MemberPlan): Promise<void> {
     return ask(lab, { op: 'pause', member: name });
@@ -105,7 +106,7 @@ export abstract class ProcessDriver implements Driver {
           state: STATES[process.state],
           pid: process.pid,
           restarts: process.restarts,
-          isCut: existsSync(lab.folder.cutFile(process.name)),
+          isCut: pathExists(lab.folder.cutFile(process.name)),
         },
       ]),
     );
@@ -156,7 +157,7 @@ export abstract class ProcessDriver implements Driver {
     write: (folder: string) => Promise<void>,
   ): Promise<void> {
     const folder = lab.folder.data(member.name);
-    await rm(folder, { recursive: true, force: true });
+    await removeTree(folder);
     await mkdir(folder, { recursive: true, mode: 0o700 });
     await write(folder);
   }
@@ -222,7 +223,7 @@ async function ensureSupervisor({ folder, plan }: DriverLab): Promise<void> {
 }
 
 async function lastLinesOf(path: string): Promise<string[]> {
-  await using file = await open(path).catch(() => undefined);
+  await using file = await open(path).catch(ifMissing);
   if (file === undefined) return [];
   const { size } = await file.stat();
   const buffer = Buffer.alloc(Math.min(size, LAST_BYTES));

@@ -1,13 +1,14 @@
 /** The files of members that run as static pods. They are stored in a folder that the node mounts as `/etc/kubernetes`. */
 import { createHash } from 'node:crypto';
-import { existsSync } from 'node:fs';
 import { appendFile, lstat, mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
+import { hasCode, ifMissing } from '@kubelab/component-base/errors';
 import { ADDON_PROGRAMS, addonImage } from '../core/addon-pods.ts';
 import { controlPlaneNodes, manifestFile, manifestName, MEMBER_IMAGE } from '../core/control-plane-pods.ts';
 import { describeLab } from '../core/description.ts';
 import type { LabPlan, MemberPlan } from '../core/plan.ts';
 import { writeEmptyImage } from '../images/empty-image.ts';
+import { pathExists } from '../path-exists.ts';
 import { run } from '../run.ts';
 import type { DriverLab, StartOptions } from './driver.ts';
 
@@ -54,7 +55,7 @@ export async function placePodFiles(
   const node = new NodeConfig(lab, member, onNode);
   const place = async (file: string, text: string, mode: number, earlier?: string) => {
     const record = node.recordOf(file);
-    const recorded = (await readFile(record, 'utf8').catch(() => '')).split('\n');
+    const recorded = ((await readFile(record, 'utf8').catch(ifMissing)) ?? '').split('\n');
     const known = earlier === undefined ? recorded : [...recorded, digestOf(earlier)];
     const found = await node.read(file);
     const isEdited = found !== undefined && found !== text && !known.includes(digestOf(found));
@@ -75,7 +76,7 @@ export async function placePodFiles(
   if ((await node.read(`${MANIFESTS}/${name}`)) === undefined) await node.move(name, `${MANIFESTS}/${name}`);
   // Earlier versions of kubelab kept a full copy of the manifest that they had written, in `manifest.json`.
   const earlier = await readFile(join(lab.folder.config(member.name), 'manifest.json'), 'utf8').catch(
-    () => undefined,
+    ifMissing,
   );
   // Make the manifest world-readable, so that the host's user can still read it after root has edited it on the node. Editors preserve the
   // mode.
@@ -102,7 +103,7 @@ export async function withoutManifests(lab: DriverLab): Promise<MemberPlan[]> {
   for (const member of lab.plan.members.filter(({ host }) => host !== undefined)) {
     const node = new NodeConfig(lab, member, undefined);
     const file = `${MANIFESTS}/${manifestFile(lab.plan, member)}`;
-    if (!existsSync(node.stopMark) && (await node.isRemoved(file))) found.push(member);
+    if (!pathExists(node.stopMark) && (await node.isRemoved(file))) found.push(member);
   }
   return found;
 }
@@ -130,11 +131,11 @@ class NodeConfig {
 
   /** Reports whether the file was generated earlier but is now missing. */
   async isRemoved(file: string): Promise<boolean> {
-    return existsSync(this.recordOf(file)) && (await this.read(file)) === undefined;
+    return pathExists(this.recordOf(file)) && (await this.read(file)) === undefined;
   }
 
   /**
-   * Reads a file, or returns undefined if it is missing. Returns an empty string if it is unreadable or not a regular file, so that it
+   * Reads a file, or returns undefined if it is missing. Returns an empty string if only root may read it or it is not a regular file, so that it
    * counts as edited.
    */
   async read(file: string): Promise<string | undefined> {
@@ -145,7 +146,9 @@ class NodeConfig {
       // overlayfs marks a deleted file with a character device (a whiteout).
       return stats.isCharacterDevice() ? undefined : '';
     } catch (error) {
-      return (error as NodeJS.ErrnoException).code === 'ENOENT' ? undefined : '';
+      if (hasCode(error, 'ENOENT')) return undefined;
+      if (hasCode(error, 'EACCES', 'ENOTDIR', 'ELOOP')) return '';
+      throw error;
     }
   }
 
@@ -176,8 +179,11 @@ class NodeConfig {
 
   async #pathOf(file: string): Promise<string> {
     for (let folder = dirname(file); folder !== '.'; folder = dirname(folder))
-      if ((await lstat(join(this.#folder, folder)).catch(() => undefined))?.isSymbolicLink() === true)
-        throw new Error(`/etc/kubernetes/${folder} on the node is a symbolic link: replace it with a folder`);
+      if ((await lstat(join(this.#folder, folder)).catch(ifMissing))?.isSymbolicLink() === true)
+        throw Object.assign(
+          new Error(`/etc/kubernetes/${folder} on the node is a symbolic link: replace it with a folder`),
+          { code: 'ELOOP' },
+        );
     return join(this.#folder, file);
   }
 

@@ -1,7 +1,7 @@
 import { createServer } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
-import { UsageError } from '@kubelab/component-base';
+import { harmless, UsageError } from '@kubelab/component-base';
 import { describeDriver } from '../core/description.ts';
 import { type LabPlan, MEMBER_KINDS } from '../core/plan.ts';
 import type { Allocator, LabRequest } from '../core/planning.ts';
@@ -181,7 +181,13 @@ function listenError(port: number): Promise<string | undefined> {
 async function neighbours(own: LabFolder): Promise<Claim[]> {
   const names = (await labNames()).filter((name) => name !== own.name);
   const folders = names.map((name) => new LabFolder(name));
-  const states = await Promise.all(folders.map((folder) => folder.read().catch(() => undefined)));
+  const states = await Promise.all(
+    folders.map((folder) =>
+      folder
+        .read()
+        .catch(harmless("another lab's damage must not block this one, and its claim file still counts")),
+    ),
+  );
   return states.flatMap((state, i) =>
     state === undefined ? [] : [claimOf(folders[i]?.path ?? '', state.plan)],
   );

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { attempt, type Logger } from '@kubelab/component-base';
+import { attempt, ifMissing, type Logger } from '@kubelab/component-base';
 import { replaceFile } from '../files.ts';
 import type { KeptProcess } from './process-manager.ts';
 import { startTimeOf } from './start-time.ts';
@@ -38,7 +38,7 @@ export async function endLeftovers(
   file = FILE,
   startOf = startTimeOf,
 ): Promise<void> {
-  const text = await readFile(join(folder, file), 'utf8').catch(() => '[]');
+  const text = (await readFile(join(folder, file), 'utf8').catch(ifMissing)) ?? '[]';
   // Treat the file as empty if it was truncated by a full disk.
   const records = attempt(() => JSON.parse(text) as RecordedProcess[]) ?? [];
   for (const { name, pid, startTicks } of records) {

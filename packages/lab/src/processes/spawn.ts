@@ -58,6 +58,7 @@ function signalDescendants(pid: number, signal: NodeJS.Signals): void {
   // Ignore read errors, because a process may exit at any time.
   const children = (attempt(() => readdirSync(`/proc/${pid}/task`)) ?? []).flatMap(
     (thread) =>
+      // A thread may exit too.
       attempt(() => readFileSync(`/proc/${pid}/task/${thread}/children`, 'utf8'))?.match(/\d+/g) ?? [],
   );
   for (const child of children.map(Number)) {

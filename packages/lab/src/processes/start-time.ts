@@ -1,6 +1,7 @@
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
+import { expecting } from '@kubelab/component-base/errors';
 import { hasCode } from '../files.ts';
 
 /**
@@ -11,7 +12,9 @@ export type StartTimeOf = (pid: number) => Promise<string | undefined>;
 
 /** Reads field 22 of `/proc/<pid>/stat`. */
 const startTimeByProc: StartTimeOf = async (pid) => {
-  const stat = await readFile(`/proc/${pid}/stat`, 'utf8').catch(() => undefined);
+  const stat = await readFile(`/proc/${pid}/stat`, 'utf8').catch(
+    expecting('ENOENT', 'ESRCH', 'EACCES', 'EPERM'),
+  );
   const fields = stat?.slice(stat.lastIndexOf(')') + 2).split(' ');
   return fields?.[0] === 'Z' ? undefined : fields?.[19];
 };

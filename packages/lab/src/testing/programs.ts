@@ -1,7 +1,8 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
+import { removeTreeSync } from '@kubelab/component-base/remove-tree';
 import type { EngineAnswers } from '../drivers/docker/core/engine.ts';
 
 const VARIABLES = [
@@ -26,7 +27,7 @@ export function onlyPrograms(t: TestContext, scripts: Readonly<Record<string, st
   t.after(() => {
     for (const name of VARIABLES) delete process.env[name];
     Object.assign(process.env, before);
-    rmSync(folder, { recursive: true });
+    removeTreeSync(folder);
   });
   return folder;
 }

@@ -1,3 +1,4 @@
+import { harmless } from '@kubelab/component-base/errors';
 import { lastFault, type RunningLab } from '@kubelab/lab';
 import { isTurnTaken, SaveFolder } from '@kubelab/lab/saves';
 import { memberOfPod } from '../core/member-pods.ts';
@@ -10,15 +11,14 @@ export function labControl(lab: RunningLab): LabControl {
   const store = new StoreReader(() => lab.etcdAccess());
   return {
     async read() {
-      // Ignore etcd errors, so that the lab's status is returned even if etcd is not reachable yet.
       const [{ members, ...names }, stores] = await Promise.all([
         lab.status(),
-        store.read().catch(() => new Map<string, StoreStatus>()),
+        store.read().catch(harmless('members are shown without Raft details while etcd is unreachable')),
       ]);
       return {
         ...names,
         members: members.map((each) =>
-          each.state === 'running' ? { ...each, store: stores.get(each.name) } : each,
+          each.state === 'running' ? { ...each, store: stores?.get(each.name) } : each,
         ),
         lastFault: await lastFault(lab.images),
         isBusy: await isTurnTaken(new SaveFolder(lab.images).path),

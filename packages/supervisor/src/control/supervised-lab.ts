@@ -2,6 +2,7 @@ import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { PassThrough } from 'node:stream';
 import type { Clock } from '@kubelab/component-base';
+import { harmless, ifMissing } from '@kubelab/component-base/errors';
 import {
   type LabFolder,
   type MemberLog,
@@ -38,8 +39,8 @@ export function supervisedLab(folder: LabFolder, clock: Clock): RunningLab {
         askedMs = clock.monotonic();
         // This is not awaited, so that a paused member does not delay the dashboard.
         void upstreamLeaders(lab)
-          .catch(() => [])
-          .then((names) => (leaders = names));
+          .catch(harmless('no leader is shown until the next poll'))
+          .then((names) => (leaders = names ?? []));
       }
       const states = await lab.driver.status(lab);
       const members = describeLab(lab.plan).members.map(({ name, kind, program, leadsUnelected }) => {
@@ -88,7 +89,7 @@ function logOfFile(path: string): MemberLog {
   let size = 0;
   return {
     async written() {
-      size = (await stat(path).catch(() => undefined))?.size ?? 0;
+      size = (await stat(path).catch(ifMissing))?.size ?? 0;
       return size === 0 ? new PassThrough().end() : createReadStream(path, { end: size - 1 });
     },
     // If the log is removed and created again, it is followed from its start.

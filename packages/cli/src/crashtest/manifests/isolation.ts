@@ -1,10 +1,11 @@
 /** Runs the operator in separate Linux namespaces, and relays connections into and out of its network namespace. */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { mkdir, rm, writeFile } from 'node:fs/promises';
+import { mkdir, writeFile } from 'node:fs/promises';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream';
-import { errorMessage, listen } from '@kubelab/component-base';
+import { errorMessage, harmless, listen } from '@kubelab/component-base';
+import { removeTree } from '@kubelab/component-base/remove-tree';
 import { findProgram, run } from '@kubelab/lab/processes';
 import { buildRoot, type Mount } from './root-folder.ts';
 
@@ -42,6 +43,7 @@ export class Isolation implements Disposable {
     // Try without a user namespace first, because root would lose its access to other users' files inside one.
     await tryMounts()
       .catch(() => {
+        // If the cause is not a lack of privileges, the second attempt reports it.
         user = ['--user', '--map-root-user'];
         return tryMounts();
       })
@@ -89,7 +91,7 @@ export class Isolation implements Disposable {
     needed: readonly string[],
   ): Promise<string[]> {
     const [root, table] = [join(folder, 'root'), join(folder, 'fstab')];
-    await rm(folder, { recursive: true, force: true });
+    await removeTree(folder);
     await mkdir(root, { recursive: true });
     await writeFile(table, buildRoot(root, mounts, needed));
     const inside = ['unshare', `--root=${root}`, `--wd=${process.cwd()}`, '--'];
@@ -143,7 +145,7 @@ export class Isolation implements Disposable {
   #serve(server: Server, onConnection: (socket: Socket) => unknown): number {
     this.#stack.defer(() => void server.close());
     server.on('connection', (socket: Socket) =>
-      onConnection(socket.setNoDelay().on('error', () => undefined)),
+      onConnection(socket.setNoDelay().on('error', harmless('the socket closes'))),
     );
     return (server.address() as AddressInfo).port;
   }

@@ -1,10 +1,11 @@
 /** Emulates the kubelet for the operator's Pod, which runs as a process on this machine. */
 import { existsSync } from 'node:fs';
-import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { availableParallelism, totalmem } from 'node:os';
 import { join, resolve } from 'node:path';
 import { type ConfigMap, type Container, type Pod, type Secret, ServiceAccount } from '@kubelab/api';
-import { errorMessage, must, realClock } from '@kubelab/component-base';
+import { errorMessage, harmless, ifMissing, must, realClock } from '@kubelab/component-base';
+import { removeTree } from '@kubelab/component-base/remove-tree';
 import {
   API_SERVER_NAMES,
   type ApiRequest,
@@ -115,7 +116,7 @@ export class LocalPod implements OperatorPod {
     const { isolation, folder } = this.#options;
     isolation.proxyPort = proxy.port;
     this.#ca = proxy.ca;
-    await rm(join(folder, 'volumes'), { recursive: true, force: true });
+    await removeTree(join(folder, 'volumes'));
   }
 
   async launch(local: Launch): Promise<Launch> {
@@ -190,7 +191,7 @@ export class LocalPod implements OperatorPod {
     const names = [hostname, ...(isolation.apiPort === 443 ? API_SERVER_NAMES : [])];
     await writeFile(
       hosts,
-      `${await readFile('/etc/hosts', 'utf8').catch(() => '')}\n${LOOPBACK} ${names.join(' ')}\n`,
+      `${(await readFile('/etc/hosts', 'utf8').catch(ifMissing)) ?? ''}\n${LOOPBACK} ${names.join(' ')}\n`,
     );
     mounts.unshift({ source: hosts, target: '/etc/hosts', isReadOnly: true });
     return {
@@ -213,14 +214,17 @@ export class LocalPod implements OperatorPod {
         /^(secrets|configmaps|services|customresourcedefinitions|\w+webhookconf)/.test(one),
       )
     ) {
-      // Like a kubelet, keep the old files if an object is missing.
-      await this.#writeVolumes().catch(() => undefined);
-      await routes.update(observer.client, observer.objects()).catch(() => (this.#syncedCount = -1));
+      await this.#writeVolumes().catch(harmless('like a kubelet, keep the old files if a refresh fails'));
+      await routes.update(observer.client, observer.objects()).catch(() => {
+        // The next sync tries again.
+        this.#syncedCount = -1;
+      });
       this.#checks = routes.checks(observer.objects());
     }
     if (this.whyNotReady === undefined || realClock.monotonic() < present.probeMs) return;
     present.probeMs = Infinity;
     const pending = [...this.#checks].filter(([failure]) => !present.passed.has(failure));
+    // A check that throws has not passed, and is repeated.
     void Promise.allSettled(
       pending.map(async ([failure, passes]) => (await passes()) && present.passed.add(failure)),
     ).then(() => (present.probeMs = realClock.monotonic() + PROBE_EVERY_MS));

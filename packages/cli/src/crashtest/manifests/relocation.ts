@@ -3,9 +3,10 @@
  * container's file system, and the paths that the operator is given are rewritten to point there.
  */
 import { isUtf8 } from 'node:buffer';
-import { accessSync, constants, existsSync, mkdirSync, realpathSync, rmSync, symlinkSync } from 'node:fs';
+import { accessSync, constants, existsSync, mkdirSync, realpathSync, symlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { attempt } from '@kubelab/component-base';
+import { removeTreeSync } from '@kubelab/component-base/remove-tree';
 import { isWithin, type Mount } from './root-folder.ts';
 
 const TMP = '/tmp';
@@ -38,7 +39,7 @@ export class Relocation {
 
   /** Empties the folder, as a new container has a new writable layer, and links the volumes into it. */
   start(mounts: readonly Mount[]): void {
-    rmSync(this.#root, { recursive: true, force: true });
+    removeTreeSync(this.#root);
     this.#mounts = mounts.toSorted((a, b) => a.target.length - b.target.length);
     this.link();
     mkdirSync(this.temporaryFolder, { recursive: true });
@@ -48,8 +49,9 @@ export class Relocation {
   link(): void {
     for (const { source, target } of this.#mounts) {
       const point = join(this.#root, target);
+      // A link that cannot be resolved is recreated.
       if (!existsSync(source) || attempt(() => realpathSync(point)) === realpathSync(source)) continue;
-      rmSync(point, { recursive: true, force: true });
+      removeTreeSync(point);
       mkdirSync(dirname(point), { recursive: true });
       symlinkSync(source, point);
     }
@@ -156,7 +158,7 @@ export function withoutLeaderElection(
 
 /** Reports whether this user can write to the path, or create it. */
 function isWritable(path: string): boolean {
-  return existsSync(path)
-    ? attempt(() => accessSync(path, constants.W_OK) ?? true) === true
-    : isWritable(dirname(path));
+  if (!existsSync(path)) return isWritable(dirname(path));
+  // Whatever makes this check fail would also make a write fail.
+  return attempt(() => accessSync(path, constants.W_OK) ?? true) === true;
 }

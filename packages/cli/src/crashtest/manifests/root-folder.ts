@@ -36,6 +36,7 @@ export const isWithin = (path: string, folder: string) => path === folder || pat
 
 /** Resolves symlinks, such as /var/run. If the path does not exist, its longest existing prefix is resolved. */
 function canonical(path: string): string {
+  // A path that this user cannot resolve is hidden by the operator's own mount.
   return attempt(() => realpathSync(path)) ?? join(canonical(dirname(path)), basename(path));
 }
 
@@ -51,6 +52,7 @@ export function buildRoot(root: string, volumes: readonly Mount[], needed: reado
     target: path,
     isReadOnly: READ_ONLY.some((one) => isWithin(path, one)),
   });
+  // A path that cannot be examined is not reused as a mount point.
   const isFolder = (path: string) => attempt(() => statSync(path).isDirectory());
   const hasMountPoint = (path: string) =>
     mounts.has(path) && isFolder(path) === isFolder(mounts.get(path)?.source ?? '');
@@ -59,6 +61,7 @@ export function buildRoot(root: string, volumes: readonly Mount[], needed: reado
   // on the host.
   const mirror = (folder: string) => {
     mkdirSync(join(root, folder), { recursive: true });
+    // A folder that this user cannot list looks empty to the operator.
     for (const entry of attempt(() => readdirSync(folder, { withFileTypes: true })) ?? []) {
       const path = join(folder, entry.name);
       if (own.includes(path)) continue;
@@ -94,6 +97,7 @@ export function buildRoot(root: string, volumes: readonly Mount[], needed: reado
 /** Reports whether the path is on a `noexec` mount. `mountInfo` has the lines of /proc/self/mountinfo. */
 function isNoexec(path: string, mountInfo: readonly string[]): boolean {
   const file = openSync(path, O_PATH);
+  // Some sandboxes have no fdinfo. If the answer is wrong, the mount fails and reports it.
   const info = attempt(() => readFileSync(`/proc/self/fdinfo/${file}`, 'utf8')) ?? '';
   closeSync(file);
   const id = /^mnt_id:\s*(\d+)/m.exec(info)?.[1];

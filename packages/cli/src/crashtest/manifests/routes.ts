@@ -9,6 +9,7 @@ import {
   SERVICE_NAME_LABEL,
 } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
+import { harmless } from '@kubelab/component-base/errors';
 import { type Isolation, LOOPBACK } from './isolation.ts';
 import { callbacksOf, hasBundle, selects } from './operator-spec.ts';
 
@@ -114,7 +115,7 @@ function servesTls(port: number): Promise<boolean> {
     );
     socket
       .setTimeout(PROBE_MS, () => socket.destroy())
-      .on('error', () => undefined)
+      .on('error', harmless('closing fails the probe'))
       .on('close', () => resolve(false));
   });
 }

@@ -44,6 +44,7 @@ export function isQuiet(argv: readonly string[]): boolean {
   try {
     return readCall(argv).flags.quiet === true;
   } catch {
+    // The caller parses the command line too, and reports the error.
     return argv.some((word) => /^(-q|--quiet)(=true)?$/.test(word));
   }
 }

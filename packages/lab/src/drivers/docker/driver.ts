@@ -1,14 +1,16 @@
 import { existsSync } from 'node:fs';
-import { mkdir, rm } from 'node:fs/promises';
+import { mkdir } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isatty } from 'node:tty';
+import { removeTree } from '@kubelab/component-base/remove-tree';
 import { controlPlaneNodes, hostedBy } from '../../core/control-plane-pods.ts';
 import { describeLab } from '../../core/description.ts';
 import { memberCommand, type MemberPaths } from '../../core/member-command.ts';
 import { type LabPlan, machineName, type MemberPlan, membersOf } from '../../core/plan.ts';
 import { certifyAddresses } from '../../folder/pki.ts';
+import { pathExists } from '../../path-exists.ts';
 import { run, tryRun } from '../../run.ts';
 import type { Place } from '../../saves/volume-archive.ts';
 import {
@@ -155,8 +157,8 @@ export class DockerDriver implements Driver {
   async discard({ plan, folder }: DriverLab, member: MemberPlan): Promise<void> {
     const container = (await containersOf(plan)).get(member.name);
     if (container !== undefined) await docker('rm', '--force', '--volumes', container.id);
-    await tryDocker('volume', 'rm', dataVolumeName(plan, member));
-    await rm(folder.config(member.name), { recursive: true, force: true });
+    await docker('volume', 'rm', '--force', dataVolumeName(plan, member));
+    await removeTree(folder.config(member.name));
   }
 
   pause({ plan }: DriverLab, member: MemberPlan): Promise<void> {
@@ -285,13 +287,13 @@ export class DockerDriver implements Driver {
     write: (folder: string) => Promise<void>,
   ): Promise<void> {
     const folder = join(lab.folder.images, 'saves/.renewal.data');
-    await rm(folder, { recursive: true, force: true });
+    await removeTree(folder);
     await mkdir(folder, { recursive: true, mode: 0o700 });
     try {
       await write(folder);
       await copyIntoVolume(containerName(lab.plan, member), member.name, folder);
     } finally {
-      await rm(folder, { recursive: true });
+      await removeTree(folder);
     }
   }
 
@@ -396,7 +398,7 @@ async function startMember(
   if (container !== undefined) {
     // Replace the container if its image or arguments have changed. Also replace it if it fails to start, which happens if its network was
     // removed.
-    const isCurrent = container.spec === hash && !existsSync(aside);
+    const isCurrent = container.spec === hash && !pathExists(aside);
     if (isCurrent && (await tryDocker('start', container.id)) !== undefined) return;
     if (hostedBy(plan, member.name).some(({ kind }) => kind === 'etcd'))
       await setEtcdFoldersAside(container.id, aside);
@@ -405,7 +407,7 @@ async function startMember(
   // Never pull: the image is built locally, and an image of the same name in a registry cannot be trusted.
   const all = ['--pull=never', ...words];
   const name = containerName(plan, member);
-  const [joinsKind, hasEtcdFolders] = [joinsKindNetwork(plan, member), existsSync(aside)];
+  const [joinsKind, hasEtcdFolders] = [joinsKindNetwork(plan, member), pathExists(aside)];
   const launch = async (args: readonly string[]) => {
     if (!joinsKind && !hasEtcdFolders) return docker('run', '--detach', ...args);
     await docker('create', ...args);
@@ -415,7 +417,7 @@ async function startMember(
     return docker('start', name);
   };
   await (member.kind === 'node' ? runNode(name, all, launch) : launch(all));
-  if (hasEtcdFolders) await rm(aside, { recursive: true });
+  if (hasEtcdFolders) await removeTree(aside);
 }
 
 async function containersOf(plan: LabPlan): Promise<Map<string, Container>> {

@@ -4,8 +4,9 @@
  *
  * During the replacement, the folders are kept as archives in the host folder `aside`. The archives are never unpacked on the host.
  */
-import { mkdir, readdir, rename, rm } from 'node:fs/promises';
+import { mkdir, readdir, rename } from 'node:fs/promises';
 import { join, posix } from 'node:path';
+import { removeTree } from '@kubelab/component-base/remove-tree';
 import { isWithin } from '../../core/mounts.ts';
 import { run } from '../../run.ts';
 import { docker } from './engine.ts';
@@ -24,13 +25,13 @@ export async function setEtcdFoldersAside(container: string, aside: string): Pro
     (path) => members.some((member) => isWithin(member, path)) && !added.includes(posix.dirname(path)),
   );
   const draft = `${aside}.new`;
-  await rm(draft, { recursive: true, force: true });
+  await removeTree(draft);
   for (const folder of folders) {
     await mkdir(draft, { recursive: true, mode: 0o700 });
     const archive = join(draft, encodeURIComponent(folder));
     await run(['sh', '-c', 'docker cp "$0" - >"$1"', `${container}:${folder}`, archive]);
   }
-  await rm(aside, { recursive: true, force: true });
+  await removeTree(aside);
   if (folders.length > 0) await rename(draft, aside);
 }
 

@@ -1,6 +1,7 @@
 /** What the `docker` driver does differently on podman, on rootless engines and in virtual machines. */
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { ifMissing } from '@kubelab/component-base/errors';
 import { USUAL_SOCKET } from './core/engine.ts';
 import { type LabPlan, membersOf } from '../../core/plan.ts';
 import type { LabFolder } from '../../folder/folder.ts';
@@ -55,7 +56,7 @@ function volumesOf(plan: LabPlan): string[] {
 
 /** Points the `docker` command at the engine that the lab was created on, even if the user's default has changed. */
 export async function useEngineOf(folder: LabFolder): Promise<void> {
-  const endpoint = await readFile(endpointFile(folder), 'utf8').catch(() => undefined);
+  const endpoint = await readFile(endpointFile(folder), 'utf8').catch(ifMissing);
   if (endpoint !== undefined) {
     replaced ??= { host: process.env.DOCKER_HOST };
     process.env.DOCKER_HOST = endpoint;

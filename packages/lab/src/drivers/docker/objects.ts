@@ -1,10 +1,11 @@
 import { createHash } from 'node:crypto';
-import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { hasCode } from '@kubelab/component-base/errors';
 import { type LabPlan, machineName } from '../../core/plan.ts';
 import type { LabFolder } from '../../folder/folder.ts';
 import { hasForeignFolder } from '../../folder/owners.ts';
+import { pathExists } from '../../path-exists.ts';
 import type { DriverLab } from '../driver.ts';
 import { docker, tryDocker } from './engine.ts';
 import { ensureImage } from './image.ts';
@@ -116,7 +117,13 @@ export async function removeObjects(folder: LabFolder): Promise<number> {
 
 /** Reports whether the Docker object belongs to the lab in `folder`, or is orphaned because its own lab's `lab.json` no longer exists. */
 function isOurs(object: LabObject, folder: LabFolder): boolean {
-  return object.folder === folder.path || !existsSync(join(object.folder, 'lab.json'));
+  try {
+    return object.folder === folder.path || !pathExists(join(object.folder, 'lab.json'));
+  } catch (error) {
+    // Another user of the same engine has a lab with this name.
+    if (hasCode(error, 'EACCES', 'EPERM')) return false;
+    throw error;
+  }
 }
 
 /**

@@ -1,5 +1,6 @@
 import { mkdir, readdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { ifMissing } from '@kubelab/component-base/errors';
 import type { MemberPlan } from '../../core/plan.ts';
 import type { MemberState } from '../driver.ts';
 import { docker } from './engine.ts';
@@ -113,7 +114,7 @@ export class CutMarks {
 
   async list(): Promise<ReadonlySet<string>> {
     // The folder is only created when a member is first cut off from the network.
-    return new Set(await readdir(this.#folder).catch(() => []));
+    return new Set(await readdir(this.#folder).catch(ifMissing));
   }
 
   async set(member: string, isCut: boolean): Promise<void> {

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { release } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
+import { harmless } from '@kubelab/component-base/errors';
 import {
   ANY_ENGINE,
   type Engine,
@@ -35,7 +36,9 @@ export async function findEngine(waitMs = ANSWER_MS, tell?: (line: string) => vo
   const client = await tryRun(['docker', '--version']);
   const hasPodman = (await missingTools(['podman'])).length === 0;
   if (client === undefined) return readEngine({ hasPodman }, THIS_HOST);
-  const delegated = await readFile(delegationFile(process.getuid?.() ?? 0), 'utf8').catch(() => undefined);
+  const delegated = await readFile(delegationFile(process.getuid?.() ?? 0), 'utf8').catch(
+    harmless('the delegated controllers are then unknown'),
+  );
   const known = { client, hasPodman, delegated, endpoint: await engineEndpoint() };
   const endMs = performance.now() + waitMs;
   const notice = setTimeout(

@@ -2,9 +2,10 @@ import { Resolver } from 'node:dns/promises';
 import { readdir, readFile, readlink, rm, rmdir, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { must } from '@kubelab/component-base';
+import { expecting, harmless, ifMissing, must } from '@kubelab/component-base';
 import { findMember, type LabPlan, machineName, type MemberPlan, membersOf } from '../../core/plan.ts';
 import { nameOf, otherClaims } from '../../folder/claims.ts';
+import { pathExists } from '../../path-exists.ts';
 import { removeCgroup } from '../../processes/cgroups.ts';
 import { ensureAll, run, tryRun } from '../../run.ts';
 import { DOCKER_SOCKET, type DriverLab, type MemberStatus } from '../driver.ts';
@@ -120,7 +121,7 @@ export class NetnsDriver extends ProcessDriver {
     await this.kill(lab, member);
     await killRemainingProcesses(namespace);
     removeCgroup(nodeCgroup(lab, member));
-    await tryRun(['ip', 'netns', 'delete', namespace]);
+    await deleteNamespace(namespace);
     await removeMadeFolders(lab, member);
     await detachLoopDevices(lab, member);
     await super.discard(lab, member);
@@ -131,7 +132,7 @@ export class NetnsDriver extends ProcessDriver {
     await killRemainingProcesses(namespace);
     // The kernel removes a deleted namespace's devices in the background, so delete the veth first to free its name on the bridge.
     await tryRun(['ip', '-n', namespace, 'link', 'delete', 'eth0']);
-    await tryRun(['ip', 'netns', 'delete', namespace]);
+    await deleteNamespace(namespace);
     await ensureAll(nodeCommands(plan, node));
   }
 
@@ -203,12 +204,12 @@ export class NetnsDriver extends ProcessDriver {
     }
     removeCgroup(`kubelab-${machineName(plan)}`);
     if (plan.joined !== undefined) {
-      for (const node of plan.members) await tryRun(['ip', 'netns', 'delete', nodeNamespace(plan, node)]);
+      for (const node of plan.members) await deleteNamespace(nodeNamespace(plan, node));
       return;
     }
     // Delete the veth from inside the lab's namespace, because by now another lab may have a host interface with the same name.
     await tryRun(['ip', '-n', networkNames(plan).switch, 'link', 'delete', 'host']);
-    for (const namespace of namespacesOf(plan)) await tryRun(['ip', 'netns', 'delete', namespace]);
+    for (const namespace of namespacesOf(plan)) await deleteNamespace(namespace);
     await removeHostRules(plan);
   }
 }
@@ -270,7 +271,7 @@ async function requireOwnNamespaces({ folder, plan }: DriverLab): Promise<void> 
       `another lab "${name}" is running and uses the same network namespaces: first run "kubelab stop --name ${plan.name}" with ${home}`,
     );
   }
-  for (const namespace of namespacesOf(plan)) await tryRun(['ip', 'netns', 'delete', namespace]);
+  for (const namespace of namespacesOf(plan)) await deleteNamespace(namespace);
 }
 
 /** Prepares a node that joins a lab on another machine. */
@@ -284,13 +285,19 @@ async function prepareRemoteNode(plan: LabPlan, node: MemberPlan, link: LinkEnd)
 /** Detaches the loop devices of a node's block volumes, which would otherwise outlive the node. */
 async function detachLoopDevices(lab: DriverLab, node: MemberPlan): Promise<void> {
   const data = lab.folder.data(node.name);
-  const own = (await readdir(join(data, 'files')).catch(() => [])).map((name) => join(data, 'files', name));
+  const own = ((await readdir(join(data, 'files')).catch(ifMissing)) ?? []).map((name) =>
+    join(data, 'files', name),
+  );
   const listed = await tryRun(['losetup', '--list', '--noheadings', '--output', 'NAME,BACK-INO,BACK-FILE']);
   for (const [, device = '', inode, file = ''] of listed?.matchAll(/^(\S+) +(\d+) +(.+?) *$/gm) ?? []) {
     // After the node has exited, the kernel reports the backing file's path relative to the folder that was mounted. So look for the file
     // in each folder that the node mounted.
     const paths = [data, join(data, 'plugins'), ...own].map((folder) => join(folder, file));
-    const found = await Promise.all(paths.map((path) => stat(path, { bigint: true }).catch(() => undefined)));
+    const found = await Promise.all(
+      paths.map((path) =>
+        stat(path, { bigint: true }).catch(expecting('ENOENT', 'ENOTDIR', 'ELOOP', 'ENAMETOOLONG')),
+      ),
+    );
     if (file.startsWith(`${data}/`) || found.some((each) => String(each?.ino) === inode))
       await tryRun(['losetup', '--detach', device]);
   }
@@ -298,14 +305,14 @@ async function detachLoopDevices(lab: DriverLab, node: MemberPlan): Promise<void
 
 /** Removes the mount points that the nodes of earlier kubelab versions left on the host. Folders that are in use or not empty are kept. */
 async function removeMadeFolders(lab: DriverLab, node: MemberPlan): Promise<void> {
-  const list = await readFile(join(lab.folder.data(node.name), 'made-folders'), 'utf8').catch(() => '');
+  const list =
+    (await readFile(join(lab.folder.data(node.name), 'made-folders'), 'utf8').catch(ifMissing)) ?? '';
   for (const line of list.split('\n').filter(Boolean)) {
     const [top = '', lowest = ''] = line.split('\t');
     for (let path = lowest; path.length >= top.length; path = dirname(path)) {
       // Keep a folder that another node has mounted, because removing it would break that mount.
       if (await isMounted(path)) break;
-      const isKept = await rmdir(path).catch(() => true);
-      if (isKept === true) break;
+      await rmdir(path).catch(harmless('the folder is kept, and therefore so are its parents'));
     }
   }
 }
@@ -316,13 +323,21 @@ async function isMounted(path: string): Promise<boolean> {
   for (const pid of await readdir('/proc')) {
     if (!/^\d+$/.test(pid)) continue;
     // The process may have exited.
-    const namespace = await readlink(`/proc/${pid}/ns/mnt`).catch(() => '');
+    const namespace =
+      (await readlink(`/proc/${pid}/ns/mnt`).catch(expecting('ENOENT', 'ESRCH', 'EACCES', 'EPERM'))) ?? '';
     if (namespace === '' || seen.has(namespace)) continue;
     seen.add(namespace);
-    const mounts = await readFile(`/proc/${pid}/mountinfo`, 'utf8').catch(() => '');
+    const mounts =
+      (await readFile(`/proc/${pid}/mountinfo`, 'utf8').catch(expecting('ENOENT', 'ESRCH', 'EINVAL'))) ?? '';
     if (mounts.split('\n').some((line) => line.split(' ')[4] === path)) return true;
   }
   return false;
+}
+
+async function deleteNamespace(name: string): Promise<void> {
+  await run(['ip', 'netns', 'delete', name]).catch((error: unknown) => {
+    if (pathExists(`/run/netns/${name}`)) throw error;
+  });
 }
 
 /** Kills processes that still use the namespace although their node is gone. Normally there are none. */
@@ -333,7 +348,10 @@ async function killRemainingProcesses(namespace: string): Promise<void> {
 
 /** Returns the host pid of the node's PID 1, which is the child of the `unshare` process that the supervisor started. */
 async function firstProcess(unsharePid: number): Promise<string> {
-  const children = await readFile(`/proc/${unsharePid}/task/${unsharePid}/children`, 'utf8').catch(() => '');
+  const children =
+    (await readFile(`/proc/${unsharePid}/task/${unsharePid}/children`, 'utf8').catch(
+      expecting('ENOENT', 'ESRCH'),
+    )) ?? '';
   const [pid = ''] = children.trim().split(' ');
   if (pid === '') throw new Error('the node has just exited');
   return pid;

@@ -23,7 +23,10 @@ export async function addHostRules(plan: LabPlan): Promise<void> {
   if (iptables !== undefined) {
     for (const rule of forwardRules(plan))
       await ensureRule(iptables, rule)
-        .catch(() => ensureRule(iptables, withoutComment(rule)))
+        .catch(() => {
+          // The kernel may lack the comment module. Any other problem also fails the second attempt.
+          return ensureRule(iptables, withoutComment(rule));
+        })
         .catch((error: unknown) => {
           if (!lacksIptables) throw error;
         });

@@ -1,10 +1,11 @@
 /** Checks whether this machine can run the `netns` driver, and finds the features that its nodes would lack. */
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { mkdir, readdir, readFile, rm } from 'node:fs/promises';
+import { mkdir, readdir, readFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { errorMessage } from '@kubelab/component-base';
+import { errorMessage, harmless, ifMissing } from '@kubelab/component-base';
+import { removeTree } from '@kubelab/component-base/remove-tree';
 import { controllerGap, type Gap, isFeature } from '../../core/gaps.ts';
 import { labHome } from '../../folder/folder.ts';
 import { missingControllers, removeCgroup } from '../../processes/cgroups.ts';
@@ -50,8 +51,10 @@ export async function tryNode(): Promise<NetnsProbe> {
   const probe = await probeNetns();
   if (!probe.ok) return probe;
   const home = existingParent(resolve(labHome()));
-  const listed = await Promise.all([home, '/run/netns'].map((folder) => readdir(folder).catch(() => [])));
-  for (const left of abandonedTrials(listed.flat())) await removeTrial(left, home).catch(() => undefined);
+  const later = harmless('the next probe cleans up again');
+  const listed = await Promise.all([home, '/run/netns'].map((folder) => readdir(folder).catch(later)));
+  for (const left of abandonedTrials(listed.flatMap((names) => names ?? [])))
+    await removeTrial(left, home).catch(later);
   const name = `kubelab.probe-${process.pid}-${randomBytes(4).toString('hex')}`;
   const cgroup = `${name}/node`;
   await using cleanup = new AsyncDisposableStack();
@@ -111,7 +114,7 @@ export function abandonedTrials(entries: readonly string[]): Set<string> {
 async function removeTrial(name: string, home: string): Promise<void> {
   removeCgroup(name);
   await tryRun(['ip', 'netns', 'delete', name]);
-  await rm(join(home, `.${name}`), { recursive: true, force: true });
+  await removeTree(join(home, `.${name}`));
 }
 
 function restricted(why: string): NetnsProbe {
@@ -145,7 +148,7 @@ async function hasAdminCapability(): Promise<boolean> {
 async function mappedIds(): Promise<number> {
   const count = async (file: string) => {
     // A kernel without user namespaces has no such file.
-    const map = await readFile(`/proc/self/${file}`, 'utf8').catch(() => `0 0 ${ALL_IDS}`);
+    const map = (await readFile(`/proc/self/${file}`, 'utf8').catch(ifMissing)) ?? `0 0 ${ALL_IDS}`;
     return [...map.matchAll(/\d+$/gm)].reduce((sum, [size]) => sum + Number(size), 0);
   };
   return Math.min(await count('uid_map'), await count('gid_map'));

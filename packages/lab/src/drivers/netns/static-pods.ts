@@ -1,5 +1,6 @@
 /** Members that run as static pods of a control-plane node: their manifests, and their processes as seen from this machine. */
 import { readdir, readFile } from 'node:fs/promises';
+import { expecting } from '@kubelab/component-base/errors';
 import { memberCommand } from '../../core/member-command.ts';
 import type { MemberPlan } from '../../core/plan.ts';
 import { kubelabCommand, programFolder } from '../../self.ts';
@@ -31,10 +32,13 @@ export async function hostedStatus(lab: DriverLab): Promise<Map<string, MemberSt
   const found = new Map<string, MemberStatus>(hosted.map(({ name }) => [name, { state: 'down' }]));
   if (hosted.length === 0) return found;
   for (const pid of (await readdir('/proc')).filter((name) => /^\d+$/.test(name))) {
-    const words = await readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '');
+    const words =
+      (await readFile(`/proc/${pid}/cmdline`, 'utf8').catch(
+        expecting('ENOENT', 'ESRCH', 'EACCES', 'EPERM'),
+      )) ?? '';
     const member = hosted.find(({ name }) => words.includes(`${lab.folder.config(name)}/`));
     if (member === undefined) continue;
-    const stat = await readFile(`/proc/${pid}/stat`, 'utf8').catch(() => '');
+    const stat = (await readFile(`/proc/${pid}/stat`, 'utf8').catch(expecting('ENOENT', 'ESRCH'))) ?? '';
     const isStopped = stat.slice(stat.lastIndexOf(')') + 2).startsWith('T');
     found.set(member.name, { state: isStopped ? 'paused' : 'running', pid: Number(pid) });
   }

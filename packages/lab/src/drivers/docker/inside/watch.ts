@@ -1,5 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import type { Clock, Logger } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 import type { ContainerLab } from './container-lab.ts';
 import { ContainerRoutes } from './host-routes.ts';
 import type { Container } from './list.ts';
@@ -21,7 +22,9 @@ export function watchContainers(lab: ContainerLab, networks: readonly string[], 
           stdio: ['ignore', 'pipe', 'ignore'],
         });
         events.stdout?.on('data', () => (known = undefined));
-        events.once('error', () => undefined).once('close', () => (events = undefined));
+        events
+          .once('error', harmless('the next read starts it again'))
+          .once('close', () => (events = undefined));
       }
       if (known === undefined || clock.monotonic() - knownMs > RELIST_MS) {
         knownMs = clock.monotonic();
