@@ -3,7 +3,7 @@ import { harmless } from '@kubelab/component-base/errors';
 import type { TraceData } from '@kubelab/inspect/trace';
 import { type DriverLab, loggedResets } from '@kubelab/lab';
 import { adminClient } from '../cluster/clients.ts';
-import { dashboardUrl } from '../cluster/dashboard-url.ts';
+import { localDashboardUrl } from '../cluster/dashboard-url.ts';
 
 const ENTER_MS = 5000;
 const ANSWER_MS = 20_000;
@@ -23,7 +23,7 @@ export async function readTraces(lab: DriverLab): Promise<TraceData> {
 }
 
 async function fromDashboard(lab: DriverLab): Promise<TraceData> {
-  const address = (await dashboardUrl(lab)) ?? '';
+  const address = (await localDashboardUrl(lab)) ?? '';
   const entered = await fetch(address, { signal: AbortSignal.timeout(ENTER_MS) });
   await entered.arrayBuffer();
   const cookie = entered.headers.getSetCookie()[0]?.split(';')[0] ?? '';
