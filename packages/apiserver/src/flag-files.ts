@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { errorMessage } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 import { decodeText, textEncodingOf } from '@kubelab/component-base/text';
 import type { Context } from './context.ts';
 
@@ -40,14 +41,23 @@ export function followFile(
   { clock, log, signal }: Context<unknown>,
 ): void {
   let seen = text ?? readText(path);
+  let isUnreadable = false;
   const follow = async (): Promise<void> => {
     for (;;) {
       await clock.sleep(RELOAD_EVERY_MS, signal);
       const next = await readFile(path).then(
         (bytes) => new TextDecoder(textEncodingOf(bytes)).decode(bytes),
-        () => seen,
+        (error: unknown) => {
+          if (!isUnreadable)
+            log.error(`cannot read the ${what}, keeping the previous one`, {
+              path,
+              err: errorMessage(error),
+            });
+          return undefined;
+        },
       );
-      if (next === seen) continue;
+      isUnreadable = next === undefined;
+      if (next === undefined || next === seen) continue;
       seen = next;
       try {
         await apply(next);
@@ -60,6 +70,5 @@ export function followFile(
       }
     }
   };
-  // Ignore the rejection that ends the loop when the server stops.
-  follow().catch(() => undefined);
+  follow().catch(harmless('the loop only rejects when the server stops'));
 }

@@ -1,8 +1,9 @@
 /** Translates the configuration object of earlier releases into flags. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseFlags } from '@kubelab/component-base';
+import { removeTreeSync } from '@kubelab/component-base/remove-tree';
 import { type ApiServerFlags, FLAGS } from './flags.ts';
 import type { Pem, ReleasedConfig } from './released-config.ts';
 
@@ -68,6 +69,6 @@ export function flagsOf(config: ReleasedConfig): {
   const set = Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined));
   return {
     flags: { ...parseFlags(FLAGS, { argv: required }), ...set },
-    removeFiles: () => rmSync(folder, { recursive: true, force: true }),
+    removeFiles: () => removeTreeSync(folder),
   };
 }

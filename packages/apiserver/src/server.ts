@@ -1,4 +1,5 @@
 import { type Clock, type Logger, must, type Random } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 import { FeatureGates } from '@kubelab/component-base/feature-gates';
 import { admitConnection } from './admission/connection.ts';
 import { AdmissionMetrics } from './admission/metrics.ts';
@@ -225,8 +226,7 @@ export class ApiServer {
       throw error;
     }
     this.#joined = this.#parts.joinParts().finally(removeFiles);
-    // If this fails, `load` reports the error.
-    this.#joined.catch(() => undefined);
+    this.#joined.catch(harmless('load() reports the error'));
     ({
       pipeline: this.pipeline,
       objects: this.objects,

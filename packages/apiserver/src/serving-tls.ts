@@ -1,10 +1,11 @@
 /** The certificates and TLS settings of the listeners. Certificate files are reloaded when they change. */
 import { constants, X509Certificate } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, unwatchFile, watchFile, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, unwatchFile, watchFile, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { createSecureContext, getCiphers, type SecureContext, type SecureContextOptions } from 'node:tls';
 import { type ComponentContext, errorMessage, UsageError } from '@kubelab/component-base';
 import { addressAt, parseIp, parseNetwork, splitList } from '@kubelab/component-base/ip';
+import { pathExists } from '@kubelab/component-base/path-exists';
 import type { ApiServerFlags } from './flags.ts';
 
 type TlsFlags = ApiServerFlags & { readonly 'requestheader-client-ca-file'?: string | undefined };
@@ -54,7 +55,7 @@ export function servingFiles(flags: ApiServerFlags): { readonly cert: string; re
 /** Creates a certificate if `--cert-dir` has none. The file includes its new CA, for clients to trust. */
 export async function ensureServingFiles(flags: ApiServerFlags, nowMs: number): Promise<void> {
   const files = servingFiles(flags);
-  if (flags['tls-cert-file'] !== undefined || existsSync(files.cert) || existsSync(files.key)) return;
+  if (flags['tls-cert-file'] !== undefined || pathExists(files.cert) || pathExists(files.key)) return;
   const { createAuthority, issueCertificate } = await import('@kubelab/pki');
   const networks = splitList(flags['service-cluster-ip-range']).flatMap((cidr) => parseNetwork(cidr) ?? []);
   const own = [flags['advertise-address'] ?? '', ...splitList(flags['bind-address'])].filter(parseIp);

@@ -1,5 +1,6 @@
 import { apiErrorFrom, isStatus, type KubeList, type KubeObject, type ResourceType } from '@kubelab/api';
 import { must } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 import type { KubeVerb } from '@kubelab/rpc/kube-api';
 import { tokenBucket } from './rate-limit.ts';
 import { listQuery, queryString, resourcePath } from './requests.ts';
@@ -156,7 +157,7 @@ export function createClient(config: ClientConfig, deps: RuntimeDeps): KubeClien
       timeoutSeconds: options.timeoutSeconds,
     });
     const { server, waitMs } = servers.pick();
-    if (waitMs > 0) await clock.sleep(waitMs, options.signal).catch(() => undefined);
+    if (waitMs > 0) await clock.sleep(waitMs, options.signal).catch(harmless('the abort is handled below'));
     if (isAborted(options.signal)) return;
     const lost = server.lost.signal;
     const signal = options.signal === undefined ? lost : AbortSignal.any([options.signal, lost]);

@@ -42,6 +42,7 @@ export class BlockWriter {
       const fd = openSync(path, constants.O_RDWR | constants.O_DIRECT | constants.O_DSYNC);
       return new BlockWriter(fd, new Uint8Array(buffer));
     } catch {
+      // The caller falls back to ordinary writes, which report a real problem with the file.
       return undefined;
     }
   }

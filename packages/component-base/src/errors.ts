@@ -3,11 +3,12 @@ export function errorMessage(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
-/** Returns the result of `read`, or undefined if it throws. */
+/** Returns the result of `read`, or undefined if it throws. Meant for parsers: it would hide I/O errors. */
 export function attempt<T>(read: () => T): T | undefined {
   try {
     return read();
   } catch {
+    // The caller only wants to know whether the input is valid.
     return undefined;
   }
 }

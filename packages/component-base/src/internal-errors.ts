@@ -28,6 +28,7 @@ export function reportInternalError(log: Logger, during: string, err: unknown, f
   log.error(INTERNAL_ERROR, { during, ...fields, err });
   const file = process.env['KUBELAB_INTERNAL_ERRORS_FILE'];
   const line = JSON.stringify({ during, err: err instanceof Error ? err.stack : String(err) });
+  // The error is already in the log, and reporting it must not throw.
   if (file !== undefined) attempt(() => appendFileSync(file, `${line}\n`));
 }
 

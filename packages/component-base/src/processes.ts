@@ -1,4 +1,5 @@
 import { readdir, readFile } from 'node:fs/promises';
+import { expecting } from './errors.ts';
 
 /** A local process, as reported by /proc. */
 export interface ProcessEntry {
@@ -10,6 +11,9 @@ export interface ProcessEntry {
 /** The unit of CPU times: USER_HZ, which is 100 per second on every Linux that Node supports. */
 const TICKS_PER_SECOND = 100;
 
+/** A process that exits during a read gives ESRCH. The files of other users' processes may be off limits. */
+const ifGoneOrHidden = expecting('ENOENT', 'ESRCH', 'EACCES', 'EPERM');
+
 async function allProcesses(): Promise<ProcessEntry[]> {
   const pids = (await readdir('/proc')).filter((name) => /^\d+$/.test(name)).map(Number);
   const entries = await Promise.all(pids.map(readProcess));
@@ -19,7 +23,7 @@ async function allProcesses(): Promise<ProcessEntry[]> {
 /** Returns undefined if the process has exited. */
 async function readProcess(pid: number): Promise<ProcessEntry | undefined> {
   const fields = await statOf(pid);
-  const command = await readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => undefined);
+  const command = await readFile(`/proc/${pid}/cmdline`, 'utf8').catch(ifGoneOrHidden);
   if (fields === undefined || command === undefined) return undefined;
   return { pid, parent: Number(fields[1]), words: command.split('\0').filter(Boolean) };
 }
@@ -47,7 +51,8 @@ export async function cpuSeconds(pid: number): Promise<number | undefined> {
 export async function cpuNanoseconds(pid: number): Promise<number> {
   let total = 0;
   for (const thread of await readdir(`/proc/${pid}/task`)) {
-    const text = await readFile(`/proc/${pid}/task/${thread}/schedstat`, 'utf8').catch(() => '0');
+    const text =
+      (await readFile(`/proc/${pid}/task/${thread}/schedstat`, 'utf8').catch(ifGoneOrHidden)) ?? '0';
     total += Number(text.split(' ', 1)[0]);
   }
   return total;
@@ -55,14 +60,14 @@ export async function cpuNanoseconds(pid: number): Promise<number> {
 
 /** Returns the resident set size (RSS) in bytes, including shared pages and mapped files, or undefined if the process has exited. */
 export async function residentBytes(pid: number): Promise<number | undefined> {
-  const text = await readFile(`/proc/${pid}/status`, 'utf8').catch(() => '');
+  const text = (await readFile(`/proc/${pid}/status`, 'utf8').catch(ifGoneOrHidden)) ?? '';
   const kilobytes = /^VmRSS:\s+(\d+) kB$/m.exec(text)?.[1];
   return kilobytes === undefined ? undefined : Number(kilobytes) * 1024;
 }
 
 /** Returns the proportional set size (PSS) in MB, which divides shared pages among the processes that share them. */
 export async function pssMegabytes(pid: number): Promise<number | undefined> {
-  const text = await readFile(`/proc/${pid}/smaps_rollup`, 'utf8').catch(() => '');
+  const text = (await readFile(`/proc/${pid}/smaps_rollup`, 'utf8').catch(ifGoneOrHidden)) ?? '';
   const kilobytes = /^Pss:\s+(\d+) kB$/m.exec(text)?.[1];
   return kilobytes === undefined ? undefined : Number(kilobytes) / 1024;
 }
@@ -72,6 +77,6 @@ export async function pssMegabytes(pid: number): Promise<number | undefined> {
  * contain any character, including spaces.
  */
 async function statOf(pid: number): Promise<string[] | undefined> {
-  const stat = await readFile(`/proc/${pid}/stat`, 'utf8').catch(() => undefined);
+  const stat = await readFile(`/proc/${pid}/stat`, 'utf8').catch(ifGoneOrHidden);
   return stat?.slice(stat.lastIndexOf(')') + 2).split(' ');
 }

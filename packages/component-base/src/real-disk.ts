@@ -1,8 +1,10 @@
 import { closeSync, constants, openSync, write, writeSync } from 'node:fs';
-import { type FileHandle, mkdir, open, readdir, readFile, rename, rm } from 'node:fs/promises';
+import { type FileHandle, mkdir, open, readdir, readFile, rename } from 'node:fs/promises';
 import { BlockWriter } from './block-writer.ts';
 import type { Disk, DiskFile } from './disk.ts';
 import { AdaptiveWait } from './adaptive-wait.ts';
+import { ifMissing } from './errors.ts';
+import { removeTree } from './remove-tree.ts';
 
 const ZEROES = new Uint8Array(1 << 20);
 /**
@@ -19,15 +21,13 @@ export const realDisk: Disk = {
     if (options.truncate === true) flags |= constants.O_TRUNC;
     return realFile(await open(path, flags, 0o600), path);
   },
-  readFile: (path) => readFile(path).catch(ignoreMissing),
-  list: async (path) => (await readdir(path).catch(ignoreMissing))?.sort() ?? [],
+  readFile: (path) => readFile(path).catch(ifMissing),
+  list: async (path) => (await readdir(path).catch(ifMissing))?.sort() ?? [],
   async makeFolder(path) {
     await mkdir(path, { recursive: true, mode: 0o700 });
   },
   rename,
-  async remove(path) {
-    await rm(path, { recursive: true, force: true });
-  },
+  remove: removeTree,
   async syncFolder(path) {
     await using handle = await open(path, constants.O_RDONLY);
     await handle.sync();
@@ -130,8 +130,4 @@ function writeOnThread(fd: number, data: Uint8Array, position: number): Promise<
       });
     next(0);
   });
-}
-
-function ignoreMissing(error: NodeJS.ErrnoException): undefined {
-  if (error.code !== 'ENOENT') throw error;
 }

@@ -67,7 +67,8 @@ export class ServiceAccountClients {
       const mine = { token, renewAtMs };
       last = mine;
       token.catch(() => {
-        if (last === mine) last = undefined; // Forget the failed request, so that the next call retries.
+        // The caller gets the error. Forget the failed request, so that the next call retries.
+        if (last === mine) last = undefined;
       });
       return token;
     };

@@ -98,10 +98,11 @@ export class Injector implements Interceptor, Injection {
     this.#released.resolve();
   }
 
-  /** Deletes the operator's leader election locks. This is only a speedup, because the lock of a killed leader would expire anyway. */
+  /** Deletes the operator's leader election locks. */
   async removeLocks(): Promise<void> {
     const locks = [...this.#locks.values()];
     this.#locks.clear();
+    // This is only a speedup, because the lock of a killed leader would expire anyway.
     await Promise.allSettled(locks.map(({ type, ...ref }) => this.#observer.client.delete(type, ref)));
   }
 

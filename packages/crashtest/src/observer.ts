@@ -3,6 +3,7 @@ import { isStatus, type KubeObject, qualifiedResource, type ResourceType } from 
 import { type DiscoveredResource, discoverResources } from '@kubelab/api/discovery';
 import type { KubeClient } from '@kubelab/client';
 import { realClock } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 import { type Change, revisionOf } from './core/run.ts';
 
 /** Events and Leases are not watched, because they change constantly and are not part of an operator's result. */
@@ -79,7 +80,9 @@ export class Observer implements Disposable {
     const watched = this.#watched.get(resource);
     if (watched === undefined) return;
     const fieldSelector = name === undefined ? undefined : `metadata.name=${name.replace(/[\\,=]/g, '\\$&')}`;
-    const list = await this.client.list(watched.type, { namespace, fieldSelector }).catch(() => undefined);
+    const list = await this.client
+      .list(watched.type, { namespace, fieldSelector })
+      .catch(harmless('the watch delivers the changes once the kind can be listed again'));
     if (list === undefined) return;
     const listed = new Map(list.items.map((item) => [keyOf(item.metadata), revisionOf(item)]));
     const from = this.changes.length;
@@ -121,7 +124,9 @@ export class Observer implements Disposable {
         added.map((type) => new Promise<void>((onListed) => void this.#follow(type, onListed))),
       );
     };
-    return (this.#discovery = this.#discovery.then(discover, discover));
+    return (this.#discovery = this.#discovery
+      .catch(harmless('the previous caller got the error'))
+      .then(discover));
   }
 
   async #follow(type: ResourceType, onListed: () => void): Promise<void> {
@@ -143,7 +148,8 @@ export class Observer implements Disposable {
       const change: Change = { resource, type, object, before, atMs: realClock.monotonic() };
       this.changes.push(change);
       this.onChange(change);
-      if (resource === DEFINITIONS && type === 'MODIFIED') this.#discover().catch(() => undefined);
+      if (resource === DEFINITIONS && type === 'MODIFIED')
+        this.#discover().catch(harmless('discovery runs again when an unknown kind is requested'));
     };
     const replace = (items: readonly KubeObject[]) => {
       const uids = new Set(items.map(({ metadata }) => metadata.uid));
@@ -178,10 +184,7 @@ export class Observer implements Disposable {
    */
   #untilServing(): Promise<void> {
     const isServing = () =>
-      this.client.raw('get', '/version').then(
-        () => true,
-        () => false,
-      );
+      this.client.raw('get', '/version').then(() => true, harmless('the loop below asks again'));
     const probe = async () => {
       do await realClock.sleep(RETRY_MS);
       while (!this.#stop.signal.aborted && !(await isServing()));

@@ -10,6 +10,7 @@ import { createSecureContext, type TLSSocket } from 'node:tls';
 import { protobufOf, protobufWatchFrame } from '@kubelab/api/server';
 import type { ClientConfig } from '@kubelab/client';
 import { listen, realClock } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 import { HEADER_BYTES_MAX, HOP_BY_HOP } from '@kubelab/component-base/http';
 import { createAuthority, issueCertificate, kubeconfigText } from '@kubelab/pki';
 import { type ApiRequest, type Delivery, parseRequest, splitFrames } from './core/wire.ts';
@@ -165,7 +166,10 @@ export async function startProxy(upstream: ClientConfig, interceptor: Intercepto
       );
       socket.write(`HTTP/1.1 ${statusCode} ${statusMessage}\r\n${lines.join('')}\r\n`);
     };
-    const fail = () => void socket.destroy();
+    const fail = () => {
+      // The client sees the failure as a closed connection, as it would without the proxy.
+      socket.destroy();
+    };
     open(method, url, { ...forwarded(incoming), connection: 'Upgrade', upgrade: headers.upgrade })
       .on('upgrade', (response, far, farHead) => {
         answer(response, response.headersDistinct);
@@ -189,7 +193,9 @@ export async function startProxy(upstream: ClientConfig, interceptor: Intercepto
   server.on('upgrade', tunnel).on('connection', (socket: Socket) => {
     sockets.add(socket.setNoDelay().once('close', () => sockets.delete(socket)));
   });
-  server.on('secureConnection', (socket: TLSSocket) => socket.on('error', () => undefined));
+  server.on('secureConnection', (socket: TLSSocket) =>
+    socket.on('error', harmless('the socket closes itself')),
+  );
   await listen(server, { host: '127.0.0.1', port: 0 });
 
   const { port } = server.address() as AddressInfo;

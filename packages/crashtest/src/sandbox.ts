@@ -2,6 +2,7 @@
 import { mkdir, readdir, symlink } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
+import { expecting } from '@kubelab/component-base/errors';
 
 type Environment = NodeJS.ProcessEnv & { readonly KUBECONFIG: string };
 
@@ -22,7 +23,7 @@ const OTHER_CLUSTERS = /^(KUBERNETES_(SERVICE_|PORT|MASTER)|HELM_KUBE|KUBECACHED
  */
 export async function createSandbox(folder: string, env: NodeJS.ProcessEnv): Promise<Sandbox> {
   const kept = Object.fromEntries(Object.entries(env).filter(([name]) => !OTHER_CLUSTERS.test(name)));
-  const entries = await readdir(homedir()).catch(() => []);
+  const entries = (await readdir(homedir()).catch(expecting('ENOENT', 'ENOTDIR', 'EACCES'))) ?? [];
   const create = async (name: string): Promise<Environment> => {
     const home = join(folder, name);
     await mkdir(join(home, '.kube'), { recursive: true });

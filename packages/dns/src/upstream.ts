@@ -2,6 +2,7 @@ import { createSocket } from 'node:dgram';
 import { readFile } from 'node:fs/promises';
 import { connect } from 'node:net';
 import type { Clock } from '@kubelab/component-base';
+import { ifMissing } from '@kubelab/component-base/errors';
 import type { Packet } from 'dns-packet';
 import { AnswerCache, answerFor } from './core/answer-cache.ts';
 import { type NamesConfig, NO_COREFILE, serversFor } from './core/corefile.ts';
@@ -21,7 +22,7 @@ const RESOLVED_CONF = '/run/systemd/resolve/resolv.conf';
  */
 export async function upstreamServers(paths = ['/etc/resolv.conf', RESOLVED_CONF]): Promise<string[]> {
   for (const path of paths) {
-    const text = await readFile(path, 'utf8').catch(() => '');
+    const text = (await readFile(path, 'utf8').catch(ifMissing)) ?? '';
     const servers = [...text.matchAll(/^\s*nameserver\s+(\S+)/gm)].flatMap(([, server = '']) =>
       (server.startsWith('127.') && server !== DOCKER_RESOLVER) || server === '::1' ? [] : [server],
     );

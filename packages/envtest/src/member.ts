@@ -1,9 +1,10 @@
-import { mkdir, mkdtemp, rm } from 'node:fs/promises';
+import { mkdir, mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { apiserver, startApiServer } from '@kubelab/apiserver/member';
 import type { ComponentOptions } from '@kubelab/component-base';
 import { withoutOtherReleasesGates } from '@kubelab/component-base/feature-gates';
+import { removeTree } from '@kubelab/component-base/remove-tree';
 import { createCredentials } from './credentials.ts';
 import { startGuests } from './guests.ts';
 
@@ -25,7 +26,7 @@ export const envtestApiserver: ComponentOptions<typeof flagSpecs> = {
     const parent = flags['cert-dir'] ?? tmpdir();
     await mkdir(parent, { recursive: true });
     const folder = await mkdtemp(join(parent, 'kubelab-'));
-    onStop(() => rm(folder, { recursive: true, force: true }));
+    onStop(() => removeTree(folder));
 
     // 2. Create their certificates.
     const nodes = Array.from({ length: flags.nodes }, (_, index) => `node-${index + 1}`);

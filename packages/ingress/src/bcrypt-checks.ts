@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { harmless } from '@kubelab/component-base/errors';
 import { Semaphore } from '@kubelab/component-base/semaphore';
 
 /** Limits the queue, because any client can send passwords and each check takes tens of milliseconds. */
@@ -25,7 +26,8 @@ export class BcryptChecks {
     if (this.#answers.has(key)) return;
     // Imported lazily, because few routes require passwords.
     const { compare } = await import('bcryptjs');
-    const isRight = await compare(password, hash).catch(() => false);
+    const isRight =
+      (await compare(password, hash).catch(harmless('a malformed hash matches no password'))) ?? false;
     const [first] = this.#answers.keys();
     if (this.#answers.size >= ANSWERS_MAX && first !== undefined) this.#answers.delete(first);
     this.#answers.set(key, isRight);

@@ -7,6 +7,7 @@ import {
   type IncomingHttpHeaders,
   type OutgoingHttpHeaders,
 } from 'node:http2';
+import { harmless } from '@kubelab/component-base/errors';
 import { verified } from './forward.ts';
 import type { BackendTls, Target } from './core/routes.ts';
 import { CONNECT_TIMEOUT_MS, HTTP2_LIMITS } from './limits.ts';
@@ -50,7 +51,8 @@ export class GrpcForwarder {
       try {
         answer({ ...change(head), ':status': status }, isEnd);
       } catch {
-        call.close(constants.NGHTTP2_CANCEL); // a filter has set a header that HTTP/2 forbids
+        // A filter has set a header that HTTP/2 forbids.
+        call.close(constants.NGHTTP2_CANCEL);
       }
       if (isEnd || !stream.headersSent) call.resume();
       else call.pipe(stream, { end: false });
@@ -61,7 +63,7 @@ export class GrpcForwarder {
       response.addTrailers(trailers);
     });
     request.pipe(call);
-    call.on('error', () => undefined); // A "close" event follows.
+    call.on('error', harmless('a close event follows'));
     const finish = () => {
       request.unpipe(call).resume();
       if (!stream.headersSent)

@@ -34,7 +34,10 @@ export function mirrorRequest(
     forwarder
       .send(targets, { ...outgoing, body: copy, signal, tls: upstream.tls })
       .then((answer) => (answer === undefined ? copy.destroy() : answer.response.resume()))
-      .catch(() => copy.destroy());
+      .catch(() => {
+        // A failed mirror must not affect the original request.
+        copy.destroy();
+      });
   }
   return own;
 }

@@ -1,5 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 import { errorMessage, type Logger } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 import { answerWithoutBackend, type PublishedPorts } from './answer-without-backend.ts';
 import { changeHeaders, corsHeaders } from './core/http-rules.ts';
 import type { RequestFacts } from './core/match.ts';
@@ -57,9 +58,9 @@ export class RequestHandler {
   }
 
   async #serve(request: Request, response: Response, listener: Listener): Promise<void> {
-    response.on('error', () => undefined);
+    response.on('error', harmless('a close event follows'));
     response.once('finish', () => this.#options.onAnswer?.(response.statusCode));
-    request.on('error', () => undefined);
+    request.on('error', harmless('a close event follows'));
     const facts = factsOf(request);
     const route = this.#destinations.findRoute(listener, facts);
     if (route === undefined) return say(response, 404, 'default backend - 404');

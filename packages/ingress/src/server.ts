@@ -181,7 +181,10 @@ export class IngressServer {
     );
     events.on('clientError', rejectMalformedRequest);
     events.on('upgrade', (request: IncomingMessage, client: Duplex, head: Buffer) => {
-      this.#requests.upgrade({ request, client, head, listener }).catch(() => client.destroy());
+      this.#requests.upgrade({ request, client, head, listener }).catch(() => {
+        // The client sees the failure as a closed connection.
+        client.destroy();
+      });
     });
     // Node starts enforcing the header timeout on the 'listening' event. These servers never listen, so emit it here.
     events.emit('listening');

@@ -70,6 +70,7 @@ export async function upgradeConnection(
     if (answer === undefined) refuse(client, '502 Bad Gateway');
     else join(client, head, answer);
   } catch {
+    // The client sees the failure as a closed connection.
     client.destroy();
   }
 }

@@ -42,5 +42,6 @@ const REMOVALS: Readonly<Record<string, (settings: ProxySettings) => Promise<unk
 /** Removes the rules left by an earlier process in another mode, which would still apply. Modes whose tool is missing are skipped. */
 export async function removeLeftovers(modeName: string, settings: ProxySettings): Promise<void> {
   const others = Object.entries(REMOVALS).filter(([name]) => name !== modeName);
+  // Removal fails for every mode that the node does not support, and such a mode has left no rules.
   await Promise.allSettled(others.map(([, remove]) => remove(settings)));
 }

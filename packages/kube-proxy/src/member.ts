@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { configReader, createEventRecorder, serveSecurely } from '@kubelab/client';
 import { type ComponentOptions, metricsText } from '@kubelab/component-base';
+import { ifMissing } from '@kubelab/component-base/errors';
 import { type IpFamily, ipFamilyOf, ofFamily, splitList } from '@kubelab/component-base/ip';
 import { Announcer } from './announcer.ts';
 import { forgetUdp, setTcpTimeouts } from './conntrack.ts';
@@ -86,7 +87,9 @@ export const kubeProxy: ComponentOptions<typeof flags> = {
     // Set the timeouts after the rules, because the kernel only loads its conntrack module when the first rule needs it.
     await setTcpTimeouts(flags, log);
     await announcer?.start();
-    void policies?.start(signal).catch(() => undefined);
+    void policies?.start(signal).catch((err: unknown) => {
+      if (!signal.aborted) log.error('failed to start enforcing network policies', { err });
+    });
 
     // 5. Serve health and metrics.
     const metrics = () => proxyMetrics(proxies);
@@ -143,7 +146,7 @@ export async function settingsOf(
     family,
     clusterCidr: ofFamily(flags['cluster-cidr'], family) ?? '',
     serviceCidr: ofFamily(flags['service-cluster-ip-range'], family) ?? '',
-    bridgeBypass: (await readFile(path, 'utf8').catch(() => '0')).trim() !== '1',
+    bridgeBypass: ((await readFile(path, 'utf8').catch(ifMissing)) ?? '0').trim() !== '1',
   };
 }
 

@@ -85,9 +85,8 @@ export function iptablesMode(settings: ProxySettings): ProxyMode<IptablesRules> 
       if (before !== undefined) return;
       for (const [table, chain, rule] of HOOKS) {
         const words = ['--wait', '5', '--table', table];
-        await runTool(prefix, [...words, '--check', chain, ...rule.split(' ')]).catch(() =>
-          runTool(prefix, [...words, '--insert', chain, ...rule.split(' ')]),
-        );
+        if (!(await succeeds(prefix, [...words, '--check', chain, ...rule.split(' ')])))
+          await runTool(prefix, [...words, '--insert', chain, ...rule.split(' ')]);
       }
     },
   };

@@ -1,4 +1,5 @@
 import { spawn } from 'node:child_process';
+import { harmless } from '@kubelab/component-base/errors';
 
 /** Runs a program to completion and returns its output. */
 export function runTool(
@@ -23,7 +24,7 @@ export function runTool(
             ),
           ),
     );
-    child.stdin.on('error', () => undefined);
+    child.stdin.on('error', harmless('the exit code reports the failure'));
     child.stdin.end(input);
   });
 }
@@ -31,6 +32,9 @@ export function runTool(
 export function succeeds(tool: string, args: readonly string[], input = ''): Promise<boolean> {
   return runTool(tool, args, input).then(
     () => true,
-    () => false,
+    () => {
+      // The failure is the answer that the caller asked for.
+      return false;
+    },
   );
 }

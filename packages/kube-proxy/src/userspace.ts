@@ -1,6 +1,7 @@
 import { createSocket, type Socket as UdpSocket } from 'node:dgram';
 import { createServer, type Server, type Socket } from 'node:net';
 import { type Clock, dial, errorMessage, type Logger, pipeBothWays } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 import type { IpFamily } from '@kubelab/component-base/ip';
 import type { Relay, Relays } from './core/relays.ts';
 import { isWithin, type Target } from './core/services.ts';
@@ -47,8 +48,9 @@ export class UserspaceProxy {
     const place = PLACES[this.#family];
     const words = [this.#family === 'IPv4' ? '-4' : '-6', 'address'];
     if (before === undefined) {
-      // Ignore errors, because the command fails if there are no addresses to flush.
-      await runTool('ip', [...words, 'flush', ...place.all]).catch(() => undefined);
+      await runTool('ip', [...words, 'flush', ...place.all]).catch(
+        harmless('it fails if there is nothing to flush, and a stale address has no listener'),
+      );
     }
     for (const address of after.addresses)
       if (before?.addresses.has(address) !== true)

@@ -1,5 +1,6 @@
 import type { Client, ClientDuplexStream, StatusObject } from '@grpc/grpc-js';
 import { must } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 import { type BatchRequest, type BatchResponse, batchService } from './batch.ts';
 import { REFUSED, RpcError, StatusCode, UnsentError } from './status.ts';
 
@@ -28,7 +29,7 @@ export class BatchStream {
     const { path, requestSerialize, responseDeserialize } = must(batchService()['Calls']);
     this.#stream = client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize);
     this.#stream.on('data', (response: BatchResponse) => this.#receive(response));
-    this.#stream.on('error', () => undefined);
+    this.#stream.on('error', harmless('the status event reports the same failure'));
     this.#stream.on('status', ({ code, details }: StatusObject) => {
       // Drain the buffered messages. Each `read()` emits a `data` event.
       while (this.#stream.read() !== null);

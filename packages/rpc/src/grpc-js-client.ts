@@ -9,6 +9,7 @@ import {
   credentials,
   experimental,
 } from '@grpc/grpc-js';
+import { harmless } from '@kubelab/component-base/errors';
 import { socketOptions, tlsOptions } from './connect-socket.ts';
 import { type ClientTls, hostPort, isSecure } from './tls.ts';
 
@@ -109,9 +110,11 @@ class CurrentCredentials extends ChannelCredentials {
     return {
       connect: async (plain) => {
         const socket = connect({ ...tlsOptions(this.#url, this.#tls, 'h2'), socket: plain });
-        // These handlers can ignore errors, because grpc-js still receives them. During the handshake, `once()` below rejects with the
-        // error. After the handshake, the HTTP/2 session reports it.
-        for (const each of [plain, socket]) each.on('error', () => undefined);
+        for (const each of [plain, socket])
+          each.on(
+            'error',
+            harmless('once() reports it during the handshake, and the HTTP/2 session afterwards'),
+          );
         await once(socket, 'secureConnect');
         return { socket, secure: true };
       },

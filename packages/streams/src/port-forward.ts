@@ -1,6 +1,7 @@
 import { Duplex } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { errorMessage, realClock } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 import type { WebSocket } from 'ws';
 import { decodeFrame, encodeFrame } from './channels.ts';
 import type { SpdyConnection, SpdyStream } from './spdy/connection.ts';
@@ -82,9 +83,9 @@ async function forward(data: SpdyStream, error: SpdyStream, port: string, dial: 
  * `HALF_CLOSED_MS`. An error on either side also closes the other.
  */
 async function relay(client: Duplex, target: Duplex): Promise<void> {
-  target.on('error', () => undefined);
-  const answered = pipeline(target, client).catch(() => undefined);
-  const asked = pipeline(client, target).catch(() => undefined);
+  target.on('error', harmless('the pipelines close both sides'));
+  const answered = pipeline(target, client).catch(harmless('the client sees a closed connection'));
+  const asked = pipeline(client, target).catch(harmless('the client sees a closed connection'));
   await Promise.race([answered, asked]);
   const limit = realClock.setTimer(HALF_CLOSED_MS, () => target.destroy());
   await answered;
@@ -139,7 +140,7 @@ class ChannelDuplex extends Duplex {
     super({ allowHalfOpen: true });
     this.#socket = socket;
     this.#channel = channel;
-    this.on('error', () => undefined);
+    this.on('error', harmless('the next read or write reports the error'));
   }
   override push(chunk: Uint8Array | null): boolean {
     const hasRoom = chunk === null || chunk.length > 0 ? super.push(chunk) : true;

@@ -1,5 +1,6 @@
 import { finished } from 'node:stream/promises';
 import { realClock } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 import { parseResize, type TerminalSize } from './channels.ts';
 import type { RemoteCommandOptions, RemoteCommandSession, RemoteCommandStatus } from './remote-command.ts';
 import type { SpdyConnection, SpdyStream } from './spdy/connection.ts';
@@ -81,8 +82,7 @@ async function ended(stream: SpdyStream | undefined, last = ''): Promise<void> {
   if (stream === undefined || stream.destroyed) return;
   const isSent = finished(stream, { readable: false });
   stream.end(last);
-  // Ignore the error, because the session's signal already reports that the client has disconnected.
-  await isSent.catch(() => undefined);
+  await isSent.catch(harmless("the session's signal reports that the client has disconnected"));
 }
 
 function textOf({ status, message }: RemoteCommandStatus): string {

@@ -1,4 +1,5 @@
 import { Readable, Writable } from 'node:stream';
+import { harmless } from '@kubelab/component-base/errors';
 import type { WebSocket } from 'ws';
 import {
   CHANNEL,
@@ -83,8 +84,7 @@ function channelWriter(socket: WebSocket, channel: number): Writable {
       socket.send(encodeFrame(channel, chunk), (err) => done(err ?? null));
     },
   });
-  // Ignore write errors, because the session's signal already reports that the client has disconnected.
-  writer.on('error', () => undefined);
+  writer.on('error', harmless("the session's signal reports that the client has disconnected"));
   return writer;
 }
 

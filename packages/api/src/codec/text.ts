@@ -11,6 +11,7 @@ export function decodeYamlText(body: Uint8Array): string {
   try {
     return new TextDecoder(encoding, { fatal: true }).decode(body);
   } catch {
+    // The decoder's error does not say where the invalid bytes are.
     const line = lineOfError(body, encoding);
     throw new DecodeError(
       `error converting YAML to JSON: yaml: line ${line}: the text is not ${encoding.toUpperCase()}`,

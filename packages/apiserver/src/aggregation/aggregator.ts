@@ -14,6 +14,7 @@ import {
 } from '@kubelab/api';
 import type { RemoteDocument, ServedResource } from '@kubelab/api/server';
 import { errorMessage, logFailure, rfc3339, type Timer } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 import type { CacheEntry } from '../cache/entry.ts';
 import type { ResourceCache } from '../cache/resource-cache.ts';
 import type { ApiRequest, ApiResponse, BodyResponse } from '../core/messages.ts';
@@ -250,7 +251,9 @@ export class Aggregator {
     if (!this.#remote.has(name)) this.#remember(name, stale);
     const { availability, resources, found } = await examineBackend(apiService, ask, lookup);
     if (found !== undefined)
-      await this.#documents.update(apiService, ask, found.lacksOpenapiV3).catch(() => undefined);
+      await this.#documents
+        .update(apiService, ask, found.lacksOpenapiV3)
+        .catch(harmless('the previous document stays in use until the next check'));
     const openapi =
       found?.openapiPaths?.[`apis/${group}/${version}`]?.serverRelativeURL ??
       this.#documents.converted(name)?.url;

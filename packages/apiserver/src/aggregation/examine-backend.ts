@@ -1,5 +1,6 @@
 import { type APIService, EndpointSlice, isEndpointReady, Service, SERVICE_NAME_LABEL } from '@kubelab/api';
 import { errorMessage } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 import type { Lookup } from '../registry/lookup.ts';
 import type { Ask } from './backends.ts';
 import { remoteResources } from './remote-resources.ts';
@@ -61,9 +62,13 @@ export async function examineBackend(apiService: APIService, ask: Ask, lookup: L
     unavailable('FailedDiscoveryCheck', `failing or missing response from ${url}: ${why}`);
   try {
     const { code, json } = await ask(`/apis/${group}/${version}`);
-    const resources = await remoteResources(apiService, json, ask).catch(() => undefined);
+    const resources = await remoteResources(apiService, json, ask).catch(
+      harmless('discovery marks the group as stale'),
+    );
     if (code < 200 || code > 299) return { ...noAnswer(`bad status from ${url}: ${code}`), resources };
-    const index = await ask('/openapi/v3').catch(() => undefined);
+    const index = await ask('/openapi/v3').catch(
+      harmless('OpenAPI is optional, and the next check asks again'),
+    );
     return {
       availability: { status: 'True', reason: 'Passed', message: 'all checks passed' },
       resources,

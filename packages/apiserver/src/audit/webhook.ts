@@ -49,7 +49,11 @@ export class AuditWebhook implements AuditSink {
     this.#timer?.cancel();
     const last = this.#waiting.splice(0);
     const sent = last.length === 0 ? Promise.resolve() : this.#post(last);
-    void sent.catch(() => undefined).finally(() => this.#client.close());
+    void sent
+      .catch((err: unknown) =>
+        this.#deps.log.error('failed to send audit events', { err, count: last.length }),
+      )
+      .finally(() => this.#client.close());
   }
 
   async #send(): Promise<void> {

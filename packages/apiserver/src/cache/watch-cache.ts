@@ -8,6 +8,7 @@ import {
   SharedStateError,
   type Timer,
 } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 import { type KeyValue, prefixEnd, type Store, type StoreEvent, type StoreWatch } from '../store/store.ts';
 import { CacheEntry, encodeForStore } from './entry.ts';
 import { followStore } from './follow-store.ts';
@@ -182,7 +183,9 @@ export class WatchCache {
    * snapshot and this server did not notice the restore.
    */
   async isAheadOfStore(revision: number): Promise<boolean> {
-    return revision > this.#revision && revision > (await this.storeRevision().catch(() => revision));
+    if (revision <= this.#revision) return false;
+    const current = await this.storeRevision().catch(harmless('the caller then waits for the revision'));
+    return revision > (current ?? revision);
   }
 
   /** Resolves to true once the cache has reached `revision`, or to false after `timeoutMs`. */

@@ -2,6 +2,7 @@
 import { ApiError, errors, type KubeObject } from '@kubelab/api';
 import type { ServedResource } from '@kubelab/api/server';
 import { errorMessage } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 import { CacheEntry, encodeForStore } from '../cache/entry.ts';
 import { Change, type EventSource, type OutEvent, type WatchEnd } from '../cache/watcher.ts';
 import type { Outcome } from '../core/messages.ts';
@@ -64,8 +65,7 @@ async function askWebhook(
     const batch = convertAll(resource, part).finally(() => {
       for (const entry of part) inFlight.get(entry)?.delete(schema);
     });
-    // Avoid an unhandled rejection. The code below awaits the batch and gets the error there.
-    batch.catch(() => undefined);
+    batch.catch(harmless('the code below awaits the batch and gets the error'));
     for (const [index, entry] of part.entries()) remember(inFlight, entry, schema, { batch, index });
   }
   const parts = entries.map((entry) => ({ entry, part: inFlight.get(entry)?.get(schema) }));

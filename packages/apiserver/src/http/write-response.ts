@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import type { ServerResponse } from 'node:http';
 import { Http2ServerResponse, type ServerHttp2Stream } from 'node:http2';
 import type { Clock } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 import type { AnyBodyResponse, ApiResponse, StreamResponse, WatchResponse } from '../core/messages.ts';
 import { pumpWatch } from '../respond/pump-watch.ts';
 
@@ -117,8 +118,7 @@ async function writeStream(to: AnyResponse, { body }: StreamResponse, signal: Ab
 
 /** Resolves when the response's write buffer has drained, or when the client has disconnected. */
 async function drained(to: AnyResponse, signal: AbortSignal): Promise<void> {
-  // An error on the response also aborts the signal, which the callers check.
-  await once(to, 'drain', { signal }).catch(() => undefined);
+  await once(to, 'drain', { signal }).catch(harmless('an error aborts the signal, which callers check'));
 }
 
 const WARNINGS_LENGTH_MAX = 4 * 1024;

@@ -1,5 +1,6 @@
 import { buffer } from 'node:stream/consumers';
 import type { Clock } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 import { Semaphore } from '@kubelab/component-base/semaphore';
 import type { KubeletClient } from '../kubelet/client.ts';
 import { type KubeletAddress, kubeletOf } from '../kubelet/locate.ts';
@@ -57,7 +58,9 @@ export class UsageReader {
     for (const [name, { atMs }] of this.#kept) if (now - atMs > KEPT_MS) this.#kept.delete(name);
     const kept = this.#kept.get(key);
     if (kept !== undefined) return kept.summary;
-    const summary = this.#turns.run(() => this.#read(find)).catch(() => undefined);
+    const summary = this.#turns
+      .run(() => this.#read(find))
+      .catch(harmless('a node that does not answer has no metrics, as in metrics-server'));
     this.#kept.set(key, { atMs: now, summary });
     return summary;
   }

@@ -81,6 +81,7 @@ export function createMetrics({
   metrics.gauge(
     'process_open_fds',
     'Open file descriptors.',
+    // If the count is unknown, the gauge has no sample.
     () => attempt(() => readdirSync('/dev/fd').length) ?? {},
   );
   return metrics;

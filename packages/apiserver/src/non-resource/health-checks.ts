@@ -86,7 +86,10 @@ function etcdProbe({ objects, clock }: Context<unknown> & Storage): () => Promis
         .storeRevision()
         .then(
           () => resolve(true),
-          () => resolve(false),
+          () => {
+            // Any error fails the check.
+            resolve(false);
+          },
         )
         .finally(() => timer.cancel());
     }).finally(() => (running = undefined)));

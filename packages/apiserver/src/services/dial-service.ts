@@ -10,6 +10,7 @@ import {
   SERVICE_NAME_LABEL,
 } from '@kubelab/api';
 import type { Random } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 import type { DialPod } from '../proxy/dial-pod.ts';
 import type { Lookup } from '../registry/lookup.ts';
 
@@ -67,17 +68,20 @@ export async function dialEndpoint(
   const over = new AbortController();
   const direct = tcp(host, port, AbortSignal.any([signal, over.signal]));
   const headStart = setTimeout(DIRECT_HEAD_START_MS, undefined);
-  const early = await Promise.race([direct.catch(() => undefined), headStart]);
+  const early = await Promise.race([
+    direct.catch(harmless('the route through the node is tried next')),
+    headStart,
+  ]);
   if (early !== undefined) return early;
 
   const throughNode = dialPod(pod, port, signal, host);
-  const first = await Promise.any([direct, throughNode]).catch(() => throughNode);
+  const first = await Promise.any([direct, throughNode]).catch(() => {
+    // Both routes failed. Report the error of the route through the node.
+    return throughNode;
+  });
   over.abort();
   for (const way of [direct, throughNode]) {
-    way.then(
-      (socket) => socket !== first && socket.destroy(),
-      () => undefined,
-    );
+    way.then((socket) => socket !== first && socket.destroy(), harmless('the other route has connected'));
   }
   return first;
 }

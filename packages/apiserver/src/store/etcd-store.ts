@@ -1,5 +1,6 @@
 import { posix } from 'node:path';
 import { type Clock, errorMessage, inGoWording, metricsText } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 import { RpcError, StatusCode } from '@kubelab/rpc';
 import { EtcdClient, type EtcdClientOptions } from '@kubelab/rpc/client';
 import { EventType, isCompacted, isFutureRevision, textOf } from '@kubelab/rpc/etcd';
@@ -124,7 +125,7 @@ class EtcdStore implements Store {
   async metrics(): Promise<string> {
     const status = await this.#client
       .status(undefined, { timeoutMs: STATUS_TIMEOUT_MS })
-      .catch(() => undefined);
+      .catch(harmless('if the size is unknown, the gauge has no sample'));
     const samples =
       status === undefined
         ? []

@@ -15,8 +15,8 @@ export function sharedLease(store: Store, clock: Clock, ttlMs: number): () => Pr
     const seconds = Math.ceil((ttlMs + REUSE_MS) / 1000);
     const lease = store.leaseGrant(seconds);
     current = { lease, untilMs: nowMs + REUSE_MS };
-    // If the grant fails, forget this lease, so that the next write requests a new one.
     lease.catch(() => {
+      // The caller gets the error. Forget this lease, so that the next write requests a new one.
       if (current?.lease === lease) current = undefined;
     });
     return lease;

@@ -215,6 +215,7 @@ class Checker {
     try {
       overload?.run(...values);
     } catch {
+      // Like cel-go, report the same message for every cause.
       this.#fail(literal, `invalid ${name} argument`);
     }
   }

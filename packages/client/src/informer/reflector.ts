@@ -11,6 +11,7 @@
  */
 import { isStatus, type KubeList, type KubeObject, type ResourceType } from '@kubelab/api';
 import { type Clock, contain, type Logger, type Random, reportInternalError } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 import { Origin } from '../trace.ts';
 import { TransportError } from '../transport/transport.ts';
 import type { KubeClient, ListOptions, RuntimeDeps, WatchEvent } from '../types.ts';
@@ -132,6 +133,6 @@ export class Reflector<T extends KubeObject> {
       const level = isKnown ? 'debug' : 'warn';
       this.#log[level]('list and watch interrupted', { err: error.message, retryMs: Math.round(delayMs) });
     } else reportInternalError(this.#log, 'list and watch', error);
-    await this.#clock.sleep(delayMs, signal).catch(() => undefined);
+    await this.#clock.sleep(delayMs, signal).catch(harmless('only an abort interrupts the sleep'));
   }
 }

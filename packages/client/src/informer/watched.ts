@@ -1,4 +1,5 @@
 import type { ResourceType } from '@kubelab/api';
+import { harmless } from '@kubelab/component-base/errors';
 import type { InformerFactory } from '../types.ts';
 
 /** A set of informers that run only while they are needed. */
@@ -20,6 +21,6 @@ export function watch(
     informers.of(type).addHandler({ onAdd: onChange, onUpdate: onChange, onDelete: onChange });
   informers.start(stop.signal);
   // An empty list causes no event, so also notify when the caches have synced.
-  informers.waitForSync(stop.signal).then(onChange, () => undefined);
+  informers.waitForSync(stop.signal).then(onChange, harmless('only an abort interrupts the wait'));
   return { informers, stop, hasSynced: () => types.every((type) => informers.of(type).hasSynced()) };
 }

@@ -12,6 +12,7 @@
  */
 import { isStatus, Lease } from '@kubelab/api';
 import { assert, errorMessage, msToBeat } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 import { TransportError } from '../transport/transport.ts';
 import type { LeaderElectionOptions } from '../types.ts';
 import { claim, holderOf, isHeld, observe, type Observation } from './lease-record.ts';
@@ -42,7 +43,7 @@ export async function runLeaderElection(options: LeaderElectionOptions, signal: 
   let dueMs = clock.monotonic();
   const pause = (ms: number) => {
     dueMs = clock.monotonic() + ms;
-    return clock.sleep(ms, signal).catch(() => undefined);
+    return clock.sleep(ms, signal).catch(harmless('only an abort interrupts the sleep'));
   };
   log.info('attempting to acquire leader lease');
   while (!(await elector.tryAcquireOrRenew(dueMs))) {
@@ -129,7 +130,7 @@ class Elector {
       if (!isStatus(error) && !(error instanceof TransportError)) throw error;
       log.info('lease renewal attempt failed', { lease: this.#options.name, err: errorMessage(error) });
       // After a conflict, or a write with an unknown result, the lease is read before it is written again.
-      await this.#look().catch(() => undefined);
+      await this.#look().catch(harmless('a write based on a stale lease is rejected with a conflict'));
       return false;
     }
   }

@@ -79,7 +79,10 @@ export class DelegatedAuth {
     if (this.#cache.size >= CACHE_ENTRIES_MAX) this.#cache.clear();
     const value = ask();
     this.#cache.set(key, { untilMs: now + CACHE_MS, value });
-    value.catch(() => this.#cache.delete(key));
+    value.catch(() => {
+      // The caller gets the error, which must not be cached.
+      this.#cache.delete(key);
+    });
     return value;
   }
 }

@@ -2,6 +2,7 @@ import type { IncomingMessage } from 'node:http';
 import https from 'node:https';
 import { createSecureContext } from 'node:tls';
 import { TRACE_HEADER } from '@kubelab/api/trace';
+import { harmless } from '@kubelab/component-base/errors';
 import { http } from '@kubelab/component-base/http';
 import { lookupOnce } from '@kubelab/component-base/lookup';
 import { type CallRequest, METHOD_OF_VERB } from '@kubelab/rpc/kube-api';
@@ -137,8 +138,7 @@ export function restTransport(server: string, config: ClientConfig): Transport {
       request.on('response', resolve);
       request.on('error', (error) => reject(lossOf(error)));
     });
-    // Avoid an unhandled rejection if the response fails after the caller has stopped waiting for it.
-    response.catch(() => undefined);
+    response.catch(harmless('a caller that is still waiting gets the error'));
     request.end(body.length === 0 ? undefined : body);
     return {
       response,

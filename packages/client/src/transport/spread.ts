@@ -1,3 +1,4 @@
+import { harmless } from '@kubelab/component-base/errors';
 import { Backoff } from '../informer/backoff.ts';
 import type { RuntimeDeps } from '../types.ts';
 import type { Server, Servers } from './servers.ts';
@@ -23,7 +24,7 @@ export async function keepSpread(
   const preferred = servers.any();
   const backoff = new Backoff(CHECK_FIRST_MS, CHECK_MAX_MS, random);
   for (;;) {
-    await clock.sleep(backoff.nextMs(), signal).catch(() => undefined);
+    await clock.sleep(backoff.nextMs(), signal).catch(harmless('the abort is handled below'));
     if (signal.aborted) return;
     if (servers.isCurrent(preferred)) backoff.reset();
     else if ((await isReady(preferred)) && !signal.aborted) servers.moveTo(preferred);

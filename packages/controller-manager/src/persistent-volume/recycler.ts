@@ -4,7 +4,7 @@ import type { CachedVolume } from './plan.ts';
 const IMAGE = 'registry.k8s.io/build-image/debian-base:bookworm-v1.0.6';
 const DEADLINE_SECONDS = 60;
 /** Deletes everything in the folder, including hidden files, and fails if something is left. */
-const SCRUB = 'rm -rf /scrub/..?* /scrub/.[!.]* /scrub/* && test -z "$(ls -A /scrub)"';
+const SCRUB = 'find /scrub -xdev -mindepth 1 -delete && test -z "$(ls -A /scrub)"';
 
 export function recyclerName(volume: CachedVolume): string {
   return `recycler-for-${volume.metadata.name}`;

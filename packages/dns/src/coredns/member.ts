@@ -9,6 +9,7 @@ import {
   type FlagSpecs,
   parseDuration,
 } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 import { encode, type Packet, RECURSION_DESIRED } from 'dns-packet';
 import { optionOf, serverBlocks } from '../core/server-blocks.ts';
 import { clusterView } from '../view.ts';
@@ -85,7 +86,10 @@ export const coredns: ComponentOptions<typeof flags> = {
       await listeners.follow(next);
       zones = next;
       for (const { domain, port } of zones) log.info(`serving ${domain}:${port}`);
-      for (const zone of having('loop')) void probeLoop(zone, probeName, context).catch(() => undefined);
+      for (const zone of having('loop'))
+        void probeLoop(zone, probeName, context).catch(
+          harmless('a probe without an answer has found no loop'),
+        );
     }
 
     let text = await readFile(flags.conf, 'utf8').catch((error: unknown) => {
@@ -102,7 +106,10 @@ export const coredns: ComponentOptions<typeof flags> = {
     async function reload(): Promise<void> {
       while (having('reload').length > 0) {
         await clock.sleep(RELOAD_MS, signal);
-        const current = await readFile(flags.conf, 'utf8').catch(() => text);
+        const current = await readFile(flags.conf, 'utf8').catch((err: unknown) => {
+          log.warn('plugin/reload: cannot read the Corefile', { err });
+          return text;
+        });
         if (current === text) continue;
         await load((text = current)).then(
           () => log.info('Reloading complete'),

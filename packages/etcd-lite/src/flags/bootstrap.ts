@@ -1,4 +1,5 @@
 import { lookup } from 'node:dns/promises';
+import { harmless } from '@kubelab/component-base/errors';
 import type { InitialCluster } from '../shell/membership/initial-cluster.ts';
 import type { EtcdFlags } from './check.ts';
 import { ConfigError } from './config-error.ts';
@@ -53,7 +54,7 @@ export function advertisingProblem(
 async function resolved(urls: readonly string[], resolve: Resolve): Promise<string[]> {
   const found = urls.map(async (url) => {
     const host = hostOf(url);
-    const address = await resolve(host).catch(() => host);
+    const address = (await resolve(host).catch(harmless('the names are compared instead'))) ?? host;
     return url.replace(host, address);
   });
   return (await Promise.all(found)).toSorted();

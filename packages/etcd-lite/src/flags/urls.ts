@@ -41,6 +41,7 @@ export function isUrl(text: string): boolean {
     requireUrl(text);
     return true;
   } catch {
+    // The error only says why the text is invalid.
     return false;
   }
 }

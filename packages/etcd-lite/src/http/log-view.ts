@@ -1,3 +1,4 @@
+import { harmless } from '@kubelab/component-base/errors';
 import { CompareTarget, textOf } from '@kubelab/rpc/etcd';
 import type { Entry } from 'raft-consensus';
 import { revisionFinder } from '../core/made-revision.ts';
@@ -78,7 +79,9 @@ async function entriesSince({ raft, machine, applied, parts: { wal } }: Viewed, 
   const first = kept[0]?.index ?? applied + 1;
   const after = Math.max(applied - count, 0);
   const isShort = first > after + 1 && wal.bytes <= SEARCHED_DISK_BYTES_MAX;
-  const written = isShort ? await wal.read(after).catch(() => []) : [];
+  const written = isShort
+    ? ((await wal.read(after).catch(harmless('the view then covers only the entries in memory'))) ?? [])
+    : [];
   return [
     ...written.filter(({ index, isConfChange }) => index < first && !isConfChange),
     ...kept.filter(({ type }) => type === 'normal'),

@@ -1,4 +1,5 @@
 import type { Surroundings } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 import type { Init } from '@kubelab/rpc';
 import type { TxnResponse } from '@kubelab/rpc/etcd';
 import { Histogram } from '../core/histogram.ts';
@@ -40,7 +41,7 @@ export class MemberCounts {
     const pending = write();
     const done = (): void => this.walSync.observe((clock.monotonic() - startMs) / 1000);
     if (pending === undefined) done();
-    else void pending.then(done, () => undefined);
+    else void pending.then(done, harmless('the caller gets the error'));
     return pending;
   }
 

@@ -1,6 +1,7 @@
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
+import { pathExists } from '@kubelab/component-base/path-exists';
 import { hostOf } from '../flags/urls.ts';
 
 /**
@@ -14,7 +15,7 @@ export async function selfSigned(
 ): Promise<{ readonly cert: string; readonly key: string }> {
   const folder = join(dataDir, 'fixtures', name);
   const files = { cert: join(folder, 'cert.pem'), key: join(folder, 'key.pem') };
-  if (existsSync(files.cert) && existsSync(files.key)) return files;
+  if (pathExists(files.cert) && pathExists(files.key)) return files;
   // Imported lazily, because the certificate library is slow to load.
   const { createAuthority, issueCertificate } = await import('@kubelab/pki');
   const hosts = options.urls.map(hostOf);

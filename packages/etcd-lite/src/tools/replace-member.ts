@@ -1,5 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { must, realClock, silentLogger, UsageError } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 import { type ClientTls, RpcError } from '@kubelab/rpc';
 import { EtcdClient } from '@kubelab/rpc/client';
 import type { Member, MemberAddResponse } from '@kubelab/rpc/etcd';
@@ -104,10 +105,11 @@ async function requireDead(
 ): Promise<void> {
   for (const url of clientURLs) {
     const client = clientOf([url]);
-    const isAlive = await client.status(url, { timeoutMs: ALIVE_TIMEOUT_MS }).then(
-      () => true,
-      () => false,
-    );
+    const isAlive =
+      (await client
+        .status(url, { timeoutMs: ALIVE_TIMEOUT_MS })
+        .then(() => true, harmless('a member that cannot report its status is what this tool replaces'))) ??
+      false;
     client.close();
     if (isAlive) throw new Error(`${name} is still running at ${url}: stop it first`);
   }

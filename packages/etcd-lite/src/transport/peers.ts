@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import type { Disk } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 import type { Init } from '@kubelab/rpc';
 import type { Message, SnapshotMessage, SnapshotMetadata } from 'raft-consensus';
 import { EtcdError } from '../core/errors.ts';
@@ -132,10 +133,8 @@ export class Peers implements PeerTransport {
     try {
       stream = await link.snapshotStream();
       const acknowledged = once(stream, 'data');
-      // Avoid an unhandled rejection. The promise may reject before it is awaited (while the file is being read), or after the response has
-      // arrived.
-      acknowledged.catch(() => undefined);
-      stream.on('error', () => undefined);
+      acknowledged.catch(harmless('each write below awaits the promise'));
+      stream.on('error', harmless('an error before the acknowledgement rejects that promise'));
       await write(stream, { message }, acknowledged);
       const size = await file.size();
       for (let offset = 0; offset < size; offset += CHUNK_BYTES) {

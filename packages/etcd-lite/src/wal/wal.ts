@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { assert, type Disk, type DiskFile } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 import type { Init } from '@kubelab/rpc';
 import type { WalRecord } from '../wire.ts';
 import type { Frame } from './frame.ts';
@@ -166,7 +167,7 @@ export class Wal {
 
   async close(): Promise<void> {
     this.#isClosing = true;
-    await this.#spare?.catch(() => undefined);
+    await this.#spare?.catch(harmless('the spare segment holds no entries'));
     await this.#file.close();
   }
 
@@ -247,8 +248,7 @@ export class Wal {
 
   #startSpare(): Promise<void> {
     const spare = this.#prepareSpare();
-    // A failure (a full disk, for example) only matters when the spare segment is needed, and is reported then.
-    spare.catch(() => undefined);
+    spare.catch(harmless('the error is reported when the spare segment is needed'));
     return spare;
   }
 

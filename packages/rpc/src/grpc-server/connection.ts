@@ -9,6 +9,7 @@ import {
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { realClock } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 import type { Methods } from './methods.ts';
 import type { Outbox } from './outbox.ts';
 import { PingGuard } from './ping-guard.ts';
@@ -61,14 +62,14 @@ export class Connection {
     this.#session = session;
     this.identity = identityOf(session.socket);
     this.#pings = new PingGuard(options.pingTimeMinMs);
-    session.on('error', ignore);
+    session.on('error', harmless('a close event follows'));
     session.on('ping', () => this.#pinged());
     session.on('close', () => clearTimeout(this.#pingTimer));
     session.once('connect', () => {
       if (!session.destroyed) session.setLocalWindowSize(WINDOW_BYTES);
     });
     session.on('stream', (stream, headers, _flags, rawHeaders: readonly string[]) => {
-      stream.on('error', ignore);
+      stream.on('error', harmless('a close event follows, which cancels the call'));
       this.whenRead(() => serve(this, stream, headers, rawHeaders));
     });
   }
@@ -160,7 +161,6 @@ export class Connection {
 }
 
 /** Ignores errors of streams and connections, because the 'close' event reports them too. */
-function ignore(): void {}
 
 /** Identifies a connection's client by its address and certificate. */
 export interface Identity {

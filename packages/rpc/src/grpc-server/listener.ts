@@ -1,6 +1,7 @@
 import net from 'node:net';
 import tls from 'node:tls';
 import { listen } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 import { pem, type ServerTls } from '../tls.ts';
 import { FirstFrames, type Verdict } from './first-frames.ts';
 
@@ -68,7 +69,7 @@ export class Listener {
     await listen(this.#server, { port: Number(address.slice(colon + 1)), host }).catch((error: Error) => {
       throw new Error(`cannot listen on ${address}: ${error.message}`, { cause: error });
     });
-    this.#server.on('error', ignore);
+    this.#server.on('error', harmless('a client that was not accepted connects again'));
     return (this.#server.address() as net.AddressInfo).port;
   }
 
@@ -94,7 +95,7 @@ export class Listener {
   }
 
   #detectProtocol(socket: net.Socket | tls.TLSSocket): void {
-    socket.on('error', ignore);
+    socket.on('error', harmless('the socket closes itself'));
     if (!this.#accepts(socket)) return void socket.destroy();
     const protocol = 'alpnProtocol' in socket ? socket.alpnProtocol : null;
     if (protocol === 'h2') return this.#options.onHttp2(socket);
@@ -178,5 +179,3 @@ function handshakeFailure(error: NodeJS.ErrnoException, { authorizationError }: 
     ? 'certificate has expired'
     : `tls: failed to verify certificate: ${code}`;
 }
-
-function ignore(): void {}

@@ -1,5 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
+import { harmless } from '@kubelab/component-base/errors';
 import { http } from '@kubelab/component-base/http';
 import { PING } from './client.ts';
 import { MessageSocket, type MessageSocketOptions } from './message-socket.ts';
@@ -32,7 +33,7 @@ export function acceptMessages({ socket, head }: Upgrade, options: AcceptOptions
 /** Rejects an upgrade request with an HTTP status, and `text` as the response body. */
 export function refuseUpgrade({ socket }: Upgrade, status: number, text: string): void {
   const fields = { 'Content-Type': 'text/plain; charset=utf-8', 'Content-Length': Buffer.byteLength(text) };
-  socket.on('error', () => undefined);
+  socket.on('error', harmless('the connection is being closed anyway'));
   socket.end(headOf(status, { Connection: 'close', ...fields }) + text);
 }
 

@@ -1,6 +1,7 @@
 import { ConfigMap, isStatus } from '@kubelab/api';
 import type { ControllerDeps } from '@kubelab/client';
 import { contain, errorMessage } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 import type { PlacementTable } from './explain.ts';
 
 /**
@@ -34,7 +35,7 @@ export async function answerQuestions(deps: Deps, signal: AbortSignal): Promise<
     } catch (error) {
       if (!signal.aborted) log.info('failed to watch for explain requests', { err: errorMessage(error) });
     }
-    await clock.sleep(RETRY_MS, signal).catch(() => undefined);
+    await clock.sleep(RETRY_MS, signal).catch(harmless('only an abort interrupts the sleep'));
   }
 }
 

@@ -1,5 +1,6 @@
 import { Duplex } from 'node:stream';
 import { realClock } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 import {
   dataFrame,
   type Frame,
@@ -284,8 +285,7 @@ export class SpdyStream extends Duplex {
     this.headers = headers;
     this.sendWindow = sendWindow;
     this.#wire = wire;
-    // Ignore the 'error' event, because the next read or write reports the error.
-    this.on('error', () => undefined);
+    this.on('error', harmless('the next read or write reports the error'));
   }
 
   /** Whether the other end has sent everything. Some of it may be unread. */

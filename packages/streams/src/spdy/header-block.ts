@@ -1,4 +1,5 @@
 import { createInflate, type Inflate } from 'node:zlib';
+import { harmless } from '@kubelab/component-base/errors';
 import { HEADER_DICTIONARY } from './dictionary.ts';
 import { SpdyError } from './frames.ts';
 
@@ -39,8 +40,7 @@ export class HeaderDecoder {
   readonly #inflate: Inflate = createInflate({ dictionary: HEADER_DICTIONARY });
 
   constructor() {
-    // Ignore the 'error' event, because the write callback reports the same error.
-    this.#inflate.on('error', () => undefined);
+    this.#inflate.on('error', harmless('the write callback reports the same error'));
   }
 
   /**

@@ -4,6 +4,7 @@
  */
 import { createHmac, randomBytes } from 'node:crypto';
 import { errorMessage } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 import { goStatusText, isRpcError, loadProto } from '@kubelab/rpc';
 import { Channel } from '@kubelab/rpc/client';
 import type { Context } from '../../context.ts';
@@ -73,7 +74,7 @@ export class KmsProvider implements Cipher {
    */
   async start(): Promise<void> {
     await this.#refresh();
-    this.#follow().catch(() => undefined);
+    this.#follow().catch(harmless('the loop only rejects when the provider is closed'));
   }
 
   close(): void {

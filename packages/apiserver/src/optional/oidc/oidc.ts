@@ -165,7 +165,10 @@ export class OidcTokens implements TokenAuthenticator {
     if (this.#keys === undefined) {
       this.#fetchedMs = this.#clock.monotonic();
       this.#keys = this.#fetchKeys();
-      this.#keys.catch(() => (this.#keys = undefined));
+      this.#keys.catch(() => {
+        // The caller gets the error, and the next call fetches the keys again.
+        this.#keys = undefined;
+      });
     }
     return this.#keys;
   }

@@ -3,6 +3,7 @@
  * The change also produces a watch event, which operators may rely on after a conflict.
  */
 import type { KubeObject } from '@kubelab/api';
+import { harmless } from '@kubelab/component-base/errors';
 import { differences } from '@kubelab/inspect/differences';
 import { decodeBody } from '../wire.ts';
 import { actionText } from '../words.ts';
@@ -49,8 +50,9 @@ async function causeConflict(fault: Conflict, injection: Injection, write: Guard
     fieldsV1: { 'f:metadata': { 'f:annotations': { 'f:kubelab.dev/crashtest': {} } } },
   };
   const managedFields = [...(object.metadata.managedFields ?? []), entry];
-  const changed = await injection
-    .patch(type, object, { metadata: { resourceVersion: precondition, managedFields } })
-    .catch(() => object);
+  const changed =
+    (await injection
+      .patch(type, object, { metadata: { resourceVersion: precondition, managedFields } })
+      .catch(harmless('the fault then does not count as injected'))) ?? object;
   if (changed.metadata.resourceVersion !== precondition) injection.begin('over');
 }

@@ -1,4 +1,5 @@
 import { assert, type Clock } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 import { RpcError, StatusCode } from '@kubelab/rpc';
 import type { Entry, Raft } from 'raft-consensus';
 import { EtcdError } from '../../core/errors.ts';
@@ -138,7 +139,7 @@ export class MemberChanges {
 
   #inTurn<T>(work: () => Promise<T>): Promise<T> {
     const turn = this.#last.then(work, work);
-    this.#last = turn.catch(() => undefined);
+    this.#last = turn.catch(harmless('the caller gets the error'));
     return turn;
   }
 
@@ -150,8 +151,7 @@ export class MemberChanges {
     const conf = confChangeOf({ change, proposer: clusterView.raftId, id });
     const applied = Promise.withResolvers<void>();
     this.#waiters.set(id, applied);
-    // Avoid an unhandled rejection, because the promise may reject before it is awaited.
-    applied.promise.catch(() => undefined);
+    applied.promise.catch(harmless('the promise is awaited below'));
     const timer = clock.setTimer(Math.max(1, untilMs - clock.monotonic()), () => {
       this.#waiters.get(id)?.reject(new EtcdError('timeout'));
       this.#waiters.delete(id);

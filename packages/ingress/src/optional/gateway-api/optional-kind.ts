@@ -6,6 +6,7 @@ import {
   resourceType,
 } from '@kubelab/api';
 import { type DeepReadonly, type Informer, type InformerFactory, watch, type Watched } from '@kubelab/client';
+import { harmless } from '@kubelab/component-base/errors';
 import { GROUP } from './core/types.ts';
 
 /** The API versions in order of preference. The fields that this controller uses are the same in every version. */
@@ -33,7 +34,9 @@ export class OptionalKind<T extends KubeObject> {
     this.#definition = followDefinition(definitions, this.#options.plural, (served) => this.#follow(served));
     definitions.start(signal);
     // Call `onChange` after the initial sync too, because the informer emits no event if the CRD does not exist.
-    definitions.waitForSync(signal).then(this.#options.onChange, () => undefined);
+    definitions
+      .waitForSync(signal)
+      .then(this.#options.onChange, harmless('only an abort interrupts the wait'));
     signal.addEventListener('abort', () => this.#stop(), { once: true });
   }
 

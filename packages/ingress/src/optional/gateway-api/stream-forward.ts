@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { isIPv6 } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { dial, pipeBothWays } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 import type { Target } from '../../core/routes.ts';
 import { CONNECT_TIMEOUT_MS } from '../../limits.ts';
 
@@ -42,7 +43,7 @@ export class UdpForwarder {
 
   async listen(port: number, address: string): Promise<void> {
     await once(this.#socket.bind(port, address), 'listening');
-    this.#socket.on('error', () => undefined); // A reply that cannot be sent is dropped, which UDP allows.
+    this.#socket.on('error', harmless('UDP allows dropping a reply that cannot be sent'));
   }
 
   async close(): Promise<void> {

@@ -15,6 +15,7 @@ import {
 } from '@kubelab/api';
 import type { ControllerDeps } from '@kubelab/client';
 import { assert, oncePer } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 import type { DevicePlans, PreBindPlugin, Profile } from '../../core/framework.ts';
 import type { AnyNode } from '../../core/node-info.ts';
 import type { AnyPod } from '../../core/pod-info.ts';
@@ -138,7 +139,8 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
     if (left.length > 0) {
       // Delete claims left over from an interrupted attempt. The deletion requeues the pod.
       for (const claim of left)
-        if (!isTerminating(claim)) void this.#writer.delete(claim).catch(() => undefined);
+        if (!isTerminating(claim))
+          void this.#writer.delete(claim).catch(harmless('the next scheduling attempt retries'));
       return 'cannot schedule extended resource claim';
     }
     const nowMs = this.#deps.clock.now();
@@ -328,8 +330,8 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
       ),
     );
     if (idle === undefined) return 'still not schedulable';
-    // Deallocating updates the claim, and that update requeues the pod. If the deallocation fails, the next scheduling attempt retries it.
-    void this.#writer.deallocate(idle).catch(() => undefined);
+    // Deallocating updates the claim, and that update requeues the pod.
+    void this.#writer.deallocate(idle).catch(harmless('the next scheduling attempt retries'));
     return 'deallocation of ResourceClaim completed';
   }
 }
