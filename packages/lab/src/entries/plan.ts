@@ -30,6 +30,7 @@ export { labNetworks, ownNodeAddresses } from '../core/ip-family.ts';
 export { kubeadmServer } from '../core/kubeadm-layout.ts';
 export * from '../core/joining.ts';
 export * from '../core/kind-addons.ts';
+export * from '../core/kube-proxy-options.ts';
 export { lastError, readableLine } from '../core/last-error.ts';
 export {
   type FlagValues,
