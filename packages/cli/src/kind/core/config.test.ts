@@ -42,6 +42,19 @@ suite('kubeadm patches', () => {
     );
   });
 
+  test('a value that starts with a slash is only a file if its flag takes one', async () => {
+    const { extraArgs, componentMounts } = await patched(
+      cluster('scheduler: {extraArgs: {authorization-always-allow-paths: "/healthz,/metrics"}}'),
+      apiArgs('{api-audiences: /api}'),
+    );
+    assert.deepEqual(extraArgs, {
+      apiserver: { 'api-audiences': '/api' },
+      scheduler: { 'authorization-always-allow-paths': '/healthz,/metrics' },
+    });
+    assert.equal(componentMounts, undefined);
+    await assert.rejects(patched(apiArgs('{tls-sni-cert-key: "/a.crt,/a.key"}')), /a.crt is not mounted/);
+  });
+
   test('a patch applies if its kind and version match', async () => {
     const [old, recent] = [apiArgs('{event-ttl: 3m}'), apiArgs('[{name: event-ttl, value: 4m}]')];
     const cases: [image: string, patches: string[], ttl: string | undefined, notice: RegExp][] = [

@@ -41,6 +41,8 @@ const OWN_PKI: Readonly<Record<Part, RegExp | undefined>> = {
 };
 
 const FILE_FLAG = /(file|-path|(?<!^runtime)-config|^config)$/;
+/** Other flags that can name a file. In the remaining flags, a slash starts a URL path, an etcd key or a name. */
+const PATH_FLAG = /(certificate|authority|key|dir|kubeconfig)$/;
 const SYSTEM_CERTIFICATES = '/etc/ssl/certs/ca-certificates.crt';
 
 /**
@@ -86,7 +88,7 @@ export function mountFiles(
   let hasFiles = false;
   for (const { setting, value } of flags) {
     const name = setting.key;
-    const isFile = value !== '-' && (FILE_FLAG.test(name) || (value.startsWith('/') && !/prefix/.test(name)));
+    const isFile = value !== '-' && (FILE_FLAG.test(name) || (value.startsWith('/') && PATH_FLAG.test(name)));
     const earlier = args[name];
     if (!isFile) args[name] = repeated(earlier, value);
     if (isFile && value === '') setting.ignore("an empty path does not replace kubelab's default");
