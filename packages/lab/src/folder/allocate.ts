@@ -2,6 +2,7 @@ import { createServer } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 import { harmless, UsageError } from '@kubelab/component-base';
+import { canConnect } from '../connect.ts';
 import { describeDriver } from '../core/description.ts';
 import { type LabPlan, MEMBER_KINDS } from '../core/plan.ts';
 import type { Allocator, LabRequest } from '../core/planning.ts';
@@ -29,6 +30,8 @@ const PORT_MIN = 20_000;
 const PORT_MAX = 29_999;
 const SUBNETS_MAX = 250;
 const TRIES_MAX = 50;
+/** A firewall may drop connections to a closed loopback port instead of refusing them. */
+const CONNECT_MS = 200;
 
 /** Plans a lab with free ports and networks of this machine, and claims them so that no other lab uses them. */
 export async function claimPlan(
@@ -114,7 +117,7 @@ async function allocator(
   // For a kind cluster, treat the default ports as taken. kind itself uses no well-known ports, and scripts for kind often start their own
   // registry on port 5000.
   const isFree = async (port: number) =>
-    request.kindCluster === undefined && !taken.has(port) && (await canListen(port));
+    request.kindCluster === undefined && !taken.has(port) && (await isUnused(port));
   const [isApiPortFree, isPagePortFree, isRegistryPortFree] = await Promise.all(
     [API_PORT, PAGE_PORT, REGISTRY_PORT].map(isFree),
   );
@@ -164,6 +167,16 @@ async function freePorts(count: number, taken: ReadonlySet<number>): Promise<num
 /** Reports whether this loopback port is currently available for listening. */
 export async function canListen(port: number): Promise<boolean> {
   return (await listenError(port)) === undefined;
+}
+
+/**
+ * Reports whether `localhost:PORT` would reach only the lab. Listening does not prove that: another program
+ * may have the port on ::1, and macOS allows listening beside a wildcard listener, such as AirPlay on 5000.
+ */
+export async function isUnused(port: number): Promise<boolean> {
+  if (!(await canListen(port))) return false;
+  const answers = ['127.0.0.1', '::1'].map((host) => canConnect({ host, port, timeout: CONNECT_MS }));
+  return !(await Promise.all(answers)).includes(true);
 }
 
 function listenError(port: number): Promise<string | undefined> {
