@@ -9,7 +9,7 @@ import type { DriverLab } from '../driver.ts';
 import { dataVolumeName, sharedVolumeName, WITHOUT_SELINUX_LABEL } from './containers.ts';
 import { docker } from './engine.ts';
 import { labLabels } from './objects.ts';
-import { engineEndpoint, type EngineKind } from './probe.ts';
+import { engineEndpoint, type EngineKind, useNativePlatform } from './probe.ts';
 
 /** The value that DOCKER_HOST had in this process before a lab replaced it. */
 let replaced: { readonly host: string | undefined } | undefined;
@@ -56,6 +56,7 @@ function volumesOf(plan: LabPlan): string[] {
 
 /** Points the `docker` command at the engine that the lab was created on, even if the user's default has changed. */
 export async function useEngineOf(folder: LabFolder): Promise<void> {
+  useNativePlatform();
   const endpoint = await readFile(endpointFile(folder), 'utf8').catch(ifMissing);
   if (endpoint !== undefined) {
     replaced ??= { host: process.env.DOCKER_HOST };

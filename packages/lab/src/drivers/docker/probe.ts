@@ -33,6 +33,7 @@ export const THIS_HOST: Host = { platform: process.platform, release: release() 
 
 /** Identifies the engine. It waits up to `waitMs` for an engine that is starting, and calls `tell` if that takes noticeably long. */
 export async function findEngine(waitMs = ANSWER_MS, tell?: (line: string) => void): Promise<Engine> {
+  useNativePlatform();
   const client = await tryRun(['docker', '--version']);
   const hasPodman = (await missingTools(['podman'])).length === 0;
   if (client === undefined) return readEngine({ hasPodman }, THIS_HOST);
@@ -147,4 +148,9 @@ export async function engineSocket(): Promise<string> {
   if (process.env.DOCKER_SOCKET) return process.env.DOCKER_SOCKET;
   const isUsual = (await engineEndpoint()) === `unix://${USUAL_SOCKET}`;
   return isUsual ? USUAL_SOCKET : socketOf(await findEngine(WAKING_MS));
+}
+
+/** Makes `docker` use the engine's own platform, because nodes do not work under emulation. */
+export function useNativePlatform(): void {
+  delete process.env.DOCKER_DEFAULT_PLATFORM;
 }
