@@ -1,6 +1,8 @@
-import { mkdir, rename, rm, writeFile } from 'node:fs/promises';
+import { mkdir, rename, writeFile } from 'node:fs/promises';
 import { constants, setPriority } from 'node:os';
 import { join, resolve } from 'node:path';
+import { hasCode } from '@kubelab/component-base/errors';
+import { removeTree } from '@kubelab/component-base/remove-tree';
 import { build } from 'vite';
 import { sourcesHash, STAMP_FILE } from '../src/server/page-build.ts';
 import { TEMPLATE_FILE } from '../src/server/recording-template.ts';
@@ -29,12 +31,11 @@ await build({
 });
 await writeFile(join(fresh, TEMPLATE_FILE), await buildTemplate());
 await writeFile(join(fresh, STAMP_FILE), stamp);
-await rm(TARGET, { recursive: true, force: true });
+await removeTree(TARGET);
 try {
   await rename(fresh, TARGET);
 } catch (error) {
   // Ignore ENOTEMPTY and EEXIST, which mean that another lab's dashboard has just built the same UI.
-  if (!(error instanceof Error && 'code' in error && (error.code === 'ENOTEMPTY' || error.code === 'EEXIST')))
-    throw error;
-  await rm(fresh, { recursive: true, force: true });
+  if (!hasCode(error, 'ENOTEMPTY', 'EEXIST')) throw error;
+  await removeTree(fresh);
 }

@@ -79,7 +79,9 @@ export const dashboard: ComponentOptions<typeof flags> = {
     await listen(server, { port: Number(port), host });
     // Build the UI in advance only if the dashboard has its own process. Light labs are started in large numbers and rarely viewed, so they
     // build it on the first request.
-    const buildTimer = hasOwnProcess ? clock.setTimer(BUILD_DELAY_MS, () => void build.state()) : undefined;
+    const buildEarly = () =>
+      void build.state().catch((err: unknown) => log.warn('failed to check the UI build', { err }));
+    const buildTimer = hasOwnProcess ? clock.setTimer(BUILD_DELAY_MS, buildEarly) : undefined;
     onStop(() => {
       buildTimer?.cancel();
       server.close();

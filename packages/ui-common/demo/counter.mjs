@@ -1,5 +1,5 @@
 // The counter. Each request increments a number that is stored in a file on the persistent volume.
-import { constants, existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { constants, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { hostname } from 'node:os';
 
@@ -7,7 +7,7 @@ const FILE = '/data/count';
 const me = { pod: hostname(), node: process.env.NODE_NAME };
 
 function countOne() {
-  const count = (existsSync(FILE) ? Number(readFileSync(FILE, 'utf8')) : 0) + 1;
+  const count = (statSync(FILE, { throwIfNoEntry: false }) ? Number(readFileSync(FILE, 'utf8')) : 0) + 1;
   // The file is overwritten but never truncated, so the count survives even if the node dies during a write.
   writeFileSync(FILE, `${count}\n`, { flag: constants.O_WRONLY | constants.O_CREAT, flush: true });
   return count;

@@ -38,6 +38,8 @@ suite('dashboard access', () => {
       false,
     ],
     ['localhost, through a tunnel on another port', { host: 'localhost:9000' }, false],
+    ['a write through an HTTPS proxy', { host, origin: `https://${host}`, method: 'POST' }, false],
+    ['an HTTPS page on another port', { host, origin: 'https://127.0.0.1:3000' }, true],
     ['a link from another site', { host, site: 'cross-site' }, false],
     ['a foreign host name that resolves to loopback', { host: 'evil.example:6480' }, true],
     ['a host name that only starts like a loopback name', { host: '127.0.0.1.evil.example:6480' }, true],

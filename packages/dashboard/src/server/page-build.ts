@@ -70,6 +70,7 @@ function build(): Promise<void> {
   });
 }
 
+/** A build that cannot be accessed counts as outdated. Building it again then reports the error. */
 function isCurrent(folder: string): boolean {
   if (!existsSync(join(folder, 'index.html'))) return false;
   // Without the build tools, as in the container image, the existing build is served.
@@ -83,6 +84,7 @@ function hasBuilder(): boolean {
     import.meta.resolve('vite');
     return true;
   } catch {
+    // Whatever the reason, a bundler that cannot be resolved cannot be run.
     return false;
   }
 }

@@ -54,7 +54,12 @@ export function createDashboardServer(deps: ServeDeps): Server {
   );
   server.on('clientError', rejectMalformedRequest);
   server.on('upgrade', (request: IncomingMessage, socket: Duplex, head: Buffer) => {
-    upgrade(request, socket, head).catch(() => socket.destroy());
+    // Node.js removes its own listener before an upgrade, so a connection reset would end the process.
+    socket.on('error', () => socket.destroy());
+    upgrade(request, socket, head).catch((error: unknown) => {
+      log.warn('WebSocket request failed', { err: errorMessage(error) });
+      socket.destroy();
+    });
   });
   return server;
 

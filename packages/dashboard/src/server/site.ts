@@ -2,6 +2,7 @@ import { createReadStream } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import type { ServerResponse } from 'node:http';
 import { extname, join, normalize } from 'node:path';
+import { expecting } from '@kubelab/component-base/errors';
 import type { PageBuild } from './page-build.ts';
 
 const TYPES: Readonly<Record<string, string>> = {
@@ -97,7 +98,7 @@ export class Site {
   /** Serves a static asset. Asset names contain a content hash, so browsers may cache assets indefinitely. */
   async #asset(file: string, response: ServerResponse): Promise<void> {
     const path = join(this.#build.folder, file);
-    const found = await stat(path).catch(() => undefined);
+    const found = await stat(path).catch(expecting('ENOENT', 'ENOTDIR', 'ENAMETOOLONG'));
     if (found?.isFile() !== true) {
       response.writeHead(404).end();
       return;

@@ -1,5 +1,6 @@
 import { json } from 'node:stream/consumers';
 import { type TraceRingPart, TRACES_PATH } from '@kubelab/api/trace';
+import { harmless } from '@kubelab/component-base/errors';
 import type { Member } from '@kubelab/inspect/members';
 import type { Step, TraceData } from '@kubelab/inspect/trace';
 import type { Api } from './api.ts';
@@ -30,11 +31,12 @@ export async function gatherTraces(
   );
   const steps = parts.flatMap((part) => part.steps);
   const oldest = steps.reduce((least, { revision = Infinity }) => Math.min(least, revision), Infinity);
-  // Ignore a failure to fetch the Raft entries. The trace itself reports that the Raft indexes are missing.
   const entries =
     control === undefined || oldest === Infinity
       ? {}
-      : await raftEntries(control, oldest).catch(() => undefined);
+      : await raftEntries(control, oldest).catch(
+          harmless('the trace says that the Raft indexes are missing'),
+        );
   return {
     steps: steps.map((step) => ({ ...step, raft: entries?.[step.revision ?? 0] })),
     missing: parts.flatMap((part) => part.missing),
@@ -73,6 +75,7 @@ async function readRing(
         : [`${server} has left out the steps about objects that this user may not list.`];
     return { steps: part.steps.map((step) => ({ ...step, server })), cursor: part.cursor, missing };
   } catch {
+    // The trace reports the gap, and the unchanged cursor makes the next request try again.
     return without('is not responding, so the writes that it served are missing');
   }
 }

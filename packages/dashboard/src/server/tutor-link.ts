@@ -28,7 +28,14 @@ export class TutorLink {
     this.#socket = socket;
     socket.on('error', () => socket.terminate());
     socket.on('close', () => this.#socket === socket && this.#endAll());
-    socket.on('message', (data: Buffer) => void this.#receive(socket, data).catch(() => socket.terminate()));
+    socket.on(
+      'message',
+      (data: Buffer) =>
+        void this.#receive(socket, data).catch(() => {
+          // The message was malformed. Closing the connection ends its streams, which the browsers report.
+          socket.terminate();
+        }),
+    );
   }
 
   open(path: string, handlers: TutorHandlers) {

@@ -38,7 +38,7 @@ class Channel {
 
   #connect(): void {
     if (this.#socket !== undefined || this.#pause !== undefined) return;
-    const socket = new WebSocket(`ws://${location.host}/channel`);
+    const socket = new WebSocket(`${location.origin.replace(/^http/, 'ws')}/channel`);
     this.#socket = socket;
     socket.addEventListener('open', () => {
       this.#failures = 0;

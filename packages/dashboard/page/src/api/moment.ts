@@ -44,3 +44,11 @@ export function goToRevision(replay: Replay, wanted: number): void {
   const revision = Math.min(Math.max(replay.history.first, wanted), replay.history.last);
   moment.set({ revision, timeMs: replay.timeOf(revision) });
 }
+
+/** Reads an API path at the time that the page shows. Resolves with undefined if there is no such object. */
+export function readShown<T>(path: string): Promise<T | undefined> {
+  return kubeAt<T>(path, moment.value).catch((error: unknown) => {
+    if (error instanceof ApiError && (error.code === 404 || error.code === 410)) return undefined;
+    throw error;
+  });
+}

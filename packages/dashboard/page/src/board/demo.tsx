@@ -1,5 +1,6 @@
 import { DEMO_MANAGER, DEMO_NAMESPACE, type DemoOffer, demoPath, HOLLOW_DEMO } from '@kubelab/ui-common/demo';
 import { useEffect, useState } from 'preact/hooks';
+import { LOOPBACK } from '../../../src/core/same-site.ts';
 import type { WorkloadCount } from '../../../src/core/workloads.ts';
 import { askJson, kube } from '../api/http.ts';
 import { lab } from '../api/lab.ts';
@@ -8,7 +9,7 @@ import { source } from '../api/source.ts';
 import { useStore } from '../api/store.ts';
 import { isLessonNode } from '../lesson/lesson-node.ts';
 import { Button } from '../shell/button.tsx';
-import { attempt } from '../shell/notices.tsx';
+import { notifyOnError } from '../shell/notices.tsx';
 
 /** The empty state of the board, with a button that starts the demo. */
 export function FirstSteps() {
@@ -17,7 +18,7 @@ export function FirstSteps() {
   const members = useStore(lab)?.members;
   const start = () => {
     setStarting(true);
-    attempt(() => applyDemo().finally(() => setStarting(false)));
+    notifyOnError(() => applyDemo().finally(() => setStarting(false)));
   };
   // Hide the demo in a lesson lab, because a lesson starts its own pods. Also hide it until the dashboard knows whether this is a lesson
   // lab.
@@ -43,10 +44,12 @@ export function DemoCard({ workloads }: { readonly workloads: readonly WorkloadC
   const isShown = useStore(moment) === undefined && !source.isReadOnly && own.length > 0;
   const [url, setUrl] = useState<string | undefined>();
   useEffect(() => {
-    if (isShown) attempt(async () => setUrl((await askJson<DemoOffer>('/demo')).url));
+    if (isShown) notifyOnError(async () => setUrl((await askJson<DemoOffer>('/demo')).url));
   }, [isShown]);
   if (!isShown) return null;
   const isServed = own.some(({ name, readyCount }) => name === 'front' && readyCount > 0);
+  // The demo's host name resolves to the browser's machine, which is not the lab's if a proxy is in between.
+  const isLocal = LOOPBACK.test(location.host);
   return (
     <section class="card demo">
       <p>
@@ -54,9 +57,14 @@ export function DemoCard({ workloads }: { readonly workloads: readonly WorkloadC
         {isHollow
           ? HOLLOW_DEMO
           : 'Open the demo next to the dashboard and kill a node to see requests fail and recover.'}{' '}
+        {!isLocal && !isHollow && (
+          <>
+            <code>kubelab open svc/front -n {DEMO_NAMESPACE} --forward</code> gives it a port to forward.{' '}
+          </>
+        )}
         <code>kubelab demo --remove</code> deletes it.
       </p>
-      {isServed && !isHollow && url !== undefined && (
+      {isServed && isLocal && !isHollow && url !== undefined && (
         <a class="button is-main" href={url} target="_blank" rel="noreferrer">
           Open the demo
         </a>

@@ -13,7 +13,7 @@ import { type Lab, type Member, type Operation, operate, watchClosely } from '..
 import { liveList } from '../api/live-list.ts';
 import { moment } from '../api/moment.ts';
 import { Store, useStore } from '../api/store.ts';
-import { attempt } from '../shell/notices.tsx';
+import { notifyOnError } from '../shell/notices.tsx';
 import type { Leaders } from './leaders.ts';
 import { type LeaseObject, nodeLeasePath } from './types.ts';
 
@@ -86,7 +86,7 @@ export function useFaults(cluster: Cluster, lab: Lab | undefined, leaders: Leade
   const act = useCallback((member: Member, operation: Operation) => {
     const what = FAULTS[operation];
     if (what !== undefined) begin(member, what);
-    attempt(() => operate(member.name, operation));
+    notifyOnError(() => operate(member.name, operation));
   }, []);
   return { watch, nowMs, act };
 }

@@ -3,7 +3,7 @@ import { memo } from 'preact/compat';
 import { podState, type PodTone } from '../../../src/core/pod-state.ts';
 import type { Member } from '../api/lab.ts';
 import { Menu } from '../shell/menu.tsx';
-import { attempt } from '../shell/notices.tsx';
+import { notifyOnError } from '../shell/notices.tsx';
 import { Cells, type CellsProps } from './cells.tsx';
 import { type Act, memberActions, KillOrStart } from './members.tsx';
 import { cordon, drain } from './node-actions.ts';
@@ -64,9 +64,9 @@ export const NodeBox = memo((props: Props) => {
                 ...memberActions(member, onAct),
                 {
                   label: isCordoned ? 'Uncordon' : 'Cordon',
-                  act: () => attempt(() => cordon(node, !isCordoned)),
+                  act: () => notifyOnError(() => cordon(node, !isCordoned)),
                 },
-                { label: 'Drain', isHidden: isDown, act: () => attempt(() => drain(node, pods)) },
+                { label: 'Drain', isHidden: isDown, act: () => notifyOnError(() => drain(node, pods)) },
               ]}
             >
               ⋯

@@ -4,7 +4,7 @@ import { lab, type Member, operate } from '../api/lab.ts';
 import { useStore } from '../api/store.ts';
 import { dismissStopwatch } from '../board/faults.ts';
 import { Button } from '../shell/button.tsx';
-import { attempt } from '../shell/notices.tsx';
+import { notifyOnError } from '../shell/notices.tsx';
 import { isLessonNode } from './lesson-node.ts';
 import { LessonTerminals } from './lesson-terminals.tsx';
 import { LessonText, type Typist } from './lesson-text.tsx';
@@ -242,7 +242,7 @@ function NodeAway({ node: { name, state } }: { node: Member }) {
   return (
     <p class="notice is-bad" role="status">
       The terminal and the checks run on {name}, which is {operation === 'reconnect' ? 'cut off' : state}.
-      <Button onClick={() => attempt(() => operate(name, operation))}>Recover the node</Button>
+      <Button onClick={() => notifyOnError(() => operate(name, operation))}>Recover the node</Button>
     </p>
   );
 }

@@ -2,7 +2,7 @@ import type { PodTemplateSpec } from '@kubelab/api';
 import { useState } from 'preact/hooks';
 import { kube, mergePatch } from '../api/http.ts';
 import { Button } from '../shell/button.tsx';
-import { attempt, notify } from '../shell/notices.tsx';
+import { notifyOnError, notify } from '../shell/notices.tsx';
 import { Menu } from '../shell/menu.tsx';
 import { link } from '../shell/route.ts';
 import { type AnyObject, type Kind, kindParts, objectPath } from './kinds.ts';
@@ -23,7 +23,7 @@ export function ObjectActions({ kind, object, onDone }: Props) {
   const path = objectPath(kind, namespace, name);
   const [isAsking, setAsking] = useState(false);
   const patch = (body: unknown, suffix = '') =>
-    attempt(async () => {
+    notifyOnError(async () => {
       await mergePatch(`${path}${suffix}`, body);
       onDone();
     });
@@ -33,7 +33,7 @@ export function ObjectActions({ kind, object, onDone }: Props) {
   };
   const scaleTo = (replicas: number) => patch({ spec: { replicas } }, '/scale');
   const remove = () =>
-    attempt(async () => {
+    notifyOnError(async () => {
       await kube(path, {
         method: 'DELETE',
         body: { kind: 'DeleteOptions', apiVersion: 'v1', propagationPolicy: 'Background' },
@@ -81,7 +81,7 @@ type ReplicaSet = AnyObject & { readonly spec?: { readonly template?: PodTemplat
 function RollBack({ deployment, path, onDone }: { deployment: AnyObject; path: string; onDone: () => void }) {
   const [earlier, setEarlier] = useState<readonly ReplicaSet[] | undefined>();
   const read = () =>
-    attempt(async () => {
+    notifyOnError(async () => {
       const sets = `/apis/apps/v1/namespaces/${deployment.metadata.namespace}/replicasets`;
       const { items } = await kube<{ items: readonly ReplicaSet[] | null }>(sets);
       const own = (items ?? [])
@@ -94,7 +94,7 @@ function RollBack({ deployment, path, onDone }: { deployment: AnyObject; path: s
       setEarlier(own);
     });
   const goBack = (set: ReplicaSet) =>
-    attempt(async () => {
+    notifyOnError(async () => {
       const { template } = set.spec ?? {};
       const { 'pod-template-hash': _, ...labels } = template?.metadata?.labels ?? {};
       const restored = { ...template, metadata: { ...template?.metadata, labels } };

@@ -1,8 +1,7 @@
 import { errorMessage } from '@kubelab/component-base/errors';
 import { useEffect, useState } from 'preact/hooks';
 import { type Diagnosis, diagnose, gather, type Subject } from '@kubelab/inspect/why';
-import { ApiError } from '../api/http.ts';
-import { kubeAt, moment } from '../api/moment.ts';
+import { moment, readShown } from '../api/moment.ts';
 import { poll } from '../api/poll.ts';
 import { source } from '../api/source.ts';
 import { useStore } from '../api/store.ts';
@@ -25,7 +24,7 @@ export function Explained({ subject }: { subject: Subject }) {
       let readCount = 0;
       const counted = <T,>(path: string) => {
         readCount++;
-        return read<T>(path);
+        return readShown<T>(path);
       };
       if (isFirst || !document.hidden) {
         const found = await diagnosisOf(counted, subject, at?.timeMs ?? source.replay?.endMs ?? Date.now());
@@ -83,11 +82,4 @@ async function diagnosisOf(...question: Parameters<typeof gather>): Promise<Diag
       explanation: undefined,
     };
   }
-}
-
-function read<T>(path: string): Promise<T | undefined> {
-  return kubeAt<T>(path, moment.value).catch((error: unknown) => {
-    if (error instanceof ApiError && (error.code === 404 || error.code === 410)) return undefined;
-    throw error;
-  });
 }

@@ -1,7 +1,8 @@
+import { errorMessage } from '@kubelab/component-base/errors';
 import { useEffect, useState } from 'preact/hooks';
 import { podState } from '../../../src/core/pod-state.ts';
 import type { KubeObject } from '../api/live-list.ts';
-import { kubeAt, listAt, moment } from '../api/moment.ts';
+import { listAt, moment, readShown } from '../api/moment.ts';
 import { useStore } from '../api/store.ts';
 import { link } from '../shell/route.ts';
 import { collectionPath, findKind, type Kind, kinds, objectParts, objectPath } from './kinds.ts';
@@ -32,25 +33,32 @@ export function Owners({ kind, object }: { kind: Kind; object: KubeObject }) {
   const list = useStore(kinds);
   const at = useStore(moment);
   const [columns, setColumns] = useState<readonly (readonly Place[])[]>([]);
+  const [failure, setFailure] = useState<string | undefined>();
   useEffect(() => {
     let isOver = false;
     const look = async () => {
       const self: Place = { kind, label: kind.kind, object };
-      const [up, down] = await Promise.all([ownersOf(object, list), childrenOf(self, list)]);
-      const grandchildren = (await Promise.all(down.map((place) => childrenOf(place, list)))).flat();
-      if (!isOver) setColumns([...up, [self], down, grandchildren].filter((column) => column.length > 0));
+      const failures: string[] = [];
+      const report = (error: unknown) => void failures.push(errorMessage(error));
+      const children = async (place: Place) => (await childrenOf(place, list).catch(report)) ?? [];
+      const [up, down] = await Promise.all([ownersOf(object, list, report), children(self)]);
+      const grandchildren = (await Promise.all(down.map(children))).flat();
+      if (isOver) return;
+      setFailure(failures[0]);
+      setColumns([...up, [self], down, grandchildren].filter((column) => column.length > 0));
     };
-    void look().catch(() => undefined);
-    const timer = setInterval(() => void look().catch(() => undefined), REFRESH_MS);
+    void look();
+    const timer = setInterval(() => void look(), REFRESH_MS);
     return () => {
       isOver = true;
       clearInterval(timer);
     };
   }, [object.metadata.uid, list, at]);
-  if (columns.length < 2) return null;
+  if (columns.length < 2 && failure === undefined) return null;
   return (
     <section class="card block">
       <h2>Owners and dependents</h2>
+      {failure !== undefined && <p class="quiet">Some could not be read: {failure}</p>}
       <div class="chain">
         {columns.map((column) => (
           <ul key={column[0]?.object.metadata.uid}>
@@ -87,7 +95,11 @@ function PlaceLink({ place: { kind, label, object }, isHere }: { place: Place; i
 }
 
 /** Returns the object's chain of owners, starting with the top-level owner. */
-async function ownersOf(object: KubeObject, list: readonly Kind[]): Promise<Place[][]> {
+async function ownersOf(
+  object: KubeObject,
+  list: readonly Kind[],
+  report: (error: unknown) => undefined,
+): Promise<Place[][]> {
   const columns: Place[][] = [];
   let current = object;
   for (let depth = 0; depth < CHAIN_MAX; depth++) {
@@ -98,10 +110,9 @@ async function ownersOf(object: KubeObject, list: readonly Kind[]): Promise<Plac
     const found =
       kind === undefined
         ? undefined
-        : await kubeAt<KubeObject>(
+        : await readShown<KubeObject>(
             objectPath(kind, kind.namespaced ? namespace : undefined, owner.name),
-            moment.value,
-          ).catch(() => undefined);
+          ).catch(report);
     columns.unshift([{ kind: found && kind, label: owner.kind, object: found ?? { metadata: owner } }]);
     if (found === undefined) break;
     current = found;

@@ -18,7 +18,7 @@ export function notify(text: string): void {
 }
 
 /** Runs `act`, and shows the error if it fails. */
-export function attempt(act: () => Promise<unknown>): void {
+export function notifyOnError(act: () => Promise<unknown>): void {
   act().catch((error: unknown) => notify(errorMessage(error)));
 }
 

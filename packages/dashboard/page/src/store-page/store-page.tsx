@@ -8,7 +8,7 @@ import { source } from '../api/source.ts';
 import { useStore } from '../api/store.ts';
 import { memberActions, KillOrStart, toneOf } from '../board/members.tsx';
 import { Menu } from '../shell/menu.tsx';
-import { attempt } from '../shell/notices.tsx';
+import { notifyOnError } from '../shell/notices.tsx';
 
 /** An etcd member's view of its Raft group. The ids are etcd member IDs. */
 interface RaftView {
@@ -99,7 +99,7 @@ interface MemberProps {
 }
 
 function StoreMember({ member, view, end, names }: MemberProps) {
-  const act = (_: Member, operation: Operation) => attempt(() => operate(member.name, operation));
+  const act = (_: Member, operation: Operation) => notifyOnError(() => operate(member.name, operation));
   const behind = view === undefined ? 0 : end - view.lastIndex;
   const voted =
     view?.vote === undefined
