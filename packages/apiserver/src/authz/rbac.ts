@@ -6,10 +6,10 @@ import {
   Role,
   RoleBinding,
   type RoleRef,
-  type Subject,
 } from '@kubelab/api';
+import { subjectKeys, userKeys } from '@kubelab/api/rbac';
 import type { ResourceCache } from '../cache/resource-cache.ts';
-import { serviceAccountUserName, type User } from '../core/user.ts';
+import type { User } from '../core/user.ts';
 import type { Lookup } from '../registry/lookup.ts';
 import type { AccessRequest, Authorizer, Decision, ListedRules } from './authorizer.ts';
 import { type Rule, ruleAllows } from './rules.ts';
@@ -49,11 +49,11 @@ export class Rbac implements Authorizer {
       const { metadata, subjects } = object as RoleBinding;
       const namespace = metadata.namespace ?? '';
       return (subjects ?? [])
-        .flatMap((subject) => keysOf(subject, namespace))
+        .flatMap((subject) => subjectKeys(subject, namespace))
         .map((key) => `${namespace}/${key}`);
     });
     caches.clusterRoleBindings.addIndex(BY_SUBJECT, (object) =>
-      ((object as ClusterRoleBinding).subjects ?? []).flatMap((subject) => keysOf(subject, '')),
+      ((object as ClusterRoleBinding).subjects ?? []).flatMap((subject) => subjectKeys(subject, '')),
     );
   }
 
@@ -83,8 +83,7 @@ export class Rbac implements Authorizer {
   /** Yields all of the user's rules that apply in the namespace. If `namespace` is empty, yields only the cluster-wide rules. */
   *rulesFor(user: User, namespace: string): Generator<BoundRules> {
     const { clusterRoleBindings, roleBindings } = this.#caches;
-    const keys = [`User:${user.name}`, ...user.groups.map((group) => `Group:${group}`)];
-    for (const key of keys) {
+    for (const key of userKeys(user)) {
       for (const entry of clusterRoleBindings.byIndex(BY_SUBJECT, key)) {
         const { roleRef } = entry.object as ClusterRoleBinding;
         yield { binding: `ClusterRoleBinding "${entry.key}"`, rules: this.rulesOf(roleRef, ''), roleRef };
@@ -149,19 +148,4 @@ function aggregatedRules(
     for (const rule of gathered) rules.set(JSON.stringify(rule), rule);
   }
   return [...rules.values()];
-}
-
-function keysOf(subject: Subject, namespace: string): string[] {
-  switch (subject.kind) {
-    case 'User':
-      return [`User:${subject.name}`];
-    case 'Group':
-      return [`Group:${subject.name}`];
-    case 'ServiceAccount': {
-      const at = subject.namespace || namespace;
-      return at === '' ? [] : [`User:${serviceAccountUserName(at, subject.name)}`];
-    }
-    default:
-      return [];
-  }
 }

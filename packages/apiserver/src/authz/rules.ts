@@ -1,49 +1,10 @@
 import type { PolicyRule } from '@kubelab/api';
-import type { AccessRequest } from './authorizer.ts';
+import { hasOrAll, pathMatches } from '@kubelab/api/rbac';
+
+export { hasOrAll, pathMatches, ruleAllows } from '@kubelab/api/rbac';
 
 /** An RBAC rule. The privilege escalation check uses this type too. */
 export type Rule = PolicyRule;
-
-export function ruleAllows(rule: Rule, request: AccessRequest): boolean {
-  if (!hasOrAll(rule.verbs, request.verb)) return false;
-  if (!request.isResource)
-    return (rule.nonResourceURLs ?? []).some((pattern) => pathMatches(pattern, request.path));
-  return (
-    hasOrAll(rule.apiGroups, request.group) &&
-    resourceMatches(rule.resources, request.resource, request.subresource) &&
-    nameMatches(rule.resourceNames, request.name)
-  );
-}
-
-/**
- * Returns whether any pattern matches the resource. A pattern is `pods`, `pods/log`, `*` (everything), or `*`/scale (that subresource of
- * any resource).
- */
-function resourceMatches(
-  resources: readonly string[] | undefined,
-  resource: string,
-  subresource: string,
-): boolean {
-  const wanted = subresource === '' ? resource : `${resource}/${subresource}`;
-  return (resources ?? []).some(
-    (pattern) =>
-      pattern === '*' || pattern === wanted || (subresource !== '' && pattern === `*/${subresource}`),
-  );
-}
-
-function nameMatches(names: readonly string[] | undefined, name: string): boolean {
-  return names === undefined || names.length === 0 || names.includes(name);
-}
-
-/** Returns whether `path` matches `pattern`, which is an exact path or a prefix followed by `*`. */
-export function pathMatches(pattern: string, path: string): boolean {
-  if (pattern === '*' || pattern === path) return true;
-  return pattern.endsWith('*') && path.startsWith(pattern.slice(0, -1).replace(/\*+$/, ''));
-}
-
-export function hasOrAll(list: readonly string[] | undefined, wanted: string): boolean {
-  return list !== undefined && (list.includes('*') || list.includes(wanted));
-}
 
 /** Returns the permissions in `wanted` that `held` does not cover. */
 export function uncovered(held: readonly Rule[], wanted: readonly Rule[]): Rule[] {
