@@ -77,7 +77,7 @@ suite('behind an HTTPS proxy like that of Codespaces', {
     });
 
     test('kubelab trace still reaches the dashboard on loopback', async () => {
-      assert.doesNotMatch(await lab.ok(['trace', 'ns/default'], { env: proxy.env }), /not responding/);
+      assert.doesNotMatch(await lab.ok(['trace', 'ns/kubelab-demo'], { env: proxy.env }), /not responding/);
     });
   });
 
