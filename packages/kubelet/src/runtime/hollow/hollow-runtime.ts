@@ -122,7 +122,7 @@ export class HollowRuntime implements Runtime {
     this.#runs.delete(id);
     const end = () => {
       const now = this.#containers.get(id);
-      if (now !== undefined) this.#end(now, run.exitCode);
+      if (now !== undefined) this.#end(now, run.exitCode, run.oomKilled);
     };
     this.#timers.set(id, this.#options.clock.setTimer(run.afterMs, end));
   }
@@ -260,12 +260,12 @@ export class HollowRuntime implements Runtime {
     return record;
   }
 
-  #end(record: ContainerRecord, exitCode: number): void {
+  #end(record: ContainerRecord, exitCode: number, oomKilled = false): void {
     if (record.state !== 'running') return;
     this.#timers.get(record.id)?.cancel();
     this.#timers.delete(record.id);
     const finishedAtMs = this.#options.clock.now();
-    this.#containers.set(record.id, { ...record, state: 'exited', exitCode, finishedAtMs, oomKilled: false });
+    this.#containers.set(record.id, { ...record, state: 'exited', exitCode, finishedAtMs, oomKilled });
     this.#emit({ type: 'died', podUid: record.pod.uid, id: record.id });
   }
 
