@@ -208,7 +208,7 @@ export function createClient(config: ClientConfig, deps: RuntimeDeps): KubeClien
     if (hasEnded) return Promise.reject(new Error(CLOSED));
     let transport = transports.get(server.url);
     if (transport === undefined) {
-      transport = openTransport(server.url, config);
+      transport = openTransport(server.url, config, deps);
       transports.set(server.url, transport);
     }
     return transport;
@@ -229,8 +229,8 @@ interface CallOptions {
 }
 
 /** Imports only the transport that the URL needs, because gRPC and HTTPS each use a few megabytes of memory. */
-async function openTransport(url: string, config: ClientConfig): Promise<Transport> {
-  if (/^grpcs?:/.test(url)) return (await import('./transport/grpc.ts')).grpcTransport(url, config);
+async function openTransport(url: string, config: ClientConfig, deps: RuntimeDeps): Promise<Transport> {
+  if (/^grpcs?:/.test(url)) return (await import('./transport/grpc.ts')).grpcTransport(url, config, deps);
   return (await import('./transport/rest.ts')).restTransport(url, config);
 }
 

@@ -1,6 +1,7 @@
 import type { DeepReadonly, KubeList, KubeObject, NewObject, ObjectMeta, ResourceType } from '@kubelab/api';
 import type { Clock, Logger, MetricFamily, Random } from '@kubelab/component-base';
 import type { RateLimit } from './rate-limit.ts';
+import type { KubeApiClient } from '@kubelab/rpc/client';
 
 /** `namespace/name`, or `name` for cluster-scoped objects: the key of queues, caches and listers. */
 export type ObjectKey = string;
@@ -215,7 +216,7 @@ export interface Controller {
 }
 
 /** The dependencies that everything in this package needs from its process. */
-export interface RuntimeDeps {
+export interface RuntimeDeps extends Dialer {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
@@ -267,4 +268,9 @@ export interface ClientConfig {
   readonly rateLimit?: RateLimit | undefined;
   /** If true, the API server's warnings are not logged. */
   readonly ignoresWarnings?: boolean | undefined;
+}
+
+export interface Dialer {
+  /** Replaces the gRPC connections to API servers. The cluster simulation passes its in-memory network. */
+  readonly dial?: ((url: string) => KubeApiClient) | undefined;
 }

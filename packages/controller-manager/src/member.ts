@@ -9,6 +9,7 @@ import {
   createController,
   createEventRecorder,
   createInformerFactory,
+  type Dialer,
   leadership,
   loadKubeconfig,
   rateLimitOf,
@@ -30,7 +31,7 @@ import { waitingForOwnRole } from './own-roles.ts';
 import type { ControllerManagerOptions } from './registration.ts';
 import { ServiceAccountClients } from './service-account-clients.ts';
 
-type Context = ComponentContext<typeof flagSpecs>;
+type Context = ComponentContext<typeof flagSpecs> & Dialer;
 
 const NAME = 'kube-controller-manager';
 
@@ -44,7 +45,7 @@ export const controllerManager: ComponentOptions<typeof flagSpecs> = {
 
 async function start(context: Context): Promise<void> {
   const { flags, log, clock, random, onStop, fatal } = context;
-  const runtime = { clock, random, log };
+  const runtime = { clock, random, log, dial: context.dial };
   const processStartMs = clock.now();
   // 1. Read the files that flags refer to, and select the controllers.
   const options = readOptions(flags);

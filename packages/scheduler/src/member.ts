@@ -2,6 +2,7 @@ import {
   createClient,
   createEventRecorder,
   createInformerFactory,
+  type Dialer,
   type KubeClient,
   loadKubeconfig,
   rateLimitOf,
@@ -31,7 +32,7 @@ import { Extender } from './shell/extender.ts';
 import { recorderByProfile } from './shell/profile-events.ts';
 import type { SchedulerMetrics } from './shell/prometheus-metrics.ts';
 
-type Context = ComponentContext<typeof flagSpecs>;
+type Context = ComponentContext<typeof flagSpecs> & Dialer;
 
 export const scheduler: ComponentOptions<typeof flagSpecs> = {
   name: 'scheduler',
@@ -56,7 +57,7 @@ async function start(context: Context): Promise<void> {
   const features = new FeatureGates(flags['feature-gates']);
 
   // 2. The Kubernetes API client.
-  const runtime = { clock, random, log };
+  const runtime = { clock, random, log, dial: context.dial };
   const userAgent = 'kube-scheduler/kubelab';
   const kubeconfig = await loadKubeconfig(flags.kubeconfig, { servers: flags.master, userAgent });
   const client = createClient({ ...kubeconfig, rateLimit: rateLimitOf(flags) }, runtime);

@@ -10,7 +10,7 @@ import {
   StatusCode,
 } from '@kubelab/rpc';
 import { type CallRequest, type CallResponse, METHOD_OF_VERB } from '@kubelab/rpc/kube-api';
-import type { ApiRequest, ApiResponse } from '../core/messages.ts';
+import type { ApiRequest, ApiResponse, Peer } from '../core/messages.ts';
 import { BODY_BYTES_MAX } from '../http/read-body.ts';
 import type { Pipeline } from '../pipeline.ts';
 import { errorBody } from '../respond/body.ts';
@@ -35,16 +35,12 @@ const STOP_GRACE_MS = 1000;
  * stream.
  */
 export class GrpcListener {
-  readonly #options: GrpcListenerOptions;
   readonly #server = new GrpcServer({ receiveBytesMax: RECEIVE_BYTES_MAX });
   readonly #listener: TlsListener;
 
   constructor(options: GrpcListenerOptions) {
-    this.#options = options;
-    addKubeApiService(this.#server, {
-      call: (request, call) => this.#call(request, call),
-      watch: (stream) => this.#watch(stream),
-    });
+    const peerAt = (address: string) => this.#listener.peerAt(address);
+    addKubeApiService(this.#server, new KubeApiService({ ...options, peerAt }));
     this.#listener = new TlsListener(options.tls, (socket) => this.#server.serve(socket), options.log);
   }
 
@@ -61,8 +57,22 @@ export class GrpcListener {
     await this.#server.stop(STOP_GRACE_MS);
     this.#listener.destroyAll();
   }
+}
 
-  async #call(request: CallRequest, call: CallInfo): Promise<CallResponse> {
+interface ServiceOptions extends Omit<GrpcListenerOptions, 'tls'> {
+  /** Returns the identity of the client whose connection comes from this address. */
+  peerAt(address: string): Peer | undefined;
+}
+
+/** Translates the service's calls into requests to the pipeline, whatever connection they arrive on. */
+export class KubeApiService {
+  readonly #options: ServiceOptions;
+
+  constructor(options: ServiceOptions) {
+    this.#options = options;
+  }
+
+  async call(request: CallRequest, call: CallInfo): Promise<CallResponse> {
     const method = METHOD_OF_VERB[request.verb];
     if (method === undefined)
       return refusalOf(
@@ -84,7 +94,7 @@ export class GrpcListener {
     return answerOf(await this.#options.pipeline.handle(apiRequest));
   }
 
-  #watch(stream: KubeWatchStream): Promise<void> {
+  watch(stream: KubeWatchStream): Promise<void> {
     const { pipeline, clock, log } = this.#options;
     const requestFor = (path: string, query: URLSearchParams, signal: AbortSignal): ApiRequest =>
       this.#request(stream, { method: 'GET', path, query, contentType: '', body: new Uint8Array(), signal });
@@ -96,7 +106,7 @@ export class GrpcListener {
     what: Pick<ApiRequest, 'method' | 'path' | 'query' | 'signal'> &
       Pick<CallRequest, 'contentType' | 'body' | 'trace'>,
   ): ApiRequest {
-    const peer = this.#listener.peerAt(call.peer);
+    const peer = this.#options.peerAt(call.peer);
     if (peer === undefined) throw new RpcError(StatusCode.UNAVAILABLE, 'the connection is closed');
     const headers: Record<string, string | undefined> = {
       'content-type': what.contentType === '' ? undefined : what.contentType,

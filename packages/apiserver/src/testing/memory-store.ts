@@ -37,6 +37,8 @@ export class MemoryStore implements Store {
   /** If set, every call fails with this error. */
   failure: StoreError | undefined;
   readonly #changes: Change[] = [];
+  /** The state after all changes, or undefined if it has to be computed again. */
+  #latest: Map<string, KeyValue> | undefined;
   readonly #watches = new Set<MemoryWatch>();
   #leaseCount = 0;
   /** Watch events that are queued while `heldBack` is set. */
@@ -50,7 +52,10 @@ export class MemoryStore implements Store {
         throw new StoreError('future-revision', 'required revision is a future revision');
       if (at < this.compactedRevision)
         throw new StoreError('compacted', 'required revision has been compacted');
-      const all = [...this.#stateAt(at).values()]
+      const state = this.#stateAt(at);
+      const all = (
+        request.rangeEnd === undefined ? [state.get(request.key) ?? []].flat() : [...state.values()]
+      )
         .filter((kv) => inRange(kv.key, request))
         .toSorted((a, b) => (a.key < b.key ? -1 : 1));
       const kvs = request.countOnly === true ? [] : all.slice(0, request.limit ?? all.length);
@@ -114,6 +119,7 @@ export class MemoryStore implements Store {
   restore(revision: number): void {
     this.#changes.length = this.#changes.findLastIndex((change) => change.revision <= revision) + 1;
     this.revision = revision;
+    this.#latest = undefined;
     this.reconnectWatches();
   }
 
@@ -121,6 +127,7 @@ export class MemoryStore implements Store {
   swapData(other: MemoryStore): void {
     other.#changes.push(...this.#changes.splice(0, Infinity, ...other.#changes.splice(0)));
     [this.revision, other.revision] = [other.revision, this.revision];
+    [this.#latest, other.#latest] = [other.#latest, this.#latest];
     this.reconnectWatches();
   }
 
@@ -150,7 +157,11 @@ export class MemoryStore implements Store {
     if (changes.length === 0) return;
     this.revision++;
     const revision = this.revision;
-    for (const change of changes) this.#changes.push({ ...change, revision });
+    for (const { key, value } of changes) {
+      const change = { key, value, revision };
+      this.#changes.push(change);
+      if (this.#latest !== undefined) apply(this.#latest, change);
+    }
     for (const watch of this.#watches) this.#soon(() => this.#deliver(watch));
   }
 
@@ -161,6 +172,7 @@ export class MemoryStore implements Store {
 
   #deliverRevision({ request, handlers }: MemoryWatch, revision: number): void {
     const events = this.#changes
+      .slice(this.#changes.findLastIndex((change) => change.revision < revision) + 1)
       .filter((change) => change.revision === revision && inRange(change.key, request))
       .map(
         ({ key, value }): StoreEvent =>
@@ -177,12 +189,13 @@ export class MemoryStore implements Store {
   }
 
   #stateAt(revision: number): Map<string, KeyValue> {
+    if (revision === this.revision && this.#latest !== undefined) return this.#latest;
     const state = new Map<string, KeyValue>();
     for (const change of this.#changes) {
       if (change.revision > revision) break;
-      if (change.value === undefined) state.delete(change.key);
-      else state.set(change.key, { key: change.key, value: change.value, modRevision: change.revision });
+      apply(state, change);
     }
+    if (revision === this.revision) this.#latest = state;
     return state;
   }
 
@@ -198,6 +211,11 @@ export class MemoryStore implements Store {
     if (this.failure !== undefined) throw this.failure;
     return fn();
   }
+}
+
+function apply(state: Map<string, KeyValue>, { key, value, revision }: Change): void {
+  if (value === undefined) state.delete(key);
+  else state.set(key, { key, value, modRevision: revision });
 }
 
 function inRange(

@@ -1,7 +1,7 @@
 import { isRpcError, StatusCode, UnsentError } from '@kubelab/rpc';
 import { type KubeApiClient, kubeApiClient, type KubeWatchCall } from '@kubelab/rpc/client';
 import type { WatchResponse } from '@kubelab/rpc/kube-api';
-import type { ClientConfig } from '../types.ts';
+import type { ClientConfig, Dialer } from '../types.ts';
 import { refusalOf } from './call.ts';
 import { Channel } from './channel.ts';
 import { textOf, type Transport, TransportError, type WatchFrame } from './transport.ts';
@@ -9,7 +9,7 @@ import { textOf, type Transport, TransportError, type WatchFrame } from './trans
 /**
  * Creates a transport for kubelab's gRPC protocol. Calls share one HTTP/2 connection, and all watches share one stream on that connection.
  */
-export function grpcTransport(server: string, config: ClientConfig): Transport {
+export function grpcTransport(server: string, config: ClientConfig, { dial }: Dialer = {}): Transport {
   const { ca, cert, key, serverName, token } = config;
   const identity = cert === undefined || key === undefined ? {} : { cert, key };
   const tls =
@@ -18,7 +18,7 @@ export function grpcTransport(server: string, config: ClientConfig): Transport {
     const fresh = config.freshToken === undefined ? token : await config.freshToken();
     return fresh === undefined ? undefined : `Bearer ${fresh}`;
   };
-  const client = kubeApiClient(server, { tls });
+  const client = dial?.(server) ?? kubeApiClient(server, { tls });
   let stream: WatchStream | undefined;
 
   return {
