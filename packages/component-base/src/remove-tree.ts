@@ -1,26 +1,40 @@
 /** Recursive deletion that never reaches into a mount, such as a user's folder or an NFS volume. */
 import { lstatSync, readdirSync, readFileSync, realpathSync, rmSync } from 'node:fs';
-import { rm } from 'node:fs/promises';
-import { join } from 'node:path';
+import { readFile, rm } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { expecting } from './errors.ts';
+
+const MOUNT_INFO = '/proc/self/mountinfo';
+/** Another process may be deleting the same files. */
+const ifGone = expecting('ENOENT', 'ENOTDIR');
 
 /** Like `rm -rf`, but fails with EBUSY and deletes nothing if anything is mounted at or below the path. */
 export async function removeTree(path: string): Promise<void> {
-  rejectMounts(path);
+  const folder = realFolder(path);
+  if (folder !== undefined)
+    rejectMounts(path, folder, process.platform === 'linux' ? await readFile(MOUNT_INFO, 'utf8') : undefined);
   await rm(path, { recursive: true, force: true });
 }
 
 export function removeTreeSync(path: string): void {
-  rejectMounts(path);
+  const folder = realFolder(path);
+  if (folder !== undefined)
+    rejectMounts(path, folder, process.platform === 'linux' ? readFileSync(MOUNT_INFO, 'utf8') : undefined);
   rmSync(path, { recursive: true, force: true });
 }
 
-function rejectMounts(path: string): void {
-  if (lstatSync(path, { throwIfNoEntry: false })?.isDirectory() !== true) return;
-  const folder = realpathSync(path);
-  const mount =
-    process.platform === 'linux'
-      ? mountsWithin(readFileSync('/proc/self/mountinfo', 'utf8'), folder)[0]
-      : otherDevice(folder, lstatSync(join(folder, '..')).dev);
+/** Returns undefined for a file, a symlink or a missing path, none of which needs the mount table. */
+function realFolder(path: string): string | undefined {
+  try {
+    const isFolder = lstatSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
+    return isFolder ? realpathSync(path) : undefined;
+  } catch (error) {
+    return ifGone(error);
+  }
+}
+
+function rejectMounts(path: string, folder: string, mountInfo: string | undefined): void {
+  const mount = mountInfo === undefined ? otherDevice(folder) : mountsWithin(mountInfo, folder)[0];
   if (mount === undefined) return;
   const message = `Cannot delete ${path}, because ${mount} is a mount point. Unmount it and try again.`;
   throw Object.assign(new Error(message), { code: 'EBUSY', path: mount });
@@ -36,11 +50,15 @@ export function mountsWithin(mountInfo: string, folder: string): string[] {
 }
 
 /** macOS has no mount table to read, but it has no bind mounts either, so every mount is another device. */
-function otherDevice(folder: string, device: number): string | undefined {
-  if (lstatSync(folder).dev !== device) return folder;
-  for (const entry of readdirSync(folder, { withFileTypes: true })) {
-    const found = entry.isDirectory() ? otherDevice(join(folder, entry.name), device) : undefined;
-    if (found !== undefined) return found;
+function otherDevice(folder: string): string | undefined {
+  try {
+    if (lstatSync(folder).dev !== lstatSync(dirname(folder)).dev) return folder;
+    for (const entry of readdirSync(folder, { withFileTypes: true })) {
+      const found = entry.isDirectory() ? otherDevice(join(folder, entry.name)) : undefined;
+      if (found !== undefined) return found;
+    }
+    return undefined;
+  } catch (error) {
+    return ifGone(error);
   }
-  return undefined;
 }

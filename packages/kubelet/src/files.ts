@@ -1,9 +1,15 @@
-import { mkdir, readFile, rename, stat, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rename, stat, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { expecting, harmless, ifMissing } from '@kubelab/component-base/errors';
 
-/** Returns the trimmed contents of a file, or '' if it cannot be read, for example because the kernel does not provide it. */
+/** Lists a folder. A folder that does not exist is empty, but one that cannot be read is an error. */
+export async function namesIn(folder: string): Promise<string[]> {
+  return (await readdir(folder).catch(expecting('ENOENT', 'ENOTDIR'))) ?? [];
+}
+
+/** Returns the trimmed contents of a file, or '' if it does not exist. */
 export async function textOrEmpty(path: string): Promise<string> {
-  return (await readFile(path, 'utf8').catch(() => '')).trim();
+  return (await readState(path))?.trim() ?? '';
 }
 
 /**
@@ -11,10 +17,7 @@ export async function textOrEmpty(path: string): Promise<string> {
  * missing state.
  */
 export function readState(path: string): Promise<string | undefined> {
-  return readFile(path, 'utf8').catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'ENOENT') return undefined;
-    throw error;
-  });
+  return readFile(path, 'utf8').catch(ifMissing);
 }
 
 /** The most recent write to each file. Entries are never removed, because a kubelet has only a few such files. */
@@ -27,12 +30,13 @@ export function replaceFile(path: string, text: string, mode = 0o600): Promise<v
     await writeFile(`${path}.new`, text, { mode, flush: true });
     await rename(`${path}.new`, path);
   };
-  const done = replacements.get(path)?.then(replace, replace) ?? replace();
+  const done =
+    replacements.get(path)?.catch(harmless('the previous caller got the error')).then(replace) ?? replace();
   replacements.set(path, done);
   return done;
 }
 
 /** Returns the size of a file, or 0 if it does not exist. */
 export async function sizeOf(path: string): Promise<number> {
-  return (await stat(path).catch(() => undefined))?.size ?? 0;
+  return (await stat(path).catch(ifMissing))?.size ?? 0;
 }

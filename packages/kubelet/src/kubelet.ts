@@ -1,4 +1,5 @@
 import type { Tally } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 import { createContext, type KubeletContext, type KubeletOptions } from './context.ts';
 import type { NodeObject } from './core/types.ts';
 import { ImageManager } from './images/image-manager.ts';
@@ -98,7 +99,7 @@ export function createKubelet(options: KubeletOptions | ReleasedOptions): Kubele
     // 1. The container runtime and static pods, which work without an API server.
     const loops = [pods.run(signal)];
     for (const part of parts) await part.start?.(signal);
-    await watchManifests({ ...context, headers, onPods: (found) => pods.setStaticPods(found) }, signal);
+    await watchManifests({ ...context, headers, onPods: pods.setStaticPods.bind(pods) }, signal);
     for (const part of [...caretakers, ...parts]) if (part.run !== undefined) loops.push(part.run(signal));
     const isEnforced = await cgroups?.enforceAllocatable();
 
@@ -153,8 +154,7 @@ export function createKubelet(options: KubeletOptions | ReleasedOptions): Kubele
     shutDown: (periods) => shutDown({ ...context, reporter, statuses }, periods),
   };
   const loaded = loadOptionalParts({ ...context, reporter, tokens }, parts).then(() => kubelet);
-  // Avoid an unhandled rejection. Callers that do not await the result get the error from `run`.
-  loaded.catch(() => undefined);
+  loaded.catch(harmless('run() reports the error'));
   return Object.assign(loaded, kubelet);
 }
 

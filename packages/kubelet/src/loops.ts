@@ -1,4 +1,5 @@
 import { type Clock, logFailure, type Logger } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 
 /**
  * Runs `work` immediately and then after each interval, until the signal is aborted. Errors are passed to `onError` and do not end the
@@ -11,7 +12,7 @@ export async function repeat(
 ): Promise<void> {
   while (!signal.aborted) {
     await work().catch(onError);
-    await clock.sleep(intervalMs, signal).catch(() => undefined);
+    await clock.sleep(intervalMs, signal).catch(harmless('only an abort interrupts the sleep'));
   }
 }
 
@@ -23,7 +24,7 @@ export async function every(
   work: () => Promise<void>,
 ): Promise<void> {
   for (;;) {
-    await clock.sleep(ms, signal).catch(() => undefined);
+    await clock.sleep(ms, signal).catch(harmless('only an abort interrupts the sleep'));
     if (signal.aborted) return;
     await work().catch((error: unknown) => logFailure(log, 'a periodic task failed', error));
   }
@@ -49,7 +50,9 @@ export class Pause {
   }
 
   async take(clock: Clock, ms: number, signal: AbortSignal): Promise<void> {
-    await clock.sleep(ms, AbortSignal.any([this.#woken.signal, signal])).catch(() => undefined);
+    await clock
+      .sleep(ms, AbortSignal.any([this.#woken.signal, signal]))
+      .catch(harmless('only an abort interrupts the sleep'));
     this.#woken = new AbortController();
   }
 }

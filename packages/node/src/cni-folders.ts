@@ -3,6 +3,8 @@ import { existsSync } from 'node:fs';
 import { chmod, copyFile, mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { pathExists } from '@kubelab/component-base/path-exists';
+import { mountsWithin } from '@kubelab/component-base/remove-tree';
 import { bind } from './prepare.ts';
 
 export interface CniFolders {
@@ -32,7 +34,7 @@ export async function mountCniFolders(dataDir: string): Promise<CniFolders> {
     ['net.d', STANDARD_CNI.config, '/etc/cni'],
     ['state', '/var/lib/cni', '/var/lib/cni'],
   ] as const) {
-    if (hasMountIn(mountInfo, parent)) continue;
+    if (mountsWithin(mountInfo, parent).length > 0) continue;
     await mkdir(join(own, name), { recursive: true });
     await bind(join(own, name), target);
   }
@@ -47,13 +49,8 @@ export async function addReferencePlugins(folder: string, sources = PACKAGE_FOLD
     const fallback = name === 'loopback' ? BRIDGE_PLUGIN : undefined;
     const source = sources.map((each) => join(each, name)).find(existsSync) ?? fallback;
     const target = join(folder, name);
-    if (source === undefined || existsSync(target)) continue;
+    if (source === undefined || pathExists(target)) continue;
     await copyFile(source, target);
     await chmod(target, 0o755);
   }
-}
-
-/** Reports whether `/proc/self/mountinfo` lists a mount at or below the folder. Pure. */
-export function hasMountIn(mountInfo: string, folder: string): boolean {
-  return mountInfo.split('\n').some((line) => `${line.split(' ')[4]}/`.startsWith(`${folder}/`));
 }

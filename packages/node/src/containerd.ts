@@ -1,6 +1,7 @@
-import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type IpNetwork, ofFamily, parseNetwork } from '@kubelab/component-base/ip';
+import { removeTree } from '@kubelab/component-base/remove-tree';
 import type { EngineSettings } from '@kubelab/lab/folder';
 import { tryRun } from '@kubelab/lab/processes';
 import type { ChildCommand } from './children.ts';
@@ -39,7 +40,7 @@ export async function chooseSnapshotter(data: string): Promise<Snapshotter> {
   const folder = join(data, 'overlay-trial');
   await mkdir(folder, { recursive: true });
   const works = (await tryRun(['unshare', '--mount', 'sh', '-c', script, folder])) !== undefined;
-  await rm(folder, { recursive: true });
+  await removeTree(folder);
   return works ? 'overlayfs' : 'native';
 }
 
@@ -75,7 +76,7 @@ export async function configureContainerd(
   const folder = join(flags['data-dir'], 'containerd');
   await mkdir(folder, { recursive: true });
   const hosts = join(folder, 'hosts');
-  await rm(hosts, { recursive: true, force: true });
+  await removeTree(hosts);
   for (const [host, text] of registryHosts(settings)) {
     await mkdir(join(hosts, host), { recursive: true });
     await writeFile(join(hosts, host, 'hosts.toml'), text);
@@ -180,6 +181,7 @@ export async function canLowerOomScore(): Promise<boolean> {
     await writeFile(file, own);
     return true;
   } catch {
+    // Whatever prevents this write would also prevent the runtime's.
     return false;
   }
 }
@@ -219,6 +221,9 @@ disabled_plugins = ["io.containerd.snapshotter.v1.devmapper"]
   # Without this, a node that cannot lower OOM scores would start no pods.
   restrict_oom_score_adj = ${!lowersOomScores}
   disable_apparmor = true
+  # The defaults since containerd 2.0: pods without root can listen on port 80 and use ping.
+  enable_unprivileged_ports = true
+  enable_unprivileged_icmp = true
   [${cri}.registry]
     config_path = ${quoted(hosts)}
   [${cri}.cni]

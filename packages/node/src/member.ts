@@ -1,5 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import type { Clock, ComponentOptions, Logger } from '@kubelab/component-base';
+import { ifMissing } from '@kubelab/component-base/errors';
 import { ownInterfaces } from '@kubelab/component-base/own-network';
 import {
   engineEnvironment,
@@ -122,13 +123,13 @@ async function forwardRegistry(forward: string, log: Logger): Promise<() => Prom
 
 /** Returns the MTU for pods: the node's MTU, but at most 1500. `cni-bridge.sh` uses the same rule. */
 async function podMtu(): Promise<number> {
-  const own = Number(await readFile('/sys/class/net/eth0/mtu', 'utf8').catch(() => ''));
+  const own = Number((await readFile('/sys/class/net/eth0/mtu', 'utf8').catch(ifMissing)) ?? '');
   return own > 0 && own < 1500 ? own : 1500;
 }
 
 async function waitForFile(path: string, clock: Clock, signal: AbortSignal): Promise<string> {
   for (;;) {
-    const text = await readFile(path, 'utf8').catch(() => '');
+    const text = (await readFile(path, 'utf8').catch(ifMissing)) ?? '';
     if (text.trim() !== '') return text.trim();
     await clock.sleep(CIDR_POLL_MS, signal);
   }

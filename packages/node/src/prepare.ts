@@ -1,10 +1,13 @@
 import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { constants, existsSync } from 'node:fs';
-import { access, mkdir, readdir, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises';
+import { access, mkdir, readdir, readFile, stat, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { errorMessage, type Logger } from '@kubelab/component-base';
+import { harmless, ifMissing } from '@kubelab/component-base/errors';
+import { pathExists } from '@kubelab/component-base/path-exists';
+import { removeTree } from '@kubelab/component-base/remove-tree';
 import { holdsPodLogs, type NodeMount } from '@kubelab/lab/plan';
 import { findNatTool, findProgram, missingControllers } from '@kubelab/lab/processes';
 import { MANIFESTS } from './children.ts';
@@ -43,7 +46,7 @@ export async function prepareNode(flags: NodeFlags, log: Logger): Promise<NodeCg
   await linkAdminKubeconfig().catch((error: unknown) => {
     log.warn('could not create /root/.kube/config', { err: errorMessage(error) });
   });
-  for (const stale of STALE_FILES) await rm(stale, { recursive: true, force: true });
+  for (const stale of STALE_FILES) await removeTree(stale);
   const cgroup = flags['cgroup-parent'];
   await makeWritable(cgroup === undefined, log);
   // Mount /var/log from the data folder, so that each node has separate logs that survive a restart.
@@ -93,7 +96,7 @@ export async function prepareNode(flags: NodeFlags, log: Logger): Promise<NodeCg
 /** On a kernel without nftables, makes the node's processes use the legacy variants of the iptables programs. */
 export async function chooseIptables(): Promise<void> {
   if ((await findNatTool('iptables')) !== 'iptables-legacy') return;
-  await rm(LEGACY_TOOLS, { recursive: true, force: true });
+  await removeTree(LEGACY_TOOLS);
   await mkdir(LEGACY_TOOLS, { recursive: true });
   for (const program of ['iptables', 'ip6tables']) {
     for (const suffix of ['', '-save', '-restore']) {
@@ -109,7 +112,7 @@ export async function chooseIptables(): Promise<void> {
  */
 export async function ownMachineId(dataDir: string): Promise<string> {
   const path = join(dataDir, 'machine-id');
-  if (!existsSync(path)) await writeFile(path, `${randomBytes(16).toString('hex')}\n`);
+  if (!pathExists(path)) await writeFile(path, `${randomBytes(16).toString('hex')}\n`);
   return path;
 }
 
@@ -152,7 +155,7 @@ export async function placeMounts(mounts: readonly NodeMount[]): Promise<void> {
 export async function bind(source: string, target: string): Promise<void> {
   const isFolder = (await stat(source)).isDirectory();
   await mkdir(isFolder ? target : dirname(target), { recursive: true });
-  if (!existsSync(target)) await writeFile(target, '');
+  if (!pathExists(target)) await writeFile(target, '');
   await run('mount', ['--bind', source, target]);
 }
 
@@ -178,7 +181,7 @@ async function makeWritable(ownsCgroups: boolean, log: Logger): Promise<void> {
  * Delegates the cgroup v2 controllers. It first moves all processes into a leaf cgroup, because cgroup v2 allows processes only in leaves.
  */
 export async function delegateUnified(log: Logger, root = CGROUPS): Promise<void> {
-  const available = await readFile(join(root, 'cgroup.controllers'), 'utf8').catch(() => undefined);
+  const available = await readFile(join(root, 'cgroup.controllers'), 'utf8').catch(ifMissing);
   if (available === undefined) return;
   try {
     const controllers = available.trim().split(/\s+/);
@@ -205,7 +208,8 @@ async function emptyRootGroup(root: string): Promise<void> {
   const pids = (await readFile(join(root, 'cgroup.procs'), 'utf8')).trim().split('\n');
   await mkdir(join(root, 'init'), { recursive: true });
   for (const pid of pids) {
-    // Ignore errors, because the process may have exited in the meantime.
-    await writeFile(join(root, 'init', 'cgroup.procs'), pid).catch(() => undefined);
+    await writeFile(join(root, 'init', 'cgroup.procs'), pid).catch(
+      harmless('the process may have exited, and one that stays fails the delegation'),
+    );
   }
 }

@@ -1,7 +1,8 @@
 import { X509Certificate } from 'node:crypto';
-import { mkdir, readFile } from 'node:fs/promises';
+import { mkdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { replaceFile } from '../files.ts';
+import { attempt } from '@kubelab/component-base/errors';
+import { readState, replaceFile } from '../files.ts';
 
 /** A certificate with its key, both in one PEM file as in upstream's kubelet. */
 export interface CertificateFile {
@@ -15,11 +16,8 @@ export interface CertificateFile {
 
 /** Reads a certificate file. Returns undefined if there is no valid certificate, so that the caller requests a new one. */
 export async function readCertificateFile(path: string): Promise<CertificateFile | undefined> {
-  try {
-    return describe(path, await readFile(path, 'utf8'));
-  } catch {
-    return undefined;
-  }
+  const pem = await readState(path);
+  return pem === undefined ? undefined : attempt(() => describe(path, pem));
 }
 
 export async function writeCertificateFile(

@@ -1,8 +1,8 @@
-import { existsSync } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { type ClientConfig, createClient, type KubeClient, loadKubeconfig } from '@kubelab/client';
 import { type ComponentContext, errorMessage } from '@kubelab/component-base';
+import { pathExists } from '@kubelab/component-base/path-exists';
 import { kubeconfigText } from '@kubelab/pki/kubeconfig';
 import type { kubeletFlags } from '../flags.ts';
 import type { NodeFacts } from '../node/node-facts.ts';
@@ -45,7 +45,7 @@ async function clientIdentity(context: Context, wanted: WantedCertificate): Prom
   const { kubeconfig, 'bootstrap-kubeconfig': bootstrapKubeconfig, master: servers } = context.flags;
   const issued = await readCertificateFile(wanted.path);
   const isOver = issued !== undefined && issued.notAfterMs <= context.clock.now();
-  if (bootstrapKubeconfig !== undefined && (issued === undefined || isOver || !existsSync(kubeconfig)))
+  if (bootstrapKubeconfig !== undefined && (issued === undefined || isOver || !pathExists(kubeconfig)))
     await bootstrap(context, wanted, bootstrapKubeconfig);
   const config = await loadKubeconfig(kubeconfig, { servers, userAgent: USER_AGENT });
   const given =

@@ -1,4 +1,5 @@
 import { errorMessage, TIMER_MS_MAX } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 import type { KubeletContext } from '../context.ts';
 import type { CertificateFile } from './certificate-file.ts';
 
@@ -32,7 +33,7 @@ export async function rotate(
     } catch (error) {
       if (signal.aborted) return;
       log.warn('failed to obtain a certificate', { what, err: errorMessage(error) });
-      await clock.sleep(retryMs, signal).catch(() => undefined);
+      await clock.sleep(retryMs, signal).catch(harmless('only an abort interrupts the sleep'));
       retryMs = Math.min(retryMs * 2, RETRY_MS_MAX);
     }
   }

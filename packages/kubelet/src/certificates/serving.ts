@@ -1,5 +1,6 @@
 import { isIP } from 'node:net';
 import { Node } from '@kubelab/api';
+import { harmless } from '@kubelab/component-base/errors';
 import type { KubeletContext } from '../context.ts';
 import { readCertificateFile } from './certificate-file.ts';
 import { requestCertificate } from './request-certificate.ts';
@@ -34,7 +35,7 @@ export async function servingCertificate(options: ServingOptions): Promise<void>
 /** Returns the host names and IP addresses in the Node's status. The approver checks the certificate request against them. */
 async function ownNames({ client, nodeName, clock, signal }: ServingOptions) {
   for (;;) {
-    const node = await client.get(Node, { name: nodeName }).catch(() => undefined);
+    const node = await client.get(Node, { name: nodeName }).catch(harmless('the loop asks again'));
     const addresses = (node?.status?.addresses ?? []).map(({ address }) => address);
     const ipAddresses = addresses.filter((address) => isIP(address) !== 0);
     if (ipAddresses.length > 0)

@@ -110,6 +110,12 @@ export function nftRules(input: RulesInput): string {
     .join('\n');
 }
 
+/** Returns rules for `nft --check` with a host port in each family, which needs the kernel's optional `fib`. */
+export function nftProbe(input: RulesInput): string {
+  const port = { hostIp: '', protocol: 'tcp', hostPort: 80, containerPort: 80 } as const;
+  return nftRules({ ...input, hostPorts: ['192.0.2.1', '2001:db8::1'].map((podIp) => ({ ...port, podIp })) });
+}
+
 /** Returns the part of the input that belongs to one IP family. `inside` lists the destinations whose traffic is not masqueraded. */
 function partOf(family: IpFamily, input: RulesInput) {
   const isOfFamily = (address: string) => address !== '' && ipFamilyOf(address) === family;

@@ -1,12 +1,13 @@
-import { existsSync } from 'node:fs';
-import { mkdir, readdir, rename, rm, stat, symlink } from 'node:fs/promises';
+import { mkdir, readdir, rename, rm, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { errorMessage, logFailure } from '@kubelab/component-base';
+import { pathExists } from '@kubelab/component-base/path-exists';
+import { removeTree } from '@kubelab/component-base/remove-tree';
 import type { KubeletContext } from '../context.ts';
 import { containerLogPath, podUidOfFolder } from '../core/names.ts';
 import { isStaticPod } from '../core/static-pod.ts';
 import type { PodObject } from '../core/types.ts';
-import { sizeOf } from '../files.ts';
+import { namesIn, sizeOf } from '../files.ts';
 import type { KubeletFlags } from '../flags.ts';
 import { repeat } from '../loops.ts';
 import type { PodWorkers } from '../pods/pod-workers.ts';
@@ -72,13 +73,13 @@ export class LogFiles {
     // `records` is cached, so it can lack a new container or have a removed one. If the runtime writes the files, they decide instead.
     const followsFiles = runtime.writesLogFiles === true;
     for (const [name, target] of wanted) {
-      if (!present.has(name) && (!followsFiles || existsSync(target)))
+      if (!present.has(name) && (!followsFiles || pathExists(target)))
         await this.#attempt(name, () => symlink(target, join(containerDir, name)));
     }
     await this.#removeOldFolders();
     for (const name of present) {
       const link = join(containerDir, name);
-      const isStale = followsFiles ? !existsSync(link) : knowsAllPods && !wanted.has(name);
+      const isStale = followsFiles ? !pathExists(link) : knowsAllPods && !wanted.has(name);
       if (isStale) await this.#attempt(name, () => rm(link, { force: true }));
     }
     if (runtime.writesLogFiles)
@@ -116,7 +117,7 @@ export class LogFiles {
     const { workers } = this.#options;
     // List the log folders first and the pods second. The kubelet knows a pod before its folder exists, so this order never deletes a new
     // pod's folder as a leftover.
-    const names = await readdir(this.#podDir).catch(() => []);
+    const names = await namesIn(this.#podDir);
     if (!workers.knowsAllPods) return; // LOG-1
     const uids = new Set([
       ...workers.pods().map(({ metadata }) => metadata.uid),
@@ -124,7 +125,7 @@ export class LogFiles {
     ]);
     for (const name of names) {
       if (!uids.has(podUidOfFolder(name)))
-        await this.#attempt(name, () => rm(join(this.#podDir, name), { recursive: true, force: true }));
+        await this.#attempt(name, () => removeTree(join(this.#podDir, name)));
     }
   }
 
@@ -133,14 +134,14 @@ export class LogFiles {
     const path = containerLogPath(this.#podDir, record);
     if (record.state !== 'running') return;
     // If someone has deleted the file, the runtime keeps writing to it until it is told to open a new one.
-    if (!existsSync(path)) return runtime.reopenLog?.(record.id);
+    if (!pathExists(path)) return runtime.reopenLog?.(record.id);
     if ((await sizeOf(path)) < fileBytesMax) return;
     const rotated = await rotate(path, filesMax, clock.now());
     try {
       await runtime.reopenLog?.(record.id);
     } catch (error) {
       // The runtime is still writing to the old file, so undo the rename and try again in the next pass.
-      if ((await stat(path).catch(() => undefined)) === undefined) await rename(rotated, path);
+      if (!pathExists(path)) await rename(rotated, path);
       throw error;
     }
   }

@@ -1,9 +1,12 @@
-import { mkdir, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { bytesOf } from '@kubelab/api';
 import { type Clock, errorMessage, type Logger } from '@kubelab/component-base';
+import { expecting, ifMissing } from '@kubelab/component-base/errors';
+import { removeTree } from '@kubelab/component-base/remove-tree';
 import { Semaphore } from '@kubelab/component-base/semaphore';
 import { containerLogPath, podLogFolder } from '../core/names.ts';
+import { namesIn } from '../files.ts';
 import type { KubeletFlags } from '../flags.ts';
 import type { PodWorkers } from '../pods/pod-workers.ts';
 import type { ContainerRecord, PodIdentity, Runtime } from '../runtime/types.ts';
@@ -108,7 +111,7 @@ async function makeRoom({ folder, bytesMax, sizes }: Store, changed: string): Pr
   let total = sizes.values().reduce((sum, bytes) => sum + bytes, 0);
   for (const [name, bytes] of sizes) {
     if (total <= bytesMax) return;
-    await rm(join(folder, name), { recursive: true, force: true });
+    await removeTree(join(folder, name));
     sizes.delete(name);
     total -= bytes;
   }
@@ -116,8 +119,8 @@ async function makeRoom({ folder, bytesMax, sizes }: Store, changed: string): Pr
 
 /** Returns the disk usage of a small folder. Unlike running `du`, this does not start a process. */
 async function sizeOf(folder: string): Promise<number> {
-  const paths = ['.', ...(await readdir(folder, { recursive: true }).catch(() => []))];
-  const stats = await Promise.all(paths.map((path) => stat(join(folder, path)).catch(() => undefined)));
+  const paths = ['.', ...((await readdir(folder, { recursive: true }).catch(ifMissing)) ?? [])];
+  const stats = await Promise.all(paths.map((path) => stat(join(folder, path)).catch(ifMissing)));
   return stats.reduce((sum, info) => sum + (info?.blocks ?? 0) * BLOCK_BYTES, 0);
 }
 
@@ -125,9 +128,9 @@ async function sizeOf(folder: string): Promise<number> {
 export async function listRemovedLogs(
   folder: string,
 ): Promise<{ readonly pod: RemovedPod; readonly container: string; readonly path: string }[]> {
-  const names = await readdir(folder).catch(() => []);
+  const names = await namesIn(folder);
   const found = names.map(async (name) => {
-    const text = await readFile(join(folder, name, POD_FILE), 'utf8').catch(() => undefined);
+    const text = await readFile(join(folder, name, POD_FILE), 'utf8').catch(expecting('ENOENT', 'ENOTDIR'));
     if (text === undefined) return [];
     const pod = JSON.parse(text) as RemovedPod;
     const files = await readdir(join(folder, name), { recursive: true });

@@ -3,6 +3,7 @@ import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { objectKey } from '@kubelab/api';
 import { errorMessage } from '@kubelab/component-base';
+import { harmless, hasCode } from '@kubelab/component-base/errors';
 import type { KubeletContext } from '../context.ts';
 import type { PodObject } from '../core/types.ts';
 import type { KubeletFlags } from '../flags.ts';
@@ -11,8 +12,8 @@ import { readManifest } from './read-manifest.ts';
 
 export interface ManifestOptions extends Pick<KubeletContext, 'clock' | 'log' | 'nodeName' | 'flags'> {
   readonly headers: Record<string, string>;
-  /** Called with all static pods whenever something has changed. */
-  onPods(pods: readonly PodObject[]): void;
+  /** Called with all static pods after each change. `isComplete` is false until every source has been read once. */
+  onPods(pods: readonly PodObject[], isComplete: boolean): void;
 }
 
 /** A changed file is read once it has not been written to for this long. */
@@ -23,20 +24,26 @@ const HTTP_TIMEOUT_MS = 10_000;
 /**
  * Reads the static pod manifests, and then watches them for changes. Resolves after the first read. If a file becomes invalid, its pod
  * keeps running until the next periodic check, as in Kubernetes. A partially written file therefore does not terminate the pod.
+ * A failed read never stops a pod.
  */
 export async function watchManifests(options: ManifestOptions, signal: AbortSignal): Promise<void> {
   const found = new Map<string, readonly PodObject[]>();
-  const publish = () => options.onPods(withoutDuplicates(found, options));
   const {
     'pod-manifest-path': path,
     'manifest-url': url,
     'http-check-frequency': httpCheckMs,
   } = options.flags;
+  let isFolderRead = path === undefined;
+  const publish = () =>
+    options.onPods(withoutDuplicates(found, options), isFolderRead && (url === undefined || found.has(url)));
   if (path !== undefined) {
     const invalid = new Set<string>();
-    await readFolder(options, path, { found, invalid }, false);
+    isFolderRead = (await readFolder(options, path, { found, invalid }, false)).isRead;
     followFolder(options, path, signal, async (isPeriodic) => {
-      if (await readFolder(options, path, { found, invalid }, isPeriodic)) publish();
+      const { isChanged, isRead } = await readFolder(options, path, { found, invalid }, isPeriodic);
+      const isFirstRead = isRead && !isFolderRead;
+      isFolderRead ||= isRead;
+      if (isChanged || isFirstRead) publish();
     });
   }
   if (url !== undefined) {
@@ -66,14 +73,20 @@ function withoutDuplicates(
   return [...pods.values()];
 }
 
-/** Reads the manifest folder and returns true if the pods have changed. `invalid` lists the files that could not be read last time. */
+/** Reads the manifest folder into `found`. `invalid` lists the files that were invalid last time. */
 async function readFolder(
   options: ManifestOptions,
   path: string,
   { found, invalid }: { found: Map<string, readonly PodObject[]>; invalid: Set<string> },
   isPeriodic: boolean,
-): Promise<boolean> {
-  const files = await filesOf(path);
+): Promise<{ isChanged: boolean; isRead: boolean }> {
+  let isRead = true;
+  const unreadable = (place: string, error: unknown): undefined => {
+    isRead = false;
+    options.log.error('Unable to read config path', { path: place, err: errorMessage(error) });
+  };
+  const files = await filesOf(path).catch((error: unknown) => unreadable(path, error));
+  if (files === undefined) return { isChanged: false, isRead };
   const wereInvalid = new Set(invalid);
   invalid.clear();
   let isChanged = false;
@@ -89,6 +102,11 @@ async function readFolder(
       const pods = await readManifest(await readFile(file), origin, ignored);
       isChanged = replace(found, file, pods) || isChanged;
     } catch (error) {
+      // These codes mean that the name is not a file, as with a broken symlink.
+      if (error instanceof Error && 'syscall' in error && !hasCode(error, 'ENOENT', 'EISDIR', 'ELOOP')) {
+        unreadable(file, error);
+        continue;
+      }
       const err = `${file}: couldn't parse as pod(${errorMessage(error)}), please check config file`;
       options.log.error('Could not process manifest file', { path: file, err });
       invalid.add(file);
@@ -97,7 +115,7 @@ async function readFolder(
     if (ignored.length > 0 && (!isPeriodic || invalid.has(file)))
       options.log.warn('ignoring unknown fields in a manifest file', { path: file, err: ignored.join(', ') });
   }
-  return isChanged;
+  return { isChanged, isRead };
 }
 
 /** Lists the manifest files at `path`. Hidden files are ignored, because editors and tools create them. */
@@ -109,8 +127,9 @@ async function filesOf(path: string): Promise<string[]> {
       .filter((entry) => !entry.isDirectory() && !/^\.|~$/.test(entry.name))
       .map(({ name }) => join(path, name))
       .toSorted();
-  } catch {
-    return []; // the folder may be created later
+  } catch (error) {
+    if (hasCode(error, 'ENOENT')) return []; // the folder may be created later
+    throw error;
   }
 }
 
@@ -120,7 +139,7 @@ function replace(
   pods: readonly PodObject[],
 ): boolean {
   const uids = (list: readonly PodObject[] = []) => list.map(({ metadata }) => metadata.uid).join();
-  if (uids(found.get(place)) === uids(pods)) return false;
+  if (found.has(place) && uids(found.get(place)) === uids(pods)) return false;
   found.set(place, pods);
   return true;
 }
@@ -141,7 +160,7 @@ function followFolder(
         void look(false);
       });
     });
-    watcher.on('error', () => undefined); // periodic checks continue
+    watcher.on('error', harmless('periodic checks continue'));
   } catch (error) {
     log.info('cannot watch the manifest folder, falling back to polling', { path, err: errorMessage(error) });
   }

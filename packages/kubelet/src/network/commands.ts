@@ -1,4 +1,5 @@
 import { spawn } from 'node:child_process';
+import { harmless } from '@kubelab/component-base/errors';
 
 const OUTPUT_BYTES_MAX = 4 * 1024 * 1024;
 
@@ -15,7 +16,7 @@ export function runCommand(program: string, args: readonly string[], input = '')
       errors = (errors + chunk.toString('utf8')).slice(-2000);
     });
     child.once('error', reject);
-    child.stdin.on('error', () => undefined); // if the program exits without reading its input, its exit code is reported
+    child.stdin.on('error', harmless('the exit code reports the failure'));
     child.once('close', (code) => {
       if (code === 0) resolve(output);
       else reject(new Error(`${program} ${args.join(' ')}: ${errors.trim() || `exit code ${code}`}`));

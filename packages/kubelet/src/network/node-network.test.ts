@@ -30,6 +30,7 @@ test('NET-1 the kubelet changes only its own routes and nftables table, and does
     workers: { addresses: () => [] },
     async run(program, args, input = '') {
       const text = [program, ...args].join(' ');
+      if (args.includes('--check')) return '';
       if (args.includes('show')) {
         reads++;
         return JSON.stringify(kernel);
@@ -92,7 +93,7 @@ test('the conntrack entries of a UDP host port are deleted when the port is forw
     nodes: { list: () => nodes },
     workers: { addresses: () => [{ pod, podIps }] },
     async run(program, args) {
-      commands.push([program, ...args].join(' '));
+      if (!args.includes('--check')) commands.push([program, ...args].join(' '));
       return '';
     },
   });

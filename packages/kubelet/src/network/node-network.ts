@@ -1,8 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { isDeepStrictEqual } from 'node:util';
-import { attempt, logFailure } from '@kubelab/component-base';
+import { logFailure } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 import { type IpFamily, ipFamilyOf, splitList } from '@kubelab/component-base/ip';
+import { pathExists } from '@kubelab/component-base/path-exists';
 import type { KubeletContext } from '../context.ts';
 import {
   type HostPort,
@@ -10,6 +12,7 @@ import {
   internalIp,
   IPTABLES_HOOKS,
   iptablesRules,
+  nftProbe,
   nftRules,
   planRoutes,
   type Route,
@@ -17,6 +20,7 @@ import {
   wantedRoutes,
 } from '../core/node-network.ts';
 import type { NodeObject } from '../core/types.ts';
+import { readState } from '../files.ts';
 import type { KubeletFlags } from '../flags.ts';
 import { Pause } from '../loops.ts';
 import type { PodCidrFile } from '../node/pod-cidr.ts';
@@ -132,22 +136,33 @@ export class NodeNetwork {
 
   async #write(rules: string, input: RulesInput): Promise<void> {
     const { log, run = runCommand } = this.#options;
-    if (this.#tool !== 'iptables') {
-      try {
+    if (this.#tool === 'iptables') return this.#writeIptables(input);
+    try {
+      if (this.#tool === undefined) await run('nft', ['--check', '-f', '-'], nftProbe(input));
+      await run('nft', ['-f', '-'], rules);
+      this.#tool = 'nft';
+    } catch (err) {
+      if (this.#tool === 'nft') throw err;
+      log.info('nftables failed, falling back to iptables', { err });
+      await this.#writeIptables(input).catch(async (error: unknown) => {
+        // A kernel that only lacks `fib` can still masquerade with nftables.
+        log.warn('iptables failed too, so host ports may not work', { err: error });
         await run('nft', ['-f', '-'], rules);
-        this.#tool = 'nft';
-        return;
-      } catch (err) {
-        if (this.#tool === 'nft') throw err;
-        log.info('nftables failed, falling back to iptables', { err });
-      }
+      });
     }
+  }
+
+  async #writeIptables(input: RulesInput): Promise<void> {
+    const { run = runCommand } = this.#options;
     for (const podCidr of splitList(input.podCidr)) {
       const tool = ipFamilyOf(podCidr) === 'IPv4' ? 'iptables' : 'ip6tables';
       await run(`${tool}-restore`, ['--wait', '--noflush'], iptablesRules(podCidr, input));
       for (const hook of IPTABLES_HOOKS) {
         const change = (verb: string) => run(tool, ['--wait', '-t', 'nat', verb, ...hook]);
-        await change('-C').catch(() => change('-A'));
+        await change('-C').catch(() => {
+          // The check fails if the hook is missing. Any other problem also fails the append.
+          return change('-A');
+        });
       }
     }
     this.#tool = 'iptables';
@@ -163,8 +178,9 @@ export class NodeNetwork {
     this.#udpPorts = ports;
     for (const { podIp, hostPort } of added) {
       const flows = ['-f', ipFamilyOf(podIp).toLowerCase(), '-p', 'udp', '--dport', String(hostPort)];
-      // Ignore errors, because `conntrack` also fails if there is no matching flow.
-      await run('conntrack', ['-D', ...flows]).catch(() => undefined);
+      await run('conntrack', ['-D', ...flows]).catch(
+        harmless('it also fails if no flow matches, and stale flows expire'),
+      );
     }
   }
 
@@ -183,12 +199,13 @@ export class NodeNetwork {
 /** Reports whether bridged traffic passes through netfilter (`bridge-nf-call-iptables`). */
 function isBridgeFiltered(): boolean {
   // Without the kernel module there is no such file.
-  return attempt(() => readFileSync('/proc/sys/net/bridge/bridge-nf-call-iptables', 'utf8'))?.trim() === '1';
+  const path = '/proc/sys/net/bridge/bridge-nf-call-iptables';
+  return pathExists(path) && readFileSync(path, 'utf8').trim() === '1';
 }
 
 async function readRouteTable(): Promise<string> {
   const [ipv4 = '', ipv6 = ''] = await Promise.all(
-    ['/proc/net/route', '/proc/net/ipv6_route'].map((file) => readFile(file, 'utf8').catch(() => '')),
+    ['/proc/net/route', '/proc/net/ipv6_route'].map(readState),
   );
   // Keep only the columns that define an IPv6 route, because other columns are usage counters that keep changing.
   const routes = ipv6

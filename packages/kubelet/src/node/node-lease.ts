@@ -1,5 +1,6 @@
 import { ignoring, isStatus, Lease } from '@kubelab/api';
 import { msToBeat, rfc3339Micro } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 import type { KubeletContext } from '../context.ts';
 import type { KubeletFlags } from '../flags.ts';
 import type { NodeReporter } from './node-reporter.ts';
@@ -47,7 +48,7 @@ export async function renewNodeLease(options: NodeLeaseOptions, signal: AbortSig
       timeoutMs = Math.max(intervalMs, Math.min(2 * timeoutMs, TIMEOUT_MS_MAX));
       log.warn('failed to renew the node lease', { err });
     }
-    await clock.sleep(Math.max(0, nextMs - clock.monotonic()), signal).catch(() => undefined);
+    await clock.sleep(Math.max(0, nextMs - clock.monotonic()), signal).catch(harmless('the loop ends'));
   }
   // #endregion
 }

@@ -9,6 +9,7 @@ import {
   type Taint,
 } from '@kubelab/api';
 import { errorMessage, KUBERNETES_VERSION, logFailure } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 import { splitList } from '@kubelab/component-base/ip';
 import type { KubeletContext } from '../context.ts';
 import type { Pressure } from '../core/eviction.ts';
@@ -173,8 +174,9 @@ export class NodeReporter {
           continue;
         }
         this.#node = undefined;
-        await clock.sleep(RETRY_MS_MIN, signal).catch(() => undefined);
-        if (!signal.aborted) await this.#register(signal).catch(() => undefined);
+        await clock.sleep(RETRY_MS_MIN, signal).catch(harmless('only an abort interrupts the sleep'));
+        if (!signal.aborted)
+          await this.#register(signal).catch(harmless('it retries until the kubelet stops'));
         continue;
       }
       // Installing a CNI plugin triggers no event, so poll for it.
@@ -291,8 +293,9 @@ export class NodeReporter {
   async #queryRuntime(): Promise<void> {
     const { runtime } = this.#context;
     this.#networkProblem = await runtime.networkProblem?.().catch(errorMessage);
-    // The Ready condition reports an unavailable runtime, so the last list is kept after an error.
-    this.#images = await runtime.listImages().catch(() => this.#images);
+    this.#images =
+      (await runtime.listImages().catch(harmless('the Ready condition reports an unavailable runtime'))) ??
+      this.#images;
   }
 
   async #status(node: NodeObject | undefined) {

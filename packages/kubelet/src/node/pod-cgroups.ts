@@ -1,8 +1,9 @@
 import { podQosClass } from '@kubelab/api';
 import { existsSync, writeFileSync } from 'node:fs';
-import { mkdir, readdir, readFile, rmdir, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, rmdir, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { errorMessage, type Logger } from '@kubelab/component-base';
+import { harmless, hasCode } from '@kubelab/component-base/errors';
 import type { KubeletContext } from '../context.ts';
 import {
   BEST_EFFORT_SETTINGS,
@@ -15,6 +16,7 @@ import {
 } from '../core/pod-cgroup.ts';
 import { cpuShares, type NodeSize } from '../core/resources.ts';
 import type { PodObject } from '../core/types.ts';
+import { namesIn } from '../files.ts';
 
 export interface PodCgroupsOptions {
   /** `--cgroup-root`. The engine must manage cgroups itself, not through systemd. */
@@ -109,7 +111,9 @@ export class PodCgroups {
       await change();
       await this.#write(cgroup, wanted);
     } catch (error) {
-      await this.#write(cgroup, old).catch(() => undefined); // the first error is the one to report
+      await this.#write(cgroup, old).catch(
+        harmless('the first error is reported, and the resize is retried'),
+      );
       throw error;
     }
     await this.#weighClasses();
@@ -132,12 +136,13 @@ export class PodCgroups {
   async remove(podUid: string): Promise<void> {
     const cgroup = this.#find(podUid);
     if (cgroup === undefined) return;
-    const hierarchies = this.#isUnified ? [''] : await readdir(this.#mount).catch(() => []);
+    const hierarchies = this.#isUnified ? [''] : await namesIn(this.#mount);
     await Promise.all(
       hierarchies.map((hierarchy) =>
-        rmdir(join(this.#mount, hierarchy, cgroup)).catch((error: NodeJS.ErrnoException) => {
-          if (error.code === 'EBUSY')
-            this.#options.log.debug('a cgroup is still in use', { cgroup, hierarchy });
+        rmdir(join(this.#mount, hierarchy, cgroup)).catch((err: unknown) => {
+          // A leftover cgroup must not block the pod's deletion. The kubelet's next start removes it.
+          if (!hasCode(err, 'ENOENT', 'ENOTDIR'))
+            this.#options.log.debug('failed to remove a cgroup', { cgroup, hierarchy, err });
         }),
       ),
     );
@@ -146,7 +151,7 @@ export class PodCgroups {
   /** Returns the UIDs of the pods that have a cgroup. */
   async podUids(): Promise<readonly string[]> {
     const folders = Object.values(QOS_FOLDERS).map((folder) => this.#folder(this.#parent + folder));
-    const names = await Promise.all(folders.map((folder) => readdir(folder).catch(() => []))); // no pod cgroups exist yet
+    const names = await Promise.all(folders.map(namesIn));
     return names.flat().flatMap((name) => POD_UID.exec(name)?.[1] ?? []);
   }
 

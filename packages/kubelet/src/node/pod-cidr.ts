@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { attempt } from '@kubelab/component-base';
 import { parseNetwork, splitList } from '@kubelab/component-base/ip';
+import { pathExists } from '@kubelab/component-base/path-exists';
 import { replaceFile } from '../files.ts';
 
 /** Stores the node's pod CIDR in a file, so that the engine can start with it before the API server is available. */
@@ -36,6 +36,6 @@ function areNetworks(text: string): boolean {
 }
 
 function readCidr(path: string): string | undefined {
-  const text = attempt(() => readFileSync(path, 'utf8').trim()); // the file does not exist on the first start
-  return text !== undefined && areNetworks(text) ? text : undefined;
+  const text = pathExists(path) ? readFileSync(path, 'utf8').trim() : '';
+  return areNetworks(text) ? text : undefined;
 }

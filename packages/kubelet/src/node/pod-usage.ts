@@ -1,4 +1,5 @@
 /** Measures a pod's resource usage for eviction decisions. */
+import { harmless } from '@kubelab/component-base/errors';
 import type { PodUsage } from '../core/eviction.ts';
 import type { LocalUsage } from '../core/eviction-for-storage.ts';
 import type { PodObject } from '../core/types.ts';
@@ -10,10 +11,12 @@ interface UsageSources {
   readonly volumes: VolumeManager;
 }
 
+const ifUnknown = harmless('usage that is unknown in this pass is no reason to evict the pod');
+
 export async function podUsage(sources: UsageSources, pod: PodObject): Promise<PodUsage> {
   const { runtime } = sources;
   const running = await runningOf(runtime, pod);
-  const stats = await Promise.all(running.map(({ id }) => runtime.containerStats(id).catch(() => undefined)));
+  const stats = await Promise.all(running.map(({ id }) => runtime.containerStats(id).catch(ifUnknown)));
   const { volumeBytes, containerBytes } = await localUsage(sources, pod);
   return {
     memoryBytes: sum(stats.map((entry) => entry?.workingSetBytes ?? 0)),
@@ -30,7 +33,7 @@ export async function podUsage(sources: UsageSources, pod: PodObject): Promise<P
 
 export async function localUsage({ runtime, volumes }: UsageSources, pod: PodObject): Promise<LocalUsage> {
   const sizes = (await runningOf(runtime, pod)).map(
-    async ({ id, name }) => [name, await runtime.containerDiskBytes(id).catch(() => 0)] as const,
+    async ({ id, name }) => [name, (await runtime.containerDiskBytes(id).catch(ifUnknown)) ?? 0] as const,
   );
   return { volumeBytes: await volumes.emptyDirUsage(pod), containerBytes: new Map(await Promise.all(sizes)) };
 }

@@ -1,6 +1,7 @@
 import { statfs } from 'node:fs/promises';
 import { cpus, hostname, release, totalmem } from 'node:os';
 import { dirname } from 'node:path';
+import { harmless, hasCode } from '@kubelab/component-base/errors';
 import { type NodeDns, parseResolvConf } from '../core/dns.ts';
 import type { SystemInfo } from '../core/node-status.ts';
 import { textOrEmpty } from '../files.ts';
@@ -36,12 +37,14 @@ export async function readMachine(flags: KubeletFlags): Promise<Machine> {
 }
 
 export async function systemInfo(): Promise<SystemInfo> {
-  const [machineId, bootId, systemUuid, osRelease] = await Promise.all([
-    textOrEmpty('/etc/machine-id'),
-    textOrEmpty('/proc/sys/kernel/random/boot_id'),
-    textOrEmpty('/sys/class/dmi/id/product_uuid'),
-    textOrEmpty('/etc/os-release'),
-  ]);
+  const [machineId = '', bootId = '', systemUuid = '', osRelease = ''] = await Promise.all(
+    [
+      '/etc/machine-id',
+      '/proc/sys/kernel/random/boot_id',
+      '/sys/class/dmi/id/product_uuid',
+      '/etc/os-release',
+    ].map((path) => textOrEmpty(path).catch(harmless('these only describe the node, and some need root'))),
+  );
   return {
     machineId,
     bootId,
@@ -71,7 +74,8 @@ async function diskBytes(path: string): Promise<number | undefined> {
   try {
     const { blocks, bsize } = await statfs(path);
     return blocks * bsize;
-  } catch {
+  } catch (error) {
+    if (!hasCode(error, 'ENOENT', 'EACCES')) throw error;
     return dirname(path) === path ? undefined : diskBytes(dirname(path));
   }
 }

@@ -2,8 +2,8 @@
  * The kubelet's optional parts, in admission order. A part is only loaded if the node needs it. `docker-api` is not listed, because it is a
  * separate program that runs for as long as `kubelab docker` does.
  */
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { pathExists } from '@kubelab/component-base/path-exists';
 import { type KubeletFlags, kubeletFlags, type KubeletFlagSpec } from '../flags.ts';
 import type { OptionalPart, PartContext } from './part.ts';
 
@@ -49,7 +49,7 @@ function needsOf({ facts, flags, folder, usesCniPlugin }: PartContext): Needs {
       ([name, spec]) =>
         name.startsWith(prefix) && String(flags[name as keyof KubeletFlags]) !== String(spec.default),
     );
-  const hasState = (file: string) => existsSync(join(folder, file));
+  const hasState = (file: string) => pathExists(join(folder, file));
   const cpus = isSet('cpu-manager-') || facts.reservedCpus !== undefined || hasState('cpu_manager_state');
   const memory = isSet('memory-manager-') || hasState('memory_manager_state');
   const topology = cpus || memory || isSet('topology-manager-');

@@ -75,9 +75,8 @@ export class PluginRegistry {
     // Driver manifests mount the folder for their sockets, and expect it to exist on every node.
     await mkdir(join(dirname(folder), 'plugins'), { recursive: true, mode: 0o750 });
     try {
-      watch(folder, { signal, persistent: false }, () => this.#scanSoon(GATHER_MS)).on(
-        'error',
-        () => undefined,
+      watch(folder, { signal, persistent: false }, () => this.#scanSoon(GATHER_MS)).on('error', (err) =>
+        log.warn('stopped watching the plugin registration folder', { folder, err }),
       );
     } catch (error) {
       log.warn('cannot watch the plugin registration folder', { folder, err: errorMessage(error) });

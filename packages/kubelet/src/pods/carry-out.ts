@@ -120,6 +120,7 @@ async function startInput(
       view.reportStatus(runtime);
   });
   const objects = fetchEnvObjects(deps, pod, spec);
+  // The caller awaits both again, and reports their errors.
   await Promise.allSettled([image.finally(() => slow.cancel()), objects]);
   return { pod, action, runtime, volumes, image, objects, runtimeHandler };
 }

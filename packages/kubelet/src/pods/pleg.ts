@@ -1,4 +1,5 @@
 import { logFailure } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 import type { KubeletContext } from '../context.ts';
 import { NO_FEATURES } from '../core/security-modules.ts';
 import type { EngineFeatures, PodListing, RuntimeEvent, StateEntry } from '../runtime/types.ts';
@@ -31,7 +32,7 @@ export async function runPleg(options: PlegOptions, signal: AbortSignal): Promis
     try {
       const version = await answer(options, runtime.version());
       const ended = runtime.subscribe(options.onEvent, AbortSignal.any([signal, round.signal]));
-      ended.catch(() => undefined); // awaited below, after the listing
+      ended.catch(harmless('it is awaited below, after the listing'));
       const [listing, features] = await answer(
         options,
         Promise.all([runtime.listPods(), runtime.features?.()]),
@@ -51,7 +52,7 @@ export async function runPleg(options: PlegOptions, signal: AbortSignal): Promis
       wasUp = false;
     }
     round.abort(new Error('the container runtime is down')); // a hung runtime keeps its event stream open
-    await clock.sleep(retryMs, signal).catch(() => undefined);
+    await clock.sleep(retryMs, signal).catch(harmless('only an abort interrupts the sleep'));
     retryMs = Math.min(retryMs * 2, RETRY_MS_MAX);
   }
 }
@@ -65,7 +66,7 @@ async function relistUntil(options: PlegOptions, ended: Promise<void>, signal: A
     }
   };
   const relisting = relist();
-  relisting.catch(() => undefined); // safe to ignore: either the abort below caused the error, or `Promise.race` reports it
+  relisting.catch(harmless('the race reports it, unless the abort below caused it'));
   try {
     await Promise.race([ended, relisting]);
   } catch (error) {

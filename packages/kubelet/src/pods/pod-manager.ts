@@ -30,10 +30,13 @@ export class PodManager {
   #known: Map<string, PodRuntime> | undefined;
   /** Static pods by uid. */
   #static: ReadonlyMap<string, PodObject> = new Map();
+  /** Whether the next relist should look for the leftovers of old pods again. */
+  #needsCleanUp = false;
 
   constructor(deps: PodManagerDeps) {
     const { flags, informers, nodeName } = deps;
     this.#workers = deps.workers.byUid;
+    deps.workers.awaitsManifests = true;
     const services = informers.of(Service);
     this.#deps = {
       ...deps,
@@ -56,7 +59,9 @@ export class PodManager {
   }
 
   /** Sets the current static pods, which need no API server. */
-  setStaticPods(pods: readonly PodObject[]): void {
+  setStaticPods(pods: readonly PodObject[], isComplete: boolean): void {
+    if (this.#deps.workers.awaitsManifests && this.#deps.workers.hasSynced) this.#needsCleanUp = true;
+    this.#deps.workers.awaitsManifests = !isComplete;
     this.#static = new Map(pods.map((pod) => [pod.metadata.uid, pod]));
     this.#syncStaticPods();
     this.#deps.mirrors.setStaticPods([...this.#static.values()]);
@@ -133,7 +138,8 @@ export class PodManager {
       if (expected.length !== actual.length || expected.some((id) => !actual.includes(id)))
         worker.invalidate();
     }
-    if (states.some(({ podUid }) => !this.#workers.has(podUid)))
+    if (this.#needsCleanUp) this.#cleanUp();
+    if (states.some(({ podUid }) => this.#isOrphan(podUid)))
       this.#findOrphans().catch((err: unknown) =>
         logFailure(this.#deps.log, 'failed to look for orphaned pods', err),
       );
@@ -143,8 +149,14 @@ export class PodManager {
     if (!this.#deps.workers.hasSynced || this.#known === undefined) return; // MANAGER-1
     const { log } = this.#deps;
     for (const pod of this.#pods.list()) contain(log, 'adding a pod', () => this.#update(pod));
-    for (const [uid, runtime] of this.#known) if (!this.#workers.has(uid)) this.#removeOrphan(uid, runtime);
-    this.#removeOldFolders().catch((err: unknown) => logFailure(log, 'failed to clean up old pods', err));
+    for (const [uid, runtime] of this.#known) if (this.#isOrphan(uid)) this.#removeOrphan(uid, runtime);
+    this.#cleanUp();
+  }
+
+  /** MANAGER-1: a pod without a worker is an orphan only if its source has been read. */
+  #isOrphan(uid: string): boolean {
+    const { awaitsManifests, hasSynced } = this.#deps.workers;
+    return !this.#workers.has(uid) && (isStaticUid(uid) ? !awaitsManifests : hasSynced);
   }
 
   #update(pod: DeepReadonly<Pod>): void {
@@ -188,22 +200,30 @@ export class PodManager {
 
   async #findOrphans(): Promise<void> {
     const found = groupByPod(await this.#deps.runtime.listPods());
-    for (const [uid, runtime] of found) {
-      // MANAGER-1: until the pod informer has synced, the kubelet cannot tell whether a pod from the API server is an orphan. So until
-      // then, check only static pods.
-      if (!this.#deps.workers.hasSynced && !isStaticUid(uid)) continue;
-      if (!this.#workers.has(uid) && this.#known !== undefined) this.#removeOrphan(uid, runtime);
-    }
+    for (const [uid, runtime] of found)
+      if (this.#isOrphan(uid) && this.#known !== undefined) this.#removeOrphan(uid, runtime);
   }
 
-  async #removeOldFolders(): Promise<void> {
-    const { cgroups, parts, volumes } = this.#deps;
-    for (const uid of await volumes.podUids()) if (!this.#workers.has(uid)) await volumes.tearDown(uid);
-    for (const part of parts)
-      for (const uid of (await part.podUids?.()) ?? [])
-        if (!this.#workers.has(uid)) await part.release?.(uid);
-    for (const uid of (await cgroups?.podUids()) ?? [])
-      if (!this.#workers.has(uid)) await cgroups?.remove(uid);
+  /** Releases what old pods left behind. A pod that fails does not block the others, and is retried. */
+  #cleanUp(): void {
+    const { cgroups, log, parts, volumes } = this.#deps;
+    this.#needsCleanUp = false;
+    let hasFailed = false;
+    const failed = (err: unknown) => {
+      hasFailed = true;
+      logFailure(log, 'failed to clean up old pods', err);
+    };
+    const release = async () => {
+      for (const uid of await volumes.podUids())
+        if (this.#isOrphan(uid)) await volumes.tearDown(uid).catch(failed);
+      for (const part of parts)
+        for (const uid of (await part.podUids?.()) ?? [])
+          if (this.#isOrphan(uid)) await part.release?.(uid).catch(failed);
+      for (const uid of (await cgroups?.podUids()) ?? []) if (this.#isOrphan(uid)) await cgroups?.remove(uid);
+    };
+    void release()
+      .catch(failed)
+      .then(() => (this.#needsCleanUp ||= hasFailed));
   }
 }
 

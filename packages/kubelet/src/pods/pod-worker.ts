@@ -2,6 +2,7 @@ import { ignoring, isPodTerminal, Pod } from '@kubelab/api';
 import { ENDED_BY_RESET } from '@kubelab/api/reset';
 import { currentCauses, Origin, resourcePath } from '@kubelab/client';
 import { logFailure, type Logger } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 import type { Refusal } from '../core/admission.ts';
 import { planPod, type PodPlan } from '../core/plan-pod.ts';
 import type { PendingResize } from '../core/resize.ts';
@@ -116,7 +117,7 @@ export class PodWorker implements WorkerHandle {
   #hurry(graceSeconds: number): void {
     if (this.#stop !== undefined && graceSeconds < this.#stop.graceSeconds) this.#stop.hurry(graceSeconds);
     for (const id of this.#view.killing) {
-      this.#deps.runtime.stopContainer(id, graceSeconds).catch(() => undefined); // the original stop call continues
+      this.#deps.runtime.stopContainer(id, graceSeconds).catch(harmless('the original stop call continues'));
     }
   }
 

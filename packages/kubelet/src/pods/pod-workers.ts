@@ -41,12 +41,14 @@ export class PodWorkers {
   readonly byUid = new Map<string, WorkerHandle>();
   /** Whether the pod informer has synced. */
   hasSynced = false;
+  /** Whether some static pods may be unknown, because a source of manifests could not be read yet. */
+  awaitsManifests = false;
   isRuntimeUp = false;
   /** True once the node has begun to shut down. No more pods are admitted after that. */
   isClosed = false;
 
   get knowsAllPods(): boolean {
-    return this.hasSynced && this.isRuntimeUp;
+    return this.hasSynced && this.isRuntimeUp && !this.awaitsManifests;
   }
 
   pods(): readonly PodObject[] {

@@ -1,5 +1,6 @@
 import { traced } from '@kubelab/client';
 import { TIMER_MS_MAX } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 import { containerNamed, type PodObject, podContainers, type PodRuntime } from '../core/types.ts';
 import type { ContainerRecord } from '../runtime/types.ts';
 import type { PodDeps } from './deps.ts';
@@ -51,11 +52,10 @@ export function stopContainers(
     for (let isTurn = false; !isTurn && clock.monotonic() < untilMs; ) {
       const waited = new AbortController();
       const signal = AbortSignal.any([waited.signal, hurried.signal]);
-      const expiry = clock.sleep(untilMs - clock.monotonic(), signal).then(
-        () => false,
-        () => false,
-      );
-      isTurn = await Promise.race([turn, expiry]);
+      const expiry = clock
+        .sleep(untilMs - clock.monotonic(), signal)
+        .catch(harmless('only an abort interrupts the sleep'));
+      isTurn = (await Promise.race([turn, expiry])) === true;
       waited.abort(new Error('the wait is over'));
     }
   };
@@ -82,7 +82,8 @@ export function stopContainers(
       hurried.abort(new Error('the grace period was shortened'));
       hurried = new AbortController();
       // Call `stopContainer` again with the shorter timeout, so that the runtime kills the container sooner.
-      for (const id of stopping) void deps.runtime.stopContainer(id, seconds).catch(() => undefined);
+      for (const id of stopping)
+        void deps.runtime.stopContainer(id, seconds).catch(harmless('the original stop call continues'));
     },
   };
   return Object.assign(stop, { done: Promise.all(running.map(stopOne)).then(() => undefined) });

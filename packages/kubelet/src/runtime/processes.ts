@@ -1,5 +1,7 @@
-import { readdir, readFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { attempt } from '@kubelab/component-base';
+import { hasCode } from '@kubelab/component-base/errors';
+import { namesIn } from '../files.ts';
 
 interface ProcessEntry {
   readonly pid: number;
@@ -34,7 +36,7 @@ export function treeOf(processes: readonly ProcessEntry[], enginePid: number): n
 }
 
 async function processesOf(containerId: string): Promise<ProcessEntry[]> {
-  const names = await readdir('/proc').catch(() => []);
+  const names = await namesIn('/proc');
   const found = await Promise.all(
     names.filter((name) => /^\d+$/.test(name)).map((name) => processEntry(containerId, Number(name))),
   );
@@ -48,7 +50,9 @@ async function processEntry(containerId: string, pid: number): Promise<ProcessEn
     const numbers = (name: string) =>
       (new RegExp(`^${name}:\\s*(.*)$`, 'm').exec(status)?.[1] ?? '').split(/\s+/).map(Number);
     return { pid, parentPid: numbers('PPid')[0] ?? 0, namespacePids: numbers('NSpid') };
-  } catch {
-    return undefined; // the process has already exited
+  } catch (error) {
+    // The process has exited, or belongs to another user.
+    if (hasCode(error, 'ENOENT', 'ESRCH', 'ENODEV', 'EACCES', 'EPERM')) return undefined;
+    throw error;
   }
 }

@@ -1,8 +1,10 @@
 import type { Writable } from 'node:stream';
 import type { Clock } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 import { missedOutput } from '../core/join-output.ts';
 import { sinkOf, write } from '../runtime/sinks.ts';
 import type { ContainerRecord, LogSinks, Runtime, StreamIo } from '../runtime/types.ts';
+import { ignoreNotFound } from '../runtime/types.ts';
 import { flushed, HeldOutput } from './held-output.ts';
 
 /** How long a client on a busy machine may need to attach to a container that it has just started. */
@@ -82,7 +84,7 @@ export class Attacher {
         hasEnded = true;
       },
     );
-    attached.catch(() => undefined); // awaited below
+    attached.catch(harmless('it is awaited below'));
     await this.#readLog(record, { untilMs: sinceMs - 1 }, rest(io), io.signal);
     await Promise.race([attached, this.#clock.sleep(SETTLE_MS)]);
     // Wait for the runtime to report that the container has exited, because only then is the log complete.
@@ -115,11 +117,8 @@ export class Attacher {
   /** Waits briefly for the container to exit, and returns whether it has. */
   async #ends(id: string): Promise<boolean> {
     for (let polls = 0; polls < END_POLLS_MAX; polls++) {
-      const state = await this.#runtime.containerStatus(id).then(
-        (status) => status.state,
-        () => 'exited',
-      );
-      if (state !== 'running') return true;
+      const status = await this.#runtime.containerStatus(id).catch(ignoreNotFound);
+      if (status?.state !== 'running') return true;
       await this.#clock.sleep(END_POLL_MS);
     }
     return false;

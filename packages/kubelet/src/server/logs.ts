@@ -1,6 +1,7 @@
 import type { ServerResponse } from 'node:http';
 import { Writable } from 'node:stream';
 import { isPodTerminal, queryBoolean } from '@kubelab/api';
+import { harmless } from '@kubelab/component-base/errors';
 import { containerNamed, containerStatusesOf, type PodObject } from '../core/types.ts';
 import { runsOf } from '../core/pod-status.ts';
 import type { ContainerRecord, LogOptions, Runtime } from '../runtime/types.ts';
@@ -124,7 +125,7 @@ export async function sendLog(
       else response.once('drain', done);
       if (left <= 0) stop.abort(new Error('limitBytes was reached'));
     },
-  }).on('error', () => undefined);
+  }).on('error', harmless('it only fails on writes after the response has ended'));
   const unwanted = new Writable({ write: (_chunk, _encoding, done) => done() });
   const out = {
     stdout: query.stream === 'Stderr' ? unwanted : wanted,

@@ -4,6 +4,7 @@ import { readdir, readFile, realpath, stat } from 'node:fs/promises';
 import type { ServerResponse } from 'node:http';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
+import { expecting, ifMissing } from '@kubelab/component-base/errors';
 import { listRemovedLogs } from '../logs/removed-logs.ts';
 import { contains } from '../volumes/host-path.ts';
 import { HttpError } from '../http-error.ts';
@@ -35,6 +36,7 @@ export async function serveNodeLogs(
     return;
   }
   const real = await within(places.folder, path);
+  if (real === undefined) throw new HttpError(404, '404 page not found');
   const info = await stat(real);
   if (info.isFile()) {
     response.writeHead(200, TEXT);
@@ -49,14 +51,12 @@ export async function serveNodeLogs(
   );
 }
 
-/** Resolves a request path to a real path in `folder`. Throws a 404 error if it does not exist or a symlink leads outside the folder. */
-async function within(folder: string, path: string): Promise<string> {
-  const [root, real] = await Promise.all([
-    realpath(folder).catch(() => folder),
-    realpath(join(folder, path)).catch(() => undefined),
-  ]);
-  if (real === undefined || !contains(root, real)) throw new HttpError(404, '404 page not found');
-  return real;
+/** Resolves a request path to a real path in `folder`, unless it does not exist or a symlink leads outside. */
+async function within(folder: string, path: string): Promise<string | undefined> {
+  const ifNoFile = expecting('ENOENT', 'ENOTDIR', 'ELOOP', 'ENAMETOOLONG', 'ERR_INVALID_ARG_VALUE');
+  const real = await realpath(join(folder, path)).catch(ifNoFile);
+  const root = (await realpath(folder).catch(ifMissing)) ?? folder;
+  return real !== undefined && contains(root, real) ? real : undefined;
 }
 
 /** Serves the services' journal entries, or else their log files. */
@@ -81,7 +81,7 @@ async function fileLog(
   query: LogQuery,
 ): Promise<string> {
   const names = [`${service}.log`, `${service}/${service}.log`, service];
-  const found = await Promise.all(names.map((name) => within(folder, name).catch(() => undefined)));
+  const found = await Promise.all(names.map((name) => within(folder, name)));
   const file = found.find((path) => path !== undefined);
   if (file === undefined || !(await stat(file)).isFile()) {
     const advice = 'This node has no journal: use "kubelab logs", or create the lab with --init systemd.\n';

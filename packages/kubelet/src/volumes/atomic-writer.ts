@@ -1,8 +1,8 @@
 import {
   chmodSync,
   chownSync,
-  existsSync,
   lchownSync,
+  lstatSync,
   mkdirSync,
   readdirSync,
   readFileSync,
@@ -14,7 +14,8 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname, join, normalize, relative } from 'node:path';
-import { attempt } from '@kubelab/component-base';
+import { pathExists } from '@kubelab/component-base/path-exists';
+import { removeTreeSync } from '@kubelab/component-base/remove-tree';
 import { setFolderMode } from './ownership.ts';
 
 export interface ProjectedFile {
@@ -48,7 +49,7 @@ export function writeAtomically(folder: string, payload: Payload, groupId?: numb
   mkdirSync(folder, { recursive: true, mode: 0o755 });
   // Use the next number, and delete any folder with that name that a crash has left behind.
   const next = `..data-${Number(current?.split('-')[1] ?? 0) + 1}`;
-  rmSync(join(folder, next), { recursive: true, force: true });
+  removeTreeSync(join(folder, next));
   // #region swap-files
   writePayload(join(folder, next), payload, groupId);
   const newLink = join(folder, '..data_tmp');
@@ -57,12 +58,12 @@ export function writeAtomically(folder: string, payload: Payload, groupId?: numb
   renameSync(newLink, join(folder, DATA));
   linkNames(folder, payload);
   // #endregion
-  if (current !== undefined) rmSync(join(folder, current), { recursive: true, force: true });
+  if (current !== undefined) removeTreeSync(join(folder, current));
   return true;
 }
 
 export function hasPayload(folder: string): boolean {
-  return existsSync(join(folder, DATA));
+  return pathExists(join(folder, DATA));
 }
 
 function checkPath(path: string): void {
@@ -71,11 +72,12 @@ function checkPath(path: string): void {
 }
 
 function currentFolder(folder: string): string | undefined {
-  return attempt(() => readlinkSync(join(folder, DATA))); // the link does not exist before the first write
+  const link = join(folder, DATA);
+  return lstatSync(link, { throwIfNoEntry: false }) === undefined ? undefined : readlinkSync(link);
 }
 
 function isSame(folder: string, payload: Payload): boolean {
-  const entries = existsSync(folder) ? readdirSync(folder, { recursive: true, withFileTypes: true }) : [];
+  const entries = pathExists(folder) ? readdirSync(folder, { recursive: true, withFileTypes: true }) : [];
   const files = entries
     .filter((entry) => entry.isFile())
     .map(({ parentPath, name }) => join(parentPath, name));

@@ -1,6 +1,9 @@
-import { mkdir, readdir, readlink, realpath, rm, stat, symlink, truncate, writeFile } from 'node:fs/promises';
+import { appendFile, mkdir, readlink, realpath, rm, stat, symlink, truncate } from 'node:fs/promises';
 import { join } from 'node:path';
+import { ifMissing } from '@kubelab/component-base/errors';
+import { removeTree } from '@kubelab/component-base/remove-tree';
 import { Semaphore } from '@kubelab/component-base/semaphore';
+import { namesIn } from '../files.ts';
 import { runCommand } from '../network/commands.ts';
 import { detachLoop, loopDevice, loopOf } from './loop-devices.ts';
 import { VolumeError } from './volume-error.ts';
@@ -34,20 +37,21 @@ export class BlockDevices {
     const files = await this.#filesOf(uid);
     if (files.length === 0) return;
     await this.#turn.run(async () => {
-      await rm(this.#folder(uid), { recursive: true, force: true });
-      const used = new Set(await this.#usedFiles());
+      const used = new Set(await this.#filesOfOthers(uid));
       for (const file of files) if (!used.has(file)) await detachLoop(file); // BLOCK-1
+      // The records are deleted last, so that a failed step is retried.
+      await removeTree(this.#folder(uid));
     });
   }
 
-  async #usedFiles(): Promise<string[]> {
-    const uids = await readdir(join(this.#rootDir, 'pods')).catch(() => []);
+  async #filesOfOthers(own: string): Promise<string[]> {
+    const uids = (await namesIn(join(this.#rootDir, 'pods'))).filter((uid) => uid !== own);
     return (await Promise.all(uids.map((uid) => this.#filesOf(uid)))).flat();
   }
 
   async #filesOf(uid: string): Promise<string[]> {
     const folder = this.#folder(uid);
-    const names = await readdir(folder).catch(() => []);
+    const names = await namesIn(folder);
     return Promise.all(names.map((name) => readlink(join(folder, name))));
   }
 
@@ -58,10 +62,9 @@ export class BlockDevices {
 
 /** Creates or extends a sparse file of this size, to back a device. */
 export async function growFile(path: string, bytes: number): Promise<void> {
-  const info = await stat(path).catch(() => undefined);
-  if (info === undefined) await writeFile(path, '', { mode: 0o600 });
-  if ((info?.size ?? 0) >= bytes) return;
+  await appendFile(path, '', { mode: 0o600 });
+  if ((await stat(path)).size >= bytes) return;
   await truncate(path, bytes);
-  const device = await loopOf(path).catch(() => undefined);
+  const device = await loopOf(path).catch(ifMissing); // without losetup, there are no loop devices
   if (device !== undefined) await runCommand('losetup', ['--set-capacity', device]);
 }

@@ -1,6 +1,6 @@
-import { existsSync } from 'node:fs';
 import { nodeSelectorMatcher, type PersistentVolume, storageCapacity } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
+import { pathExists } from '@kubelab/component-base/path-exists';
 import { type NodeObject, podContainers, type PodObject, type VolumeSpec } from '../core/types.ts';
 import type { BlockDevices } from './block-devices.ts';
 import { type BoundClaim, boundClaim, unservedSource, unusableClaim } from './claims.ts';
@@ -26,6 +26,8 @@ export interface ClaimedVolumesOptions {
   readonly csi?: () => DriverVolumes | undefined;
   /** Absent if containers get no block devices, as on a hollow node. */
   readonly devices?: BlockDevices | undefined;
+  /** A hollow node has no file system of its own. It uses the folder that this returns instead of a host path. */
+  readonly replaceHostPath?: ((uid: string, volume: string) => Promise<string>) | undefined;
 }
 
 const GROUP_ANNOTATION = 'pv.beta.kubernetes.io/gid';
@@ -80,6 +82,8 @@ async function setUpSource(
   }
   if (local === undefined && hostPath === undefined)
     throw unservedSource(bound.volume.spec, bound.volume.metadata.name);
+  if (options.replaceHostPath !== undefined)
+    return { path: await options.replaceHostPath(pod.metadata.uid, wanted.name) };
   const isMountable = !isBlock && local !== undefined && (await LocalDevices.isDevice(local.path));
   const path = isMountable
     ? await options.localDevices.setUp(pod.metadata.uid, wanted.name, {
@@ -104,7 +108,7 @@ function pathOf({ metadata, spec }: PersistentVolume, guard: HostPathGuard): Pro
   const { local, hostPath, volumeMode } = spec;
   if (local === undefined) return setUpHostPath(hostPath ?? { path: '' }, guard);
   if (volumeMode === 'Block') return guard.resolve(local.path);
-  if (!existsSync(local.path))
+  if (!pathExists(local.path))
     throw new MountError(
       `MountVolume.NewMounter initialization failed for volume "${metadata.name}" : path "${local.path}" does not exist`,
     );

@@ -1,5 +1,6 @@
 import { mkdir, open, realpath, stat } from 'node:fs/promises';
 import { dirname, isAbsolute, join, relative, resolve } from 'node:path';
+import { expecting, hasCode } from '@kubelab/component-base/errors';
 import { VolumeError } from './volume-error.ts';
 
 /** The usual sockets and folders of container engines. Access to any of them gives control over the whole node. */
@@ -42,7 +43,9 @@ export function hostPathGuard(ownPaths: readonly string[]): HostPathGuard {
       return real;
     },
     async hiddenBelow(path) {
-      const reals = await Promise.all(guarded.map((name) => realpath(name).catch(() => undefined)));
+      const reals = await Promise.all(
+        guarded.map((name) => realpath(name).catch(expecting('ENOENT', 'ENOTDIR'))),
+      );
       const below = reals.flatMap((real) => (real !== undefined && contains(path, real) ? [real] : []));
       // Skip paths that are inside another hidden path, because they need no separate mount.
       return [...new Set(below)].filter(
@@ -63,7 +66,8 @@ async function realPathOfExisting(path: string): Promise<string> {
   const full = resolve(path);
   try {
     return await realpath(full);
-  } catch {
+  } catch (error) {
+    if (!hasCode(error, 'ENOENT', 'ENOTDIR')) throw error;
     const parent = dirname(full);
     return parent === full ? full : join(await realPathOfExisting(parent), relative(parent, full));
   }
@@ -98,7 +102,7 @@ const WORDS: Readonly<Record<string, string>> = {
 };
 
 async function kindOf(path: string): Promise<Kind | undefined> {
-  const info = await stat(path).catch(() => undefined);
+  const info = await stat(path).catch(expecting('ENOENT', 'ENOTDIR'));
   if (info === undefined) return undefined; // it does not exist
   if (info.isDirectory()) return 'Directory';
   if (info.isSocket()) return 'Socket';

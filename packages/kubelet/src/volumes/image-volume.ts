@@ -1,16 +1,17 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync } from 'node:fs';
-import { mkdir, rename, rm } from 'node:fs/promises';
+import { mkdir, rename } from 'node:fs/promises';
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
+import { pathExists } from '@kubelab/component-base/path-exists';
+import { removeTree } from '@kubelab/component-base/remove-tree';
 import { VolumeError } from './volume-error.ts';
 
 /** Unpacks the files of an image into a folder once. The folder gets its final name only when it is complete. */
 export async function unpackImage(folder: string, open: () => Promise<Readable>): Promise<void> {
-  if (existsSync(folder)) return;
+  if (pathExists(folder)) return;
   const partial = `${folder}.partial`;
-  await rm(partial, { recursive: true, force: true });
+  await removeTree(partial);
   await mkdir(partial, { recursive: true, mode: 0o755 });
   await extract(await open(), partial);
   await rename(partial, folder);

@@ -1,7 +1,9 @@
-import { mkdir, rm, stat } from 'node:fs/promises';
+import { mkdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type DeepReadonly, Node } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
+import { pathExists } from '@kubelab/component-base/path-exists';
+import { removeTree } from '@kubelab/component-base/remove-tree';
 import { growFile } from './block-devices.ts';
 import { detachLoop, detachLoops } from './loop-devices.ts';
 import { setFolderMode } from './ownership.ts';
@@ -102,8 +104,9 @@ export class LabVolumes {
       const parent = kind === 'node' ? nodeDir : kind === 'shared' ? sharedDir : undefined;
       if (parent === undefined || rest.length > 0 || !HANDLE.test(handle)) left.push(entry);
       else {
-        await detachLoop(join(parent, handle, DEVICE_FILE));
-        await rm(join(parent, handle), { recursive: true, force: true });
+        const file = join(parent, handle, DEVICE_FILE);
+        if (pathExists(file)) await detachLoop(file);
+        await removeTree(join(parent, handle));
       }
     }
     return left.join(',');

@@ -1,5 +1,6 @@
 import { stat } from 'node:fs/promises';
 import { errorMessage } from '@kubelab/component-base';
+import { expecting } from '@kubelab/component-base/errors';
 import { Semaphore } from '@kubelab/component-base/semaphore';
 import { runCommand } from '../network/commands.ts';
 import { loopDevice } from './loop-devices.ts';
@@ -27,7 +28,7 @@ export class LocalDevices {
   }
 
   static async isDevice(path: string): Promise<boolean> {
-    const info = await stat(path).catch(() => undefined);
+    const info = await stat(path).catch(expecting('ENOENT', 'ENOTDIR'));
     return info !== undefined && (info.isBlockDevice() || info.isFile());
   }
 

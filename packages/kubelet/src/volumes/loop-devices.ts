@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { errorMessage } from '@kubelab/component-base';
+import { expecting, ifMissing } from '@kubelab/component-base/errors';
 import { runCommand } from '../network/commands.ts';
 import { isInUserNamespace } from '../user-namespace.ts';
 import { VolumeError } from './volume-error.ts';
@@ -41,7 +42,7 @@ export async function loopOf(file: string): Promise<string | undefined> {
 }
 
 export async function detachLoop(file: string): Promise<void> {
-  const device = await loopOf(file).catch(() => undefined);
+  const device = await loopOf(file).catch(ifMissing); // without losetup, there are no loop devices
   if (device !== undefined) await runCommand('losetup', ['--detach', device]);
 }
 
@@ -54,8 +55,10 @@ async function makeNode(device: string): Promise<void> {
 
 /** Detaches the loop devices of all files whose path `isOurs` accepts. The path of a deleted file ends in ` (deleted)`. */
 export async function detachLoops(isOurs: (file: string) => boolean): Promise<void> {
-  for (const name of await readdir(DEVICES).catch(() => [])) {
-    const file = await readFile(`${DEVICES}/${name}/loop/backing_file`, 'utf8').catch(() => undefined);
+  for (const name of (await readdir(DEVICES).catch(ifMissing)) ?? []) {
+    const file = await readFile(`${DEVICES}/${name}/loop/backing_file`, 'utf8').catch(
+      expecting('ENOENT', 'ENODEV', 'ENXIO'),
+    );
     if (file !== undefined && isOurs(file.trim())) await runCommand('losetup', ['--detach', `/dev/${name}`]);
   }
 }

@@ -1,3 +1,4 @@
+import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { KubeletContext } from '../context.ts';
 import type { PodObject, VolumeSpec } from '../core/types.ts';
@@ -33,8 +34,15 @@ export function nodeVolumes(deps: VolumeDeps): VolumeManager {
     );
   const ensureImage = (pod: PodObject, { name, image: { reference: image, pullPolicy } = {} }: VolumeSpec) =>
     images.ensure(pod, { name, image, imagePullPolicy: pullPolicy });
+  const skipsFiles = runtime.isHollow && !flags['hollow-pod-files'];
+  const emptyFolder = async (uid: string, volume: string) => {
+    const folder = join(rootDir, 'pods', uid, 'volumes', 'kubernetes.io~host-path', volume);
+    if (!skipsFiles) await mkdir(folder, { recursive: true });
+    return folder;
+  };
   return new VolumeManager({
-    skipsFiles: runtime.isHollow && !flags['hollow-pod-files'],
+    skipsFiles,
+    replaceHostPath: runtime.isHollow ? emptyFolder : undefined,
     rootDir,
     client,
     clock: deps.clock,

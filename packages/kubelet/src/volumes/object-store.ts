@@ -51,7 +51,10 @@ export class ObjectStore {
     const ref = namespace === '' ? { name } : { namespace, name };
     const object = retryForbidden(this.#clock, () => this.#client.get(type, ref)).catch(ignoring('NotFound'));
     this.#entries.set(key, { atMs: now, object });
-    object.catch(() => this.#entries.delete(key));
+    object.catch(() => {
+      // The caller gets the error, which must not be cached.
+      this.#entries.delete(key);
+    });
     return object;
   }
 }

@@ -1,7 +1,10 @@
 import { execFile } from 'node:child_process';
-import { mkdir, readdir, readFile, rmdir } from 'node:fs/promises';
-import { join } from 'node:path';
+import { mkdir, realpath, rmdir } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
+import { ifMissing } from '@kubelab/component-base/errors';
+import { mountsWithin } from '@kubelab/component-base/remove-tree';
+import { namesIn, textOrEmpty } from '../files.ts';
 import { runCommand } from '../network/commands.ts';
 
 /**
@@ -30,7 +33,7 @@ export class PodMounts {
 
   async tearDown(uid: string): Promise<void> {
     const parent = this.#folder(uid);
-    for (const name of await readdir(parent).catch(() => [])) {
+    for (const name of await namesIn(parent)) {
       const folder = join(parent, name);
       if (await isMounted(folder)) await runCommand('umount', [folder]);
       await rmdir(folder); // MOUNT-1
@@ -42,10 +45,12 @@ export class PodMounts {
   }
 }
 
-export async function isMounted(folder: string, type = ''): Promise<boolean> {
-  const mounts = await readFile('/proc/self/mounts', 'utf8').catch(() => '');
-  // The kernel's mount table escapes a space in a path as \040.
-  return mounts.includes(` ${folder.replaceAll(' ', '\\040')} ${type}`);
+async function isMounted(folder: string): Promise<boolean> {
+  // Only the parent is resolved, because any access to the mount hangs if its NFS server is down.
+  const parent = await realpath(dirname(folder)).catch(ifMissing);
+  if (parent === undefined) return false;
+  const point = join(parent, basename(folder));
+  return mountsWithin(await textOrEmpty('/proc/self/mountinfo'), point).includes(point);
 }
 
 const run = promisify(execFile);
@@ -53,12 +58,12 @@ const run = promisify(execFile);
 /** Mounts a tmpfs, whose files are never written to disk. Returns false if it was already mounted. */
 export async function mountMemory(folder: string, sizeBytes?: number): Promise<boolean> {
   await mkdir(folder, { recursive: true, mode: 0o700 });
-  if (await isMounted(folder, 'tmpfs')) return false;
+  if (await isMounted(folder)) return false;
   const size = sizeBytes === undefined ? [] : ['-o', `size=${sizeBytes}`];
   await run('mount', ['-t', 'tmpfs', ...size, 'tmpfs', folder]);
   return true;
 }
 
 export async function unmount(folder: string): Promise<void> {
-  if (await isMounted(folder, 'tmpfs')) await run('umount', ['-l', folder]);
+  if (await isMounted(folder)) await run('umount', ['-l', folder]);
 }

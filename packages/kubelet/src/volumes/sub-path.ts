@@ -2,6 +2,7 @@
 import { constants, existsSync, mkdirSync } from 'node:fs';
 import { mkdir, open, realpath, stat } from 'node:fs/promises';
 import { join, relative } from 'node:path';
+import { ifMissing } from '@kubelab/component-base/errors';
 import type { Mount } from '../runtime/types.ts';
 import { contains } from './host-path.ts';
 import { VolumeError } from './volume-error.ts';
@@ -16,10 +17,10 @@ export async function subPathIn(volume: string, subPath: string): Promise<string
   const root = await realpath(volume);
   // Resolve symlinks in the longest existing prefix of the path first, so that no folder is created outside the volume.
   let existing = path;
-  let real = await realpath(existing).catch(() => undefined);
+  let real = await realpath(existing).catch(ifMissing);
   while (real === undefined) {
     existing = join(existing, '..');
-    real = await realpath(existing).catch(() => undefined);
+    real = await realpath(existing).catch(ifMissing);
   }
   if (!contains(root, real)) throw new VolumeError(`subPath "${subPath}" must stay within its volume`);
   if (existing === path) return real;

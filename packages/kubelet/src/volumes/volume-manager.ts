@@ -1,12 +1,16 @@
-import { existsSync, mkdirSync } from 'node:fs';
-import { mkdir, readdir, rm, stat, writeFile } from 'node:fs/promises';
+import { mkdirSync } from 'node:fs';
+import { mkdir, stat, writeFile } from 'node:fs/promises';
 import { dirname, join, relative, resolve } from 'node:path';
 import type { Readable } from 'node:stream';
 import { bytesOf, claimNameOf, isPodTerminal, podLimits } from '@kubelab/api';
 import { type Clock, errorMessage } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
+import { pathExists } from '@kubelab/component-base/path-exists';
+import { removeTree } from '@kubelab/component-base/remove-tree';
 import type { FieldContext } from '../core/field-ref.ts';
 import type { ContainerSpec, NodeObject, PodObject, VolumeSpec } from '../core/types.ts';
 import { containersUsing, usedVolumes } from '../core/used-volumes.ts';
+import { namesIn } from '../files.ts';
 import { onceWithRetry } from '../loops.ts';
 import type { DeviceMapping, Mount } from '../runtime/types.ts';
 import { unmappedIdProblem } from '../user-namespace.ts';
@@ -93,7 +97,7 @@ export class VolumeManager {
   async refresh(pod: PodObject): Promise<void> {
     const { uid, labels, annotations } = pod.metadata;
     // After a restart of the kubelet, a running pod has volumes that this process has not seen yet.
-    if (!this.#pods.has(uid) && (this.skipsFiles || !existsSync(this.podFolder(uid)))) return;
+    if (!this.#pods.has(uid) && (this.skipsFiles || !pathExists(this.podFolder(uid)))) return;
     const state = this.#stateOf(uid);
     if (state.isReleased || isPodTerminal(pod)) return;
     // Users annotate a pod to make it see a ConfigMap that they have just changed.
@@ -121,7 +125,7 @@ export class VolumeManager {
   /** VOL-4: whether a container has had the volume. Its termination log's folder records that on disk. */
   #wasMounted(pod: PodObject, volume: VolumeSpec): boolean {
     return containersUsing(pod, volume.name).some(({ name }) =>
-      existsSync(this.#containerFolder(pod.metadata.uid, name)),
+      pathExists(this.#containerFolder(pod.metadata.uid, name)),
     );
   }
 
@@ -144,7 +148,9 @@ export class VolumeManager {
   }
 
   async #setUpOne(pod: PodObject, volume: VolumeSpec): Promise<PreparedVolume> {
-    const { csi, guard, nfs } = this.#options;
+    const { csi, guard, nfs, replaceHostPath } = this.#options;
+    if (volume.hostPath !== undefined && replaceHostPath !== undefined)
+      return { path: await replaceHostPath(pod.metadata.uid, volume.name) };
     if (volume.hostPath !== undefined)
       return { path: await setUpHostPath(volume.hostPath, guard), hostPathType: volume.hostPath.type ?? '' };
     const claimName = claimNameOf(pod, volume);
@@ -232,7 +238,7 @@ export class VolumeManager {
     const path = join('volumes', pluginOf(volume), volume.name);
     const onDisk = join(this.podFolder(uid), path);
     // Earlier releases kept downwardAPI volumes on disk, and running containers may still have them mounted.
-    if (volume.downwardAPI !== undefined && existsSync(onDisk)) return onDisk;
+    if (volume.downwardAPI !== undefined && pathExists(onDisk)) return onDisk;
     return isInMemory(volume) && volume.emptyDir === undefined ? join(this.#secretFolder(uid), path) : onDisk;
   }
 
@@ -362,7 +368,7 @@ export class VolumeManager {
         const fromDriver = await this.#options
           .csi?.()
           ?.usage(uid, name)
-          .catch(() => undefined);
+          .catch(harmless("the file system's own figures are used instead"));
         const figures = fromDriver ?? (await diskFigures(path));
         const usedBytes = used.get(name);
         return figures === undefined
@@ -387,10 +393,9 @@ export class VolumeManager {
 
   /** Returns the UIDs of all pods that have a folder on this node. */
   async podUids(): Promise<string[]> {
-    const names = (folder: string) => readdir(folder).catch(() => []);
     const found = [
-      ...(await names(join(this.#options.rootDir, 'pods'))),
-      ...(await names(this.#secretFolder())),
+      ...(await namesIn(join(this.#options.rootDir, 'pods'))),
+      ...(await namesIn(this.#secretFolder())),
       ...((await this.#options.csi?.()?.podUids()) ?? []),
     ];
     return [...new Set(found)];
@@ -399,7 +404,7 @@ export class VolumeManager {
   /** Releases the pod's volumes, and deletes its other files too. */
   async tearDown(uid: string): Promise<void> {
     await this.release(uid);
-    await rm(this.podFolder(uid), { recursive: true, force: true });
+    await removeTree(this.podFolder(uid));
     this.#pods.delete(uid);
   }
 
@@ -407,7 +412,8 @@ export class VolumeManager {
   async release(uid: string): Promise<void> {
     const state = this.#stateOf(uid);
     state.isReleased = true;
-    await Promise.allSettled(state.mounting); // MOUNT-1
+    // MOUNT-1: wait for mounts in progress. The callers of `setUp` get their errors.
+    await Promise.allSettled(state.mounting);
     state.prepared.clear();
     await this.#options.devices?.close(uid);
     await this.#options.csi?.()?.tearDown(uid);
@@ -415,11 +421,9 @@ export class VolumeManager {
     await this.#options.localDevices.tearDown(uid);
     const folder = join(this.podFolder(uid), 'volumes');
     const memory = join(folder, MEMORY_PLUGIN);
-    for (const name of await readdir(memory).catch(() => [])) {
-      await unmount(join(memory, name));
-    }
-    await rm(this.#secretFolder(uid), { recursive: true, force: true });
-    await rm(folder, { recursive: true, force: true });
+    for (const name of await namesIn(memory)) await unmount(join(memory, name));
+    await removeTree(this.#secretFolder(uid));
+    await removeTree(folder);
   }
 }
 

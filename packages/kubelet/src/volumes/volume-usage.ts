@@ -31,6 +31,7 @@ export async function diskFigures(path: string) {
       inodesUsed: files - ffree,
     };
   } catch {
-    return undefined; // the path does not exist
+    // A volume whose usage is unknown, such as a stale NFS mount, is left out of the metrics.
+    return undefined;
   }
 }

@@ -1,9 +1,11 @@
 /** Publishes which CNI plugin the user has installed. kube-proxy reads this to decide whether it enforces NetworkPolicies. */
-import { readdir, readFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Node } from '@kubelab/api';
 import { CNI_PLUGINS } from '@kubelab/api/cni';
 import { attempt, logFailure } from '@kubelab/component-base';
+import { expecting } from '@kubelab/component-base/errors';
+import { namesIn } from '../../files.ts';
 import { repeat } from '../../loops.ts';
 import type { OptionalPart, PartContext } from '../part.ts';
 
@@ -35,9 +37,9 @@ export function createPart(
  * delegates to the next configuration, so it is skipped.
  */
 export async function readCniPlugins(folder: string): Promise<string[]> {
-  const names = await readdir(folder).catch(() => []);
+  const names = await namesIn(folder);
   for (const name of names.filter((each) => /\.(conf|conflist|json)$/.test(each)).toSorted()) {
-    const text = await readFile(join(folder, name), 'utf8').catch(() => '');
+    const text = (await readFile(join(folder, name), 'utf8').catch(expecting('ENOENT', 'EISDIR'))) ?? '';
     const types = typesOf(attempt((): unknown => JSON.parse(text)));
     if (types.length > 0 && !types[0]?.startsWith('multus')) return types;
   }

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { mkdir, readdir, readFile, rm, rmdir, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, rename, rm, rmdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import {
   attachedVolumeName,
@@ -9,9 +9,12 @@ import {
   Secret,
   VolumeAttachment,
 } from '@kubelab/api';
+import { expecting, harmless } from '@kubelab/component-base/errors';
+import { removeTree } from '@kubelab/component-base/remove-tree';
 import type { KubeletContext } from '../../context.ts';
 import { secretTexts } from '../../core/env.ts';
 import type { PodObject } from '../../core/types.ts';
+import { namesIn } from '../../files.ts';
 import { missingDriver } from '../../volumes/driver-volumes.ts';
 import { takeOwnership } from '../../volumes/ownership.ts';
 import type { TokenManager } from '../../volumes/token-manager.ts';
@@ -121,7 +124,8 @@ export class CsiVolumes {
       };
       await mkdir(folder, { recursive: true, mode: 0o750 });
       await mkdir(dirname(path), { recursive: true, mode: 0o750 });
-      await writeFile(join(folder, RECORD), JSON.stringify(record)); // CSI-1
+      await writeFile(join(folder, `${RECORD}.new`), JSON.stringify(record), { flush: true });
+      await rename(join(folder, `${RECORD}.new`), join(folder, RECORD)); // CSI-1
       if (stagingPath !== '') {
         await mkdir(stagingPath, { recursive: true, mode: 0o750 });
         await driver.call('NodeStageVolume', {
@@ -227,20 +231,20 @@ export class CsiVolumes {
   /** Unpublishes all volumes of the pod. Throws if a driver does not respond, which blocks the pod's deletion. */
   async tearDown(uid: string): Promise<void> {
     const folder = this.#podFolder(uid);
-    for (const name of await readdir(folder).catch(() => [])) {
+    for (const name of await namesIn(folder)) {
       const place = join(folder, name);
       const record = await readRecord(place);
       if (record !== undefined) await this.#inTurn(record, () => this.#release(place, record));
-      await rm(place, { recursive: true, force: true });
+      await removeTree(place);
     }
     // Remove the folders only if they are empty. If a volume is still mounted inside, its data must not be deleted.
     for (const path of [folder, join(folder, '..'), join(folder, '../..')])
-      await rmdir(path).catch(() => undefined);
+      await rmdir(path).catch(expecting('ENOENT', 'ENOTEMPTY'));
   }
 
   /** Returns the UIDs of the pods that use CSI volumes. */
   async podUids(): Promise<string[]> {
-    return readdir(join(this.#options.rootDir, 'pods')).catch(() => []);
+    return namesIn(join(this.#options.rootDir, 'pods'));
   }
 
   async #release(place: string, record: MountRecord): Promise<void> {
@@ -249,16 +253,17 @@ export class CsiVolumes {
     const targetPath = record.targetPath ?? join(place, 'mount');
     await driver.call('NodeUnpublishVolume', { volumeId, targetPath });
     this.#published.delete(targetPath);
+    if (stagingPath !== '' && !(await this.#isUsedElsewhere(place, record)))
+      await driver.call('NodeUnstageVolume', { volumeId, stagingTargetPath: stagingPath }); // CSI-2
+    // The record is deleted last, so that a failed step is retried.
     await rm(join(place, RECORD), { force: true });
     if (record.isAttached === true) this.#options.onChange?.();
-    if (stagingPath === '' || (await this.#isUsed(record))) return; // CSI-2
-    await driver.call('NodeUnstageVolume', { volumeId, stagingTargetPath: stagingPath });
   }
 
-  async #isUsed({ driver, handle }: MountRecord): Promise<boolean> {
+  async #isUsedElsewhere(place: string, { driver, handle }: MountRecord): Promise<boolean> {
     for (const uid of await this.podUids())
-      for (const [, other] of await this.#records(uid))
-        if (other.driver === driver && other.handle === handle) return true;
+      for (const [otherPlace, other] of await this.#records(uid))
+        if (otherPlace !== place && other.driver === driver && other.handle === handle) return true;
     return false;
   }
 
@@ -266,7 +271,7 @@ export class CsiVolumes {
   async #records(uid: string): Promise<(readonly [string, MountRecord])[]> {
     const folder = this.#podFolder(uid);
     const found: (readonly [string, MountRecord])[] = [];
-    for (const name of await readdir(folder).catch(() => [])) {
+    for (const name of await namesIn(folder)) {
       const record = await readRecord(join(folder, name));
       if (record !== undefined) found.push([join(folder, name), record]);
     }
@@ -278,7 +283,9 @@ export class CsiVolumes {
     work: () => Promise<T>,
   ) {
     const key = `${driver}^${handle}`;
-    const turn = (this.#busy.get(key) ?? Promise.resolve()).catch(() => undefined).then(work);
+    const turn = (this.#busy.get(key) ?? Promise.resolve())
+      .catch(harmless('the previous caller got the error'))
+      .then(work);
     this.#busy.set(key, turn);
     return turn.finally(() => {
       if (this.#busy.get(key) === turn) this.#busy.delete(key);
@@ -331,7 +338,7 @@ export class CsiVolumes {
 }
 
 async function readRecord(place: string): Promise<MountRecord | undefined> {
-  const text = await readFile(join(place, RECORD), 'utf8').catch(() => undefined);
+  const text = await readFile(join(place, RECORD), 'utf8').catch(expecting('ENOENT', 'ENOTDIR'));
   return text === undefined ? undefined : (JSON.parse(text) as MountRecord);
 }
 

@@ -1,6 +1,6 @@
-import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { readConfigFile } from '@kubelab/client';
+import { namesIn } from '../../files.ts';
 import type { Mount } from '../../runtime/types.ts';
 import type { Grant } from '../part.ts';
 import type { DeviceGrant } from './messages.ts';
@@ -75,7 +75,7 @@ function grantOf(
 }
 
 async function specsIn(folder: string): Promise<CdiSpec[]> {
-  const names = await readdir(folder).catch(() => []); // most nodes have no such folder
+  const names = await namesIn(folder);
   const files = names.filter((name) => /\.(json|yaml)$/.test(name)).toSorted();
   return Promise.all(files.map(async (name) => (await readConfigFile(join(folder, name))) as CdiSpec));
 }

@@ -1,9 +1,11 @@
 /** Routes that transfer container files, for `docker cp` and `docker export`. */
 import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { lstat, mkdtemp, readlink, rmdir } from 'node:fs/promises';
 import { basename, dirname, join, posix } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { promisify } from 'node:util';
+import { expecting, harmless } from '@kubelab/component-base/errors';
 import { HttpError } from '../../http-error.ts';
 import type { Exchange, Route } from './server.ts';
 
@@ -47,8 +49,7 @@ export const archiveRoutes: readonly Route[] = [
       let problem = '';
       tar.stderr.on('data', (chunk: Buffer) => (problem += chunk.toString('utf8')));
       const ended = new Promise<number | null>((resolve) => tar.once('close', resolve));
-      // Ignore pipe errors: if tar exits early, its error message is reported instead.
-      await pipeline(exchange.request, tar.stdin).catch(() => undefined);
+      await pipeline(exchange.request, tar.stdin).catch(harmless('tar reports an archive that ends early'));
       if ((await ended) !== 0) throw new HttpError(500, problem.trim() || 'failed to extract the archive');
       exchange.reply(200);
     }),
@@ -61,8 +62,7 @@ export const archiveRoutes: readonly Route[] = [
 
 async function send({ stream, signal }: Exchange, words: readonly string[]): Promise<void> {
   const tar = spawn('tar', words, { stdio: ['ignore', 'pipe', 'ignore'], signal });
-  tar.on('error', () => undefined); // the client has gone away
-  await pipeline(tar.stdout, stream(TAR));
+  await Promise.all([once(tar, 'close'), pipeline(tar.stdout, stream(TAR))]);
 }
 
 /** Calls `use` with the container's root folder and the path inside the container. */
@@ -91,7 +91,7 @@ export async function resolveWithin(root: string, path: string): Promise<string>
   const rest = path.split('/');
   for (let part = rest.shift(); part !== undefined; part = rest.shift()) {
     const next = posix.resolve('/', place, part);
-    const info = await lstat(join(root, next)).catch(() => undefined);
+    const info = await lstat(join(root, next)).catch(expecting('ENOENT', 'ENOTDIR'));
     if (info === undefined) throw new HttpError(404, `Could not find the file ${path} in container`);
     if (!info.isSymbolicLink()) {
       place = next;
@@ -110,7 +110,7 @@ const GO_MODE = { folder: 2 ** 31, link: 2 ** 27 } as const;
 
 async function statHeader(root: string, path: string): Promise<string> {
   const place = join(await resolveWithin(root, dirname(path)), basename(path));
-  const info = await lstat(place).catch(() => undefined);
+  const info = await lstat(place).catch(expecting('ENOENT', 'ENOTDIR'));
   if (info === undefined) throw new HttpError(404, `Could not find the file ${path} in container`);
   const isLink = info.isSymbolicLink();
   const kind = info.isDirectory() ? GO_MODE.folder : isLink ? GO_MODE.link : 0;

@@ -1,4 +1,5 @@
 import { constants } from 'node:os';
+import { harmless } from '@kubelab/component-base/errors';
 import { HttpError } from '../../http-error.ts';
 import type { Container } from './container.ts';
 import { CONTAINER_FILTERS, inspectedContainer, isWanted, listedContainer } from './container-views.ts';
@@ -110,7 +111,7 @@ async function endOf(
   while (!signal.aborted) {
     const found = (await engine.containers()).find(({ id }) => id === wanted);
     if (found?.state !== 'running') return found;
-    await engine.clock.sleep(POLL_MS, signal).catch(() => undefined);
+    await engine.clock.sleep(POLL_MS, signal).catch(harmless('only an abort interrupts the sleep'));
   }
   return undefined;
 }
@@ -124,7 +125,7 @@ async function restart({ engine, parts, query, signal, reply }: Exchange): Promi
   while (engine.clock.now() < deadline && !signal.aborted) {
     if ((await engine.containers()).some((one) => isSuccessor(one) && one.state === 'running'))
       return reply(204);
-    await engine.clock.sleep(POLL_MS, signal).catch(() => undefined);
+    await engine.clock.sleep(POLL_MS, signal).catch(harmless('only an abort interrupts the sleep'));
   }
   throw new HttpError(
     409,

@@ -1,6 +1,7 @@
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ComponentContext, ComponentOptions } from '@kubelab/component-base';
+import { removeTree } from '@kubelab/component-base/remove-tree';
 import { archiveRoutes } from './archive-routes.ts';
 import { containerRoutes } from './container-routes.ts';
 import { imageRoutes } from './image-routes.ts';
@@ -39,7 +40,7 @@ export const dockerApi: ComponentOptions<typeof flags> = {
 
 async function start({ flags: given, clock, onStop, stop }: ComponentContext<typeof flags>): Promise<void> {
   const folder = await mkdtemp(join(given['run-dir'], 'docker-api-'));
-  onStop(() => rm(folder, { recursive: true, force: true }));
+  onStop(() => removeTree(folder));
   const engine = new NodeEngine({ endpoint: given['container-runtime-endpoint'], clock, folder });
   onStop(() => engine.close());
   const server = dockerServer(engine, [

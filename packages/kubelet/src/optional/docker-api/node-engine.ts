@@ -11,6 +11,7 @@ import type {
 import { Tasks } from '../../runtime/cri/tasks.ts';
 import type { Runtime } from '../../runtime/types.ts';
 import { HttpError } from '../../http-error.ts';
+import { ignoreNotFound } from '../../runtime/types.ts';
 import { type Container, containerOf, type ContainerInfo, sandboxOf, type SandboxInfo } from './container.ts';
 import { type ImageConfig, type NodeImage, nodeImage } from './image.ts';
 import { fullName } from './names.ts';
@@ -71,8 +72,8 @@ export class NodeEngine {
       this.cri.call<{ items: { id: string }[] }>('ListPodSandbox', {}),
     ]);
     const found = await Promise.all([
-      ...containers.map(({ id }) => this.#container(id).catch(() => undefined)), // removed since it was listed
-      ...items.map(({ id }) => this.#sandbox(id).catch(() => undefined)),
+      ...containers.map(({ id }) => this.#container(id).catch(ignoreNotFound)), // removed since it was listed
+      ...items.map(({ id }) => this.#sandbox(id).catch(ignoreNotFound)),
     ]);
     return found.flatMap((one) => one ?? []).toSorted(newestFirst);
   }

@@ -1,6 +1,7 @@
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { errorMessage, readAtMost } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 import { http } from '@kubelab/component-base/http';
 import { RuntimeError } from '../../runtime/types.ts';
 import { HttpError } from '../../http-error.ts';
@@ -47,7 +48,7 @@ export function dockerServer(engine: NodeEngine, routes: readonly Route[]): Serv
     const response = new http.ServerResponse(request);
     response.shouldKeepAlive = false;
     response.assignSocket(socket);
-    socket.on('error', () => undefined); // the client has gone away
+    socket.on('error', harmless('the client has disconnected'));
     void answer(request, response, { socket, head });
   });
   return server;

@@ -1,7 +1,8 @@
 /** Routes for container logs, `exec` and `attach`. */
-import { readFile } from 'node:fs/promises';
 import { errorMessage } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 import type { TerminalSize } from '@kubelab/streams';
+import { textOrEmpty } from '../../files.ts';
 import type { ProcessSpec } from '../../runtime/cri/tasks.ts';
 import { HttpError } from '../../http-error.ts';
 import { isTrue } from './container-routes.ts';
@@ -123,9 +124,7 @@ async function start(exchange: Exchange, session: Session): Promise<void> {
       stderr: undefined,
       signal: forever,
       onResize: () => undefined,
-    }).catch(
-      () => undefined, // there is no client to report the error to
-    );
+    }).catch(harmless('a detached command has no client to report to'));
     return reply(200);
   }
   const isTerminal = request.Tty === true;
@@ -153,7 +152,7 @@ async function processOf(container: Container, request: Partial<ExecRequest>): P
   if (own === undefined)
     throw new HttpError(409, `containerd does not report how ${container.name} was started`);
   const { User = '', WorkingDir = '', Env, Cmd, Tty = false } = request;
-  const file = (name: string) => readFile(`/proc/${container.pid}/root/etc/${name}`, 'utf8').catch(() => '');
+  const file = (name: string) => textOrEmpty(`/proc/${container.pid}/root/etc/${name}`);
   const user = User === '' ? own.user : userOf(User, await file('passwd'), await file('group'));
   return {
     ...own,

@@ -1,9 +1,9 @@
 /** Routes for `docker version`, `info` and `system df`. */
 import { existsSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
 import { arch, cpus, hostname, release, totalmem } from 'node:os';
 import { LABEL } from '../../core/names.ts';
-import { ARCH } from '../../runtime/types.ts';
+import { textOrEmpty } from '../../files.ts';
+import { ARCH, ignoreNotFound } from '../../runtime/types.ts';
 import { listedContainer } from './container-views.ts';
 import { listedImage } from './image.ts';
 import type { Exchange, Route } from './server.ts';
@@ -54,7 +54,9 @@ export const systemRoutes: readonly Route[] = [
         Containers: await Promise.all(
           containers.map(async (one) => ({
             ...listedContainer(one, engine.clock.now()),
-            SizeRw: one.isSandbox ? 0 : await engine.runtime.containerDiskBytes(one.id).catch(() => 0),
+            SizeRw: one.isSandbox
+              ? 0
+              : ((await engine.runtime.containerDiskBytes(one.id).catch(ignoreNotFound)) ?? 0),
           })),
         ),
         Volumes: [],
@@ -86,7 +88,7 @@ async function info({ engine, reply }: Exchange): Promise<void> {
     versionOf(engine),
     engine.containers(),
     engine.images(),
-    readFile('/etc/os-release', 'utf8').catch(() => ''),
+    textOrEmpty('/etc/os-release'),
   ]);
   const count = (state: string) => containers.filter((one) => one.state === state).length;
   const hasUnified = existsSync('/sys/fs/cgroup/cgroup.controllers');

@@ -3,6 +3,7 @@ import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { cpus, totalmem } from 'node:os';
 import { promisify } from 'node:util';
+import { harmless } from '@kubelab/component-base/errors';
 import { cgroupStats } from '../../runtime/docker/cgroup-stats.ts';
 import { watchEvents } from '../../runtime/cri/events.ts';
 import type { ContainerStats, RuntimeEvent } from '../../runtime/types.ts';
@@ -65,7 +66,8 @@ async function stats({ engine, parts, query, signal, stream }: Exchange): Promis
   const response = stream('application/json');
   let before: Sample | undefined = isTrue(query.get('one-shot')) ? undefined : await sample();
   do {
-    if (before !== undefined) await engine.clock.sleep(SAMPLE_MS, signal).catch(() => undefined);
+    if (before !== undefined)
+      await engine.clock.sleep(SAMPLE_MS, signal).catch(harmless('only an abort interrupts the sleep'));
     const now = await sample();
     response.write(`${JSON.stringify(shownStats(container, now, before))}\n`);
     if (!isStreaming) break;
@@ -164,7 +166,10 @@ async function events({ engine, query, signal, stream }: Exchange): Promise<void
   };
   const onEvent = ({ type, id }: RuntimeEvent) => {
     const show = async () => {
-      const container = await engine.find(id).catch(() => known.get(id));
+      const container =
+        (await engine
+          .find(id)
+          .catch(harmless('the event then describes the container as it was last seen'))) ?? known.get(id);
       if (container === undefined) return;
       known.set(id, container);
       const action = ACTIONS[type];
@@ -196,7 +201,7 @@ async function events({ engine, query, signal, stream }: Exchange): Promise<void
       };
       response.write(`${JSON.stringify(event)}\n`);
     };
-    void show().catch(() => undefined); // the runtime is shutting down
+    show().catch((error: Error) => response.destroy(error));
   };
   await watchEvents(source, onEvent, stop);
   response.end();

@@ -2,10 +2,10 @@
  * Maps the CPUs and NUMA nodes of a Kubernetes node to those of the host machine. The Kubernetes node may declare fewer or more CPUs than
  * the machine has.
  */
-import { readdir, readFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type CpuSet, formatCpuSet, parseCpuSet, sorted } from '../../core/cpu-set.ts';
-import { textOrEmpty } from '../../files.ts';
+import { namesIn, textOrEmpty } from '../../files.ts';
 import { type Cpu, type CpuTopology, flatTopology } from './core/cpu-topology.ts';
 
 export interface NodeCpus {
@@ -43,8 +43,7 @@ export async function machineTopology(sys = '/sys/devices/system'): Promise<CpuT
   const numaNodes = await numaNodeCpus(sys);
   return Promise.all(
     sorted(allowed).map(async (id): Promise<Cpu> => {
-      const read = (name: string) =>
-        readFile(join(sys, `cpu/cpu${id}/topology`, name), 'utf8').catch(() => '');
+      const read = (name: string) => textOrEmpty(join(sys, `cpu/cpu${id}/topology`, name));
       const threads = parseCpuSet(await read('thread_siblings_list'));
       return {
         id,
@@ -57,7 +56,7 @@ export async function machineTopology(sys = '/sys/devices/system'): Promise<CpuT
 }
 
 async function numaNodeCpus(sys: string): Promise<readonly (readonly [number, CpuSet])[]> {
-  const names = await readdir(join(sys, 'node')).catch((): string[] => []); // missing on kernels without NUMA
+  const names = await namesIn(join(sys, 'node')); // missing on kernels without NUMA
   const ids = names.flatMap((name) => /^node(\d+)$/.exec(name)?.[1] ?? []).map(Number);
   return Promise.all(
     ids.map(

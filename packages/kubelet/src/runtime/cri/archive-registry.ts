@@ -9,6 +9,7 @@ import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import type { Clock } from '@kubelab/component-base';
 import { ARCHIVE_REGISTRY } from '@kubelab/component-base/default-networks';
+import { harmless } from '@kubelab/component-base/errors';
 import { http } from '@kubelab/component-base/http';
 import { extract } from 'tar-stream';
 import { digestName } from '../by-digest.ts';
@@ -72,7 +73,7 @@ export async function serveArchive(
         .end(manifest);
     } else if (blob !== undefined) {
       response.writeHead(200, { 'content-length': blob.size });
-      pipeline(createReadStream(blob.path), response).catch(() => undefined); // the image pull reports the error
+      pipeline(createReadStream(blob.path), response).catch(harmless('the image pull reports the error'));
     } else response.writeHead(url === '/v2/' ? 200 : 404).end();
   });
   await listenWhenFree(server, address, clock);
@@ -98,7 +99,7 @@ async function unpack(tar: Readable, folder: string) {
   const files = new Map<string, Blob>();
   const links = new Map<string, string>();
   const entries = extract();
-  pipeline(tar, entries).catch(() => undefined); // the loop below throws the same error
+  pipeline(tar, entries).catch(harmless('the loop below throws the same error'));
   let count = 0;
   for await (const entry of entries) {
     const { name, type, linkname } = entry.header;

@@ -2,12 +2,15 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { type Clock, errorMessage } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
+import { removeTree } from '@kubelab/component-base/remove-tree';
 import { diskUsage } from '../../volumes/disk-usage.ts';
 import { cgroupStats } from '../docker/cgroup-stats.ts';
 import type { PodSandboxConfig, Runtime } from '../types.ts';
 import { addressesOf } from '../../core/pod-status.ts';
 import { sandboxHosts } from '../sandbox-hosts.ts';
 import { containerLogPath } from '../../core/names.ts';
+import { ignoreNotFound } from '../types.ts';
 import { CriClient } from './client.ts';
 import { containerMessage, resourcesMessage, sandboxMessage } from './configs.ts';
 import { containerd, type Dialect, type DialectContext, plainCri } from './dialects.ts';
@@ -115,7 +118,7 @@ function sandboxCalls({ options, client, inventory }: Context, ensurePauseImage:
       await client.callIfExists('StopPodSandbox', { podSandboxId: id });
       await client.callIfExists('RemovePodSandbox', { podSandboxId: id });
       inventory.forget(id);
-      await rm(hostsFolder(options, id), { recursive: true, force: true });
+      await removeTree(hostsFolder(options, id));
     },
   } satisfies Partial<Runtime>;
 }
@@ -160,10 +163,13 @@ function containerCalls({ options, client, inventory }: Context) {
     stopContainer: (id, gracePeriodSeconds) =>
       client.callIfExists('StopContainer', { containerId: id, timeout: Math.max(0, gracePeriodSeconds) }),
     async removeContainer(id) {
-      const path = await inventory.logPathOf(id).catch(() => '');
+      const path = await inventory
+        .logPathOf(id)
+        .catch(harmless("the logs are then deleted with the pod's log folder"));
       await client.callIfExists('RemoveContainer', { containerId: id });
       inventory.forget(id);
-      if (path !== '') for (const file of await logFiles(path, CRI_LOGS)) await rm(file, { force: true });
+      if (path !== undefined)
+        for (const file of await logFiles(path, CRI_LOGS)) await rm(file, { force: true });
     },
     async updateContainerResources(id, resources) {
       await client.call('UpdateContainerResources', { containerId: id, linux: resourcesMessage(resources) });
@@ -204,8 +210,9 @@ function streamCalls({ client, inventory }: Context) {
     },
     async logs(id, logOptions, out, signal) {
       const path = await inventory.logPathOf(id);
-      const isRunning = async () => (await client.containerStatus(id)).state === CONTAINER_STATE.running;
-      await readLog(path, { ...logOptions, isRunning: () => isRunning().catch(() => false) }, out, signal);
+      const isRunning = async () =>
+        (await client.containerStatus(id).catch(ignoreNotFound))?.state === CONTAINER_STATE.running;
+      await readLog(path, { ...logOptions, isRunning }, out, signal);
     },
     reopenLog: (id) => client.call('ReopenContainerLog', { containerId: id }),
   } satisfies Partial<Runtime>;
@@ -224,10 +231,9 @@ function statsCalls({ options: { clock }, client, inventory }: Context) {
     },
     nodeStats: () => cgroupStats(process.pid, clock.now()),
     async containerDiskBytes(id) {
-      // Ignore errors, because the call fails if the container has just exited.
       const answer = await client
         .call<{ stats: StatsMessage | null }>('ContainerStats', { containerId: id })
-        .catch(() => undefined);
+        .catch(harmless('it fails if the container has just exited, and the next pass measures again'));
       const own = Number(answer?.stats?.writableLayer?.usedBytes?.value ?? 0);
       return own + (await diskUsage(dirname(await inventory.logPathOf(id))));
     },

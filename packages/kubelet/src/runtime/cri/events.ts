@@ -1,3 +1,4 @@
+import { harmless } from '@kubelab/component-base/errors';
 import { loadProto, RpcError, StatusCode } from '@kubelab/rpc';
 import type { Channel } from '@kubelab/rpc/client';
 import type { Clock } from '@kubelab/component-base';
@@ -86,7 +87,11 @@ async function followEvents(
     if (podUid !== undefined) onEvent({ type, podUid, id });
   };
   await new Promise<void>((resolve, reject) => {
-    stream.on('data', (envelope: Envelope) => void take(envelope).catch(() => undefined));
+    stream.on(
+      'data',
+      (envelope: Envelope) =>
+        void take(envelope).catch(harmless('the periodic relist finds a missed change')),
+    );
     stream.on('end', resolve);
     stream.on('error', (error: { code?: number; message: string }) => {
       if (error.code === StatusCode.UNIMPLEMENTED)
@@ -117,7 +122,7 @@ export async function compareStates(
 ): Promise<void> {
   let before = new Map((await listStates()).map((entry) => [entry.id, entry]));
   while (!signal.aborted) {
-    await clock.sleep(RELIST_MS, signal).catch(() => undefined);
+    await clock.sleep(RELIST_MS, signal).catch(harmless('only an abort interrupts the sleep'));
     const now = new Map((await listStates()).map((entry) => [entry.id, entry]));
     for (const [id, { podUid, isRunning }] of now) {
       if (before.get(id)?.isRunning !== isRunning)

@@ -1,4 +1,5 @@
 import type { Clock } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 import { onceWithRetry } from '../../loops.ts';
 import { digestName } from '../by-digest.ts';
 import { PAUSE_IMAGE, pauseArchive } from '../pause-archive.ts';
@@ -71,20 +72,21 @@ export function pulledImages(client: CriClient, scratch: string, clock: Clock): 
       if (name.startsWith(ALIAS_PREFIX))
         throw new RuntimeError('refused', `${ALIAS_PREFIX} is reserved for loaded images`);
       await common.pullImage(name, auth);
-      // Remove any image of this name that was loaded from an archive, because it would take precedence over the pulled one. Ignore errors,
-      // because the runtime may refuse to remove an image that is in use.
+      // Remove any image of this name that was loaded from an archive, because it would take precedence over the pulled one.
       if ((await findImage(client, aliasOf(name))) !== null)
-        await common.removeImage(aliasOf(name)).catch(() => undefined);
+        await common.removeImage(aliasOf(name)).catch((error: unknown) => {
+          // The runtime may refuse to remove an image that is in use.
+          if (!(error instanceof RuntimeError) || error.reason === 'down') throw error;
+        });
     },
     async loadImage(tar, name) {
-      // Ignore errors from the stream until it is read. The pipeline reports them later.
-      tar.on('error', () => undefined);
+      tar.on('error', harmless('the pipeline that reads the stream reports the error'));
       const { serveArchive } = await import('./archive-registry.ts');
       await serveArchive(tar, { name, scratch, clock }, (alias) => common.pullImage(alias, undefined));
     },
     exportImage: () => Promise.reject(new RuntimeError('refused', 'CRI cannot export the files of an image')),
-    // Ignore errors. A runtime that was not configured by kubelab may reject kubelab's pause image, but it then pulls its own pause image.
-    ensurePauseImage: () => ensurePause().catch(() => undefined),
+    ensurePauseImage: () =>
+      ensurePause().catch(harmless('a runtime that rejects this pause image pulls its own')),
   };
   const ensurePause = onceWithRetry(() => loadPauseImage(images));
   return images;

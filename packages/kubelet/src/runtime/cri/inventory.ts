@@ -1,3 +1,4 @@
+import { harmless } from '@kubelab/component-base/errors';
 import { containerLogPath, LABEL, podOf } from '../../core/names.ts';
 import {
   type AppliedResources,
@@ -86,9 +87,10 @@ export class Inventory {
 
   /** Reports whether the container or sandbox with this ID is running. */
   async isRunning(id: string): Promise<boolean> {
-    const status = await this.#client.containerStatus(id).catch(() => undefined);
+    const ifUnknown = harmless("the exit event is then passed on at once, and the pod's sync asks again");
+    const status = await this.#client.containerStatus(id).catch(ifUnknown);
     if (status !== undefined) return status.state === CONTAINER_STATE.running;
-    return (await this.#client.sandboxStatus(id).catch(() => undefined))?.state === SANDBOX_READY;
+    return (await this.#client.sandboxStatus(id).catch(ifUnknown))?.state === SANDBOX_READY;
   }
 
   async hostnameOf(sandboxId: string): Promise<string> {

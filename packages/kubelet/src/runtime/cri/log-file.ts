@@ -1,8 +1,10 @@
 /** Reads and follows container logs in files that a runtime rotates. */
 import { watch } from 'node:fs';
-import { type FileHandle, open, readdir, stat } from 'node:fs/promises';
+import { type FileHandle, open, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { harmless, ifMissing } from '@kubelab/component-base/errors';
+import { namesIn } from '../../files.ts';
 import { write } from '../sinks.ts';
 import type { LogOptions, LogSinks } from '../types.ts';
 
@@ -108,7 +110,7 @@ export async function readLog(
       if (!options.follow) return;
       const newer = await newerParts(path, parts.at(-1), format);
       if (newer.length > 0) {
-        await delay(REOPEN_MS, undefined, { signal }).catch(() => undefined);
+        await delay(REOPEN_MS, undefined, { signal }).catch(harmless('only an abort interrupts the sleep'));
         for (const part of parts) await readPart(part, send, signal);
         await closeAll(parts);
         parts = newer;
@@ -135,7 +137,7 @@ function isWithin(time: number, { sinceMs = -Infinity, untilMs = Infinity }: Log
 
 /** Lists the log's files, oldest first: uncompressed rotated files such as `0.log.20260101-120000`, and then the current file. */
 export async function logFiles(path: string, { isOldestFirst }: LogFormat): Promise<string[]> {
-  const names = await readdir(dirname(path)).catch((): string[] => []);
+  const names = await namesIn(dirname(path));
   const own = `${basename(path)}.`;
   const rotated = names.filter(
     (name) => name.startsWith(own) && !name.endsWith('.gz') && !name.endsWith('.tmp'),
@@ -150,18 +152,23 @@ async function openParts(path: string, format: LogFormat): Promise<LogPart[]> {
   for (;;) {
     const names = await logFiles(path, format);
     const parts: LogPart[] = [];
-    for (const name of names) {
-      const file = await open(name).catch(() => undefined);
-      if (file !== undefined) parts.push({ file, inode: (await file.stat()).ino, offset: 0 });
+    try {
+      for (const name of names) {
+        const file = await open(name).catch(ifMissing);
+        if (file !== undefined) parts.push({ file, inode: (await file.stat()).ino, offset: 0 });
+      }
+      const now = await Promise.all((await logFiles(path, format)).map(inodeOf));
+      if (now.join() === parts.map(({ inode }) => inode).join()) return parts;
+    } catch (error) {
+      await closeAll(parts);
+      throw error;
     }
-    const now = await Promise.all((await logFiles(path, format)).map(inodeOf));
-    if (now.join() === parts.map(({ inode }) => inode).join()) return parts;
     await closeAll(parts);
   }
 }
 
 async function inodeOf(path: string): Promise<number | undefined> {
-  return (await stat(path).catch(() => undefined))?.ino;
+  return (await stat(path).catch(ifMissing))?.ino;
 }
 
 /** Opens the log files that are newer than `last`. If `last` was deleted, all remaining files are newer. */

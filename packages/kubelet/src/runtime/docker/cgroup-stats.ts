@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { attempt } from '@kubelab/component-base';
+import { expecting } from '@kubelab/component-base/errors';
 import type { ContainerStats, InterfaceStats } from '../types.ts';
 import { cgroupFolders, UNIFIED } from './cgroup-folders.ts';
 
@@ -23,7 +24,9 @@ export async function cgroupStats(
 ): Promise<ContainerStats | undefined> {
   // Read this file asynchronously, because the read may block on a kernel lock that is held while a container starts. The counter files
   // below are read synchronously, which is much cheaper.
-  const membership = await readFile(join(root, `proc/${pid}/cgroup`), 'utf8').catch(() => undefined);
+  const membership = await readFile(join(root, `proc/${pid}/cgroup`), 'utf8').catch(
+    expecting('ENOENT', 'ESRCH', 'ENODEV'),
+  );
   if (membership?.includes(containerId) !== true) return undefined;
   const folders = await cgroupFolders(membership, root);
   const unified = folders.has('memory') ? undefined : folders.get(UNIFIED);
@@ -118,6 +121,7 @@ function readIn(folder: string | undefined, file: string): string | undefined {
 }
 
 function read(path: string): string | undefined {
-  // Ignore errors: the process may have exited, or this hierarchy may not be mounted.
+  // The figure is then left out. The error varies: ENOENT for a disabled controller, ENODEV for a cgroup that
+  // is being removed, ESRCH for a process that has exited, and EOPNOTSUPP for disabled pressure files.
   return attempt(() => readFileSync(path, 'utf8').trim());
 }

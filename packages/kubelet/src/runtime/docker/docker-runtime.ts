@@ -1,6 +1,7 @@
 import { constants, readFile, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { type Clock, errorMessage, must } from '@kubelab/component-base';
+import { expecting } from '@kubelab/component-base/errors';
 import type { IpFamily } from '@kubelab/component-base/ip';
 import { addressesOf as addressesOfSandbox } from '../../core/pod-status.ts';
 import { sandboxHosts } from '../sandbox-hosts.ts';
@@ -266,5 +267,7 @@ async function listPods(
  */
 async function writeHosts(path: string, text: string): Promise<void> {
   if (path !== '')
-    await writeFile(path, text, { flag: constants.O_WRONLY | constants.O_TRUNC }).catch(() => undefined);
+    await writeFile(path, text, { flag: constants.O_WRONLY | constants.O_TRUNC }).catch(
+      expecting('ENOENT', 'EACCES', 'EPERM', 'EROFS'),
+    );
 }

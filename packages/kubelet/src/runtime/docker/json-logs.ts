@@ -14,6 +14,7 @@ function parseJsonLine(line: Buffer): LogEntry | undefined {
     if (stream !== 'stdout' && stream !== 'stderr') return undefined;
     return { time: withNanoseconds(time), stream, text: Buffer.from(log) };
   } catch {
-    return undefined; // a partial line from when Docker was killed
+    // Docker leaves a partial line when it is killed.
+    return undefined;
   }
 }

@@ -1,6 +1,7 @@
 /** Supports privileged containers on a node that lacks some capabilities, such as a node that is itself a container. */
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { expecting } from '@kubelab/component-base/errors';
 import type { ContainerCreateOptions, HostConfig } from 'dockerode';
 import { boundingSet, CAPABILITIES as ALL_CAPABILITIES } from '../../core/capabilities.ts';
 
@@ -68,7 +69,7 @@ async function devicesIn(folder: string): Promise<string[]> {
   for (const name of await readdir(folder)) {
     const path = join(folder, name);
     if (OWN_DEVICES.has(name) || found.length >= DEVICES_MAX) continue;
-    const info = await stat(path).catch(() => undefined);
+    const info = await stat(path).catch(expecting('ENOENT', 'EACCES', 'EPERM', 'ELOOP'));
     if (info?.isDirectory() === true) found.push(...(await devicesIn(path)));
     else if (info?.isBlockDevice() === true || info?.isCharacterDevice() === true) found.push(path);
   }

@@ -2,9 +2,11 @@
 import { existsSync } from 'node:fs';
 import type { Duplex, Readable, Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
+import { harmless } from '@kubelab/component-base/errors';
 import { readLog } from '../cri/log-file.ts';
 import { sinkOf, write } from '../sinks.ts';
 import type { LogOptions, LogSinks, StreamIo } from '../types.ts';
+import { ignoreNotFound } from '../types.ts';
 import { demuxer } from './demux.ts';
 import { call, type Engine, runtimeError } from './engine.ts';
 import { JSON_LOGS } from './json-logs.ts';
@@ -26,8 +28,12 @@ export async function exec(
     }),
   );
   const connection = await call(process.start({ hijack: true, stdin: io.stdin !== undefined, Tty: tty }));
-  // Ignore errors: a resize fails if the process has no terminal yet, and the next resize will succeed.
-  io.onResize(({ width, height }) => void process.resize({ w: width, h: height }).catch(() => undefined));
+  io.onResize(
+    ({ width, height }) =>
+      void process
+        .resize({ w: width, h: height })
+        .catch(harmless('the terminal keeps its size until the next resize')),
+  );
   await pipeSession(connection, tty, io);
   const { ExitCode } = await call(process.inspect());
   return ExitCode ?? 0;
@@ -45,16 +51,20 @@ export async function attach(engine: Engine, id: string, io: StreamIo): Promise<
       stderr: io.stderr !== undefined,
     }),
   );
-  io.onResize(({ width, height }) => void container.resize({ w: width, h: height }).catch(() => undefined));
+  io.onResize(
+    ({ width, height }) =>
+      void container
+        .resize({ w: width, h: height })
+        .catch(harmless('the terminal keeps its size until the next resize')),
+  );
   await pipeSession(connection as Duplex, Config.Tty, io);
 }
 
 /** Copies in both directions until the engine ends its side or the client disconnects. */
 async function pipeSession(connection: Duplex, tty: boolean, io: StreamIo): Promise<void> {
   // The end of stdin does not end the session. It only half-closes the connection, and the container engine decides when to close it fully.
-  // A connection error means that the client has disconnected.
   io.stdin?.pipe(connection);
-  connection.on('error', () => undefined);
+  connection.on('error', harmless('the copy below ends with the connection'));
   try {
     await copy(connection, tty ? passThrough(io.stdout) : demuxer(io.stdout, io.stderr), io.signal);
   } finally {
@@ -104,9 +114,9 @@ export async function logs(
   const { LogPath: path, HostConfig } = await call(engine.getContainer(id).inspect());
   const isInFile = HostConfig.LogConfig?.Type === 'json-file' && existsSync(path);
   if (!isInFile) return logsOfEngine(engine, id, options, out, signal);
-  const isRunning = async () => (await call(engine.getContainer(id).inspect())).State.Running;
-  const inFiles = { ...options, format: JSON_LOGS, isRunning: () => isRunning().catch(() => false) };
-  await readLog(path, inFiles, out, signal);
+  const isRunning = async () =>
+    (await call(engine.getContainer(id).inspect()).catch(ignoreNotFound))?.State.Running === true;
+  await readLog(path, { ...options, format: JSON_LOGS, isRunning }, out, signal);
 }
 
 async function logsOfEngine(

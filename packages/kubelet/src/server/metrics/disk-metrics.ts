@@ -1,5 +1,6 @@
 import { statfs } from 'node:fs/promises';
 import type { MetricFamily } from '@kubelab/component-base';
+import { harmless } from '@kubelab/component-base/errors';
 import type { KubeletContext } from '../../context.ts';
 import type { PodFigures } from './figures.ts';
 import { containerGauges } from './prometheus.ts';
@@ -26,14 +27,19 @@ export class DiskMetrics {
     const now = clock.monotonic();
     if (now - this.#readAtMs < FRESH_MS && ids.every((id) => this.#bytes.has(id))) return this.#bytes;
     this.#readAtMs = now;
-    const read = async (id: string) => [id, await runtime.containerDiskBytes(id).catch(() => 0)] as const;
-    this.#bytes = new Map(await Promise.all(ids.map(read)));
+    const bytes = new Map<string, number>();
+    const read = async (id: string) => bytes.set(id, await runtime.containerDiskBytes(id));
+    // A container whose usage is unknown has no sample.
+    await Promise.allSettled(ids.map(read));
+    this.#bytes = bytes;
     return this.#bytes;
   }
 
   async families(pods: readonly PodFigures[]): Promise<MetricFamily[]> {
     await this.usage(pods);
-    const disk = await statfs(this.#deps.rootDir).catch(() => undefined);
+    const disk = await statfs(this.#deps.rootDir).catch(
+      harmless('if the size is unknown, the gauge has no sample'),
+    );
     const gauge = containerGauges(pods, { device: '' });
     return [
       gauge(

@@ -1,3 +1,4 @@
+import { harmless } from '@kubelab/component-base/errors';
 import type { KubeletContext } from '../../context.ts';
 import { repeat } from '../../loops.ts';
 import type { ContainerStats } from '../../runtime/types.ts';
@@ -69,7 +70,7 @@ export class StatsSampler {
     const running = (await runtime.listStates()).filter(({ isRunning }) => isRunning);
     const next = new Map<string, Series>();
     const measure = async (id: string, read: Promise<ContainerStats | undefined>) => {
-      const stats = await read.catch(() => undefined);
+      const stats = await read.catch(harmless('a container whose usage is unknown has no sample'));
       if (stats !== undefined) next.set(id, grown(this.#series.get(id), stats));
     };
     await Promise.all([
