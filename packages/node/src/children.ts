@@ -204,6 +204,8 @@ export function dockerdCommand(
     // As in kind, a RuntimeClass can select this handler.
     'add-runtime': 'test-handler=runc',
     'log-level': 'warn',
+    // The kubelet limits the logs of pods. This limits those of containers that the user starts.
+    'log-opt': 'max-size=10m',
     'cgroup-parent': flags['cgroup-parent'],
   };
   return { name: 'dockerd', program: 'dockerd', args: flagList(words), env };

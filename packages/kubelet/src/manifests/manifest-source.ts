@@ -83,7 +83,7 @@ async function readFolder(
   let isRead = true;
   const unreadable = (place: string, error: unknown): undefined => {
     isRead = false;
-    options.log.error('Unable to read config path', { path: place, err: errorMessage(error) });
+    options.log.warn('Unable to read config path', { path: place, err: errorMessage(error) });
   };
   const files = await filesOf(path).catch((error: unknown) => unreadable(path, error));
   if (files === undefined) return { isChanged: false, isRead };

@@ -1,5 +1,16 @@
 import assert from 'node:assert/strict';
-import { mkdir, mkdtemp, readdir, readFile, readlink, rm, stat, symlink, writeFile } from 'node:fs/promises';
+import {
+  mkdir,
+  mkdtemp,
+  readdir,
+  readFile,
+  readlink,
+  realpath,
+  rm,
+  stat,
+  symlink,
+  writeFile,
+} from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
@@ -17,7 +28,7 @@ import { VolumeManager } from './volume-manager.ts';
 
 let folder: string;
 before(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'kubelet-volumes-'));
+  folder = await realpath(await mkdtemp(join(tmpdir(), 'kubelet-volumes-')));
 });
 after(() => rm(folder, { recursive: true, force: true }));
 
@@ -264,7 +275,7 @@ describe('a pod’s volumes', () => {
     const wanted = pod({ volumes: [{ name: 'v', emptyDir: { medium: 'Memory', sizeLimit: '1Mi' } }] });
     const path = (await volumes.setUp(wanted)).get('v') ?? '';
     assert.ok((await stat(path)).isDirectory());
-    assert.ok(!(await readFile('/proc/self/mounts', 'utf8')).includes(path));
+    assert.equal((await stat(path)).dev, (await stat(folder)).dev);
   });
 
   const asRoot = { skip: process.getuid?.() !== 0 && 'only root can change the owner of files' };
