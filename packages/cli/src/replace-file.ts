@@ -2,6 +2,8 @@ import { randomUUID } from 'node:crypto';
 import { lstatSync } from 'node:fs';
 import { appendFile, chmod, realpath, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
+import { expecting, ifMissing } from '@kubelab/component-base/errors';
+import { naming } from './disk-errors.ts';
 
 /**
  * Writes a file with mode 0600 to a path that the user has chosen. A regular file is replaced atomically, and symlinks to it are preserved.
@@ -16,19 +18,19 @@ export async function replaceFile(
   const stream = ownStream(path);
   if (stream === 'stdout' || stream === 'stderr') return void process[stream].write(text);
   if (stream !== undefined) return await appendFile(path, text);
-  const found = await stat(path).catch(() => undefined);
+  const found = await stat(path).catch(ifMissing);
   if (found?.isBlockDevice() === true) throw new Error(`${path} is a block device, not a file`);
   if (found?.isFile() !== true && isTaken(path)) return await writeFile(path, text, { mode: 0o600 });
   const target = found === undefined ? path : await realpath(path);
   const unfinished = `${target}.${randomUUID()}`;
   try {
-    await writeFile(unfinished, text, { flag: 'wx', mode: 0o600, flush: true });
+    await writeFile(unfinished, text, { flag: 'wx', mode: 0o600, flush: true }).catch(naming(path));
     await prepare?.(unfinished);
     await rename(unfinished, target).catch(async (error: NodeJS.ErrnoException) => {
       if (error.code !== 'EBUSY') throw error;
-      // Ignore a chmod failure: the mounted file may belong to another user, and only the owner can change its mode.
-      await chmod(target, (await stat(unfinished)).mode).catch(() => undefined);
-      await writeFile(target, text, { flush: true });
+      // The mounted file may belong to another user, and only the owner can change its mode.
+      await chmod(target, (await stat(unfinished)).mode).catch(expecting('EPERM', 'ENOTSUP'));
+      await writeFile(target, text, { flush: true }).catch(naming(path));
     });
   } finally {
     await rm(unfinished, { force: true });
@@ -46,7 +48,7 @@ export function ownStream(path: string): 'stdout' | 'stderr' | 'other' | undefin
   return name === undefined ? undefined : 'other';
 }
 
-/** Reports whether the path exists. Unlike `existsSync`, it also returns true for a dangling symlink. */
+/** Reports whether the path exists. Unlike `pathExists`, it also returns true for a dangling symlink. */
 export function isTaken(path: string): boolean {
   return lstatSync(path, { throwIfNoEntry: false }) !== undefined;
 }

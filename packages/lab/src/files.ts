@@ -1,5 +1,11 @@
 import { randomUUID } from 'node:crypto';
 import { rename, rm, writeFile } from 'node:fs/promises';
+import { harmless } from '@kubelab/component-base/errors';
+
+/** Reports whether a system call failed. Such an error says nothing about the content of a file. */
+export function isSystemError(error: unknown): error is NodeJS.ErrnoException {
+  return error instanceof Error && 'syscall' in error;
+}
 
 /** Replaces the file atomically, so that a crash or a full disk leaves the old content. Of concurrent writers, the last one wins. */
 export async function replaceFile(
@@ -12,7 +18,8 @@ export async function replaceFile(
     await writeFile(draft, text, options);
     await rename(draft, path);
   } catch (error) {
-    await rm(draft, { force: true });
+    await rm(draft, { force: true }).catch(harmless('the first error is reported'));
+    if (isSystemError(error) && error.path === undefined) error.message += ` '${path}'`;
     throw error;
   }
 }

@@ -1,7 +1,7 @@
 /** Finds lessons in folders, and reads their files. */
-import { existsSync, globSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
+import { globSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join, posix, relative, resolve, sep } from 'node:path';
-import { errorMessage, nearest, UsageError } from '@kubelab/component-base';
+import { errorMessage, hasCode, nearest, UsageError } from '@kubelab/component-base';
 import { decodeText } from '@kubelab/component-base/text';
 import { type Asset, parseScenario, parseStructure, type Scenario } from './core/scenario.ts';
 
@@ -56,11 +56,11 @@ export function isBuiltIn({ folder }: Lesson): boolean {
 
 /** Returns the lesson folders in `folder`, in the order given by its `structure.json`, or else sorted by name. */
 export function lessonFolders(folder = COURSE, depth = 0): string[] {
-  if (existsSync(join(folder, 'index.json'))) return [folder];
+  if (exists(join(folder, 'index.json'))) return [folder];
   if (depth > COURSE_DEPTH_MAX || statSync(folder, { throwIfNoEntry: false })?.isDirectory() !== true)
     return [];
   const structure = join(folder, 'structure.json');
-  const names = existsSync(structure)
+  const names = exists(structure)
     ? parseFile(structure, parseStructure)
     : readdirSync(folder)
         .filter((name) => !/^(\.|node_modules$)/.test(name))
@@ -75,7 +75,7 @@ export function foldersNamed(word: string): string[] {
   const path = resolve(word);
   const found = lessonFolders(basename(path) === 'index.json' ? dirname(path) : path);
   if (found.length > 0) return found;
-  if (existsSync(path))
+  if (exists(path))
     throw new UsageError(`${word} contains no lesson`, 'a lesson is a folder with an index.json file');
   const near = nearest(word, names);
   throw new UsageError(
@@ -86,7 +86,7 @@ export function foldersNamed(word: string): string[] {
 
 /** Returns the folder of the next lesson in the course, or undefined if there is none. */
 export function followingFolder({ folder }: Lesson): string | undefined {
-  if (!existsSync(join(dirname(folder), 'structure.json'))) return undefined;
+  if (!exists(join(dirname(folder), 'structure.json'))) return undefined;
   const all = lessonFolders(dirname(folder)).map((each) => realpathSync(each));
   return all.includes(folder) ? all[all.indexOf(folder) + 1] : undefined;
 }
@@ -128,8 +128,18 @@ export function readAssets(lesson: Lesson): { readonly files: AssetFile[]; reado
   return { files, missing };
 }
 
+function exists(path: string): boolean {
+  try {
+    return statSync(path, { throwIfNoEntry: false }) !== undefined;
+  } catch (error) {
+    // Paths come from a lesson's text, so they may not be valid file names.
+    if (hasCode(error, 'ENOTDIR', 'ENAMETOOLONG', 'ELOOP', 'ERR_INVALID_ARG_VALUE')) return false;
+    throw error;
+  }
+}
+
 export function isFile(path: string): boolean {
-  return existsSync(path) && statSync(path).isFile();
+  return exists(path) && statSync(path).isFile();
 }
 
 /** Reports whether the file is inside the folder, and no part of its relative path is hidden. Symbolic links are resolved. */
@@ -153,7 +163,7 @@ export function readTextFile(path: string): string {
 function ownFile({ folder }: Lesson, path: string): string {
   if (!isFile(path)) throw new Error(`${join(folder, 'index.json')} refers to ${path}, which is not a file`);
   const above = [dirname(folder), dirname(dirname(folder))];
-  const courses = above.filter((each) => existsSync(join(each, 'structure.json')));
+  const courses = above.filter((each) => exists(join(each, 'structure.json')));
   if (![folder, ...courses].some((each) => isWithin(each, path)))
     throw new Error(
       `${path} is outside the lesson and its course, or is a hidden file that is not listed by name in "details.assets"`,

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
 import { stripVTControlCharacters } from 'node:util';
-import { must } from '@kubelab/component-base';
+import { harmless, must } from '@kubelab/component-base';
 import { type OpenLab, requireMember, type TerminalOptions } from '@kubelab/lab';
 import { ALLOWLIST_MARK } from '@kubelab/lab/netns';
 import { describeLab, inside, kubeadmServer, membersOf } from '@kubelab/lab/plan';
@@ -187,7 +187,7 @@ export function kubeconfigWithin(text: string, labName: string, server: string):
 export function start([command = '', ...args]: readonly string[]): ChildProcessWithoutNullStreams {
   const child = spawn(command, args, { detached: true });
   // Writing fails if the program has exited. Its exit code explains the failure better than the write error.
-  child.stdin.on('error', () => undefined);
+  child.stdin.on('error', harmless('the exit code reports a failure'));
   return child;
 }
 

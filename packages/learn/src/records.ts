@@ -2,9 +2,10 @@
  * The files that the CLI and the tutor process share. They store the learner's progress, the trusted lessons, and the position in the
  * current lesson. Each update reads and writes its file synchronously, so that neither process overwrites the file with stale data.
  */
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { attempt } from '@kubelab/component-base';
+import { attempt, errorMessage } from '@kubelab/component-base';
+import { pathExists } from '@kubelab/component-base/path-exists';
 import { decodeText } from '@kubelab/component-base/text';
 import { type LabFolder, labHome } from '@kubelab/lab';
 import { NO_PROGRESS, type Progress, PROGRESS_VERSION } from './core/progress.ts';
@@ -81,7 +82,7 @@ export function isRunning(pid: number): boolean {
 }
 
 function readJson(path: string, version: number): object | undefined {
-  if (!existsSync(path)) return undefined;
+  if (!pathExists(path)) return undefined;
   const text = decodeText(readFileSync(path), path);
   const value = attempt(() => JSON.parse(text) as { readonly version?: unknown } | null);
   if (value?.version === version) return value;
@@ -96,6 +97,12 @@ function damaged(path: string): Error {
 
 function writeJson(path: string, value: object): void {
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
-  writeFileSync(`${path}.${process.pid}`, `${JSON.stringify(value, undefined, 2)}\n`, { flush: true });
-  renameSync(`${path}.${process.pid}`, path);
+  const draft = `${path}.${process.pid}`;
+  try {
+    writeFileSync(draft, `${JSON.stringify(value, undefined, 2)}\n`, { flush: true });
+    renameSync(draft, path);
+  } catch (error) {
+    rmSync(draft, { force: true });
+    throw new Error(`cannot write ${path}: ${errorMessage(error)}`, { cause: error });
+  }
 }

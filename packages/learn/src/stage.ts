@@ -1,9 +1,10 @@
 /**
  * Prepares a lab for a lesson and for each of its pages, and runs the pages' checks. Both the lesson player and `--verify` use this code.
  */
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { removeTreeSync } from '@kubelab/component-base/remove-tree';
 import type { OpenLab } from '@kubelab/lab';
 import { describeLab, LESSON_NODES } from '@kubelab/lab/plan';
 import type { Page } from './core/scenario.ts';
@@ -68,7 +69,7 @@ export async function prepareLesson(lab: OpenLab, lesson: Lesson, host: Host): P
   const { files } = readAssets(lesson);
   if (first === undefined) {
     const folder = join(playerFolder(lab.folder), 'files');
-    rmSync(folder, { recursive: true, force: true });
+    removeTreeSync(folder);
     for (const { path, bytes } of files) {
       mkdirSync(dirname(join(folder, path)), { recursive: true });
       writeFileSync(join(folder, path), bytes);

@@ -1,7 +1,7 @@
 /** Decides which lessons need the user's consent, and collects their files for the consent prompt. */
 import { globSync, readFileSync, statSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import { attempt } from '@kubelab/component-base';
+import { attempt, ifMissing } from '@kubelab/component-base';
 import { decodeText } from '@kubelab/component-base/text';
 import { type Driver, riskNotice } from './core/risks.ts';
 import { isBuiltIn, isFile, isWithin, type Lesson, readAssets, readLessonFile } from './lesson.ts';
@@ -33,16 +33,26 @@ function* textsOf(lesson: Lesson): Generator<readonly [string, string]> {
   const named = pages.flatMap(({ text, background, foreground, verify, hint, solution, wrong }) =>
     [text, background, foreground, verify, hint, solution, wrong].filter((name) => name !== undefined),
   );
-  // Treat an unreadable file as empty. This is safe because such a file cannot be run. The read error is reported later, when the lesson
-  // needs the file.
-  for (const name of new Set(named)) yield [name, attempt(() => readLessonFile(lesson, name)) ?? ''];
+  for (const name of new Set(named)) yield [name, ifValid(() => readLessonFile(lesson, name)) ?? ''];
   for (const name of globSync('**/*.{yaml,yml,json,sh}', { cwd: folder, exclude: ['**/node_modules'] })) {
     const path = join(folder, name);
     if (isFile(path) && isWithin(folder, path) && statSync(path).size <= FILE_BYTES_MAX)
-      yield [name, attempt(() => textOf(readFileSync(path))) ?? ''];
+      yield [name, textOf(readFileSync(path))];
   }
-  for (const { source, bytes } of attempt(() => readAssets(lesson).files) ?? [])
+  for (const { source, bytes } of ifValid(() => readAssets(lesson).files) ?? [])
     yield [relative(folder, source), textOf(bytes)];
+}
+
+/**
+ * A file that is missing or invalid cannot be run, so it is left out. A failed read is an error, because the
+ * next read may succeed, and run a file that the notice did not cover.
+ */
+function ifValid<T>(read: () => T): T | undefined {
+  try {
+    return read();
+  } catch (error) {
+    return error instanceof Error && 'syscall' in error ? ifMissing(error) : undefined;
+  }
 }
 
 function textOf(bytes: Buffer): string {

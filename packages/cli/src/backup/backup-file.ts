@@ -1,13 +1,14 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
-import { createReadStream, createWriteStream, existsSync } from 'node:fs';
+import { createReadStream, createWriteStream } from 'node:fs';
 import { rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip, createGzip } from 'node:zlib';
-import { attempt } from '@kubelab/component-base';
+import { attempt, harmless } from '@kubelab/component-base';
+import { pathExists } from '@kubelab/component-base/path-exists';
 import { EXACT, HARMLESS } from '@kubelab/lab/folder';
 import { checkTar, freeBytes, TarRefusal, type TarRules } from '@kubelab/lab/images';
 import {
@@ -20,6 +21,7 @@ import {
   membersOf,
 } from '@kubelab/lab/plan';
 import { extract } from 'tar-stream';
+import { naming } from '../disk-errors.ts';
 
 /**
  * A backup is a gzipped tar file, so the gzip checksum detects corruption. It contains this header, the etcd snapshot, and the lab's
@@ -54,7 +56,7 @@ interface Contents {
 export async function writeBackup(path: string, contents: Contents): Promise<string[]> {
   const { header, scratch, scratchFolders = [], labFolder, folders } = contents;
   await writeFile(join(scratch, HEADER), JSON.stringify(header, undefined, 2));
-  const present = folders.filter((folder) => existsSync(join(labFolder, folder)));
+  const present = folders.filter((folder) => pathExists(join(labFolder, folder)));
   const unfinished = `${path}.${randomUUID()}`;
   try {
     const own = ['-C', scratch, HEADER, SNAPSHOT, ...scratchFolders];
@@ -62,6 +64,8 @@ export async function writeBackup(path: string, contents: Contents): Promise<str
       '--create',
       ...(isGnuTar() ? EXACT.create : []),
       '--exclude=images/saves/.lock',
+      '--exclude=images/.lock',
+      '--exclude=images/*.tar.new',
       '--file',
       '-',
       ...own,
@@ -72,11 +76,14 @@ export async function writeBackup(path: string, contents: Contents): Promise<str
     const tar = runTar(words);
     const output = createWriteStream(unfinished, { flags: 'wx', mode: 0o600, flush: true });
     const [, { code, lines }] = await Promise.all([
-      pipeline(tar.child.stdout, createGzip({ level: 1 }), output),
+      pipeline(tar.child.stdout, createGzip({ level: 1 }), output).catch(naming(path)),
       tar.ended,
     ]);
-    const [serious] = lines.filter((line) => !HARMLESS.test(line) && !/exit/i.test(line));
-    if (code !== 0 && serious !== undefined) throw new Error(serious);
+    const [serious] = lines.filter(
+      (line) => !HARMLESS.test(line) && !/^tar: (Exiting|Error exit)/.test(line),
+    );
+    if (code !== 0 && (code !== 1 || serious !== undefined))
+      throw new Error(serious ?? `tar did not finish writing ${path}`);
     await rename(unfinished, path);
     return lines.filter((line) => HARMLESS.test(line));
   } catch (error) {
@@ -87,7 +94,7 @@ export async function writeBackup(path: string, contents: Contents): Promise<str
 
 /** Reads the header of a backup. Throws if the file is not a backup that this version can read. */
 export async function readHeader(path: string): Promise<BackupHeader> {
-  const text = await readFirstEntry(path);
+  const text = await readFirstEntry(path).catch(naming(path));
   const header = attempt(
     () => JSON.parse(text ?? '') as { format?: unknown; version?: unknown; plan?: unknown },
   );
@@ -104,8 +111,8 @@ async function readFirstEntry(path: string): Promise<string | undefined> {
   let readError: Error | undefined;
   // `source` also emits the errors of later pipeline stages. Only an error from a system call means that the file could not be read.
   source.once('error', (error) => (readError = 'syscall' in error ? error : undefined));
-  // Ignore the pipeline's error. The pipeline is aborted after the first entry, because the rest of the file is not needed.
-  const feeding = pipeline(source, createGunzip(), entries).catch(() => undefined);
+  // The pipeline is aborted after the first entry, because the rest of the file is not needed.
+  const feeding = pipeline(source, createGunzip(), entries).catch(harmless('the loop below sees the error'));
   try {
     for await (const entry of entries) {
       if (entry.header.name !== HEADER) return undefined;
@@ -151,14 +158,14 @@ export async function unpackBackup(path: string, folder: string): Promise<void> 
   const exact = isGnuTar() ? EXACT.extract : [];
   const tar = runTar(['--extract', ...exact, '--preserve-permissions', '--file', '-', '-C', folder]);
   const [, { code, lines }] = await Promise.all([
-    // Ignore pipeline errors and rely on tar's exit code. tar exits at the end-of-archive marker, so writing the padding after that marker
-    // may fail.
-    pipeline(createReadStream(path), createGunzip(), tar.child.stdin).catch(() => undefined),
+    // Writing may fail, because tar exits at the end-of-archive marker. Reading must not, because tar accepts
+    // input that ends between two entries.
+    pipeline(createReadStream(path), createGunzip(), tar.child.stdin).catch(rethrowReadError(path)),
     tar.ended,
   ]);
   if (code !== 0)
     throw new Error(`${path} cannot be unpacked: ${lines[0] ?? `tar exited with code ${code}`}`);
-  if (!existsSync(join(folder, SNAPSHOT)))
+  if (!pathExists(join(folder, SNAPSHOT)))
     throw new Error(`${path} is damaged: the etcd snapshot is missing`);
 }
 
@@ -178,13 +185,21 @@ async function validateBackup(path: string, folder: string): Promise<void> {
   };
   const unpacked = createGunzip();
   try {
-    // Pipeline errors can be ignored here, because `checkTar` either caused them or sees them too.
-    const reading = pipeline(createReadStream(path), unpacked).catch(() => undefined);
+    const reading = pipeline(createReadStream(path), unpacked).catch(harmless('checkTar sees the error too'));
     await Promise.all([checkTar(unpacked, rules), reading]);
   } catch (error) {
     if (error instanceof TarRefusal) throw error;
+    rethrowReadError(path)(error);
     throw new Error(`${path} is damaged: unexpected end of file`, { cause: error });
   }
+}
+
+function rethrowReadError(path: string): (error: unknown) => void {
+  return (error) => {
+    const { syscall, code } = error as NodeJS.ErrnoException;
+    // ECONNRESET comes from the socket that is tar's input.
+    if ((syscall === 'open' || syscall === 'read') && code !== 'ECONNRESET') naming(path)(error);
+  };
 }
 
 /**
@@ -204,7 +219,7 @@ function runTar(words: readonly string[]) {
   let messages = '';
   child.stderr.setEncoding('utf8').on('data', (text: string) => (messages += text));
   const ended = once(child, 'close').then(([code]) => ({
-    code: (code as number | null) ?? 1,
+    code: (code as number | null) ?? 2,
     lines: messages.split('\n').filter((line) => line !== ''),
   }));
   return { child, ended };

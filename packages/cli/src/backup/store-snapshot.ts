@@ -3,12 +3,13 @@ import { createWriteStream } from 'node:fs';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { promisify } from 'node:util';
-import { errorMessage } from '@kubelab/component-base';
+import { errorMessage, hasCode } from '@kubelab/component-base';
 import type { DriverLab } from '@kubelab/lab';
 import { gatewayAccess } from '@kubelab/lab/folder';
 import { inside, type LabPlan, type MemberPlan, membersOf } from '@kubelab/lab/plan';
 import { StoreGateway } from '@kubelab/lab/saves';
 import { kubelabCommand } from '@kubelab/lab/self';
+import { naming } from '../disk-errors.ts';
 
 const SILENCE_MS = 30_000;
 /**
@@ -26,6 +27,8 @@ export async function saveSnapshot(lab: DriverLab, path: string): Promise<void> 
       await pipeline(Readable.from(blobsOf(store, url)), createWriteStream(path, { mode: 0o600 }));
       return;
     } catch (error) {
+      // These are errors of the local disk, so another member would not help.
+      if (hasCode(error, 'ENOSPC', 'EDQUOT', 'EIO', 'EROFS', 'EMFILE')) naming(path)(error);
       problems.push(`${url}: ${errorMessage(error)}`);
     }
   }

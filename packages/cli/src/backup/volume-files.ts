@@ -1,7 +1,7 @@
 /** Copies data between Docker volumes and tar archives. It uses containers, because the volumes may be inside a virtual machine. */
-import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { pathExists } from '@kubelab/component-base/path-exists';
 import type { DriverLab } from '@kubelab/lab';
 import {
   dataVolumeName,
@@ -44,7 +44,7 @@ export async function saveClaims(lab: DriverLab, folder: string): Promise<void> 
 /** Restores the claim data into the Docker volumes of a lab whose containers have not been created yet. */
 export async function loadClaims(lab: DriverLab, folder: string): Promise<void> {
   for (const { archive, volume } of claimData(lab.plan)) {
-    if (existsSync(join(folder, archive)))
+    if (pathExists(join(folder, archive)))
       await unpack(await placeOf(lab, volume), [], join(folder, archive));
   }
 }

@@ -25,8 +25,9 @@ export const backup = defineCommand({
     const lab = await openLab(flags.name);
     requireCapability(lab.plan, 'canBeBackedUp');
     if (isTaken(file)) throw new UsageError(`${file} already exists`, 'choose another file name');
-    // Lock the lab's saves, because they are included in the backup and must not change while it is written.
+    // Lock the lab's saves and images, because they are included in the backup and must not change while it is written.
     await using _turn = await takeTurn(new SaveFolder(lab.folder.images).path);
+    await using _images = await takeTurn(lab.folder.images);
     await using scratch = await mkdtempDisposable(join(tmpdir(), 'kubelab-backup-'));
     await saveSnapshot(lab, join(scratch.path, SNAPSHOT));
     const isInVolumes = describeLab(lab.plan).keepsDataInVolumes;
@@ -61,6 +62,9 @@ async function leftOut(lab: OpenLab): Promise<string[]> {
   const unknown = [
     'static pods and the data of your own volumes, if there are any, because the API is not responding',
   ];
-  const asked = leftOutOfBackup(client).catch(() => unknown);
+  const asked = leftOutOfBackup(client).catch(() => {
+    // The backup is complete, and the user is told that this list is unknown.
+    return unknown;
+  });
   return await Promise.race([asked, delay(ANSWER_MS, unknown, { ref: false })]);
 }

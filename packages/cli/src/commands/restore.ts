@@ -1,7 +1,7 @@
-import { existsSync } from 'node:fs';
 import { mkdir, mkdtempDisposable, rename, rmdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { UsageError } from '@kubelab/component-base';
+import { expecting, harmless, UsageError } from '@kubelab/component-base';
+import { pathExists } from '@kubelab/component-base/path-exists';
 import { driverOf, LabFolder, type OpenLab, openLab } from '@kubelab/lab';
 import { removeObjects } from '@kubelab/lab/docker';
 import { claimPlan, takeCreationLock, withdrawClaim } from '@kubelab/lab/folder';
@@ -36,7 +36,7 @@ export const restore = defineCommand({
   flags: {},
   words: [1, 1],
   async run({ flags, words: [file = ''] }) {
-    if (!existsSync(file))
+    if (!pathExists(file))
       throw new UsageError(`file not found: ${file}`, await hintForSave(flags.name, file));
     await withArchiveFile(file, (path) => restoreLab(path, flags.name));
   },
@@ -47,7 +47,7 @@ async function restoreLab(file: string, name: string): Promise<void> {
   const report = terminalReporter();
   const folder = new LabFolder(name === COMMON.name.default ? header.plan.name : name);
   await using _lock = await takeCreationLock(folder, tell);
-  if (existsSync(folder.path)) throw nameTaken(folder);
+  if (pathExists(folder.path)) throw nameTaken(folder);
   const gaps = await requireDriver(header.plan.driver, { mayInstall: false, report });
   requireFeatures(gaps, { ...header.plan, runtime: header.plan.runtime ?? 'docker' });
   if (header.plan.runtime === 'crio') await requireCrio(header.plan.driver);
@@ -70,7 +70,7 @@ async function restoreLab(file: string, name: string): Promise<void> {
 }
 
 async function hintForSave(labName: string, name: string): Promise<string | undefined> {
-  const lab = await openLab(labName).catch(() => undefined);
+  const lab = await openLab(labName).catch(harmless('this only adds a hint to another error'));
   if (lab === undefined || !(await new SaveFolder(lab.folder.images).names()).includes(name))
     return undefined;
   return `"${name}" is a save, not a backup file: restore it with "kubelab reset ${name}${nameFlag(lab.plan)}"`;
@@ -93,7 +93,7 @@ async function makeLab(folder: LabFolder, before: LabPlan, scratch: string): Pro
     const state = { version: 1, plan, down: [] } as const;
     await folder.create(state);
     for (const part of ['pki', 'images', ...volumeFolders(plan)]) {
-      if (!existsSync(join(scratch, part))) continue;
+      if (!pathExists(join(scratch, part))) continue;
       await mkdir(dirname(join(folder.path, part)), { recursive: true, mode: 0o700 });
       await rename(join(scratch, part), join(folder.path, part));
     }
@@ -104,7 +104,7 @@ async function makeLab(folder: LabFolder, before: LabPlan, scratch: string): Pro
   } catch (error) {
     if (describeDriver(before.driver).needsEngine) await removeObjects(folder);
     await folder.remove();
-    await rmdir(folder.path).catch(() => undefined);
+    await rmdir(folder.path).catch(expecting('ENOENT', 'ENOTEMPTY'));
     await withdrawClaim(folder.path);
     throw error;
   }

@@ -1,5 +1,7 @@
 import { homedir } from 'node:os';
 import { delimiter, join } from 'node:path';
+import { harmless } from '@kubelab/component-base/errors';
+import { pathExists } from '@kubelab/component-base/path-exists';
 
 interface Kubeconfig {
   readonly 'current-context'?: string;
@@ -16,8 +18,9 @@ export async function contextNamespace(
   userFiles = (process.env.KUBECONFIG || join(homedir(), '.kube/config')).split(delimiter),
 ): Promise<string | undefined> {
   const own = await currentContext([labKubeconfig]);
-  // A broken user kubeconfig must not stop a command that does not need it.
-  const users = await currentContext(userFiles).catch(() => undefined);
+  const users = await currentContext(userFiles).catch(
+    harmless('kubectl cannot use a broken kubeconfig either'),
+  );
   return (users?.server === own.server ? users?.namespace : undefined) || own.namespace;
 }
 
@@ -25,7 +28,13 @@ export async function contextNamespace(
 async function currentContext(files: readonly string[]) {
   const { readConfigFile } = await import('@kubelab/client');
   const configs = (await Promise.all(
-    files.map((file) => readConfigFile(file).catch(() => ({}))),
+    files.map((file) =>
+      readConfigFile(file).catch((error: unknown) => {
+        // As in kubectl, a missing file is skipped.
+        if (pathExists(file)) throw error;
+        return {};
+      }),
+    ),
   )) as Kubeconfig[];
   const current = configs.map((config) => config['current-context']).find(Boolean);
   const { context } =

@@ -1,11 +1,14 @@
-import { constants, existsSync, rmSync } from 'node:fs';
+import { constants, rmSync } from 'node:fs';
 import { access, chmod, chown, copyFile, mkdir, readFile, stat, writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { delimiter, dirname, join, resolve, sep } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { expecting } from '@kubelab/component-base/errors';
+import { pathExists } from '@kubelab/component-base/path-exists';
 import { readText } from '@kubelab/component-base/text';
 import { type DriverLab, labHome } from '@kubelab/lab';
 import { type LabPlan, machineName } from '@kubelab/lab/plan';
+import { naming } from '../disk-errors.ts';
 import { ownStream, replaceFile } from '../replace-file.ts';
 import type { Kubeconfig } from './kubeconfig-text.ts';
 
@@ -32,7 +35,7 @@ export async function mergeIntoKubeconfig({ folder, plan }: DriverLab): Promise<
 export async function refreshKubeconfig({ folder, plan }: DriverLab): Promise<void> {
   const [name, path] = [contextName(plan), userKubeconfig()];
   const text = await savedText(path);
-  if (!text.includes(name) || !existsSync(folder.kubeconfig)) return;
+  if (!text.includes(name) || !pathExists(folder.kubeconfig)) return;
   const own = JSON.parse(await readFile(folder.kubeconfig, 'utf8')) as Kubeconfig;
   if (Object.values(own.users?.[0]?.user ?? {}).every((data) => text.includes(data))) return;
   const { updateCredentials } = await import('./kubeconfig-text.ts');
@@ -48,13 +51,12 @@ export async function removeFromKubeconfig(plan: LabPlan): Promise<void> {
 }
 
 /**
- * Reads a kubeconfig file. Returns an empty string if it is unreadable, or if it is a device or pipe, which stores no contexts and could
+ * Reads a kubeconfig file. Returns an empty string if it is missing, or if it is a device or pipe, which stores no contexts and could
  * block when read.
  */
 export async function savedText(path: string): Promise<string> {
-  return stat(path)
-    .then((found) => (found.isFile() && ownStream(path) === undefined ? readText(path) : ''))
-    .catch(() => '');
+  const found = await stat(path).catch(expecting('ENOENT', 'ENOTDIR'));
+  return found?.isFile() === true && ownStream(path) === undefined ? readText(path).catch(naming(path)) : '';
 }
 
 function contextName(plan: LabPlan): string {
@@ -72,7 +74,7 @@ function userKubeconfig(): string {
 
 /** Reports whether the file is in a lab's folder, where kubelab overwrites it. */
 export function isOfLab(path: string): boolean {
-  return resolve(path).startsWith(resolve(labHome()) + sep) && existsSync(join(dirname(path), 'lab.json'));
+  return resolve(path).startsWith(resolve(labHome()) + sep) && pathExists(join(dirname(path), 'lab.json'));
 }
 
 /** Changes the file while holding kubectl's lock. Nothing is written if `change` returns undefined. */
@@ -82,10 +84,10 @@ export async function changeKubeconfig(
   { keepsOriginal = false } = {},
 ): Promise<void> {
   // A device or pipe has no content to merge with, to lock or to back up.
-  if (ownStream(path) !== undefined || (existsSync(path) && !(await stat(path)).isFile()))
+  if (ownStream(path) !== undefined || (pathExists(path) && !(await stat(path)).isFile()))
     return await replaceFile(path, change('') ?? '');
   using _lock = await lock(path);
-  await rewrite(path, change, keepsOriginal);
+  await rewrite(path, change, keepsOriginal).catch(naming(path));
 }
 
 /**
@@ -97,14 +99,13 @@ async function rewrite(
   change: (text: string) => string | undefined,
   keepsOriginal: boolean,
 ): Promise<void> {
-  const isThere = existsSync(path);
+  const isThere = pathExists(path);
   const before = isThere ? await readText(path) : '';
   const after = change(before);
   if (after === undefined) return;
-  // `writeFile` also works if `path` is a symbolic link whose target does not exist yet.
-  if (!isThere) return await writeFile(path, after, { mode: 0o600 });
+  if (!isThere) return await replaceFile(path, after);
   await access(path, constants.W_OK);
-  if (keepsOriginal && !OWN_ENTRY.test(before) && !existsSync(`${path}.before-kubelab`))
+  if (keepsOriginal && !OWN_ENTRY.test(before) && !pathExists(`${path}.before-kubelab`))
     await copyFile(path, `${path}.before-kubelab`);
   await replaceFile(path, after, (unfinished) => copyOwner(path, unfinished));
 }

@@ -35,7 +35,11 @@ export function baseName(name: string): string {
 /** Selects the ordinary lab or the systemd lab, depending on where a lesson was started most recently. */
 export function currentLab<T extends Named>(options: T): T {
   const { name, driver } = options;
-  const startedMs = (lab: string) => Number(attempt(() => readPlace(new LabFolder(lab)))?.round ?? 0);
+  const startedMs = (lab: string) => {
+    // With the suffix, the name may be too long for a lab.
+    const folder = attempt(() => new LabFolder(lab));
+    return Number((folder && readPlace(folder))?.round ?? 0);
+  };
   const isOther = allowsSystemd(driver) && startedMs(name + SUFFIX) > startedMs(name);
   return isOther ? { ...options, name: name + SUFFIX } : options;
 }

@@ -1,7 +1,7 @@
 /** Creates and starts the lab for lessons, and gives the lesson player access to its operations. */
 import { realpath } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
-import { errorMessage, UsageError } from '@kubelab/component-base';
+import { errorMessage, harmless, UsageError } from '@kubelab/component-base';
 import { LabFolder, openFolder, type OpenLab, requireMember, setDown } from '@kubelab/lab';
 import { takeCreationLock } from '@kubelab/lab/folder';
 import { describeLab, findMember, LESSON_NODES, type MemberPlan } from '@kubelab/lab/plan';
@@ -92,9 +92,10 @@ async function startNode(lab: OpenLab, node: MemberPlan, report: Reporter): Prom
   report.info(`Starting ${node.name}, which runs the lesson's terminal and checks.`);
   await (await import('../operations/start.ts')).startMembers(lab, [node]);
   const machine = firstMachine(lab);
+  if (machine === undefined) return openFolder(lab.folder);
   const untilMs = performance.now() + READY_MS;
   // Wait for the node's main process, because commands fail until it is running.
-  while ((await machine?.isUsable().catch(() => false)) === false) {
+  while (!(await machine.isUsable().catch(harmless('it is retried until the timeout')))) {
     if (performance.now() > untilMs)
       throw new Error(`${node.name} did not start: see "kubelab logs ${node.name} --name ${lab.plan.name}"`);
     await delay(POLL_MS);

@@ -1,5 +1,5 @@
-import { existsSync } from 'node:fs';
-import { errorMessage } from '@kubelab/component-base';
+import { errorMessage, harmless } from '@kubelab/component-base';
+import { pathExists } from '@kubelab/component-base/path-exists';
 import { someOf } from '@kubelab/inspect/plain-text';
 import { LabFolder, openCompose, openForRemoval, type OpenLab } from '@kubelab/lab';
 import { probeDocker, removeImages, removeObjects } from '@kubelab/lab/docker';
@@ -41,11 +41,12 @@ async function remove(lab: OpenLab, images: boolean, { warn }: Reporter): Promis
   const claims = await claimsWithData(lab);
   await stopProxy(lab);
   await lab.driver.destroy(lab, { images });
-  const otherFiles = await lab.folder.remove();
-  await withdrawClaim(lab.folder.path);
+  // The folder is removed afterwards, because a repeated command needs it to find the contexts.
   await removeContexts(lab).catch((error: unknown) =>
     warn(`Could not remove the lab's context from your kubeconfig: ${errorMessage(error)}`),
   );
+  const otherFiles = await lab.folder.remove();
+  await withdrawClaim(lab.folder.path);
   return { found: 'lab', claims, otherFiles };
 }
 
@@ -62,7 +63,9 @@ async function removeLeftovers(folder: LabFolder, images: boolean): Promise<Remo
     if (images) await removeImages();
     if (count > 0) return { found: 'leftovers' };
   }
-  const compose = images ? undefined : await openCompose(folder.name).catch(() => undefined);
+  const compose = images
+    ? undefined
+    : await openCompose(folder.name).catch(harmless('a Compose lab is never removed here, only mentioned'));
   if (compose !== undefined)
     requireManagedMembers(
       compose.plan,
@@ -74,7 +77,7 @@ async function removeLeftovers(folder: LabFolder, images: boolean): Promise<Remo
 
 export function describeRemoval({ name, path }: LabFolder, removal: Removal): string {
   if (removal.found !== 'lab') {
-    const left = existsSync(path) ? `; ${path} is not a lab's folder, so it was kept` : '';
+    const left = pathExists(path) ? `; ${path} is not a lab's folder, so it was kept` : '';
     return `${removal.found === 'leftovers' ? `leftovers of lab "${name}" removed` : `no lab "${name}"`}${left}`;
   }
   const { claims, otherFiles } = removal;

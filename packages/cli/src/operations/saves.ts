@@ -30,7 +30,7 @@ export interface ResetOptions {
 
 /** Saves the lab's state under `name`, replacing any existing save with that name. */
 export function createSave(lab: OpenLab, name: string, { warn }: Reporter): Promise<Save> {
-  return saveLab(labSite(lab), name, () => warn(WAITING));
+  return saveLab(labSite(lab), name, () => warn(WAITING), warn);
 }
 
 export async function deleteSave({ folder }: OpenLab, name: string, { warn }: Reporter): Promise<void> {

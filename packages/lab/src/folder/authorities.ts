@@ -1,5 +1,5 @@
 import { X509Certificate } from 'node:crypto';
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { getCACertificates } from 'node:tls';
 
@@ -23,7 +23,7 @@ export function privateAuthorities(more = ''): string[] {
 }
 
 export function authoritiesOfCheckout(folder = CHECKOUT_FOLDER): string[] {
-  if (!existsSync(folder)) return [];
+  if (statSync(folder, { throwIfNoEntry: false }) === undefined) return [];
   const names = readdirSync(folder).filter((name) => /\.(crt|pem|cer|der)$/i.test(name));
   return names.toSorted().flatMap((name) => readCertificates(join(folder, name)));
 }

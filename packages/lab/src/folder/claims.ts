@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync, readlinkSync } from 'node:fs';
 import { chmod, mkdir, readdir, readFile, rm, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { attempt } from '@kubelab/component-base';
+import { attempt, expecting, harmless, ifMissing } from '@kubelab/component-base';
 import { describeLab } from '../core/description.ts';
 import { type LabPlan, machineName } from '../core/plan.ts';
 import { hasCode, replaceFile } from '../files.ts';
@@ -32,6 +32,7 @@ interface Namespace {
 }
 
 function ownNamespace(): Namespace | undefined {
+  // macOS has no /proc. Without a namespace, the ports of all other labs count as taken.
   return attempt(() => ({
     boot: readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim(),
     id: readlinkSync('/proc/self/ns/net'),
@@ -94,7 +95,7 @@ export async function claimsPathOf(folder: string): Promise<string> {
   await mkdir(CLAIMS_FOLDER, { recursive: true });
   // Make the folder writable by all users, like /tmp. This fails if another user created the folder, but then it already has these
   // permissions.
-  await chmod(CLAIMS_FOLDER, 0o1777).catch(() => undefined);
+  await chmod(CLAIMS_FOLDER, 0o1777).catch(expecting('EPERM', 'ENOTSUP'));
   return fileOf(folder).replace(/\.json$/, '');
 }
 
@@ -114,7 +115,7 @@ export async function withdrawClaim(folder: string): Promise<void> {
  * namespace are left out, because each namespace has its own loopback interface.
  */
 export async function otherClaims(folder: string): Promise<Claim[]> {
-  const files = await readdir(CLAIMS_FOLDER).catch(() => []);
+  const files = (await readdir(CLAIMS_FOLDER).catch(ifMissing)) ?? [];
   const claims = await Promise.all(
     files
       .filter((file) => file.endsWith('.json') && join(CLAIMS_FOLDER, file) !== fileOf(folder))
@@ -128,11 +129,12 @@ export async function otherClaims(folder: string): Promise<Claim[]> {
 }
 
 async function readClaim(path: string): Promise<Claim | undefined> {
-  const text = await readFile(path, 'utf8').catch(() => '');
+  // Every user can write to the folder, so another user's unreadable entry must not block this lab.
+  const text = await readFile(path, 'utf8').catch(expecting('ENOENT', 'EACCES', 'EISDIR', 'ELOOP'));
+  if (text === undefined) return undefined;
   const claim = parseClaim(text);
   if (claim !== undefined && (await isKept(claim.folder, path))) return claim;
-  // Ignore errors: another user's file cannot be removed, but is harmless.
-  await rm(path, { force: true }).catch(() => undefined);
+  await rm(path, { force: true }).catch(harmless('an expired claim has no effect'));
   return undefined;
 }
 
@@ -151,7 +153,7 @@ async function isKept(folder: string, claimFile: string): Promise<boolean> {
     (error: unknown) => hasCode(error, 'ENOENT'),
   );
   if (!isGone) return true;
-  const writtenMs = (await stat(claimFile).catch(() => undefined))?.mtimeMs ?? 0;
+  const writtenMs = (await stat(claimFile).catch(ifMissing))?.mtimeMs ?? 0;
   return Date.now() - writtenMs < PENDING_MS;
 }
 

@@ -1,7 +1,8 @@
 /** Prepares the mounted files of control plane components. See `core/component-files.ts`. */
-import { existsSync, statSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { appendFile, mkdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join, posix } from 'node:path';
+import { pathExists } from '@kubelab/component-base/path-exists';
 import { decodeText } from '@kubelab/component-base/text';
 import {
   AUDIT_LOG,
@@ -39,7 +40,7 @@ export async function writeComponentFiles({ folder, plan }: DriverLab): Promise<
     for (const { flag, path, mount, link } of files) {
       const file = hostPathOf(mount, folder.path);
       // Create the file if it is missing, because the engine would otherwise create a root-owned folder in its place.
-      if (flag === AUDIT_LOG && !existsSync(file)) {
+      if (flag === AUDIT_LOG && !pathExists(file)) {
         await mkdir(dirname(file), { recursive: true });
         await appendFile(file, '', { mode: 0o600 });
       }

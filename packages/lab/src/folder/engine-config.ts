@@ -1,7 +1,8 @@
-import { mkdir, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { readText } from '@kubelab/component-base/text';
+import { attempt, expecting, ifMissing } from '@kubelab/component-base/errors';
+import { decodeText } from '@kubelab/component-base/text';
 import { hasProxy, PROXY_VARIABLES, proxiesOf, proxyVariables, withoutLoopback } from '../core/proxies.ts';
 import type { NodeMount, Proxies, RegistrySettings } from '../core/settings.ts';
 
@@ -68,7 +69,8 @@ export function engineEnvironment(
 }
 
 export async function readEngineSettings(configDir: string): Promise<EngineSettings> {
-  return (await readJson(join(configDir, 'node.json'))) ?? {};
+  const text = await readFile(join(configDir, 'node.json'), 'utf8').catch(ifMissing);
+  return JSON.parse(text ?? '{}') as EngineSettings;
 }
 
 /**
@@ -99,10 +101,10 @@ export async function readClientProxies(env = process.env): Promise<Proxies> {
 }
 
 /**
- * Reads a JSON file. Returns undefined if it is unreadable or invalid, because the host's engine is responsible for reporting such errors.
+ * Reads one of Docker's configuration files. Returns undefined if it is missing, only readable by root, or
+ * invalid, which Docker itself reports.
  */
-function readJson(path: string): Promise<unknown> {
-  return readText(path)
-    .then(JSON.parse)
-    .catch(() => undefined);
+async function readJson(path: string): Promise<unknown> {
+  const bytes = await readFile(path).catch(expecting('ENOENT', 'ENOTDIR', 'EISDIR', 'EACCES', 'EPERM'));
+  return bytes && attempt((): unknown => JSON.parse(decodeText(bytes, path)));
 }

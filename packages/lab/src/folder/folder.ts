@@ -1,9 +1,11 @@
 import { createHash } from 'node:crypto';
-import { existsSync, statSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { mkdir, readdir, readFile, rm, rmdir } from 'node:fs/promises';
 import { homedir, tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
-import { attempt, UsageError } from '@kubelab/component-base';
+import { dirname, join, resolve } from 'node:path';
+import { attempt, harmless, UsageError } from '@kubelab/component-base';
+import { pathExists } from '@kubelab/component-base/path-exists';
+import { removeTree } from '@kubelab/component-base/remove-tree';
 import { COMPOSE_LAB } from '../compose/plan.ts';
 import type { LabPlan } from '../core/plan.ts';
 import { hasCode, replaceFile, targetOfDraft } from '../files.ts';
@@ -66,7 +68,7 @@ export class LabFolder {
   /** The socket of the lab's supervisor. It is in another folder if this folder's path is too long for a socket. */
   get socket(): string {
     const near = join(this.path, 'supervisor.sock');
-    if (near.length <= SOCKET_PATH_MAX) return near;
+    if (Buffer.byteLength(near) <= SOCKET_PATH_MAX) return near;
     const digest = createHash('sha256').update(this.path).digest('hex').slice(0, 16);
     return join(tmpdir(), `kubelab-${digest}.sock`);
   }
@@ -86,11 +88,11 @@ export class LabFolder {
 
   /** Throws if the folder exists and is not a lab, because its files would be mistaken for the lab's. */
   async requireOwn(): Promise<void> {
-    if (!existsSync(this.path) || (await this.isLab())) return;
+    if (!pathExists(this.path) || (await this.isLab())) return;
     if (
-      existsSync(this.kubeconfig) &&
+      pathExists(this.kubeconfig) &&
       this.name === COMPOSE_LAB &&
-      existsSync(join(this.path, '../docker-compose.yml'))
+      pathExists(join(this.path, '../docker-compose.yml'))
     )
       throw new UsageError(
         `${this.path} is the folder of the Compose lab`,
@@ -182,14 +184,14 @@ export class LabFolder {
     const drafts = (await readdir(this.path)).filter(
       (entry) => entry !== targetOfDraft(entry) && OWN_ENTRIES.includes(targetOfDraft(entry)),
     );
-    for (const entry of [...drafts, ...OWN_ENTRIES])
-      await rm(join(this.path, entry), { recursive: true, force: true });
+    for (const entry of [...drafts, ...OWN_ENTRIES]) await removeTree(join(this.path, entry));
     await rm(this.socket, { force: true });
     const others = await readdir(this.path);
     if (others.length > 0) return others;
     await rmdir(this.path);
     // The default home is removed with its last lab. A home that the user chose is kept.
-    if (process.env.KUBELAB_HOME === undefined) await rmdir(dirname(this.path)).catch(() => undefined);
+    if (!process.env.KUBELAB_HOME)
+      await rmdir(dirname(this.path)).catch(harmless('at worst an empty folder remains'));
     return [];
   }
 }
@@ -202,14 +204,22 @@ function parseState(text: string): LabState | undefined {
 }
 
 export function labHome(env: NodeJS.ProcessEnv = process.env): string {
-  return env.KUBELAB_HOME ?? join(homedir(), '.kubelab');
+  return resolve(env.KUBELAB_HOME || join(homedir(), '.kubelab'));
+}
+
+function hasState(folder: string): boolean {
+  try {
+    return pathExists(join(folder, STATE_FILE));
+  } catch (error) {
+    // The home may also contain files, and folders of other users.
+    if (hasCode(error, 'ENOTDIR', 'EACCES')) return false;
+    throw error;
+  }
 }
 
 export async function labNames(home = labHome()): Promise<string[]> {
   try {
-    return (await readdir(home))
-      .filter((name) => LAB_NAME.test(name) && existsSync(join(home, name, STATE_FILE)))
-      .sort();
+    return (await readdir(home)).filter((name) => LAB_NAME.test(name) && hasState(join(home, name))).sort();
   } catch (error) {
     if (hasCode(error, 'ENOENT')) return [];
     throw error;

@@ -2,11 +2,15 @@ import { randomInt, randomUUID } from 'node:crypto';
 import { readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { expecting, harmless, ifMissing } from '@kubelab/component-base/errors';
 import { startTimeOf } from '../processes/start-time.ts';
 import { claimsPathOf } from './claims.ts';
 
 type Activity = 'creating' | 'removing' | BriefActivity;
 type BriefActivity = 'writing-state' | 'starting-supervisor';
+
+/** Commands continue without a lock after these errors, so that a lab can be removed from a full disk. */
+const ifUnwritable = expecting('ENOSPC', 'EDQUOT', 'EROFS', 'EACCES');
 
 /**
  * Runs `remove` under a lock that excludes other removals of the lab. It does not wait for a process that is creating the lab, because that
@@ -49,16 +53,18 @@ async function takeLock(
   activity: Activity,
   onWait: (pid: number) => void,
 ): Promise<AsyncDisposable> {
-  const prefix = await claimsPathOf(resolve(folder)).catch(() => undefined);
+  const prefix = await claimsPathOf(resolve(folder)).catch(ifUnwritable);
   if (prefix === undefined) return { [Symbol.asyncDispose]: () => Promise.resolve() };
   const own = `${prefix}.${randomUUID()}.${activity}`;
   const release = () => rm(own, { force: true });
   const identity = `${process.pid}\n${await startTimeOf(process.pid)}`;
   for (let attempt = 0; ; attempt++) {
-    // Continue even if the lock file cannot be written. The disk may be full, and users must still be able to remove a lab to free space.
     await writeFile(`${own}.new`, identity)
       .then(() => rename(`${own}.new`, own))
-      .catch(() => rm(`${own}.new`, { force: true }));
+      .catch(async (error: unknown) => {
+        await rm(`${own}.new`, { force: true });
+        ifUnwritable(error);
+      });
     const holder = await otherHolder(prefix, own, activity);
     if (holder === undefined) return { [Symbol.asyncDispose]: release };
     await release();
@@ -71,9 +77,11 @@ async function otherHolder(prefix: string, own: string, activity: Activity): Pro
   for (const name of await readdir(dirname(prefix))) {
     const path = join(dirname(prefix), name);
     if (path === own || !name.startsWith(basename(prefix)) || !name.endsWith(`.${activity}`)) continue;
-    const [pid, start] = (await readFile(path, 'utf8').catch(() => '')).split('\n');
+    const text = await readFile(path, 'utf8').catch(ifMissing);
+    if (text === undefined) continue;
+    const [pid, start] = text.split('\n');
     if (start !== undefined && start === (await startTimeOf(Number(pid)))) return Number(pid);
-    await rm(path, { force: true }).catch(() => undefined);
+    await rm(path, { force: true }).catch(harmless('a stale lock has no effect'));
   }
   return undefined;
 }

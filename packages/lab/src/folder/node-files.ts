@@ -1,7 +1,9 @@
 import { generateKeyPairSync } from 'node:crypto';
-import { existsSync } from 'node:fs';
-import { copyFile, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { copyFile, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { ifMissing } from '@kubelab/component-base/errors';
+import { pathExists } from '@kubelab/component-base/path-exists';
+import { removeTree } from '@kubelab/component-base/remove-tree';
 import { describeLab, describeMember } from '../core/description.ts';
 import { marksOf, type NodeMarks } from '../core/node-marks.ts';
 import { type LabPlan, type MemberPlan, membersOf } from '../core/plan.ts';
@@ -41,13 +43,13 @@ export async function writeNodeFiles({ folder, plan }: DriverLab): Promise<void>
   for (const node of membersOf(plan, 'node')) {
     const config = folder.config(node.name);
     const certs = join(config, 'certs');
-    await rm(certs, { recursive: true, force: true });
+    await removeTree(certs);
     await mkdir(certs, { recursive: true });
     await writeFile(join(certs, 'authorities.pem'), authorities.join(''));
     const inside = describeMember(plan, node).runsAs === 'container' ? '/etc/kubelab/certs' : certs;
     const settings = engineSettings(plan, node, registries, inside);
     // Only the owner may read the file, because a proxy URL may contain a password.
-    await writeFile(join(config, 'node.json'), JSON.stringify(settings, undefined, 2), { mode: 0o600 });
+    await replaceFile(join(config, 'node.json'), JSON.stringify(settings, undefined, 2), { mode: 0o600 });
     if (hasSystemd) await writeSshKeys(folder, node.name);
   }
 }
@@ -60,10 +62,10 @@ async function writeSshKeys(folder: LabFolder, node: string): Promise<void> {
   await mkdir(join(folder.config(node), 'pki'), { recursive: true, mode: 0o700 });
   for (const file of ['pki/ssh-root.key', 'pki/ssh-host.key']) {
     const own = join(folder.path, file);
-    if (!existsSync(own)) {
+    if (!pathExists(own)) {
       // Use ECDSA, because OpenSSH can read such keys in the standard PEM format.
       const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-      await writeFile(own, privateKey.export({ type: 'sec1', format: 'pem' }), { mode: 0o600 });
+      await replaceFile(own, privateKey.export({ type: 'sec1', format: 'pem' }).toString(), { mode: 0o600 });
     }
     await copyFile(own, join(folder.config(node), file));
   }
@@ -114,8 +116,6 @@ export async function recordMarks({ folder, plan }: DriverLab): Promise<void> {
 
 /** Returns the recorded labels and taints by node name. The result is empty until `kubelab up` has labelled the nodes. */
 export async function recordedMarks(images: string): Promise<Readonly<Record<string, NodeMarks>>> {
-  return JSON.parse(await readFile(join(images, MARKS_FILE), 'utf8').catch(() => '{}')) as Record<
-    string,
-    NodeMarks
-  >;
+  const text = await readFile(join(images, MARKS_FILE), 'utf8').catch(ifMissing);
+  return JSON.parse(text ?? '{}') as Record<string, NodeMarks>;
 }

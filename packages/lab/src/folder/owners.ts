@@ -1,7 +1,7 @@
 /** Containers run as root, but the user must still be able to change and delete what they write to the lab's folder. */
 import { lchown, lstat, readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { errorMessage } from '@kubelab/component-base';
+import { errorMessage, ifMissing } from '@kubelab/component-base';
 import { hasCode } from '../files.ts';
 
 /**
@@ -32,7 +32,7 @@ export async function giveToOwnerOf(model: string, folder: string): Promise<stri
  */
 export async function hasForeignFolder(path: string): Promise<boolean> {
   const own = process.getuid?.() ?? 0;
-  const entry = await lstat(path).catch(() => undefined);
+  const entry = await lstat(path).catch(ifMissing);
   if (own === 0 || entry?.isDirectory() !== true) return false;
   if (entry.uid !== own) return true;
   for (const name of await readdir(path)) if (await hasForeignFolder(join(path, name))) return true;

@@ -16,7 +16,11 @@ export type DigestsByPlace = Readonly<Record<string, Digests>>;
  * During a reset, `$1` is the reset's own staging folder, and the script removes all other staging folders. During a save, `$1` is omitted
  * and no staging folder is removed, because the save may be part of a reset that has already staged its files.
  */
-const DIGESTS = `[ -e "$0" ] || exit 0
+const DIGESTS = `if ! problem=$(ls "$0/" 2>&1 >/dev/null); then
+  case $problem in *'No such file or directory') exit 0 ;; esac
+  echo "$problem" >&2
+  exit 2
+fi
 cd "$0" || exit 2
 for staging in .reset-*; do
   [ -d "$staging" ] && [ "$staging" != "$1" ] || continue
@@ -124,8 +128,9 @@ export class VolumeRestore implements AsyncDisposable {
     });
   }
 
-  /** Removes the staging folders. Anything that cannot be removed now is removed by the next reset. */
+  /** Removes the staging folders. */
   async [Symbol.asyncDispose](): Promise<void> {
+    // Anything that cannot be removed now is removed by the next reset.
     await Promise.allSettled(
       [...this.#staged.values()].map(({ place }) =>
         runAt(place, ['rm', '-rf', '--one-file-system', join(place.path, this.#staging)]),
@@ -150,6 +155,7 @@ async function digestsAt(place: Place, ownStaging = ''): Promise<Digests> {
  */
 async function atEach<T, R>(things: readonly T[], work: (thing: T) => Promise<R[]>): Promise<R[]> {
   const running = things.map(work);
+  // This only waits. The next line throws the first error.
   await Promise.allSettled(running);
   return (await Promise.all(running)).flat();
 }

@@ -42,16 +42,27 @@ for (const [version, hierarchy, file, frozen, thawed] of [
   test(`only the given pods are frozen and thawed with cgroup ${version}`, { skip }, async (t) => {
     const { root, states } = await fakeCgroups(t, hierarchy, file);
     {
-      await using _frozen = await freezePods(PLACES, PODS, root);
+      await using _frozen = await freezePods(PLACES, PODS, { cgroups: root, warn: assert.fail });
       assert.deepEqual(await states(), [frozen, frozen, 'untouched']);
     }
     assert.deepEqual(await states(), [thawed, thawed, 'untouched']);
   });
 
+test('warns if the pods were thawed before the copy finished', { skip }, async (t) => {
+  const { root, states } = await fakeCgroups(t, '', 'cgroup.freeze');
+  const warnings: string[] = [];
+  {
+    const warn = (line: string) => void warnings.push(line);
+    await using _frozen = await freezePods(PLACES, PODS, { cgroups: root, seconds: 0.05, warn });
+    await eventually('the pods are thawed', async () => (await states()).join() === '0,0,untouched');
+  }
+  assert.match(warnings.join(), /^warning: the pods on node-1 resumed after 0.05 s/);
+});
+
 test('pods are thawed if the process that froze them is killed', { skip }, async (t) => {
   const { root, states } = await fakeCgroups(t, '', 'cgroup.freeze');
   const script = `import { freezePods } from ${JSON.stringify(import.meta.resolve('./freeze-pods.ts'))};
-    await freezePods(...${JSON.stringify([PLACES, PODS, root])});
+    await freezePods(...${JSON.stringify([PLACES, PODS, { cgroups: root }])});
     process.kill(process.pid, 'SIGKILL');`;
   assert.equal(spawnSync(process.execPath, ['--input-type=module', '--eval', script]).signal, 'SIGKILL');
   await eventually('the pods are thawed', async () => (await states()).join() === '0,0,untouched');

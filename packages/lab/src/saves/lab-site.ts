@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs';
+import { pathExists } from '@kubelab/component-base/path-exists';
 import { describeLab, requireCapability } from '../core/description.ts';
 import { MEMBER_KINDS, membersOf } from '../core/plan.ts';
 import { writeNodeFiles } from '../folder/node-files.ts';
@@ -43,7 +43,7 @@ async function revive(lab: OpenLab, except: readonly string[]): Promise<Revived[
   const paused = members.filter(({ name }) => stateOf(name) === 'paused');
   const down = members.filter(({ name }) => stateOf(name) === 'down' || stateOf(name) === 'restarting');
   const cut = members.filter(
-    ({ name }) => states.get(name)?.isCut === true || existsSync(lab.folder.cutFile(name)),
+    ({ name }) => states.get(name)?.isCut === true || pathExists(lab.folder.cutFile(name)),
   );
   const reconnect = () => inTurns(cut, (member) => driver.reconnect(lab, member));
   await inTurns(paused, (member) => driver.resume(lab, member));

@@ -2,6 +2,7 @@ import { mkdir, open, readFile, rm, stat, utimes } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { harmless, ifMissing } from '@kubelab/component-base/errors';
 import { hasCode } from '../files.ts';
 import { isRunning } from '../processes/start-time.ts';
 
@@ -34,7 +35,8 @@ export async function takeTurn(folder: string, onWait?: () => void): Promise<Asy
     else if (performance.now() - last.atMs > SILENCE_MS) await rm(path, { force: true });
     await delay(POLL_MS);
   }
-  const timer = setInterval(() => void utimes(path, new Date(), new Date()).catch(() => undefined), TOUCH_MS);
+  const touch = () => utimes(path, new Date(), new Date()).catch(harmless('it is repeated every second'));
+  const timer = setInterval(() => void touch(), TOUCH_MS);
   return {
     [Symbol.asyncDispose]() {
       clearInterval(timer);
@@ -45,15 +47,15 @@ export async function takeTurn(folder: string, onWait?: () => void): Promise<Asy
 
 /** Reports whether a save or a reset is running. */
 export async function isTurnTaken(folder: string): Promise<boolean> {
-  const file = await stat(join(folder, '.lock')).catch(() => undefined);
+  const file = await stat(join(folder, '.lock')).catch(ifMissing);
   return file !== undefined && Date.now() - file.mtimeMs < SILENCE_MS;
 }
 
 async function create(path: string): Promise<boolean> {
   try {
     await using file = await open(path, 'wx');
-    // A write error is ignored, so that the lock can be taken on a full disk and the user can still delete a save.
-    await file.writeFile(`${process.pid} ${hostname()}`).catch(() => undefined);
+    // The lock must work on a full disk, so that the user can still delete a save.
+    await file.writeFile(`${process.pid} ${hostname()}`).catch(harmless('an empty file is a lock too'));
     return true;
   } catch (error) {
     if (hasCode(error, 'EEXIST')) return false;
@@ -62,11 +64,11 @@ async function create(path: string): Promise<boolean> {
 }
 
 async function stampOf(path: string): Promise<string> {
-  const file = await stat(path).catch(() => undefined);
+  const file = await stat(path).catch(ifMissing);
   return `${file?.ino} ${file?.mtimeMs}`;
 }
 
 async function isHolderDead(path: string): Promise<boolean> {
-  const [pid, host] = (await readFile(path, 'utf8').catch(() => '')).split(' ');
+  const [pid, host] = ((await readFile(path, 'utf8').catch(ifMissing)) ?? '').split(' ');
   return host === hostname() && !isRunning(Number(pid));
 }

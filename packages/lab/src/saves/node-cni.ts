@@ -37,9 +37,9 @@ mkdir -p "$1/cni/removed" "$1/cni/state" "$(dirname ${NEEDS_RESTART})" && cd "$1
 saved=" $2 "
 shift 2
 echo yes >${NEEDS_RESTART}
-for name in $(ls bin); do case $saved in *" $name "*) ;; *) rm -rf "removed/$name" && mv "bin/$name" removed ;; esac; done
+for name in $(ls bin); do case $saved in *" $name "*) ;; *) rm -rf --one-file-system "removed/$name" && mv "bin/$name" removed ;; esac; done
 for name in $(ls removed); do case $saved in *" $name "*) [ -e "bin/$name" ] || mv "removed/$name" bin ;; esac; done
-find net.d state -mindepth 1 -delete
+find net.d state -xdev -mindepth 1 -delete
 rm -rf --one-file-system "$@"
 archive=$(cat)
 [ -z "$archive" ] || echo "$archive" | base64 -d | tar -C net.d -xzpf -`;

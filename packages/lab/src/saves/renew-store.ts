@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { errorMessage } from '@kubelab/component-base';
+import { errorMessage, ifMissing } from '@kubelab/component-base';
 import { describeLab } from '../core/description.ts';
 import { inside, membersOf } from '../core/plan.ts';
 import type { OpenLab } from '../drivers/driver.ts';
@@ -38,7 +38,7 @@ interface Status {
 const renewalFile = ({ folder }: OpenLab) => join(new SaveFolder(folder.images).path, '.renewal');
 
 async function lastRenewal(lab: OpenLab): Promise<Renewal | undefined> {
-  const written = await readFile(renewalFile(lab), 'utf8').catch(() => undefined);
+  const written = await readFile(renewalFile(lab), 'utf8').catch(ifMissing);
   return written === undefined ? undefined : (JSON.parse(written) as Renewal);
 }
 

@@ -1,9 +1,10 @@
-import { readFile, rm } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isNodeReady } from '@kubelab/api/conditions';
 import { errorMessage } from '@kubelab/component-base';
+import { removeTree } from '@kubelab/component-base/remove-tree';
 import { readApiText } from '../api.ts';
 import { listNames } from '../core/member-ranges.ts';
 import { describeLab } from '../core/description.ts';
@@ -122,7 +123,9 @@ export async function resetLab(
       return putBack();
     });
     await apiAnswers(lab, options.waitMs);
-    await forgetDiscovery(lab.folder.kubeconfig);
+    await forgetDiscovery(lab.folder.kubeconfig).catch((error: unknown) =>
+      tell(`could not clear kubectl's discovery cache: ${errorMessage(error)}`),
+    );
     return outcome;
   });
 }
@@ -145,9 +148,9 @@ async function apiAnswers(lab: OpenLab, waitMs: number): Promise<void> {
  * that a reset has removed.
  */
 async function forgetDiscovery(kubeconfig: string): Promise<void> {
-  const server = /https:\/\/([^\s"'/]+:\d+)/.exec(await readFile(kubeconfig, 'utf8').catch(() => ''))?.[1];
+  const server = /https:\/\/([^\s"'/]+:\d+)/.exec(await readFile(kubeconfig, 'utf8'))?.[1];
   if (server === undefined) return;
   const cache = process.env.KUBECACHEDIR || join(homedir(), '.kube/cache');
   const folder = join(cache, 'discovery', server.replaceAll(/[^\w.]/g, '_'));
-  await rm(folder, { recursive: true, force: true }).catch(() => undefined);
+  await removeTree(folder);
 }

@@ -1,13 +1,16 @@
 import { createHash, randomUUID } from 'node:crypto';
-import { createReadStream, existsSync } from 'node:fs';
+import { createReadStream } from 'node:fs';
 import { mkdir, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { promisify } from 'node:util';
 import { gunzip, gzip } from 'node:zlib';
-import { attempt, errorMessage, nearest, UsageError } from '@kubelab/component-base';
+import { attempt, errorMessage, ifMissing, nearest, UsageError } from '@kubelab/component-base';
+import { pathExists } from '@kubelab/component-base/path-exists';
+import { removeTree } from '@kubelab/component-base/remove-tree';
 import { isNodeName } from '../core/node-names.ts';
 import type { NodeSettings } from '../core/settings.ts';
+import { isSystemError } from '../files.ts';
 import { archiveOf, type DigestsByPlace } from './claim-files.ts';
 import type { Objects } from './core/objects.ts';
 import type { NodeCnis } from './node-cni.ts';
@@ -69,7 +72,7 @@ export class SaveFolder {
   }
 
   async names(): Promise<string[]> {
-    const files = await readdir(this.path).catch(() => []);
+    const files = (await readdir(this.path).catch(ifMissing)) ?? [];
     return files
       .flatMap((file) => /^(.+)\.json$/.exec(file)?.slice(1) ?? [])
       .filter((name) => NAME.test(name));
@@ -109,7 +112,7 @@ export class SaveFolder {
         throw new Error(`it does not contain the expected ${save.objectCount} objects`);
       return new Map(entries.map(([key, value]) => [key, { value }]));
     } catch (error) {
-      throw damaged(save, `${OBJECTS}: ${errorMessage(error)}`);
+      throw unusable(save, OBJECTS, error);
     }
   }
 
@@ -122,7 +125,7 @@ export class SaveFolder {
     );
     for (const [file, digests] of [[OBJECTS, {}] as const, ...archives])
       await check(join(this.dataOf(save), file), file, Object.keys(digests)).catch((error: unknown) => {
-        throw damaged(save, `${file}: ${errorMessage(error)}`);
+        throw unusable(save, file, error);
       });
   }
 
@@ -169,6 +172,8 @@ export class SaveFolder {
   }
 
   async delete(name: string): Promise<void> {
+    // An interrupted deletion may have removed the name but not the data.
+    await this.#sweep();
     await this.#require(name);
     const data = await this.#dataNamed(name);
     await rm(this.#fileOf(name));
@@ -184,7 +189,7 @@ export class SaveFolder {
 
   /** Reports whether the automatic first save is still pending, because the new lab has not become ready yet. */
   get isFirstDue(): boolean {
-    return existsSync(this.#dueFile);
+    return pathExists(this.#dueFile);
   }
 
   async setFirstDue(isDue: boolean): Promise<void> {
@@ -229,11 +234,11 @@ export class SaveFolder {
   }
 
   async #dataNamed(name: string): Promise<unknown> {
-    return (await this.#parse(name).catch(() => undefined))?.data;
+    return (await this.#parse(name).catch(ifMissing))?.data;
   }
 
   /**
-   * Removes the data folders of saves that were replaced, deleted or never finished. If a save's metadata file is unreadable, there is no
+   * Removes the data folders of saves that were replaced, deleted or never finished. If a save's metadata file is damaged, there is no
    * way to tell which folder that save uses. In that case, only the folders in `known` are removed.
    */
   async #sweep(...known: readonly unknown[]): Promise<void> {
@@ -241,8 +246,15 @@ export class SaveFolder {
     for (const name of await this.names()) used.add(await this.#dataNamed(name));
     for (const data of await readdir(this.path))
       if (DATA.test(data) && !used.has(data) && (!used.has(undefined) || known.includes(data)))
-        await rm(this.dataOf({ data }), { recursive: true, force: true });
+        await removeTree(this.dataOf({ data }));
   }
+}
+
+/** A save that cannot be read at the moment is not called damaged, because the user might then delete it. */
+function unusable(save: Save, file: string, error: unknown): Error {
+  const why = `${file}: ${errorMessage(error)}`;
+  if (!isSystemError(error) || error.code === 'ENOENT') return damaged(save, why);
+  return new Error(`cannot read the save "${save.name}": ${why}`, { cause: error });
 }
 
 function damaged({ name }: Save, why: string): Error {

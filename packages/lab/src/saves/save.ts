@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { isNodeReady } from '@kubelab/api/conditions';
+import { harmless } from '@kubelab/component-base/errors';
 import { marksPatch } from '../core/node-marks.ts';
 import { HANDLE, saveFiles } from './claim-files.ts';
 import { podsUsing } from './core/differences.ts';
@@ -25,17 +26,23 @@ const RETRY_MS = 1000;
 /**
  * Saves the API objects as of a single etcd revision and the list of nodes, and then saves the volume data. Only etcd has to be running.
  */
-export async function saveLab(site: Site, name: string, onWait?: () => void): Promise<Save> {
+export async function saveLab(
+  site: Site,
+  name: string,
+  onWait?: () => void,
+  warn?: (line: string) => void,
+): Promise<Save> {
   requireSaveName(name);
   await using _turn = await takeTurn(site.saves.path, onWait);
-  return await writeState(site, { ...(await readState(site)), name }, await site.places());
+  return await writeState(site, { ...(await readState(site)), name }, await site.places(), warn);
 }
 
 /** Creates the save that `reset` uses by default. */
 export async function saveFirstReady(site: Site, hasGateways: boolean): Promise<void> {
   await using _turn = await takeTurn(site.saves.path);
-  // Clear the flag before saving, so that a failed save is not retried. By the time of a retry, the user may have changed the lab.
-  await site.saves.setFirstDue(false);
+  // A failed save is not retried, because the user goes on to change the lab. If the process is killed, the
+  // next `kubelab up` creates the save.
+  await using _due = { [Symbol.asyncDispose]: () => site.saves.setFirstDue(false) };
   if (hasGateways) await gatewaysInstalled(site);
   const state = await readState(site);
   // Skip the slow search for volume data on the nodes if there are no PersistentVolumes. Even a new lab can have PersistentVolumes, if its
@@ -70,6 +77,7 @@ export async function writeState(
   site: Site,
   contents: SaveContents,
   places: readonly Place[],
+  warn?: (line: string) => void,
 ): Promise<Save> {
   const configurations = await site.configurations?.();
   const cnis = await site.cnis?.();
@@ -78,15 +86,15 @@ export async function writeState(
   const users = podsUsing(objects, { has: (handle) => HANDLE.test(handle) });
   const pods = users.flatMap((key) => podOf(objects.get(key)) ?? []);
   return site.saves.write({ ...contents, ...ofNodes }, async (folder) => {
-    await using _frozen = await freezePods(places, pods);
+    await using _frozen = await freezePods(places, pods, { warn });
     return await saveFiles(places, folder);
   });
 }
 
 /** Creates the first save as soon as all nodes are Ready and have their labels. Used for labs that were not started by `kubelab up`. */
 export async function saveWhenReady(site: Site, signal: AbortSignal): Promise<void> {
-  // Retry on errors, because the etcd members may start later than the caller.
-  while (!(await nodesReady(site, signal).catch(() => false))) await delay(RETRY_MS, undefined, { signal });
+  while (!(await nodesReady(site, signal).catch(harmless('etcd may start later, so this is retried'))))
+    await delay(RETRY_MS, undefined, { signal });
   if (site.saves.isFirstDue) await saveFirstReady(site, true);
 }
 

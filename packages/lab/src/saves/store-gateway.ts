@@ -4,7 +4,7 @@ import { createInterface } from 'node:readline';
 import { json } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
 import { createSecureContext } from 'node:tls';
-import { errorMessage } from '@kubelab/component-base';
+import { errorMessage, harmless } from '@kubelab/component-base';
 import { sendRequest } from '../request.ts';
 import type { Change } from './core/differences.ts';
 
@@ -110,7 +110,7 @@ export class StoreGateway implements Disposable {
         yield result;
       }
     } finally {
-      response.on('error', () => undefined).destroy();
+      response.on('error', harmless('the response is no longer read')).destroy();
     }
   }
 

@@ -6,7 +6,8 @@
  */
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { errorMessage } from '@kubelab/component-base';
+import { errorMessage, expecting, ifMissing } from '@kubelab/component-base';
+import { isSystemError } from '../files.ts';
 import { losesWork } from './core/differences.ts';
 import type { Objects } from './core/objects.ts';
 import { readState, writeState } from './save.ts';
@@ -49,8 +50,12 @@ export async function withUndo<T>(
 ): Promise<T & { readonly undo: string | undefined }> {
   const { saves } = site;
   const mark = join(saves.path, UNFINISHED);
-  const unfinished = await readFile(mark, 'utf8').catch(() => undefined);
-  const earlier = await saves.read(BEFORE_RESET).catch(() => undefined);
+  const unfinished = await readFile(mark, 'utf8').catch(ifMissing);
+  const earlier = await saves.read(BEFORE_RESET).catch((error: unknown) => {
+    // A save that is missing or damaged need not be kept, but one that could not be read may be intact.
+    if (isSystemError(error)) throw error;
+    return undefined;
+  });
   const isUndoing = target.name === BEFORE_RESET && earlier?.isUndo === true;
   let whyKept: string | undefined;
   if (earlier !== undefined && earlier.isUndo !== true) whyKept = `You saved "${BEFORE_RESET}" yourself`;
@@ -59,7 +64,7 @@ export async function withUndo<T>(
   let undo: string | undefined;
   try {
     const name = isUndoing || whyKept !== undefined ? await spareName(saves) : BEFORE_RESET;
-    if (options !== undefined && (await saveIfDifferent(site, target, name))) undo = name;
+    if (options !== undefined && (await saveIfDifferent(site, target, name, options))) undo = name;
   } catch (error) {
     const older =
       earlier === undefined ? '' : ` "${BEFORE_RESET}" holds an older state, from ${earlier.madeAt}.`;
@@ -73,9 +78,10 @@ export async function withUndo<T>(
     );
 
   const successor = isUndoing ? (unfinished ?? undo ?? '') : '';
-  // Ignore write errors. If the disk is full, the marker file is created but stays empty. Its existence is enough to keep the undo save
+  // If the disk is full, the marker file is created but stays empty. Its existence is enough to keep the undo save
   // from being overwritten.
-  if (successor !== unfinished) await writeFile(mark, successor, { flush: true }).catch(() => undefined);
+  if (successor !== unfinished)
+    await writeFile(mark, successor, { flush: true }).catch(expecting('ENOSPC', 'EDQUOT'));
   const outcome = await reset().catch((error: unknown) => {
     if (undo !== undefined) options?.tell(`The reset failed. The state before it is saved as "${undo}".`);
     throw error;
@@ -86,11 +92,16 @@ export async function withUndo<T>(
   return { ...outcome, undo: BEFORE_RESET };
 }
 
-async function saveIfDifferent(site: Site, target: Target, name: string): Promise<boolean> {
+async function saveIfDifferent(
+  site: Site,
+  target: Target,
+  name: string,
+  { tell }: UndoOptions,
+): Promise<boolean> {
   const state = await readState(site);
   const nodes = new Set(Object.keys(state.nodes));
   if (!target.changesMore && !losesWork(target.objects, state.objects, nodes)) return false;
-  await writeState(site, { ...state, name, isUndo: true }, await site.places());
+  await writeState(site, { ...state, name, isUndo: true }, await site.places(), tell);
   return true;
 }
 

@@ -65,6 +65,7 @@ async function connectToRelay(): Promise<Socket> {
       await once(attempt, 'connect');
       return attempt;
     } catch {
+      // The relay may still be starting, so try again.
       await delay(100);
     }
   }

@@ -2,7 +2,7 @@
 import type { ChildProcessWithoutNullStreams } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import type { Readable } from 'node:stream';
-import { errorMessage, UsageError } from '@kubelab/component-base';
+import { errorMessage, harmless, UsageError } from '@kubelab/component-base';
 import type { OpenLab } from '@kubelab/lab';
 import { LESSON_NODES } from '@kubelab/lab/plan';
 import { tryRun } from '@kubelab/lab/processes';
@@ -156,9 +156,10 @@ export class Calls {
   async #terminal(id: number, machine: Machine, line: string): Promise<Call> {
     const name = randomBytes(8).toString('hex');
     const child = this.#follow(id, start(await machine.kitCommand('terminal.sh', [name, 'open', line])));
-    // Errors are ignored, because a terminal on a dead node needs no resizing or closing.
     const order = (...words: string[]) =>
-      machine.kitCommand('terminal.sh', [name, ...words]).then(tryRun, () => undefined);
+      machine
+        .kitCommand('terminal.sh', [name, ...words])
+        .then(tryRun, harmless('the terminal has ended if its node is down'));
     let sizing: Promise<unknown> = Promise.resolve();
     let wanted: readonly string[] = [];
     return {

@@ -4,8 +4,8 @@
  */
 import { spawn } from 'node:child_process';
 import { mkdirSync, openSync, readFileSync, statSync, utimesSync, writeFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
-import { realClock } from '@kubelab/component-base';
+import { join } from 'node:path';
+import { hasCode, realClock } from '@kubelab/component-base';
 import { type LabFolder, labHome } from '@kubelab/lab';
 import { isRunning, playerFolder } from '../records.ts';
 
@@ -29,7 +29,7 @@ export function ensureTutor(folder: LabFolder, [command = '', ...args]: readonly
   mkdirSync(playerFolder(folder), { recursive: true });
   const log = openSync(folder.log('tutor'), 'a', 0o600);
   const env = { ...process.env };
-  if (env.KUBELAB_HOME !== undefined) env.KUBELAB_HOME = resolve(labHome());
+  if (env.KUBELAB_HOME !== undefined) env.KUBELAB_HOME = labHome();
   const child = spawn(command, args, {
     detached: true,
     stdio: ['ignore', log, log],
@@ -46,8 +46,9 @@ export function renewPidFile(folder: LabFolder): boolean {
     if (readFileSync(pidFile(folder), 'utf8') !== String(process.pid)) return false;
     utimesSync(pidFile(folder), new Date(), new Date());
     return true;
-  } catch {
-    return false;
+  } catch (error) {
+    // After any other error, the next call tries again.
+    return !hasCode(error, 'ENOENT');
   }
 }
 

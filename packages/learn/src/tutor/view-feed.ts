@@ -1,6 +1,6 @@
 /** Sends every change in the lesson to the open dashboards. While at least one dashboard is open, it also runs the current step's check. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { errorMessage } from '@kubelab/component-base';
+import { errorMessage, harmless } from '@kubelab/component-base';
 import type { OpenLab } from '@kubelab/lab';
 import type { LessonView } from '@kubelab/ui-common/lesson';
 import { check, currentOf } from '../player.ts';
@@ -26,8 +26,8 @@ export class ViewFeed {
     if (this.#pages.size === 1) {
       this.#stop = new AbortController();
       void this.#repeat(POLL_MS, () => this.#look());
-      // Errors are ignored: `check` throws while the lesson is not ready, and the view already shows that state.
-      void this.#repeat(CHECK_PAUSE_MS, () => check(this.#lab).catch(() => undefined));
+      // `check` throws while the lesson is not ready, and the view already shows that state.
+      void this.#repeat(CHECK_PAUSE_MS, () => check(this.#lab).catch(harmless('the check is repeated')));
     }
     return () => {
       if (this.#pages.delete(send) && this.#pages.size === 0) this.#stop.abort();
