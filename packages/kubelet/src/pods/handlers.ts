@@ -32,8 +32,7 @@ export async function runProbe(
   target: HandlerTarget,
   timeoutMs: number,
 ): Promise<Outcome> {
-  const { runtime, container, podIp } = target;
-  if (runtime.isHollow) return SUCCESS;
+  const { container, podIp } = target;
   try {
     if (probe.exec !== undefined) {
       // Only literal values are used, so a variable with `valueFrom` expands to nothing, as in upstream.

@@ -10,6 +10,7 @@ import {
   type PodObject,
   type PodRuntime,
 } from '../core/types.ts';
+import { hollowProbe } from '../runtime/hollow/hollow-run.ts';
 import type { ContainerRecord } from '../runtime/types.ts';
 import { runProbe } from './handlers.ts';
 import type { PodWorkers } from './pod-workers.ts';
@@ -220,7 +221,8 @@ export class Prober implements ProbeResults {
     if (Math.max(0, startMs - probed.startedAtMs) < (spec.initialDelaySeconds ?? 0) * 1000) return true;
     const target = { runtime, clock, containerId: id, container, podIp };
     const run = () => runProbe(spec, target, (spec.timeoutSeconds ?? 1) * 1000);
-    let outcome = await run();
+    const ageMs = startMs - probed.startedAtMs;
+    let outcome = runtime.isHollow ? hollowProbe(pod, container.name, kind, ageMs) : await run();
     for (let tries = 1; tries < TRIES && outcome.isError === true; tries++) outcome = await run();
     if (probed.isStopped) return false;
     this.#record(probed, kind, outcome);

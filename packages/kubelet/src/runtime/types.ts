@@ -9,7 +9,7 @@ import type { TerminalSize } from '@kubelab/streams';
 export interface Runtime {
   /** The scheme of container ids in a pod's status: `docker://<id>`. */
   readonly scheme: string;
-  /** True if the runtime runs no real processes. Probes and hooks then always succeed, and no usage is measured. */
+  /** True if the runtime runs no real processes. Probes are then simulated, hooks succeed, and no usage is measured. */
   readonly isHollow: boolean;
   /** True if the runtime writes logs to `--pod-logs-dir` itself, and the kubelet rotates them. */
   readonly writesLogFiles?: boolean;
