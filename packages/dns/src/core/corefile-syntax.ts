@@ -17,7 +17,8 @@ export interface Syntax {
 /** A quoted text, a comment, a word, or a brace that ends a line without a space before it. */
 const TOKEN = /"(?:\\.|[^"\\])*"|#.*|[^\s,]+?(?=\{\s*$)|[^\s,]+/g;
 
-export function readCorefile(text: string): Syntax {
+/** Replaces `{$NAME}` and `{%NAME%}` if `env` is given, and each `import` of a snippet. */
+export function readCorefile(text: string, env?: NodeJS.Dict<string>): Syntax {
   const blocks: Line[] = [];
   const open = [blocks];
   let problem: Syntax['problem'];
@@ -45,7 +46,7 @@ export function readCorefile(text: string): Syntax {
       if (token === '{') {
         open.push(current.block);
         current = undefined;
-      } else current.words.push(token);
+      } else current.words.push(wordOf(token, env));
     }
   }
   if (open.length > 1)
@@ -53,5 +54,29 @@ export function readCorefile(text: string): Syntax {
       number: last.number,
       message: `Syntax error: Unexpected token '${last.token}', expecting '}'`,
     };
-  return { blocks, problem };
+  return { blocks: withSnippets(blocks), problem };
+}
+
+function wordOf(token: string, env: NodeJS.Dict<string> | undefined): string {
+  const word = /^".*"$/.test(token) ? token.slice(1, -1).replaceAll('\\"', '"') : token;
+  if (env === undefined) return word;
+  return word.replace(
+    /\{\$(\w+)\}|\{%(\w+)%\}/g,
+    (_, unix?: string, windows?: string) => env[unix ?? windows ?? ''] ?? '',
+  );
+}
+
+/** A snippet is a block whose name is in parentheses. Imports of files are left as they are. */
+function withSnippets(blocks: readonly Line[]): Line[] {
+  const snippets = new Map<string, readonly Line[]>();
+  const imported = (line: Line) =>
+    (line.words[0] === 'import' ? snippets.get(`(${line.words[1]})`) : undefined) ?? [line];
+  // The set keeps snippets that import another one twice from growing exponentially.
+  const expanded = (line: Line) => ({ ...line, block: [...new Set(line.block.flatMap(imported))] });
+  return blocks.flatMap((line) => {
+    const [name = ''] = line.words;
+    if (!name.startsWith('(')) return imported(line).map(expanded);
+    snippets.set(name, expanded(line).block);
+    return [];
+  });
 }

@@ -1,5 +1,5 @@
 /** A pure parser for the Corefile plugins that affect how external names are resolved: `hosts`, `forward` and `cache`. */
-import { parseIp } from '@kubelab/component-base/ip';
+import { type IpNetwork, parseIp, parseNetwork } from '@kubelab/component-base/ip';
 import { type Line, readCorefile } from './corefile-syntax.ts';
 
 export interface NamesConfig {
@@ -48,7 +48,8 @@ export function namesConfig(blocks: readonly Line[], clusterDomain?: string): Na
   const notices: string[] = [];
   let cacheSeconds = 0;
   for (const server of blocks) {
-    const zones = server.words.map(domainOf);
+    if (isImport(server)) notices.push(`importing files is not supported: ${server.words.join(' ')}`);
+    const zones = server.words.flatMap(domainsOfZone);
     for (const { words, block } of server.block) {
       const [plugin = '', ...args] = words;
       for (const option of plugin === 'hosts' ? [] : block.map((line) => line.words.join(' ')))
@@ -60,8 +61,8 @@ export function namesConfig(blocks: readonly Line[], clusterDomain?: string): Na
       } else if (plugin === 'forward' || plugin === 'proxy') {
         const [from = '.', ...to] = args;
         const servers = to.flatMap((server_) => serverOf(server_, notices));
-        const domain = domainOf(from);
-        for (const zone of domain === '.' ? zones : [domain]) forwards.set(zone, servers);
+        const domains = domainsOfZone(from);
+        for (const zone of domains[0] === '.' ? zones : domains) forwards.set(zone, servers);
       } else if (plugin === 'cache') {
         const seconds = Number(args[0] ?? CACHE_SECONDS);
         cacheSeconds = Math.max(cacheSeconds, Number.isFinite(seconds) ? seconds : CACHE_SECONDS);
@@ -79,6 +80,8 @@ export function namesConfig(blocks: readonly Line[], clusterDomain?: string): Na
   };
 }
 
+export const isImport = ({ words }: Line) => words[0] === 'import';
+
 function isKnown(plugin: string): boolean {
   return IMPLIED.has(plugin) || ['forward', 'proxy', 'cache'].includes(plugin);
 }
@@ -86,7 +89,7 @@ function isKnown(plugin: string): boolean {
 function fixedBehaviour(servers: readonly Line[], hasForward: boolean, clusterDomain: string): string[] {
   const zones = servers
     .flatMap(({ block }) => block)
-    .flatMap(({ words: [plugin, ...args] }) => (plugin === 'kubernetes' ? args.map(domainOf) : []))
+    .flatMap(({ words: [plugin, ...args] }) => (plugin === 'kubernetes' ? args.flatMap(domainsOfZone) : []))
     .filter((zone) => !zone.endsWith('.arpa'));
   const isClusterDomain = zones.length > 0 && zones.every((zone) => zone === clusterDomain);
   return [
@@ -103,17 +106,37 @@ function addHost(hosts: Map<string, string[]>, [address = '', ...names]: readonl
   }
 }
 
-/** Returns the domain of a Corefile zone: `example.org` for `example.org:53`, and `.` for `.:53`. */
-export function domainOf(zone: string): string {
+/** Returns a zone's domains: `example.org` for `example.org:53`, `.` for `.:53`, and reverse zones for a CIDR. */
+export function domainsOfZone(zone: string): string[] {
   const name = zone
     .toLowerCase()
     .replace(/^dns:\/\//, '')
     .replace(/:\d+$/, '');
-  return name === '.' || name === '' ? '.' : name.replace(/\.$/, '');
+  const network = parseNetwork(name);
+  if (network !== undefined) return reverseZones(network);
+  return [name === '.' || name === '' ? '.' : name.replace(/\.$/, '')];
+}
+
+/** A prefix that ends inside a label has one zone for each value of that label. */
+function reverseZones({ family, first, prefixBits }: IpNetwork): string[] {
+  const [bits, labelBits, radix, suffix] =
+    family === 'IPv4' ? [32, 8, 10, 'in-addr.arpa'] : [128, 4, 16, 'ip6.arpa'];
+  const length = Math.ceil(prefixBits / labelBits);
+  return Array.from({ length: 2 ** (length * labelBits - prefixBits) }, (_, index) => {
+    const prefix = (first >> BigInt(bits - length * labelBits)) + BigInt(index);
+    const labels = Array.from({ length }, (__, i) =>
+      BigInt.asUintN(labelBits, prefix >> BigInt(i * labelBits)),
+    );
+    return [...labels.map((label) => label.toString(radix)), suffix].join('.');
+  });
 }
 
 function serverOf(text: string, notices: string[]): string[] {
   if (text.startsWith('/')) return []; // A path to a resolv.conf file means "use the host's DNS servers".
+  if (/\{[$%]/.test(text)) {
+    notices.push(`${text} is ignored: environment variables need a DNS server that runs in a pod`);
+    return [];
+  }
   if (/^(tls|grpc|https):\/\//.test(text)) {
     notices.push(`${text} is ignored: only plain DNS is supported`);
     return [];

@@ -52,3 +52,38 @@ test('settings that only CoreDNS implements are reported, and the others are not
     'the option "pods verified" of kubernetes is not supported',
   ]);
 });
+
+test('quotes are removed, and environment variables are replaced', () => {
+  assert.deepEqual(edited('/etc/resolv.conf', '"/etc/resolv.conf"')[0]?.resolvFiles, ['/etc/resolv.conf']);
+  const text = '.:{%PORT%} {\n forward . {$UP}\n}';
+  const [block] = serverBlocks(text, 'Corefile', () => false, { UP: '192.0.2.1', PORT: '54' });
+  assert.deepEqual(block?.zones, [{ domain: '.', port: 54 }]);
+  assert.deepEqual(block.names.forwards, [{ domain: '.', servers: ['192.0.2.1'] }]);
+  assert.throws(() => serverBlocks(text, 'Corefile', () => false), /not an IP address or file: ""/);
+});
+
+test('a CIDR stands for its reverse zones', () => {
+  const zones = (cidr: string) =>
+    edited('.:53', cidr)[0]?.zones.map(({ domain, port }) => `${domain}:${port}`);
+  assert.deepEqual(zones('10.1.2.0/24:54'), ['2.1.10.in-addr.arpa:54']);
+  assert.deepEqual(zones('10.2.0.0/15'), ['2.10.in-addr.arpa:53', '3.10.in-addr.arpa:53']);
+  assert.deepEqual(zones('fc00::/7'), ['c.f.ip6.arpa:53', 'd.f.ip6.arpa:53']);
+  assert.deepEqual(zones('0.0.0.0/0'), ['in-addr.arpa:53']);
+  assert.deepEqual(edited('in-addr.arpa', '10.0.0.0/8')[0]?.clusterDomains, [
+    'cluster.local',
+    '10.in-addr.arpa',
+  ]);
+});
+
+test('snippets are imported, and an import of files gives a notice instead of zones', () => {
+  const blocks = edited('.:53 {', 'import custom/*.server\n(logged) {\n log\n}\n.:53 {\n import logged');
+  assert.deepEqual(
+    blocks.flatMap(({ zones }) => zones),
+    [{ domain: '.', port: 53 }],
+  );
+  assert.deepEqual(
+    blocks.flatMap(({ notices }) => notices),
+    ['importing files is not supported: import custom/*.server'],
+  );
+  assert.ok(blocks.at(-1)?.plugins.has('log'));
+});

@@ -1,6 +1,6 @@
 /** Validates a Corefile as CoreDNS does, and describes what each of its server blocks serves. Pure. */
 import { parseIp } from '@kubelab/component-base/ip';
-import { domainOf, type NamesConfig, namesConfig } from './corefile.ts';
+import { domainsOfZone, isImport, type NamesConfig, namesConfig } from './corefile.ts';
 import { type Line, readCorefile } from './corefile-syntax.ts';
 
 export interface ServerBlock {
@@ -61,20 +61,22 @@ const IGNORED_PLUGINS =
 const TTL_SECONDS = 5;
 
 /** Throws an error with CoreDNS's message if the Corefile at `path` is invalid. */
-export function serverBlocks(text: string, path: string, isFile: (path: string) => boolean): ServerBlock[] {
-  const { blocks, problem } = readCorefile(text);
+export function serverBlocks(
+  text: string,
+  path: string,
+  isFile: (path: string) => boolean,
+  env: NodeJS.Dict<string> = {},
+): ServerBlock[] {
+  const { blocks, problem } = readCorefile(text, env);
   const at = ({ number }: { readonly number: number }) => `${path}:${number}`;
   if (problem !== undefined) throw new Error(`${at(problem)} - ${problem.message}`);
-  // A block whose name is in parentheses is a snippet for `import`.
-  const servers = blocks
-    .filter(({ words }) => words[0]?.startsWith('(') !== true)
-    .map((server) =>
-      serverBlock(
-        server,
-        server.block.flatMap((line) => checkPlugin(line, at, isFile)),
-      ),
-    );
-  if (servers.length === 0) throw new Error(`${path} has no server block`);
+  const servers = blocks.map((server) =>
+    serverBlock(
+      server,
+      server.block.flatMap((line) => checkPlugin(line, at, isFile)),
+    ),
+  );
+  if (blocks.every(isImport)) throw new Error(`${path} has no server block`);
   const seen = new Set<string>();
   for (const { domain, port } of servers.flatMap(({ zones }) => zones)) {
     const zone = `dns://${domain === '.' ? '' : domain}.:${port}`;
@@ -119,14 +121,13 @@ function isAddress(server: string): boolean {
 
 function serverBlock(server: Line, notices: readonly string[]): ServerBlock {
   const plugins = new Map(server.block.map((line) => [line.words[0] ?? '', line]));
-  const zones = server.words.map((zone) => ({
-    domain: domainOf(zone),
-    port: Number(/:(\d+)$/.exec(zone)?.[1] ?? 53),
-  }));
+  const zones = (isImport(server) ? [] : server.words).flatMap((zone) =>
+    domainsOfZone(zone).map((domain) => ({ domain, port: Number(/:(\d+)$/.exec(zone)?.[1] ?? 53) })),
+  );
   /** Returns the domains that follow the first `skipped` words of a plugin's line. The default is the block's own zones. */
   const domainsOf = (line: Line | undefined, skipped: number) => {
     if (line === undefined) return [];
-    const named = line.words.slice(skipped).map(domainOf);
+    const named = line.words.slice(skipped).flatMap(domainsOfZone);
     return named.length > 0 ? named : zones.map(({ domain }) => domain);
   };
   const [kubernetes, hosts] = [plugins.get('kubernetes'), plugins.get('hosts')];

@@ -1,4 +1,3 @@
-import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { createClient, createInformerFactory, inClusterConfig, loadKubeconfig } from '@kubelab/client';
 import {
@@ -10,6 +9,7 @@ import {
   parseDuration,
 } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
+import { pathExists } from '@kubelab/component-base/path-exists';
 import { encode, type Packet, RECURSION_DESIRED } from 'dns-packet';
 import { optionOf, serverBlocks } from '../core/server-blocks.ts';
 import { clusterView } from '../view.ts';
@@ -78,7 +78,7 @@ export const coredns: ComponentOptions<typeof flags> = {
     const having = (plugin: string) => zones.filter(({ block }) => block.plugins.has(plugin));
 
     async function load(text: string): Promise<void> {
-      const blocks = serverBlocks(text, flags.conf, existsSync);
+      const blocks = serverBlocks(text, flags.conf, pathExists, context.env);
       for (const notice of blocks.flatMap(({ notices }) => notices))
         log.warn(`A part of the Corefile has no effect: ${notice}`);
       if (blocks.some(({ plugins }) => plugins.has('kubernetes'))) cluster ??= await watchCluster(context);
