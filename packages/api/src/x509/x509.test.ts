@@ -48,7 +48,9 @@ suite('certificate requests', () => {
     assert.equal(found.signatureProblem(), undefined);
   });
 
-  test('RSA, RSA-PSS, Ed25519 and ECDSA signatures of certificate requests are verified', () => {
+  test('RSA, RSA-PSS, Ed25519 and ECDSA signatures of certificate requests are verified', (t) => {
+    if (execFileSync('openssl', ['version']).includes('LibreSSL'))
+      return t.skip("needs OpenSSL, because Apple's LibreSSL lacks Ed25519");
     const rsa = generateKeyPairSync('rsa', { modulusLength: 2048 }).privateKey;
     const ed25519 = generateKeyPairSync('ed25519').privateKey;
     const p384 = generateKeyPairSync('ec', { namedCurve: 'P-384' }).privateKey;

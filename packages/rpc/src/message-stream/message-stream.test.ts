@@ -14,7 +14,7 @@ const PROTOCOL = 'test-messages';
 const MESSAGE_BYTES_MAX = 1024 * 1024;
 
 /** Starts a server that accepts every stream and records what it receives. */
-async function listener(t: TestContext, idleTimeoutMs = 5000) {
+async function listener(t: TestContext, idleTimeoutMs = 60_000) {
   const heard: string[] = [];
   const ended: Error[] = [];
   const callers: (string | undefined)[] = [];
@@ -40,8 +40,8 @@ async function urlOf(server: GrpcServer): Promise<string> {
   return `http://127.0.0.1:${await server.listen('127.0.0.1:0')}`;
 }
 
-/** Opens a stream and records its events. */
-function speaker(t: TestContext, url: string, keepaliveTimeMs = 100) {
+/** Opens a stream and records its events. `keepaliveTimeMs` also limits the time for connecting. */
+function speaker(t: TestContext, url: string, keepaliveTimeMs = 30_000) {
   const { promise: ended, resolve } = Promise.withResolvers<Error>();
   const roundTripsMs: number[] = [];
   let openCount = 0;
@@ -123,7 +123,7 @@ test('the stream ends if the server is unreachable, stops, disconnects or never 
   const sockets: Socket[] = [];
   const mute = createServer((socket) => sockets.push(socket)).listen(0, '127.0.0.1');
   await once(mute, 'listening');
-  const third = speaker(t, `http://127.0.0.1:${(mute.address() as AddressInfo).port}`);
+  const third = speaker(t, `http://127.0.0.1:${(mute.address() as AddressInfo).port}`, 100);
   assert.equal((await third.ended).message, 'the server is not responding');
   for (const socket of sockets) socket.destroy();
   mute.close();
@@ -140,7 +140,7 @@ test('the client ends the stream if the server stops responding to pings', async
     },
   });
   t.after(() => server.stop(0));
-  assert.equal((await speaker(t, await urlOf(server)).ended).message, 'the server is not responding');
+  assert.equal((await speaker(t, await urlOf(server), 100).ended).message, 'the server is not responding');
 });
 
 test('an oversized or malformed message ends only its own stream', async (t) => {
