@@ -59,12 +59,12 @@ jobs:
         if: ${{ !cancelled() }}
 
   macos:
-    name: Hollow and light labs (macOS)
+    name: npm test, hollow and light labs (macOS)
     needs: check
     runs-on: macos-15
-    timeout-minutes: 30
+    timeout-minutes: 45
     env:
-      # Allow skipped tests, because the runner lacks some of the client programs that the tests use.
+      # Allow skipped tests, because some tests need Linux, or programs that the runner lacks.
       KUBELAB_TEST_MAY_SKIP: '1'
     steps:
       - uses: actions/checkout@v6
@@ -76,4 +76,6 @@ jobs:
           cache: npm
       - run: command -v kubectl || brew install kubernetes-cli
       - run: ./kubelab version
+      - run: npm test
       - run: npm run test:e2e -- tests/hollow.e2e tests/light.e2e
+        if: ${{ !cancelled() }}
