@@ -38,6 +38,11 @@ suite('the installed package', { timeout: 600_000 }, () => {
     assert.deepEqual([faults.map(({ members }) => members), history.last > 1], [[['node-1']], true]);
   });
 
+  test("the project's scripts keep their own Node.js", async () => {
+    const inScript = await run('npm', ['exec', '--call', 'node -p process.execPath']);
+    assert.equal(inScript, await run('node', ['-p', 'process.execPath']));
+  });
+
   test('the library loads without getBuiltinModule, which Node 18 lacks', async () => {
     const script = "delete process.getBuiltinModule; console.log(typeof (await import('kubelab')).createLab)";
     assert.equal((await run('node', ['--input-type=module', '-e', script])).trim(), 'function');

@@ -1,7 +1,8 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { copyFile, cp } from 'node:fs/promises';
+import { copyFile, cp, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
+import lock from '../../package-lock.json' with { type: 'json' };
 import { elementsOf } from '../../packages/learn/src/core/markdown.ts';
 import { lessonFolders, readLesson } from '../../packages/learn/src/lesson.ts';
 import { PACKED_SOURCES, readPageText } from '../../packages/learn/src/page-text.ts';
@@ -17,6 +18,14 @@ const ROOT = resolve(import.meta.dirname, '../..');
 await bundle(join(ROOT, 'dist'), { command: 'kubelab', siblings: '.', withPackages: false });
 // The file only contains types, so it can be used as a declaration file without changes.
 await copyFile(join(ROOT, 'packages/cli/src/library/types.ts'), join(ROOT, 'dist/index.d.ts'));
+// The installed launcher downloads the same Node.js builds that a checkout installs.
+await copyFile(join(import.meta.dirname, 'find-node.cjs'), join(ROOT, 'dist/find-node.cjs'));
+const nodePackages = lock.packages['packages/cli'].optionalDependencies;
+const nodeBuilds = (Object.keys(nodePackages) as (keyof typeof nodePackages)[]).map((name) => {
+  const { os, cpu, version, integrity } = lock.packages[`node_modules/${name}`];
+  return [`${os}-${cpu}`, { spec: `${name}@${version}`, integrity }];
+});
+await writeFile(join(ROOT, 'dist/node-builds.json'), JSON.stringify(Object.fromEntries(nodeBuilds)));
 // Include the source files that lessons link to, because the dashboard displays them.
 for (const lesson of lessonFolders().map(readLesson)) {
   const texts = lesson.pages

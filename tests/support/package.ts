@@ -23,14 +23,18 @@ export async function pack(destination: string): Promise<string> {
  */
 export async function runIn(folder: string, words: readonly string[]): Promise<string> {
   const outcome = await execute('sh', ['-c', 'cd "$0" && exec "$@"', folder, ...words], {
-    env: { PATH: `${join(folder, 'programs/bin')}:${MACHINE_PATH}`, KUBELAB_HOME: join(folder, 'home') },
+    env: {
+      PATH: `${join(folder, 'programs/bin')}:${MACHINE_PATH}`,
+      KUBELAB_HOME: join(folder, 'home'),
+      XDG_CACHE_HOME: join(folder, 'cache'),
+    },
     timeoutMs: TIMEOUT_MS,
   });
   return must(words.join(' '), outcome);
 }
 
 /** Creates an npm project in `folder` and installs kubelab into it. `source` is the path of an archive, or a git URL. */
-export async function install(folder: string, source: string): Promise<void> {
+export async function install(folder: string, source: string, ...flags: string[]): Promise<void> {
   await mkdir(folder, { recursive: true });
   await writeFile(join(folder, 'package.json'), '{"private": true, "type": "module"}');
   await runIn(folder, [
@@ -40,6 +44,7 @@ export async function install(folder: string, source: string): Promise<void> {
     '--prefer-offline',
     '--no-audit',
     '--no-fund',
+    ...flags,
     source,
   ]);
 }
